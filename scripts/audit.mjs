@@ -1,5 +1,5 @@
 // `npm run audit`: asks the registry for known vulnerabilities of the packages that users install with the
-// published ones. Fails from the severity "high" on. A registry that does not answer is no failure.
+// published ones. Fails from the severity "high" on. A registry that does not respond is no failure.
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const { stdout } = spawnSync('npm', ['audit', '--json', '--omit=dev', ...publish
 });
 const report = reportOf(stdout);
 if (report === undefined) {
-	console.log('audit: skipped, because the registry does not answer');
+	console.log('audit: skipped, because the registry does not respond');
 } else {
 	const findings = Object.values(report.vulnerabilities).filter((one) =>
 		SEVERE.includes(one.severity),

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 
 const script = fileURLToPath(new URL('audit.mjs', import.meta.url));
 
-/** Runs the audit against a registry that answers questions for vulnerabilities like this. */
+/** Runs the audit against a registry that responds to vulnerability queries like this. */
 async function audit(result: RequestListener): Promise<{ code: unknown; output: string }> {
 	const registry = createServer((request, response) => {
 		request.resume();
@@ -53,7 +53,7 @@ test('a severe vulnerability fails the audit, others do not', async () => {
 	assert.deepEqual(mild, { code: 0, output: 'audit: no severe vulnerability is known\n' });
 });
 
-test('without an answer of the registry, the audit is skipped with a word', async () => {
+test('without a response from the registry, the audit is skipped with a message', async () => {
 	const { code, output } = await audit((_, response) => void response.writeHead(405).end());
 	assert.match(output, /^audit: skipped/);
 	assert.equal(code, 0);

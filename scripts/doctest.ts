@@ -8,7 +8,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { fencesOf, type Example, examplesOf } from './doctest/fences.ts';
+import { type Example, examplesOf, fencesOf } from './doctest/fences.ts';
 
 const RUN_LIMIT_MS = 60_000;
 const OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -40,7 +40,7 @@ async function run(
 	}
 }
 
-/** Compiles all programs in one run. Returns the lines of its complaints. */
+/** Compiles all examples in one run. Returns the lines of its errors. */
 async function typeCheck(scripts: readonly Example[]): Promise<string[]> {
 	rmSync(directory, { recursive: true, force: true });
 	for (const { path, text } of scripts) {
@@ -72,7 +72,7 @@ function environmentsOf(page: string): NodeJS.ProcessEnv[] {
 	return names.length === 0 ? [process.env] : [process.env, { ...process.env, ...without }];
 }
 
-// Each runs in a process of its own, so there is one for each core.
+// Each runs in its own process, so there is one for each core.
 describe('fences', { concurrency: availableParallelism() }, () => {
 	for (const { path, fences: parts } of examples) {
 		const [first] = parts;

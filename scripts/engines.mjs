@@ -53,7 +53,7 @@ const ENGINES = {
 		install: () => apt('chromium-headless-shell'),
 		start: (path) => ({ environment: { FLOTILLA_CHROMIUM: path } }),
 	},
-	// Each test starts a server of its own, which it may kill.
+	// Each test starts its own server, which it may kill.
 	nats: debian('nats-server', 'nats-server', 'FLOTILLA_NATS_SERVER'),
 	etcd: debian('etcd-server', 'etcd', 'FLOTILLA_ETCD'),
 	zookeeper: {
@@ -109,7 +109,7 @@ function findIn(directories, binary) {
 	return [...directories, ...path].map((directory) => join(directory, binary)).find(existsSync);
 }
 
-/** A program of a Debian package. The command gets its path in `variable`, if there is one. */
+/** An executable from a Debian package. The command gets its path in `variable`, if there is one. */
 function debian(name, binary, variable) {
 	return {
 		find: () => findIn([], binary) ?? findIn(['/usr/sbin'], binary),
@@ -133,7 +133,7 @@ function apt(name) {
 	if (status !== 0) say(`apt-get install failed with exit code ${status}:\n${stdout}${stderr}`);
 }
 
-/** A program that Debian lacks. Micromamba installs it inside of the clone. */
+/** An executable that Debian lacks. Micromamba installs it inside of the clone. */
 function condaForge(name, binary = name) {
 	const directory = join(root, '.flotilla', name);
 	return {
@@ -149,7 +149,7 @@ function condaForge(name, binary = name) {
 	};
 }
 
-/** The packages of a folder, with which only benchmarks compare. */
+/** The packages of a directory, with which only benchmarks compare. */
 function packagesOf(directory) {
 	const cwd = join(root, directory);
 	return {
@@ -162,7 +162,7 @@ function packagesOf(directory) {
 	};
 }
 
-/** Installs the package of this platform in a folder of its own, apart from Node 26. */
+/** Installs the package of this platform in a separate directory, apart from Node 26. */
 function installNode24() {
 	const { optionalDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 	const suffix = `-${process.platform}-${process.arch}`;
@@ -183,7 +183,7 @@ async function startPostgres(initdb) {
 	const log = join(directory, 'log');
 	const options = { cwd: '/', env: { ...process.env, LC_ALL: 'C' }, encoding: 'utf8' };
 	if (isRoot) {
-		// PostgreSQL refuses to run as root.
+		// PostgreSQL does not run as root.
 		const id = (flag) => Number(spawnSync('id', [flag, 'postgres'], { encoding: 'utf8' }).stdout);
 		Object.assign(options, { uid: id('-u'), gid: id('-g') });
 		chownSync(directory, options.uid, options.gid);
@@ -213,7 +213,7 @@ async function startPostgres(initdb) {
 		if (server.child.exitCode !== null || Date.now() - startedMs > READY_LIMIT_MS) {
 			const text = readFileSync(log, 'utf8');
 			await stop();
-			throw new Error(`PostgreSQL does not answer on port ${port}:\n${text}`);
+			throw new Error(`PostgreSQL does not respond on port ${port}:\n${text}`);
 		}
 		await sleep(READY_POLL_MS);
 	}
@@ -247,7 +247,7 @@ function startServer(command, options) {
 	const prefix = ['setpriv', '--pdeathsig', 'INT'];
 	const canDieWithUs = spawnSync(prefix[0], [...prefix.slice(1), 'true']).status === 0;
 	const [file, ...args] = canDieWithUs ? [...prefix, ...command] : command;
-	// In a group of its own: Ctrl-C is for the tests, which need the server to clean up.
+	// In its own process group: Ctrl-C is for the tests, which need the server to clean up.
 	const child = spawn(file, args, { ...options, detached: true });
 	const ended = new Promise((resolve) => child.once('close', resolve).once('error', resolve));
 	const stop = async () => {

@@ -1,4 +1,4 @@
-// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the sample is a program
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the sample is a script
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -30,7 +30,7 @@ test('a browser that FLOTILLA_CHROMIUM names is taken', () => {
 	assert.match(run('found', '/nowhere').stderr, /chromium suite, because it is not installed/);
 });
 
-test('unknown engines, modes and commands are refused', () => {
+test('unknown engines, modes and commands are rejected', () => {
 	assert.match(engines('off', 'oracle', '--', 'node').stderr, /unknown engine oracle/);
 	assert.match(engines('maybe', 'postgres', '--', 'node').stderr, /auto, required, found or off/);
 	assert.equal(engines('off', 'postgres', '--', 'no-such-command').status, 1);

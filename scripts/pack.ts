@@ -26,7 +26,7 @@ function npm(...args: readonly string[]): void {
 	if (status !== 0) throw new Error(`npm ${args.join(' ')} failed: ${error?.message ?? status}`);
 }
 
-/** Refuses a package that would surprise its users. */
+/** Rejects a package that would surprise its users. */
 async function lint({ name, file }: Package, place: string): Promise<void> {
 	const { buffer: tarball } = new Uint8Array(readFileSync(join(place, file)));
 	const { messages, pkg } = await publint({ strict: true, pack: { tarball } });
@@ -39,7 +39,7 @@ async function main(): Promise<string> {
 	const packages = publishedPackages(root);
 	for (const one of packages) removeLeftovers(one);
 	const stale = packages.filter((one) => isStale(one, join(directory, one.file)));
-	// Somebody may be installing from the folder, so a new tarball takes its place as a whole.
+	// Somebody may be installing from the directory, so a new tarball takes its place as a whole.
 	using packing = mkdtempDisposableSync(join(root, '.flotilla/packing-'));
 	const beside = packing.path;
 	const workspaces = stale.flatMap(({ name }) => ['--workspace', name]);

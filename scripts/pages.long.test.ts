@@ -112,7 +112,7 @@ test('commands started together leave one whole bundle', async () => {
 	assert.deepEqual(await checkout.pages(), { code: 0, output: '' });
 });
 
-test('a page that browsers would refuse, or that loads from elsewhere, fails the build and leaves the old bundle', async () => {
+test('a page that browsers would reject, or that loads from elsewhere, fails the build and leaves the old bundle', async () => {
 	using checkout = new Checkout();
 	await checkout.pages();
 	for (const [head, complaint] of [

@@ -2,14 +2,14 @@
 // `dist/page/`, which the gateway serves. Prints nothing when nothing is to do.
 //
 //   npm run pages                                builds what is stale
-//   npm run pages -- storefront                  only the pages whose folder holds this word
+//   npm run pages -- storefront                  only the pages whose directory holds this word
 //   npm run pages -- --watch storefront          a development server that reloads as you type
 //   npm run pages -- --watch storefront --target http://127.0.0.1:9000     beside a shop elsewhere
 //
 // A workspace with a page has (packages/api-page is the shortest example):
 //
 //   src/page/index.html      the entry. It names scripts and styles by relative paths and has none in
-//                            attributes, which the Content-Security-Policy of the gateway refuses
+//                            attributes, which the Content-Security-Policy of the gateway rejects
 //   src/page/**/*.tsx, *.ts  Preact and signals, which stand in devDependencies, as they are bundled
 //   src/page/**/*.test.ts    run by Node, so they import no `.tsx`; tests/browser has the others
 //   src/index.ts             `export const directory: URL = new URL('../dist/page/', import.meta.url)`
@@ -42,7 +42,9 @@ function chosen() {
 		(directory) => positionals.length === 0 || positionals.some((word) => directory.includes(word)),
 	);
 	if (found.length > 0) return found;
-	throw new Error(`no page is called ${positionals.join(', ')}; there are: ${directories.join(', ')}`);
+	throw new Error(
+		`no page is called ${positionals.join(', ')}; there are: ${directories.join(', ')}`,
+	);
 }
 
 try {

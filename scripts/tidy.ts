@@ -10,6 +10,7 @@ import { checkPackages, checkPlaces } from './tidy/packages.ts';
 import { readRepository } from './tidy/repository.ts';
 import { checkSpreads } from './tidy/spreads.ts';
 import { checkState } from './tidy/state.ts';
+import { checkVocabulary } from './tidy/vocabulary.ts';
 import { checkWords } from './tidy/words.ts';
 
 const RULES = [
@@ -20,6 +21,7 @@ const RULES = [
 	checkNames,
 	checkSpreads,
 	checkWords,
+	checkVocabulary,
 	checkLinks,
 	checkManifests,
 	checkDependencies,

@@ -29,8 +29,8 @@ export const bench: Bench = {
 	name: 'balancing',
 	url: import.meta.url,
 	about: [
-		'A service has four instances in processes of their own. Each answers after 5 ms, but in two of the variants one instance needs 50 ms.',
-		'- **The choice** is that of every remote call: of two instances that chance picks, the one gets the call that has less to do and answered faster of late.\n- **In turns** every instance gets the same number of calls, as behind a simple load balancer.',
+		'A service has four instances in separate processes. Each responds after 5 ms, but in two of the variants one instance needs 50 ms.',
+		'- **The choice** is that of every remote call: of two randomly picked instances, the call goes to the one that has less to do and has recently responded faster.\n- **In turns** every instance gets the same number of calls, as behind a simple load balancer.',
 		'The budget allows the slow instance to raise the 99th percentile to 1.5 times of what it is without one: the ratio is at least 0.67.',
 	],
 	unit: 'calls/s',

@@ -34,7 +34,7 @@ test('a smoke run of the checkout opens each form of our shop, and each keeps th
 	assert.equal(crashed.length, present.filter(({ variant }) => /each/.test(variant)).length);
 	for (const observation of crashed) {
 		assert.ok(Number(observation.orders) > 0, JSON.stringify(observation));
-		assert.equal(observation['pending for ever'], 0);
+		assert.equal(observation['pending forever'], 0);
 		assert.equal(observation['pieces reserved for nothing'], 0);
 		assert.equal(observation['charged, not confirmed'], 0);
 		assert.equal(observation['confirmed, not charged'], 0);

@@ -41,7 +41,7 @@ export const bench: Bench = {
 	name: 'consensus',
 	url: import.meta.url,
 	about: [
-		'Callers in a process of their own write new keys with 256 bytes each. They call the leader over the wire, and every answer follows the syncs of a majority. All members share one machine and one disk, so the figures show the cost in CPU and syncs, and none of a network. CPU time includes the callers. After each round, the stored keys must be as many as the answers.',
+		'Callers in a separate process write new keys with 256 bytes each. They call the leader over the wire, and every response follows the syncs of a majority. All members share one machine and one disk, so the results show the cost in CPU and syncs, and none of a network. CPU time includes the callers. After each round, the stored keys must be as many as the responses.',
 		[
 			'- **put**: one row in `replicated()` databases of three members, through a whole command of a service. etcd has three members and its default settings; its callers speak gRPC without a library.',
 			'- **three writes**: a command with three rows and its idempotency record. The same service also runs as one process on one SQLite, which survives no lost disk, and on PostgreSQL with a synchronous standby, which has no automatic failover.',
@@ -58,7 +58,9 @@ export const bench: Bench = {
 			group: 'put',
 			subject: 'etcd',
 			variant: 'put',
-			start: inDirectory(async (directory) => (await import('./consensus/etcd.ts')).open(directory)),
+			start: inDirectory(async (directory) =>
+				(await import('./consensus/etcd.ts')).open(directory),
+			),
 			missing: () => (etcd ? undefined : 'there is no etcd (as root: npm run engines -- etcd)'),
 		},
 		flotilla('Raft', { command: 'writeThree', databases: 'raft' }),
@@ -75,7 +77,7 @@ export const bench: Bench = {
 	observed: {
 		title: 'After a kill of the leader',
 		about: [
-			'The time from `kill -9` to the first answered write, in one trial. It is mostly a random election timeout: by default 0.5 to 1 s here, and 1 to 2 s in etcd.',
+			'The time from `kill -9` to the first acknowledged write, in one trial. It is mostly a random election timeout: by default 0.5 to 1 s here, and 1 to 2 s in etcd.',
 		],
 	},
 	engines: ['postgres', 'etcd'],

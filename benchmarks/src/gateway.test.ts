@@ -10,7 +10,10 @@ for (const method of ['GET', 'POST'] as const) {
 			const operations = [7, 8, 9];
 			const responses = await Promise.all(operations.map((n) => subject.operate(n)));
 			assert.ok(operations.every((n, index) => subject.isRight(n, responses[index] as never)));
-			assert.ok(!subject.isRight(10, responses[0] as never), 'another answer is a wrong one');
+			assert.ok(
+				!subject.isRight(10, responses[0] as never),
+				'a different response counts as wrong',
+			);
 			assert.equal(await subject.handlerRuns(), 3);
 			assert.ok(!subject.processes?.().roots.includes(process.pid));
 			await subject.prove?.();
@@ -24,7 +27,7 @@ test('a variant whose promise is not kept is found', async () => {
 	const server = import.meta.resolve('./gateway/node-http.ts');
 	const subject = await gatewaySubject({ server, method: 'GET', namesRequests: true });
 	try {
-		await assert.rejects(async () => subject.prove?.(), /an answer has no request id/);
+		await assert.rejects(async () => subject.prove?.(), /a response has no request id/);
 	} finally {
 		await subject.close?.();
 	}

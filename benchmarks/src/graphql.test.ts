@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { graphqlSubject } from './graphql/graphql-subject.ts';
 
-test('the gateway answers the documents of the benchmark, and refuses wrong variables', async () => {
+test('the gateway executes the documents of the benchmark, and rejects wrong variables', async () => {
 	const server = import.meta.resolve('./gateway/flotilla.ts');
 	const subject = await graphqlSubject({ server, field: 'quotesQuote' });
 	try {

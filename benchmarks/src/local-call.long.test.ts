@@ -64,7 +64,7 @@ test('a smoke run prints a row for each subject and number of callers, then the 
 	}
 
 	const verified = [
-		...stderr.matchAll(/: (\d+) operations, (\d+) handler runs, all answers right$/gm),
+		...stderr.matchAll(/: (\d+) operations, (\d+) handler runs, all results correct$/gm),
 	];
 	assert.equal(verified.length, rows.length, stderr);
 	for (const [line, operations, handlerRuns] of verified) {

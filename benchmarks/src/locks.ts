@@ -1,6 +1,6 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noPeers, noPostgres, noExecutable, peerVersions, serverVersions } from './load/missing.ts';
+import { noExecutable, noPeers, noPostgres, peerVersions, serverVersions } from './load/missing.ts';
 import { startWithScratch } from './load/scratch.ts';
 import type { LockModule, Store } from './locks/lock-subject.ts';
 
@@ -43,10 +43,10 @@ export const bench: Bench = {
 	name: 'locks',
 	url: import.meta.url,
 	about: [
-		'An operation takes a free lock and releases it. The server is one process on the same machine, and its CPU time counts. All but Redis and advisory locks write to the disk before they answer.',
+		'An operation takes a free lock and releases it. The server is one process on the same machine, and its CPU time counts. All but Redis and advisory locks write to the disk before they respond.',
 		[
 			'- **Flotilla** does that inside a command, with validation, tracing and metrics. Each lock has a fencing token and a queue. On Redis and etcd the service has no database.',
-			"- **An advisory lock** lives in PostgreSQL's memory and occupies a connection. It has no token, and a holder that stands still keeps it.",
+			"- **An advisory lock** lives in PostgreSQL's memory and occupies a connection. It has no token, and a holder that stalls keeps it.",
 			'- **redis-semaphore** sets one key, and **etcd3** one key with a lease. Neither gives a token or keeps waiters in order.',
 		].join('\n'),
 	],

@@ -62,7 +62,7 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
 --alone   leaves out other systems
---smoke   a short run that shows that everything works; its figures mean nothing
+--smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces the chapter in ${DOCUMENT}
 
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
@@ -87,7 +87,7 @@ function parse(): Asked | 'help' {
 	if (name === undefined || more.length > 0) throw new Error('Name one bench, or all.');
 	const chosen = benches.filter((bench) => name === 'all' || bench.name === name);
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
-	if (values.smoke && values.write) throw new Error('A smoke run has no figures to write.');
+	if (values.smoke && values.write) throw new Error('A smoke run has no results to write.');
 	if (values.alone && values.write) throw new Error('A chapter needs the other systems.');
 	return { ...values, chosen: values.alone ? chosen.map(withoutPeers) : chosen };
 }
@@ -117,7 +117,7 @@ function showVerified({ bench, measured, absent }: BenchResult): void {
 	for (const { row, operations, handlerRuns } of measured) {
 		const who = `${row.subject} (${row.variant}), callers: ${row.concurrency}`;
 		console.error(
-			`${bench.name}: ${who}: ${operations} operations, ${handlerRuns} handler runs, all answers right`,
+			`${bench.name}: ${who}: ${operations} operations, ${handlerRuns} handler runs, all results correct`,
 		);
 	}
 }
@@ -157,7 +157,7 @@ else {
 	try {
 		await main(asked);
 	} catch (error) {
-		console.error(`No figures: ${(error as Error).message}`);
+		console.error(`No results: ${(error as Error).message}`);
 		process.exitCode = 1;
 	}
 }

@@ -9,7 +9,7 @@ export const bench: Bench = {
 	url: import.meta.url,
 	about: [
 		'A projection counts 10,000 events by 100 products, with the same prepared statement for each event in both systems. Each operation builds it from nothing and checks its sum; the latencies are those of a whole build. Batches have 512 events, and commit with their cursor.',
-		'**Flotilla** validates each event, builds beside the live tables and changes over. **Emmett** truncates its table; its pause between batches is set to 0.',
+		'**Flotilla** validates each event, builds beside the live tables and changes over. **Emmett** truncates its table; its delay between batches is set to 0.',
 	],
 	concurrencies: [1],
 	subjects: systems.map((system) => subjectOf(system, rebuilds)),

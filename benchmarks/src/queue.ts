@@ -1,6 +1,6 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noPeers, noPostgres, noExecutable, peerVersions, serverVersions } from './load/missing.ts';
+import { noExecutable, noPeers, noPostgres, peerVersions, serverVersions } from './load/missing.ts';
 import { startWithScratch } from './load/scratch.ts';
 import type { QueueModule } from './queue/messages.ts';
 
@@ -26,8 +26,8 @@ export const bench: Bench = {
 	about: [
 		'A producer sends a message, and a consumer in the same process handles it. The operation ends when the message is on the disk and has been handled. Up to 64 messages are handled at once. A message whose handler fails comes again, and one may be handled twice after a crash.',
 		[
-			'- **Flotilla** enqueues a job from a command. The job commits together with all other changes of the command, its idempotency key and its answer. Tracing, metrics and validation are on.',
-			'- **BullMQ** adds a job to Redis with `appendfsync always`: Redis writes to the disk before it answers. The job is not part of any transaction of the producer, so a crash between the two loses one of them. Redis runs as a process of its own, which counts.',
+			'- **Flotilla** enqueues a job from a command. The job commits together with all other changes of the command, its idempotency key and its result. Tracing, metrics and validation are on.',
+			'- **BullMQ** adds a job to Redis with `appendfsync always`: Redis writes to the disk before it responds. The job is not part of any transaction of the producer, so a crash between the two loses one of them. Redis runs as a separate process, which counts.',
 		].join('\n'),
 	],
 	unit: 'messages/s',

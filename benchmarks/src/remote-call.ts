@@ -77,12 +77,12 @@ export const bench: Bench = {
 	name: 'remote-call',
 	url: import.meta.url,
 	about: [
-		'A process sends a number and a text of 100 B or 10 KB to a service in another process, over TCP on the loopback device. The service answers with the next number and the same text. The processor time and the memory are those of both processes.',
+		'A process sends a number and a string of 100 B or 10 KB to a service in another process, over TCP on the loopback device. The service returns the next number and the same string. The processor time and the memory are those of both processes.',
 		[
-			'- **node:net** is the floor: JSON after its length, answers in the order of the requests. All frames of a turn of the event loop leave in one write.',
-			'- **Flotilla** has its default settings. Each call passes a bulkhead, a retry budget, the choice of an instance, a circuit breaker and a timer for a second attempt. Both processes validate the message and the answer (Zod), and record a span and a histogram. The connection is authenticated.',
+			'- **node:net** is the floor: JSON after its length, responses in the order of the requests. All frames of a turn of the event loop leave in one write.',
+			'- **Flotilla** has its default settings. Each call passes a bulkhead, a retry budget, the choice of an instance, a circuit breaker and a timer for a second attempt. Both processes validate the message and the response (Zod), and record a span and a histogram. The connection is authenticated.',
 			'- **grpc-js** has generated no code: `@grpc/proto-loader` reads the definition. It has deadlines and cancellation, but no retries, breaker, tracing or metrics here.',
-			'- **NestJS** validates the message with the same schema, **Moleculer** with its own validator; neither validates answers. Their tracing, metrics and policies do not exist or are off. NestJS gets `setNoDelay`, which it leaves out.',
+			'- **NestJS** validates the message with the same schema, **Moleculer** with its own validator; neither validates responses. Their tracing, metrics and policies do not exist or are off. NestJS gets `setNoDelay`, which it leaves out.',
 		].join('\n'),
 		'Two processes work on each call, so a machine with two cores is busy with one caller already. CPU per call is what the budget compares.',
 	],

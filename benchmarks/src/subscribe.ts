@@ -19,7 +19,7 @@ export const bench: Bench = {
 	url: import.meta.url,
 	about: [
 		'**Replay**: a new reader gets 10,000 stored events in order; the latencies are those of all. A stream of Flotilla validates each event and leaves the cursor to its reader. A consumer of Emmett stores a checkpoint for each event, so it does more; `projection` compares two readers that both store theirs.',
-		'**Live**: the time from the start of an append until a reader has the event. A commit wakes the readers of Flotilla. Emmett polls, and its pauses grow to a second while batches are not full. There is one writer, because Emmett 0.42 skips events of concurrent ones: see `npm run evidence -- writers`.',
+		'**Live**: the time from the start of an append until a reader has the event. A commit wakes the readers of Flotilla. Emmett polls, and its polling interval grows to a second while batches are not full. There is one writer, because Emmett 0.42 skips events of concurrent ones: see `npm run evidence -- writers`.',
 	],
 	concurrencies: [1],
 	subjects: [

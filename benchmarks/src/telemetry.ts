@@ -43,7 +43,7 @@ export const bench: Bench = {
 	plan: { rounds: 5, roundMs: 2_000, warmUpMs: 1_000 },
 	engines: ['opentelemetry-peers'],
 	subjects: [
-		served('kept', 'telemetry kept in the data folder'),
+		served('kept', 'telemetry kept in the data directory'),
 		served('off', 'telemetry off'),
 		{
 			id: 'span',

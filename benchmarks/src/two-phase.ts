@@ -67,7 +67,7 @@ export const bench: Bench = {
 	name: 'two-phase',
 	url: import.meta.url,
 	about: [
-		'A command changes one euro into one dollar. Each currency is a service with its own database and 100,000 accounts; transfers that are under way together have different accounts. After each round, the dollars in the database must be those of the answered transfers; in the end, the euros must agree.',
+		'A command changes one euro into one dollar. Each currency is a service with its own database and 100,000 accounts; concurrent transfers have different accounts. After each round, the dollars in the database must be those of the acknowledged transfers; in the end, the euros must agree.',
 		[
 			'- **atomic**: both changes commit, or none. On SQLite, a database with a prepared transaction has no second writer, so transfers wait for each other.',
 			'- **saga**: the same transfer in two steps. Others see the euro gone before the dollar is there.',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fencesOf, examplesOf } from './fences.ts';
+import { examplesOf, fencesOf } from './fences.ts';
 
 const PAGE = `# Title
 
@@ -47,7 +47,7 @@ test('fences are found with their place, words and code', () => {
 	assert.equal(fences[2]?.code, "echo '```ts'");
 });
 
-test('programs keep the lines of their page', () => {
+test('examples keep the lines of their page', () => {
 	const examples = examplesOf(fencesOf('docs/page.md', PAGE));
 	assert.deepEqual(
 		examples.map(({ path, fences }) => [path, fences.length]),
@@ -61,6 +61,6 @@ test('programs keep the lines of their page', () => {
 	assert.equal(lines?.[9], 'if (one) {');
 });
 
-test('a page without fences has no programs', () => {
+test('a page without fences has no examples', () => {
 	assert.deepEqual(examplesOf(fencesOf('README.md', 'text')), []);
 });

@@ -27,14 +27,14 @@ export function fencesOf(page: string, markdown: string): Fence[] {
 }
 
 export interface Example {
-	/** Relative to the folder of all programs: `docs-tutorial/L12.ts`. */
+	/** Relative to the directory of all examples: `docs-tutorial/L12.ts`. */
 	readonly path: string;
 	/** Its lines have the numbers that they have in the page, so that errors name the right one. */
 	readonly text: string;
 	readonly fences: readonly Fence[];
 }
 
-/** Makes a program of each `ts` fence; one that `continues` is added to the program before it. */
+/** Makes an example of each `ts` fence; one that `continues` is added to the previous example. */
 export function examplesOf(fences: readonly Fence[]): Example[] {
 	const examples: { path: string; lines: string[]; fences: Fence[] }[] = [];
 	for (const fence of fences.filter(({ language }) => language === 'ts')) {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { isStale, publishedPackages, removeLeftovers } from './package-files.ts';
 
-/** A repository with those files, and a look at it. */
+/** A repository with those files, and a function that checks it. */
 function inRepository(files: Readonly<Record<string, string>>, use: (root: string) => void): void {
 	const root = mkdtempSync(join(tmpdir(), 'pack-'));
 	try {

@@ -38,7 +38,7 @@ export function removeLeftovers({ directory }: Package): void {
 	}
 }
 
-/** Tells whether a package has no tarball, or a file that is newer. */
+/** Returns whether a package has no tarball, or a file that is newer. */
 export function isStale({ directory }: Package, tarball: string): boolean {
 	const packed = statSync(tarball, { throwIfNoEntry: false });
 	if (packed === undefined) return true;

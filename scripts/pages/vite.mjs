@@ -64,7 +64,7 @@ export async function buildPage(root, directory) {
 		rmSync(bundle, { recursive: true, force: true });
 		renameSync(fresh, bundle);
 	} catch (error) {
-		// Another command may have been faster: a folder with files is not replaced.
+		// Another command may have been faster: a directory with files is not replaced.
 		if (!['ENOTEMPTY', 'EEXIST', 'EPERM'].includes(error.code) || !isFresh(root, bundle))
 			throw error;
 	} finally {
@@ -80,10 +80,10 @@ function rejectExternal(html) {
 		/\s(?:src|href)\s*=\s*["']?(?:[a-z][a-z0-9+.-]*:)?\/\/[^"'\s>]*/i.exec(text) ?? [];
 	if (external) throw new Error(`${html} loads something from elsewhere:${external}`);
 	const [inline] = /\son[a-z]+\s*=|\sstyle\s*=/i.exec(text) ?? [];
-	if (inline) throw new Error(`${html} has ${inline.trim()} inline, which browsers would refuse`);
+	if (inline) throw new Error(`${html} has ${inline.trim()} inline, which browsers would reject`);
 }
 
-/** Serves the sources of a page, reloading as they change, until the process is told to stop. */
+/** Serves the sources of a page, reloading as they change, until the process is stopped. */
 export async function watchPage(root, directory, target) {
 	const server = await createServer({
 		...settingsOf(root, directory),

@@ -19,7 +19,7 @@ export const limits = {
 export interface Silent { a: 1 }
 `;
 
-test('members are read with their comments, and refused without', () => {
+test('members are read with their comments, and rejected without', () => {
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-members-'));
 	try {
 		const file = join(directory, 'a.ts');

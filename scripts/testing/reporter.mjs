@@ -11,11 +11,11 @@ function isFile({ nesting, name, file }) {
 	return nesting === 0 && file !== undefined && resolve(name) === file;
 }
 
-/** Tells whether an event counts as a test. Suites and files only hold tests. */
+/** Returns whether an event counts as a test. Suites and files only hold tests. */
 function isCounted({ type, data }) {
 	const { details } = data;
 	if (details?.type !== 'suite' && !isFile(data)) return true;
-	// A failure of its own, such as one in a hook, counts; the failures of its tests are counted already.
+	// Its own failure, such as one in a hook, counts; the failures of its tests are counted already.
 	return type === 'test:fail' && details?.error?.failureType !== 'subtestsFailed';
 }
 
@@ -25,7 +25,7 @@ function skippedBecause({ skip, todo }) {
 	return typeof mark === 'string' && mark !== '' ? mark : mark && 'no reason given';
 }
 
-/** Formats an error, which the runner may have wrapped into one of its own. */
+/** Formats an error, which the runner may have wrapped in another one. */
 function errorOf(wrapper) {
 	if (wrapper === undefined) return undefined;
 	const error = wrapper.cause ?? wrapper;

@@ -39,7 +39,7 @@ test('an optional feature is imported only through its entry point', () => {
 	assert.deepEqual(check('features/replication/a.ts', "import '../consensus/b.ts';"), []);
 });
 
-test('the simulator has layers of its own', () => {
+test('the simulator has its own layers', () => {
 	const path = 'packages/simulator/src/kernel/a.ts';
 	const complaints = (text: string): number => checkLayers(sample({ [path]: text })).length;
 	assert.equal(complaints("import '../limits.ts';"), 0);
@@ -73,7 +73,7 @@ test('the real world is for run/, entry points and tests', () => {
 	assert.equal(check('host/a.ts', "import '../node/clock.ts';").length, 1);
 });
 
-test('entry points stand above, and a new folder needs a place', () => {
+test('entry points stand above, and a new directory needs a place', () => {
 	assert.deepEqual(check('index.ts', "export * from './run/a.ts';"), []);
 	assert.match(String(check('call/a.ts', "import '../index.ts';")), /an entry point above it/);
 	assert.match(String(check('stuff/a.ts', '')), /stuff\/ is no known layer/);

@@ -18,7 +18,7 @@ const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
 	'features/replication': ['replication.ts'],
 };
 
-/** The folders of a package from the bottom to the top: each imports itself and those before it. */
+/** The directories of a package from the bottom to the top: each imports itself and those before it. */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 	[CORE]: [
 		'errors',

@@ -6,10 +6,10 @@ import { sample } from './testing-sample.ts';
 
 const check = (files: Readonly<Record<string, string>>) => checkLinks(sample(files)).map(show);
 
-test('links to files, folders and headings are followed', () => {
+test('links to files, directories and headings are followed', () => {
 	const page = [
 		'# The `flotilla` command: how?',
-		'[a](../b.md), [folder](deep/), [here](#the-flotilla-command-how), [there](../b.md#two-words)',
+		'[a](../b.md), [directory](deep/), [here](#the-flotilla-command-how), [there](../b.md#two-words)',
 		'[outside](https://example.org/nowhere), [mail](mailto:a@example.org)',
 		'```md',
 		'[in a fence](nowhere.md)',

@@ -6,7 +6,7 @@ const FENCE = /^(?<mark>`{3,})[\s\S]*?^\k<mark>\s*$/gm;
 const LINK = /\]\((?<target>[^()\s]+)\)/g;
 const HEADING = /^#+ +(?<text>.+)$/gm;
 
-/** Every link within the repository leads to a file, a folder or a heading. */
+/** Every link within the repository leads to a file, a directory or a heading. */
 export function checkLinks({ pages, paths }: Repository): Finding[] {
 	const known = new Set(paths);
 	const anchors = new Map(pages.map((page) => [page.path, anchorsOf(page)]));

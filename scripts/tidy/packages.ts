@@ -34,7 +34,7 @@ export function checkPlaces({ paths }: Repository): Finding[] {
 			path,
 			line: 1,
 			problem: 'no type check sees this file',
-			remedy: 'move it to the src folder of a workspace, to tests/ or to scripts/',
+			remedy: 'move it to the src directory of a workspace, to tests/ or to scripts/',
 		}));
 }
 

@@ -55,7 +55,7 @@ export interface Repository {
 const SKIPPED = /(?:^|[\\/])(?:node_modules|dist|coverage|\.git|\.flotilla)$/;
 const SOURCE = /\.(?:tsx?|mts|[cm]?js)$/;
 
-/** Tests, and `testing-NAME.ts`, which the tests of one folder share. */
+/** Tests, and `testing-NAME.ts`, which the tests of one directory share. */
 export const isTest = (path: string): boolean =>
 	/\.test\.tsx?$|(?:^|\/)testing-[^/]+\.tsx?$/.test(path);
 

@@ -20,6 +20,7 @@ export function checkSpreads({ sources }: Repository): Finding[] {
 				});
 			};
 			const visitor = new Visitor({ SpreadElement: check, JSXSpreadAttribute: check });
+			// External spelling: oxc calls the syntax tree `program`.
 			visitor.visit(parseSync(path, text).program);
 			return findings;
 		});

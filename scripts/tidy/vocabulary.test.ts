@@ -7,7 +7,9 @@ import { checkVocabulary } from './vocabulary.ts';
 const check = (path: string, text: string) => checkVocabulary(sample({ [path]: text })).map(show);
 
 test('a private word is found in comments, messages, names and documents', () => {
-	assert.deepEqual(check('a.ts', '\n// Waits for ever.'), ['a.ts:2  "for ever"  -> write: forever']);
+	assert.deepEqual(check('a.ts', '\n// Waits for ever.'), [
+		'a.ts:2  "for ever"  -> write: forever',
+	]);
 	for (const text of ["fail('It was refused.')", 'let callsUnderWay', 'DATA_FOLDER', 'pauseMs']) {
 		assert.equal(check('a.ts', text).length, 1, text);
 	}

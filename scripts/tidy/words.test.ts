@@ -6,7 +6,7 @@ import { checkWords } from './words.ts';
 
 const check = (path: string, text = '') => checkWords(sample({ [path]: text })).map(show);
 
-test('empty names are found in files and folders', () => {
+test('empty names are found in files and directories', () => {
 	for (const path of [
 		'a/utils.ts',
 		'a/helpers/b.ts',

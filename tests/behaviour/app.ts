@@ -57,7 +57,7 @@ const callee = service(
 			},
 			countAndFail: async function* () {
 				yield { number: 1 };
-				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'Something below is away.');
+				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'A dependency is unavailable.');
 			},
 			left: () => ({ readers: readersLeft }),
 			entries: async ({ key }) => {

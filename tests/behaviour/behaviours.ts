@@ -8,7 +8,7 @@ import {
 } from 'flotilla';
 import { Callee, Front } from './contracts.ts';
 
-/** The app of this folder, in one of the ways to run it. */
+/** The app of this directory, in one of the ways to run it. */
 export interface World {
 	/** Makes a client outside of all services. */
 	client<C extends Contract>(contract: C, options?: { readonly principal?: Principal }): Client<C>;
@@ -30,7 +30,7 @@ export interface Behaviour {
 /** The behaviours that must be the same in one process, in several, and in a simulation. */
 export const behaviours: readonly Behaviour[] = [
 	{
-		name: 'a query is answered',
+		name: 'a query returns its result',
 		run: async (world) => {
 			const callee = world.client(Callee);
 			assert.deepEqual(await callee.echo({ text: 'hello, Wörld \u{1f30d}' }), {
@@ -46,7 +46,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'input that does not match is refused, and unknown fields are ignored',
+		name: 'input that does not match is rejected, and unknown fields are ignored',
 		run: async (world) => {
 			const callee = world.client(Callee);
 			const wrong = { text: 7 } as unknown as { text: string };
@@ -204,7 +204,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'a saga answers when it is told to, and compensates its steps when one is refused',
+		name: 'a saga returns when it is signalled, and compensates its steps when one is rejected',
 		run: async (world) => {
 			const front = world.client(Front);
 			const add = (key: string, values: number[]) =>
@@ -221,7 +221,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'a large value arrives completely, and a value above the limit is refused with a reason',
+		name: 'a large value arrives completely, and a value above the limit is rejected with a reason',
 		run: async (world) => {
 			const callee = world.client(Callee);
 			const text = 'ö'.repeat(400_000);
@@ -278,7 +278,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'a saga goes on after its process has died',
+		name: 'a saga resumes after its process has died',
 		kills: true,
 		run: async (world) => {
 			const front = world.client(Front);
@@ -298,7 +298,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'a command that was under way when its process died tells so, and its key settles it',
+		name: 'a command that was in flight when its process died reports that, and its key settles it',
 		kills: true,
 		run: async (world) => {
 			const callee = world.client(Callee);
@@ -321,7 +321,7 @@ async function rejects(
 	effect: string,
 ): Promise<FlotillaError> {
 	const error = (await result.then(
-		() => assert.fail(`it was answered instead of ${code}`),
+		() => assert.fail(`it succeeded instead of failing with ${code}`),
 		errorOf,
 	)) as FlotillaError;
 	assert.equal(error.code, code, error.message);

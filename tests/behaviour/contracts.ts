@@ -56,7 +56,10 @@ export const Front = contract('front', {
 		ask: {
 			output: z.object({ subject: z.string(), scopes: z.array(z.string()), peer: z.string() }),
 		},
-		askRejected: { input: z.object({ reason: z.string() }), output: z.object({ said: z.string() }) },
+		askRejected: {
+			input: z.object({ reason: z.string() }),
+			output: z.object({ said: z.string() }),
+		},
 		askSlow: {
 			input: z.object({ forMs: z.int(), timeoutMs: z.int() }),
 			output: z.object({ code: z.string() }),
@@ -72,7 +75,7 @@ export const Front = contract('front', {
 			input: z.object({ key: z.string(), values: z.array(z.int()), delayMs: z.int() }),
 		},
 		/**
-		 * A saga that adds values to the other one, then waits until it is told to end. Where a value is negative,
+		 * A saga that adds values to the other one, then waits for the signal to end. Where a value is negative,
 		 * it adds `100 + value` for each value that it had added.
 		 */
 		addAll: {
@@ -81,7 +84,7 @@ export const Front = contract('front', {
 			errors: { rejected: z.object({ value: z.int() }) },
 			timeoutMs: 60_000,
 		},
-		/** Tells the saga of this key to end. */
+		/** Signals the saga of this key to end. */
 		endAll: {
 			input: z.object({ key: z.string(), word: z.string() }),
 			errors: { notYet: z.object({ key: z.string() }) },

@@ -104,7 +104,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 
 	const stranger = (await member('a token that is another one')).client(Recommendations);
 	await assert.rejects(stranger.recommend({ sku: 'COF-002' }), { code: 'FLOTILLA_UNAVAILABLE' });
-	await third.says(/refused: FLOTILLA_UNAUTHENTICATED/);
+	await third.says(/rejected: FLOTILLA_UNAUTHENTICATED/);
 	for (const service of ['recommendations@1', 'orders@1']) {
 		const [address] = fileRegistry(registry).instancesOf(service);
 		assert.match(await responseToNonsense(address?.port ?? 0), /FLOTILLA_FRAME_MALFORMED/);

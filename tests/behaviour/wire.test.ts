@@ -18,7 +18,7 @@ const token = 'the token of this test fleet';
 const hasPython = spawnSync('python3', ['--version']).status === 0;
 const skip = !hasPython && 'there is no python3 here, so the client of the page is not run';
 
-test('the client of the page calls a service in a process of its own', { skip }, async () => {
+test('the client of the page calls a service in a separate process', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const ask = await openClient(opened);
 
@@ -45,7 +45,7 @@ type Ask = (token: string, address: string, input: object, key?: string) => Prom
 
 /**
  * Starts a process with a service, and runs the client from docs/reference/wire.md as a separate
- * program.
+ * script.
  */
 async function openClient(opened: AsyncDisposableStack): Promise<Ask> {
 	const directory = await mkdtemp(join(tmpdir(), 'wire-'));

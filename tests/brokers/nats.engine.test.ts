@@ -33,7 +33,7 @@ async function assertPassed(site: Site, fleet: Fleet, steps: number): Promise<vo
 }
 
 describe('NATS JetStream', { skip, concurrency: 3 }, () => {
-	test('events wait for a server that is silent for 30 s, and no key is parked', async () => {
+	test('events wait for a server that is silent for 30 s, and no key fails', async () => {
 		await using site = await new Site().start();
 		await using fleet = await site.run();
 		await site.publish(messages(0, 1));
@@ -180,7 +180,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 			await site.publish([...poison, { ...scanned('a', 9), type: 'other' }, ...messages(0, 2)]);
 			await site.visit(async (manager) => {
 				const socket = connect(Number(site.port), '127.0.0.1').resume();
-				// A header that the server stores and the client refuses to parse.
+				// A header that the server stores and the client cannot parse.
 				const head = 'NATS/1.0\r\nno name: x\r\n\r\n';
 				socket.end(
 					`CONNECT {"headers":true,"auth_token":"the token of the test"}\r\nHPUB carrier.scans ${head.length} ${head.length}\r\n${head}\r\n`,

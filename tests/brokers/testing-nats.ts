@@ -85,7 +85,7 @@ export class Site implements AsyncDisposable {
 		return this.logs.filter((record) => pattern.test(JSON.stringify(record)));
 	}
 
-	/** Acts as another system, on a connection of its own. */
+	/** Acts as another system, on a separate connection. */
 	async visit<T>(work: (manager: JetStreamManager) => Promise<T>): Promise<T> {
 		const connection = await connect({ servers: `127.0.0.1:${this.port}`, token });
 		try {

@@ -1,5 +1,5 @@
 import { after, before, suite, test } from 'node:test';
-import { type ApiPage, onResponse, choose, openApiPage, send, titled } from './testing-api-page.ts';
+import { type ApiPage, choose, onResponse, openApiPage, send, titled } from './testing-api-page.ts';
 import { colourSchemes, noBrowser, viewports } from './testing-browser.ts';
 
 suite('the API page is accessible in all colours and sizes', { skip: noBrowser }, () => {

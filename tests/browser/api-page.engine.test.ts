@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { after, before, suite, test } from 'node:test';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
-import { type ApiPage, onResponse, choose, openApiPage, send, titled } from './testing-api-page.ts';
+import { type ApiPage, choose, onResponse, openApiPage, send, titled } from './testing-api-page.ts';
 import { noBrowser } from './testing-browser.ts';
 
 suite('the page of the interface', { skip: noBrowser }, () => {
@@ -157,7 +157,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		assert.match(await page.locator('.events li').first().innerText(), /^2\s[\s\S]*"cancelled"/);
 	});
 
-	test('invalid fields have a message, and refusals name their fields', async () => {
+	test('invalid fields have a message, and rejections name their fields', async () => {
 		await using tab = await api.open();
 		const { page } = tab;
 		await titled(page, 'shop');
@@ -185,7 +185,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		const problem = page.locator('.problem');
 		await problem.locator('li', { hasText: '/email' }).waitFor();
 		await problem.locator('li', { hasText: '/password' }).waitFor();
-		await tab.picture('refused');
+		await tab.picture('rejected');
 		await tab.checkAccessible();
 		await page.getByRole('button', { name: 'Example again' }).click();
 		assert.equal(JSON.parse(await body.inputValue()).email, 'ada@example.com');

@@ -138,7 +138,7 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await tab.page.getByRole('status').filter({ hasText: 'Your order is cancelled' }).waitFor();
 	});
 
-	test('when the answer is lost and the page is loaded again, there is one order', async () => {
+	test('when the response is lost and the page is loaded again, there is one order', async () => {
 		await using tab = await browser.open(shop.url, { losesRequests: true });
 		const { page } = tab;
 		const visit = new Visit(page);
@@ -156,12 +156,12 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await page.getByRole('button', { name: 'Place order' }).dblclick();
 		await visit.heading('Did your order arrive?');
 		await visit.sees('Asking again is safe');
-		// The page asks again by itself, once it has a token. That answer is lost, too.
+		// The page retries by itself, once it has a token. That response is lost, too.
 		const isLost = page.waitForEvent('requestfailed', (one) => one.url().endsWith('/v1/orders'));
 		await page.reload();
 		await visit.heading('Did your order arrive?');
 		await isLost;
-		// Otherwise the old page may get the answer while the new one loads, and empty the basket.
+		// Otherwise the old page may get the response while the new one loads, and empty the basket.
 		await page.goto('about:blank');
 		await page.unroute('**/v1/orders');
 		await page.goto(`${shop.url}/basket`);
@@ -190,7 +190,7 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await page.route('**/v1/orders', async (route) => {
 			if (!isHeld) return route.continue();
 			await route.fetch();
-			// Never answered, because the page reloads first.
+			// Never gets a response, because the page reloads first.
 			isHeld = false;
 			reached.resolve();
 		});
@@ -376,8 +376,8 @@ suite('the storefront', { skip: noBrowser }, () => {
 	});
 });
 
-suite('the storefront and a shop that goes away', { skip: noBrowser }, () => {
-	test('an order page goes on by itself after the shop was restarted', async () => {
+suite('the storefront and a shop that becomes unavailable', { skip: noBrowser }, () => {
+	test('an order page resumes by itself after the shop was restarted', async () => {
 		await using shop = await openTestedShop();
 		await using browser = await openBrowser();
 		await using tab = await browser.open(shop.url, { losesRequests: true });
@@ -405,7 +405,7 @@ suite('the storefront and a shop that goes away', { skip: noBrowser }, () => {
 		await visit.sees('Your order is cancelled');
 	});
 
-	test('the basket is kept while the shop is away, and can be ordered when it is back', async () => {
+	test('the basket is kept while the shop is unavailable, and can be ordered when it is back', async () => {
 		await using shop = await openTestedShop();
 		await using browser = await openBrowser();
 		await using tab = await browser.open(shop.url, { losesRequests: true });
@@ -418,13 +418,13 @@ suite('the storefront and a shop that goes away', { skip: noBrowser }, () => {
 		await page.getByRole('searchbox').fill('lamp');
 		await visit.sees('The shop cannot be reached.');
 		await page.getByRole('link', { name: 'Basket 1', exact: true }).click();
-		await visit.sees('You can order as soon as the shop answers.');
+		await visit.sees('You can order as soon as the shop responds.');
 		// Clicking the disabled button has no effect.
 		await page.getByRole('button', { name: 'Place order' }).click({ force: true });
 		await visit.heading('Basket');
 		await shop.reopen();
 		await page
-			.getByText('You can order as soon as the shop answers.')
+			.getByText('You can order as soon as the shop responds.')
 			.waitFor({ state: 'detached', timeout: 30_000 });
 		await visit.press('Place order');
 		await visit.sees('Your order is confirmed');

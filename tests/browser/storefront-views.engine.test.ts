@@ -99,7 +99,7 @@ async function walk(
 	await visit.link('Operator');
 	await page.getByLabel('Token').fill('wrong');
 	await visit.press('Show sales');
-	await visit.sees('The shop refused this token.');
+	await visit.sees('The shop rejected this token.');
 	await page.getByLabel('Token').fill(shop.operatorToken);
 	await visit.press('Show sales');
 	await visit.sees('€65.80');

@@ -10,7 +10,7 @@
  *     });
  *
  * A tab fails its test when the page asks any other origin for something, logs an error, or breaks
- * the Content-Security-Policy. With FLOTILLA_SCREENSHOTS=FOLDER `tab.picture(name)` leaves a picture.
+ * the Content-Security-Policy. With FLOTILLA_SCREENSHOTS=DIRECTORY `tab.picture(name)` saves a screenshot.
  *
  * @module
  */
@@ -48,9 +48,9 @@ export const viewports = {
 export const colourSchemes = ['light', 'dark'] as const;
 
 export interface TabOptions {
-	/** `viewports.desktop` when absent. */
+	/** Default: `viewports.desktop`. */
 	readonly viewport?: { readonly width: number; readonly height: number };
-	/** `light` when absent. */
+	/** Default: `light`. */
 	readonly colourScheme?: (typeof colourSchemes)[number];
 	/** Whether the clipboard may be used. */
 	readonly clipboard?: boolean;
@@ -65,7 +65,7 @@ export interface Tab extends AsyncDisposable {
 	checkAccessible(): Promise<void>;
 	/** Fails if the page is wider than its window. */
 	checkFits(): Promise<void>;
-	/** Saves a screenshot as NAME.png, if FLOTILLA_SCREENSHOTS names a folder. */
+	/** Saves a screenshot as NAME.png, if FLOTILLA_SCREENSHOTS names a directory. */
 	picture(name: string): Promise<void>;
 	/** Fails if the page has logged any error. Closing the tab does the same. */
 	checkPeace(): void;
@@ -102,7 +102,7 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 		viewport,
 		colorScheme: colourScheme,
 		reducedMotion: 'reduce',
-		// The certificates of tests come from an authority of their own.
+		// The certificates of tests come from a private authority.
 		ignoreHTTPSErrors: true,
 		serviceWorkers: 'block',
 		permissions: clipboard ? ['clipboard-read', 'clipboard-write'] : [],

@@ -6,7 +6,7 @@ import { Orders, Users } from '@shop/contracts';
 import { type HttpClient, httpClient } from 'flotilla/client';
 import type { Page } from 'playwright-core';
 
-/** The real shop on SQLite, with a temporary data folder. */
+/** The real shop on SQLite, with a temporary data directory. */
 export interface TestedShop extends AsyncDisposable {
 	readonly url: string;
 	readonly operatorToken: string;

@@ -51,7 +51,7 @@ test('a client has exactly the operations with a route', () => {
 	assert.equal(notes.internal, undefined);
 });
 
-test('answers come in the output form of their schema', async () => {
+test('results come in the output form of their schema', async () => {
 	await notes.write({ id: 'a/b', text: 'hello' });
 	const note = await notes.get({ id: 'a/b' });
 	assert.equal(note.text, 'hello');
@@ -60,7 +60,7 @@ test('answers come in the output form of their schema', async () => {
 	assert.equal(await notes.forget({ id: 'a/b' }), undefined);
 });
 
-test('declared errors are answers, with their data in its output form', async () => {
+test('declared errors are results, with their data in its output form', async () => {
 	const missing = await notes.try.get({ id: 'none' });
 	assert.ok(!missing.ok && missing.error.code === 'notFound' && missing.error.data.id === 'none');
 	const burnt = await notes.try.get({ id: 'burnt' });
@@ -69,7 +69,7 @@ test('declared errors are answers, with their data in its output form', async ()
 });
 
 test('errors are the same over HTTP and within the fleet', async () => {
-	await assert.rejects(notes.write({ id: 'a', text: 'far too long a text' }), (error) => {
+	await assert.rejects(notes.write({ id: 'a', text: 'far too long a note' }), (error) => {
 		assert.ok(isFlotillaError(error, 'FLOTILLA_INPUT_INVALID'));
 		assert.equal(error.effect, 'none');
 		const [issue] = error.details.issues as { path: string }[];
@@ -110,7 +110,7 @@ test('a command whose response was lost is retried under its key, and takes effe
 	assert.equal(next.writes, first.writes + 1);
 });
 
-test('when all tries were in vain the effect is unknown, of a query none', async () => {
+test('when all attempts fail, the effect of a command is unknown, and a query has none', async () => {
 	await using proxy = await cuttingProxy(api.address.port, { responsesCut: 100 });
 	const impatient = clientOf(proxy.url, { attemptsMax: 2 });
 	const unknown = { code: 'FLOTILLA_CONNECTION_LOST', effect: 'unknown' };
@@ -119,7 +119,7 @@ test('when all tries were in vain the effect is unknown, of a query none', async
 	await assert.rejects(impatient.find({}), { code: 'FLOTILLA_CONNECTION_LOST', effect: 'none' });
 });
 
-test('a refusal after an attempt of unknown effect does not claim that nothing took effect', async () => {
+test('a rejection after an attempt of unknown effect does not claim that nothing took effect', async () => {
 	let attempts = 0;
 	const client = httpClient(Notes, {
 		baseUrl: api.url,
@@ -134,7 +134,7 @@ test('a refusal after an attempt of unknown effect does not claim that nothing t
 	});
 });
 
-test('a client over its rate is told so, and does not try again by itself', async () => {
+test('a client over its rate gets an error that says so, and does not retry by itself', async () => {
 	const rates = [{ by: 'address', requests: 1, perSeconds: 3_600 }] as const;
 	await using limited = await gateway(fleet, { port: 0, docs: false, rates });
 	let sent = 0;
@@ -167,7 +167,7 @@ test('responses of a proxy are not mistaken for those of the gateway', async () 
 	await assert.rejects(client.count({ to: 1 })[Symbol.asyncIterator]().next(), external('none'));
 });
 
-test('an answer that the contract does not know says so, and not that it took effect', async () => {
+test('a response that does not match the contract is reported as such, and not as having taken effect', async () => {
 	await using other = await externalServer((_, response) => {
 		response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
 	});

@@ -65,7 +65,7 @@ test('responses that were recorded before a deployment are returned as they were
 		await using fleet = await run(old.shop, { dataDir, logLevel });
 		const client = fleet.client(old.Orders);
 		await client.place({ id: 'a' }, keys('placed'));
-		await client.try.place({ id: 'none' }, keys('refused'));
+		await client.try.place({ id: 'none' }, keys('rejected'));
 		await client.note({ id: 'a' }, keys('noted'));
 	}
 	const next = version(after);
@@ -91,7 +91,7 @@ test('responses that were recorded before a deployment are returned as they were
 		for (const client of clients) {
 			const order = await client.place({ id: 'a' }, keys('placed'));
 			assert.equal(order.id, 'a');
-			const rejected = await client.try.place({ id: 'none' }, keys('refused'));
+			const rejected = await client.try.place({ id: 'none' }, keys('rejected'));
 			assert.deepEqual(!rejected.ok && [rejected.error.code, rejected.error.data], [
 				'soldOut',
 				{ sku: 'tea' },
@@ -114,7 +114,7 @@ test('responses that were recorded before a deployment are returned as they were
 			`{"id":"a","at":"${AT}"}`,
 		]);
 		assert.deepEqual(await post('/v1/notes', 'a', 'noted'), [204, 'true', '']);
-		const [status, isReplay, problem] = await post('/v1/orders', 'none', 'refused');
+		const [status, isReplay, problem] = await post('/v1/orders', 'none', 'rejected');
 		assert.deepEqual([status, isReplay], [409, 'true']);
 		assert.deepEqual(JSON.parse(String(problem)).data, { sku: 'tea' });
 	}

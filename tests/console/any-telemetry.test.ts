@@ -14,7 +14,7 @@ import { decodeJson, encode } from '../../packages/opentelemetry/src/otlp/codec.
 import { logBody, runStock, scratch } from '../telemetry/testing-telemetry.ts';
 import { fields, number, otlpRequest, text } from './testing-any-telemetry.ts';
 
-/** A collector with its console, as in the data folder of an app. */
+/** A collector with its console, as in the data directory of an app. */
 async function openObserved() {
 	const opened = new AsyncDisposableStack();
 	const { path } = opened.use(scratch());

@@ -118,7 +118,7 @@ test('a process that is unreachable hides no other, and is reported', async () =
 		join(moved, 'operations.json'),
 		JSON.stringify({ url: 'http://127.0.0.1:2', token: '', processId: 0 }),
 	);
-	// The same folder twice answers like two instances on one database.
+	// Listing the same directory twice behaves like two instances on one database.
 	app.directories.push(moved, app.data);
 	const { readers } = await found(
 		() => app.api.work({}),
@@ -165,7 +165,7 @@ test('the commands find the console, and lead from a failed trace to its log lin
 	assert.match(stderr, /Set FLOTILLA_TOKEN/);
 });
 
-test('the failures of a saga are logged in its own trace, also those of later tries', async () => {
+test('the failures of a saga are logged in its own trace, also those of later attempts', async () => {
 	await using app = await troubledApp();
 	await app.plan({ guest: 'ada' });
 	await app.plan({ guest: 'bob' });

@@ -41,7 +41,7 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 	};
 
 	await t.test(
-		'Work shows a lock with its waiter, a transaction in doubt, and a member that is away',
+		'Work shows a lock with its waiter, a transaction in doubt, and a member that is unavailable',
 		async () => {
 			await using opened = new AsyncDisposableStack();
 			const members = await freeAddresses(['a', 'b', 'c']);

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { limits } from '../../packages/opentelemetry/src/limits.ts';
 
-/** A text that a limit cuts in the middle of a surrogate pair. */
+/** A string that a limit cuts in the middle of a surrogate pair. */
 const cutInPair = (length: number): string => `${'x'.repeat(length - 1)}😀`;
 
 export const text: fc.Arbitrary<string> = fc.oneof(

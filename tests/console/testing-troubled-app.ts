@@ -104,7 +104,7 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 	});
 }
 
-/** Asks until the answer has what is looked for. */
+/** Polls until the result contains what the test expects. */
 export async function found<Result, Found>(
 	ask: () => Promise<Result>,
 	find: (result: Result) => Found | undefined | false,

@@ -36,7 +36,7 @@ test('the shop loses no acknowledged order when each of its processes is killed 
 	});
 	const token = await client.signUp();
 
-	// Every eighth decided order kills a process, while the other three orders are under way.
+	// Every eighth decided order kills a process, while the other three orders are in progress.
 	const acknowledged = new Map<string, string>();
 	const enough = 8 * (victims.length + 1);
 	const keepOrdering = async (sku: string): Promise<void> => {

@@ -5,7 +5,7 @@
  * COMMIT of node:sqlite is synchronous, so only another thread can act during it. A word in shared
  * memory contains the state of the main thread. The worker may kill the process only after it has
  * changed the word from `inside` to `killing`. If the main thread leaves COMMIT and finds
- * `killing`, it waits for its death instead of continuing. If COMMIT ends first, the worker tries
+ * `killing`, it waits for its death instead of continuing. If COMMIT ends first, the worker waits for
  * the next one.
  */
 import { DatabaseSync, type StatementSync } from 'node:sqlite';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { type Order, type OrderPlan, planOrder, scarceStock, skus } from './order-plan.ts';
-import { type Reply, PersistentClient } from './persistent-client.ts';
+import { PersistentClient, type Reply } from './persistent-client.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { ShopProcess } from './shop-process.ts';
 
@@ -223,7 +223,7 @@ class KillTest {
 		learn(promised, order);
 		if (!plan.again) return;
 		const repeated: Order = await this.#client.want(201, '/v1/orders', request);
-		assert.equal(repeated.id, order.id, 'a repeated idempotency key answers the same order');
+		assert.equal(repeated.id, order.id, 'a repeated idempotency key returns the same order');
 		learn(promised, repeated);
 	}
 

@@ -83,7 +83,7 @@ export class MemberProcesses implements AsyncDisposable {
 		for (const [ends, link] of this.#links) if (ends.includes(member)) link.cut(isCut);
 	}
 
-	/** The kernel refuses every further write of the process to a file. */
+	/** The kernel rejects every further write of the process to a file. */
 	fillDisk(member: string): void {
 		execFileSync('prlimit', [`--pid=${this.#children.get(member)?.pid}`, '--fsize=0:']);
 	}

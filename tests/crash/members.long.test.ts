@@ -19,7 +19,7 @@ class Load implements AsyncDisposable {
 	#isOver = false;
 
 	add(member: string, client: Client<typeof Registers>): void {
-		// A reader of its own still asks a deposed leader while the writer waits.
+		// A separate reader still asks a deposed leader while the writer waits.
 		const repeat = async (kind: 'append' | 'get'): Promise<void> => {
 			for (; !this.#isOver; await sleep(100)) {
 				const isDone = await this.#call(client, kind, this.#key);

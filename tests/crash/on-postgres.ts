@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
 
-/** Defines a test with schemas of its own for these services, and drops them afterwards. Skips it without a server. */
+/** Defines a test with its own schemas for these services, and drops them afterwards. Skips it without a server. */
 export function testOnPostgres(
 	name: string,
 	services: readonly string[],

@@ -37,7 +37,7 @@ export class PersistentClient {
 			const response = await this.#once(path, request).catch(() => undefined);
 			if (response !== undefined && response.status < 500) return response;
 			if (this.stopped || performance.now() > deadline) {
-				throw new Error(`${path} was not answered: ${JSON.stringify(response)}`);
+				throw new Error(`${path} got no response: ${JSON.stringify(response)}`);
 			}
 			this.retries++;
 			await wait(30 + Math.random() * 120);
@@ -48,7 +48,7 @@ export class PersistentClient {
 	async want(status: number, path: string, request: Request = {}): Promise<Reply['body']> {
 		const response = await this.ask(path, request);
 		if (response.status === status) return response.body;
-		throw new Error(`${path} answered ${response.status}: ${JSON.stringify(response.body)}`);
+		throw new Error(`${path} returned ${response.status}: ${JSON.stringify(response.body)}`);
 	}
 
 	/** Registers a customer of the shop. @returns Her token. */

@@ -28,7 +28,8 @@ export async function scoresTest(
 	for (const share of shares) assert.equal(await scoreUntil(options, share), 'SIGKILL');
 	const last = [scoreUntil({ ...options, version: 2 }, Infinity)];
 	// On a server, the old version runs beside the new one.
-	if (database) last.push(scoreUntil({ ...options, dataDir: join(directory.path, 'old') }, Infinity));
+	if (database)
+		last.push(scoreUntil({ ...options, dataDir: join(directory.path, 'old') }, Infinity));
 	for (const code of await Promise.all(last)) assert.equal(code, 0);
 }
 

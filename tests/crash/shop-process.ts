@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 const script = fileURLToPath(new URL('../../examples/shop/app/src/main.ts', import.meta.url));
 const killer = fileURLToPath(new URL('./kill-inside-commit.ts', import.meta.url));
 
-/** The shop in a process of its own. The test uses only its command line and its port. */
+/** The shop in a separate process. The test uses only its command line and its port. */
 export class ShopProcess {
 	readonly url: string;
 	readonly #child: ChildProcess;

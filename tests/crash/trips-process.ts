@@ -1,4 +1,4 @@
-// Books trips as sagas in this process, all at once, and insists on an answer to each. Its argument has the options
+// Books trips as sagas in this process, all at once, and retries until each has a result. Its argument has the options
 // as JSON. A later process books the same ones, under the same keys.
 import { postgres } from '@flotilla/postgres';
 import { run } from 'flotilla/run';

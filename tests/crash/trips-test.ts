@@ -14,7 +14,7 @@ export interface TripsOptions {
 	readonly database?: { readonly url: string; readonly prefix: string };
 }
 
-/** The ids of trips in the end: those that were answered, and those of the rows of each service. */
+/** The ids of trips in the end: those that were acknowledged, and those of the rows of each service. */
 export interface TripsReport {
 	readonly booked: readonly string[];
 	readonly recorded: readonly string[];
@@ -25,8 +25,8 @@ export interface TripsReport {
 const main = fileURLToPath(new URL('./trips-process.ts', import.meta.url));
 
 /**
- * Kills a process again and again while it books trips as sagas, each time after some more answers. In the end, every
- * trip has an answer, and the rows of all services agree with the answers. On a database server, another process books
+ * Kills a process again and again while it books trips as sagas, each time after some more results. In the end, every
+ * trip has a result, and the rows of all services agree with the results. On a database server, another process books
  * the same trips all the time, and takes over those that the killed one had begun.
  */
 export async function tripsTest(options: Omit<TripsOptions, 'dataDir'>): Promise<void> {
@@ -58,7 +58,7 @@ function agree(report: TripsReport | undefined, trips: number): void {
 	);
 }
 
-/** Runs a process until it has this many answers, then kills it. Returns the report of one that ends by itself. */
+/** Runs a process until it has this many results, then kills it. Returns the report of one that ends by itself. */
 async function bookUntil(options: TripsOptions, results: number): Promise<TripsReport | undefined> {
 	const child = fork(main, [JSON.stringify(options)], { stdio: 'inherit' });
 	let report: TripsReport | undefined;

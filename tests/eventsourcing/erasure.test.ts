@@ -38,8 +38,8 @@ test('an erasure leaves no byte of a name or its key in the files or the logs of
 	};
 	const ada = { person: 'ada', name: 'Augusta Lovelace' };
 	const sign = (idempotencyKey: string) => members.sign({ id: 'a', ...ada }, { idempotencyKey });
-	await sign('answered');
-	await assert.rejects(sign('refused'), { code: 'taken', data: { name: ada.name } });
+	await sign('succeeded');
+	await assert.rejects(sign('rejected'), { code: 'taken', data: { name: ada.name } });
 	await members.sign({ id: 'long', person: 'ada', name: ada.name.repeat(1_000) });
 	await members.sign({ id: 'poison', ...ada });
 	await members.stamp({ id: 'a', times: 100 });
@@ -67,8 +67,8 @@ test('an erasure leaves no byte of a name or its key in the files or the logs of
 	assert.doesNotMatch(JSON.stringify(lines), /Lovelace/);
 	assert.deepEqual(await members.card({ id: 'a' }), { points: 101, version: 101, worth: 1 });
 	assert.equal((await members.card({ id: 'c7' })).name, 'Charles');
-	await assert.rejects(sign('answered'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'done' });
-	await assert.rejects(sign('refused'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'none' });
+	await assert.rejects(sign('succeeded'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'done' });
+	await assert.rejects(sign('rejected'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'none' });
 });
 
 test('a subscriber of personal fields must handle their erasure', async () => {

@@ -148,20 +148,20 @@ function rejected(code: number, details: RegExp) {
 	};
 }
 
-test('values of every kind travel through a foreign client and back', async () => {
+test('values of every kind travel through a third-party client and back', async () => {
 	assert.deepEqual(await client.call(`${SERVICE}/Echo`, all), all);
 	const text = { ...all, either: 'text', maybe: '' };
 	assert.deepEqual(await client.call(`${SERVICE}/Echo`, text), text);
 });
 
-test('a forgotten field is refused, never taken for 0 or false', async () => {
+test('a forgotten field is rejected, never taken for 0 or false', async () => {
 	for (const name of ['text', 'flag', 'small', 'large', 'real', 'color', 'part', 'either']) {
 		const { [name as 'text']: _, ...rest } = all;
 		await assert.rejects(client.call(`${SERVICE}/Echo`, rest), rejected(3, new RegExp(name)));
 	}
 });
 
-test('an unknown field is refused, also where a message takes any value', async () => {
+test('an unknown field is rejected, also where a message takes any value', async () => {
 	const typo = { ...all, either: { a: null, b: 1 } };
 	await assert.rejects(client.call(`${SERVICE}/Echo`, typo), rejected(3, /either\/b/));
 });
@@ -213,7 +213,7 @@ test('an internal operation is no method', async () => {
 	assert.throws(() => client.stream(`${SERVICE}/Inside`, {}), /no method/);
 });
 
-/** Sends bytes as the body of a request of gRPC. Returns the first headers, which have the status of a refusal. */
+/** Sends bytes as the body of a gRPC request. Returns the first headers, which have the status of a rejection. */
 async function headersOf(method: string, body: Uint8Array): Promise<Record<string, string>> {
 	const session = connect(server.url);
 	const sent = session.request({
@@ -233,7 +233,7 @@ function framed(message: Uint8Array, isCompressed = false): Buffer {
 	return Buffer.concat([head, message]);
 }
 
-test('malformed messages are refused', async () => {
+test('malformed messages are rejected', async () => {
 	const empty = framed(Buffer.alloc(0));
 	for (const [name, method, body, status] of [
 		['compressed', 'Find', framed(gzipSync('x'), true), '12'],
@@ -328,7 +328,7 @@ test('the same methods take JSON, as Connect sends it', async () => {
 	}
 });
 
-test('health tells of each service, and of a gateway that closes', async () => {
+test('health reports each service, and a gateway that is closing', async () => {
 	const own = await gateway(fleet, { port: 0, docs: false, grpc: true });
 	const { host } = new URL(own.url);
 	const health = new Client(host, credentials.createInsecure());
@@ -351,7 +351,7 @@ test('health tells of each service, and of a gateway that closes', async () => {
 		':path': path,
 		'content-type': 'application/grpc',
 	});
-	// The answer to a ping tells that the request has begun.
+	// The response to a ping shows that the request has begun.
 	await new Promise<void>((resolve) => session.ping(() => resolve()));
 	const closed = own.close();
 	late.end(framed(Buffer.alloc(0)));
@@ -360,7 +360,7 @@ test('health tells of each service, and of a gateway that closes', async () => {
 	await closed;
 });
 
-test('a forgotten field is refused by every operation of the shop', async () => {
+test('a forgotten field is rejected by every operation of the shop', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'grpc-shop-'));
 	opened.defer(() => rm(dataDir, { recursive: true }));
 	await using running = await run(shop, { dataDir, logLevel: 'error' });

@@ -47,11 +47,14 @@ const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Prom
 
 	async 'an error has its code and its effect'(call) {
 		assert.deepEqual(await call('find', { id: 'missing' }), rejection('notFound'));
-		assert.deepEqual(await call('find', { id: 'x'.repeat(21) }), rejection('FLOTILLA_INPUT_INVALID'));
+		assert.deepEqual(
+			await call('find', { id: 'x'.repeat(21) }),
+			rejection('FLOTILLA_INPUT_INVALID'),
+		);
 		assert.equal((await call('broken', {})).code, 'FLOTILLA_HANDLER_FAILED');
 	},
 
-	async 'a text that no database can hold never reaches a handler'(call) {
+	async 'a string that no database can hold never reaches a handler'(call) {
 		const { code = '' } = await call('start', { id: 'a\0b' }, ada());
 		assert.match(code, /^FLOTILLA_(?:INPUT_INVALID|REQUEST_MALFORMED)$/);
 	},
@@ -182,7 +185,7 @@ test('a rolling restart of the gateways under load over all protocols loses noth
 		}
 	}
 	for (let restarts = 0; restarts < 6; restarts++) {
-		// Clients of gRPC repeat a refused call only once, so no call may meet two restarts.
+		// gRPC clients retry a rejected call only once, so no call may meet two restarts.
 		await Promise.all(calls);
 		await gateways.shift()?.close();
 		gateways.push(await start());

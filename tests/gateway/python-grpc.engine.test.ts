@@ -27,7 +27,7 @@ const greeter = service(Greeter, () => ({
 	},
 }));
 
-/** Sends encoded messages: field 1 is a text of three letters. */
+/** Sends encoded messages: field 1 is a string of three letters. */
 const script = `
 import grpc, sys
 channel = grpc.insecure_channel(sys.argv[1])
@@ -46,7 +46,7 @@ for message, options in [(b'', {}), (ada * 200, {'compression': grpc.Compression
 const python = process.env.FLOTILLA_GRPCIO;
 const skip = python === undefined && 'python3-grpcio is missing: npm run engines -- grpcio';
 
-test('the client of gRPC in C, from Python, calls and is refused as others are', {
+test('the gRPC client in C, from Python, calls and is rejected like other clients', {
 	skip,
 }, async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'grpcio-'));

@@ -173,7 +173,7 @@ function rateStoreSuite(engine: Engine): void {
 		assert.equal(await served(both, 6), 6);
 		both.cable.cut();
 		assert.equal(await served(both, 64), 20);
-		assert.match(both.warnings[0]?.message ?? '', /^the rate store is away/);
+		assert.match(both.warnings[0]?.message ?? '', /^the rate store is unavailable/);
 		assert.ok(both.warnings.length <= 2, 'each gateway warns once a minute');
 		both.cable.isCut = false;
 		// Both have used up what they count alone, so only the server can allow the four that it has left.

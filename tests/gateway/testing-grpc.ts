@@ -67,7 +67,7 @@ export class ReflectingClient implements Disposable {
 		});
 	}
 
-	/** Calls a method that answers with many messages. */
+	/** Calls a method that responds with many messages. */
 	stream(name: string, input: JsonValue, headers: Readonly<Record<string, string>> = {}) {
 		const { path, encode, decode } = this.#method(name);
 		return this.#client.makeServerStreamRequest(

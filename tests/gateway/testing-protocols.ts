@@ -20,7 +20,7 @@ export interface CallOptions {
 	readonly signal?: AbortSignal;
 }
 
-/** Either the answer, or the error. */
+/** Either the result, or the error. */
 export interface Result {
 	readonly value?: Readonly<Record<string, unknown>>;
 	readonly code?: string;

@@ -1,9 +1,9 @@
-import { FlotillaError } from 'flotilla';
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gateway, gatewayLimitTable } from '@flotilla/gateway';
+import { FlotillaError } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { aggregate } from 'flotilla/event-sourcing';
 import { projection } from 'flotilla/projections';

@@ -1,4 +1,4 @@
-// Takes a lock, stops itself with SIGSTOP, and writes when it goes on: behind a fence, and without one.
+// Takes a lock, stops itself with SIGSTOP, and writes when it resumes: behind a fence, and without one.
 import { writeSync } from 'node:fs';
 import { optionsOf, startInstance } from './testing-instance.ts';
 import { retry } from './testing-servers.ts';

@@ -41,7 +41,7 @@ test('a returned transaction commits before its block releases the lock', async 
 	assert.deepEqual(await instance.notes(), ['written']);
 });
 
-test('invalid names and options are refused, and those at the bounds are not', async () => {
+test('invalid names and options are rejected, and those at the bounds are not', async () => {
 	await using instance = await startInstance();
 	await instance.act(async ({ lock, tx }) => {
 		for (const name of ['', 'x'.repeat(256), 'a\0', '\ud800', 7 as never]) {
@@ -66,13 +66,13 @@ test('invalid names and options are refused, and those at the bounds are not', a
 	});
 });
 
-test('a fence refuses a copy, a foreign lock and a released one, even if its error is ignored', async () => {
+test("a fence rejects a copy, another service's lock and a released one, even if its error is ignored", async () => {
 	await using instance = await startInstance();
 	await using other = await startInstance();
 	await instance.act(async ({ lock, tx }) => {
 		const held = await lock('a', patient);
 		await assert.rejects(instance.write('copy', { ...held, token: held.token + 1 }), /own 'lock'/);
-		await assert.rejects(other.write('foreign', held), /own 'lock'/);
+		await assert.rejects(other.write('external', held), /own 'lock'/);
 		await held.release();
 		assert.ok(held.signal.aborted);
 		const careless = tx(async (t) => {
@@ -84,7 +84,7 @@ test('a fence refuses a copy, a foreign lock and a released one, even if its err
 	assert.deepEqual(await instance.notes(), []);
 });
 
-test("a fence refuses a part of 'atomic', which would commit after the release", async () => {
+test("a fence rejects a part of 'atomic', which would commit after the release", async () => {
 	const Part = contract('part', { version: 1, commands: { act: {} } });
 	const Whole = contract('whole', { version: 1, commands: { act: {} } });
 	const part = service(Part, { migrations: [], uses: [locks] }, ({ lock, tx }) => ({
@@ -212,7 +212,7 @@ test('locks and elections need a database or a store', async () => {
 	);
 });
 
-test('a store with an invalid address is refused', () => {
+test('a store with an invalid address is rejected', () => {
 	for (const configure of [
 		() => etcd({ endpoints: [] }),
 		() => etcd({ endpoints: ['localhost:2379'] }),

@@ -17,7 +17,10 @@ async function book(
 		commands: { book: () => handler(tools) },
 	}));
 	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-locks-'));
-	await using fleet = await run(app('trips', [trips]), { dataDir: directory.path, logLevel: 'error' });
+	await using fleet = await run(app('trips', [trips]), {
+		dataDir: directory.path,
+		logLevel: 'error',
+	});
 	await fleet.client(Trips).book(undefined, { timeoutMs: 30_000 });
 }
 

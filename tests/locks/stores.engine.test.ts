@@ -15,7 +15,7 @@ import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { optionsOf, type Site, serversOf, startInstance } from './testing-instance.ts';
-import { engines, etcdCommand, retry, LockServer, linkTo } from './testing-servers.ts';
+import { engines, etcdCommand, LockServer, linkTo, retry } from './testing-servers.ts';
 
 const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
 const missing = 'needs its server and PostgreSQL: npm run test:all';

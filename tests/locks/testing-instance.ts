@@ -82,7 +82,7 @@ export async function startInstance(
 		fleet,
 		dataDir,
 		act,
-		/** Writes in a command of its own, behind a fence if it gets a lock. */
+		/** Writes in a separate command, behind a fence if it gets a lock. */
 		write: (note: string, held?: HeldLock) =>
 			act(({ tx }) =>
 				tx(async (t) => {

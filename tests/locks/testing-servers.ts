@@ -16,7 +16,7 @@ const { FLOTILLA_ETCD, FLOTILLA_REDIS_URL, FLOTILLA_ZOOKEEPER_JAR } = process.en
 export interface Engine {
 	readonly isInstalled: boolean;
 	readonly keepsLocks: boolean;
-	/** Runs in an empty folder. */
+	/** Runs in an empty directory. */
 	command(port: number): readonly string[];
 	store(port: number): LockStore;
 }
@@ -69,7 +69,7 @@ export class LockServer implements AsyncDisposable {
 	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-locks-'));
 	#process: ChildProcess | undefined;
 
-	/** Kills the server if it runs, starts it on the same data, and waits for its first answer. */
+	/** Kills the server if it runs, starts it on the same data, and waits for its first response. */
 	async start([executable = '', ...args]: readonly string[], store: LockStore): Promise<void> {
 		await this.#kill();
 		this.#process = spawn(executable, args, { cwd: this.directory, stdio: 'ignore' });

@@ -117,7 +117,7 @@ class Service extends Machine {
 		void this.member.register({ serves: [name], host: name, port: 1 });
 	}
 
-	/** Connects and calls. Returns the principal as the callee has it, or the code of the refusal. */
+	/** Connects and calls. Returns the principal as the callee has it, or the code of the rejection. */
 	call(
 		{ member: { plane: callee } }: Service,
 		operation: Operation,

@@ -168,7 +168,7 @@ test('an expired certificate opens no connection, from its process or to it', as
 	await assert.rejects(connected.where(), { code });
 });
 
-test('a proxy speaks mutual TLS for a plain program, in both directions', async () => {
+test('a proxy speaks mutual TLS for a plain HTTP app, in both directions', async () => {
 	await using mesh = await TestMesh.open();
 	await mesh.run('products');
 	const script = mesh.use(
@@ -232,7 +232,7 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	});
 });
 
-/** Starts a proxy, in front of a program if there is a port. Returns its URL for calls out. */
+/** Starts a proxy, in front of an app if there is a port. Returns its URL for outbound calls. */
 async function proxyIn(mesh: TestMesh, service: string, port?: number): Promise<string> {
 	const to = port === undefined ? undefined : { ...loopback, port };
 	const options = { ...(await mesh.joining(service)), to, listen: loopback, localPort: 0 };
@@ -245,7 +245,7 @@ async function processIn(mesh: TestMesh, listener: RequestListener): Promise<num
 	return (script.address() as AddressInfo).port;
 }
 
-test('only the gateway and a caller that vouches can name a user or a tenant to a program', async () => {
+test('only the gateway and a caller that vouches can name a user or a tenant to an external app', async () => {
 	await using mesh = await TestMesh.open();
 	const rules = [
 		{ from: 'orders', to: 'erp' },
@@ -272,13 +272,13 @@ test('only the gateway and a caller that vouches can name a user or a tenant to 
 	}
 });
 
-test('a proxy passes over instances whose proxy or program is down, and repeats nothing that arrived', async () => {
+test('a proxy skips instances whose proxy or app is down, and repeats nothing that arrived', async () => {
 	await using mesh = await TestMesh.open();
 	let calls = 0;
 	const port = await processIn(mesh, async (request, response) => {
 		calls++;
 		const body = await text(request);
-		// A program cannot pass for a proxy that has sent nothing.
+		// An app cannot pass for a proxy that has sent nothing.
 		if (body === 'lie') response.writeHead(503, { 'flotilla-unreachable': 'true' });
 		response.end(body);
 	});
@@ -353,6 +353,6 @@ test('one address cannot take all connections of a proxy', async () => {
 	await once(open(), 'close');
 	assert.ok(first.every(({ closed }) => !closed));
 	for (const socket of first) socket.destroy();
-	// The proxy calls itself, and so gets as far as the missing program.
+	// The proxy calls itself, and so gets as far as the missing app.
 	await until(async () => /ECONNREFUSED/.test(await (await fetch(`${localUrl}/erp/`)).text()));
 });

@@ -29,7 +29,7 @@ const { plane: replica } = await mesh.member('products');
 const forbidden = /"code":"FLOTILLA_FORBIDDEN"/;
 const ada = { subject: 'ada', issuer: 'shop', scopes: ['user'] };
 
-/** Sends one request with a good certificate. Returns the answer, or the refusal of the handshake. */
+/** Sends one request with a good certificate. Returns the response, or the error of the handshake. */
 async function ask(
 	{ tls, self }: Mesh,
 	handler: string,
@@ -86,7 +86,7 @@ test('orders cannot pass for another service, nor for the gateway', async () => 
 	);
 });
 
-test('the rule is checked before the input, and the metrics count the refusal', async () => {
+test('the rule is checked before the input, and the metrics count the denial', async () => {
 	assert.match(
 		await call({ input: 5 }, 'find'),
 		/No rule of the mesh allows orders to call products.find/,
@@ -174,7 +174,7 @@ test('no handler opens a service to the certificate of another', async () => {
 });
 
 test('a service cannot make up further names for itself', async () => {
-	// Each would be a reader in the log, and a caller for which the control plane refuses all reports of the emitter.
+	// Each would be a reader in the log, and a caller for which the control plane rejects all reports of the emitter.
 	const name = 'orders@1';
 	const log = { emitter: 'products@1', events: ['products@1/flashed'], version: 1, view: 'v' };
 	for (const handler of ['subscribe', 'log-hold']) {
@@ -194,7 +194,7 @@ const forged = {
 	context: { traceparent: '', principal: ada },
 };
 
-test('a subscriber refuses the events of an emitter that ignores a withdrawn rule', async () => {
+test('a subscriber rejects the events of an emitter that ignores a withdrawn rule', async () => {
 	await using own = await TestMesh.open();
 	const to = (await own.run('orders')).address as Address;
 	const { plane } = await own.member('products');
@@ -248,7 +248,7 @@ test('a removed process learns nothing more, and joins again with a new token', 
 	await assert.rejects(snapshots.next(), /was removed/);
 });
 
-test('no reason of an xDS client makes the control plane refuse reports', async () => {
+test('no reason of an xDS client makes the control plane reject reports', async () => {
 	const agent = await mesh.member('erp');
 	agent.nack('a\0b\ud83d');
 	await agent.register(null);
@@ -274,7 +274,7 @@ test('members of a consensus group speak only with certificates for their servic
 	await assert.rejects(network.request('b', 'report', ''), { code: 'FLOTILLA_FORBIDDEN' });
 });
 
-test('a caller refuses an instance whose certificate lacks the service', async () => {
+test('a caller rejects an instance whose certificate lacks the service', async () => {
 	const { address } = await impostor(payments, ['orders', 'orders@1']);
 	const caller = await mesh.run('gateway', {
 		transport: { registry: staticRegistry({ orders: [address] }) },

@@ -62,7 +62,7 @@ async function* ticks() {
 	for (;;) yield await sleep(20, { text: 'tick' });
 }
 
-/** `where` answers with the name of the process. The subscribers of orders add to `heard`. */
+/** `where` returns the name of the process. The subscribers of orders add to `heard`. */
 function appOf(name: string, heard: string[]) {
 	const products = service(Products, { migrations: [] }, ({ tx }) => ({
 		queries: { quote: who, reQuote: who, find: who, where: () => ({ text: name }), ticks },
@@ -149,7 +149,7 @@ export class TestMesh extends AsyncDisposableStack {
 		);
 	}
 
-	/** A good certificate without a program. */
+	/** A good certificate without a process. */
 	async member(...services: string[]) {
 		return this.use(
 			await joinMesh({ ...(await this.joining(...services)), services, host: this.host }),
@@ -175,7 +175,7 @@ export async function until<T>(find: () => T | Promise<T>): Promise<NonNullable<
 	throw new Error(`It never became true: ${find}`);
 }
 
-/** The text of an answer, or the code of an error. */
+/** The text of a result, or the code of an error. */
 export function outcome(call: Promise<{ readonly text: string }>): Promise<string> {
 	return call.then(
 		({ text }) => text,

@@ -13,7 +13,7 @@ def channel(service):
     return grpc.secure_channel(f"xds:///{service}", grpc.xds_channel_credentials())
 
 
-def answer(service, method):
+def call(service, method):
     try:
         return channel(service).unary_unary(f"/products.v1.Products/{method}")(b"", timeout=14)[2:].decode()
     except grpc.RpcError as error:
@@ -22,4 +22,4 @@ def answer(service, method):
 
 for line in sys.stdin:
     service, method, count = line.split()
-    print(json.dumps(collections.Counter(answer(service, method) for _ in range(int(count)))), flush=True)
+    print(json.dumps(collections.Counter(call(service, method) for _ in range(int(count)))), flush=True)

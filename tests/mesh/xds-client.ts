@@ -1,4 +1,4 @@
-// A client of grpc-js-xds. Reads `SERVICE METHOD COUNT` from each line, and prints how often each answer came.
+// A client of grpc-js-xds. Reads `SERVICE METHOD COUNT` from each line, and prints how often it got each result.
 import { createInterface } from 'node:readline';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { register, XdsChannelCredentials } from '@grpc/grpc-js-xds';

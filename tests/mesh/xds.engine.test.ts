@@ -20,7 +20,7 @@ const clients = [
 describe('xDS', { concurrency: true }, () => {
 	for (const [name, executable = '', script] of clients) {
 		const skip = executable === '' && 'python3-grpcio is missing: npm run engines -- grpcio';
-		test(`${name} balances, splits, moves, checks names, renews and tells a NACK`, {
+		test(`${name} balances, splits, moves, checks names, renews and reports a NACK`, {
 			skip,
 		}, async (t) => {
 			await using mesh = await TestMesh.open(60_000);
@@ -36,7 +36,7 @@ describe('xDS', { concurrency: true }, () => {
 				await work();
 				t.diagnostic(`${what}: ${Math.round(performance.now() - startMs)} ms`);
 			};
-			// A client without an answer would wait longer than its deadline.
+			// A client without a response would wait longer than its deadline.
 			await timed('unknown service', async () =>
 				assert.deepEqual(await ask('nothing Quote 1'), { UNAVAILABLE: 1 }),
 			);
@@ -83,7 +83,7 @@ describe('xDS', { concurrency: true }, () => {
 	}
 });
 
-test('an agent serves 1,000 streams, and refuses malformed ones', async () => {
+test('an agent serves 1,000 streams, and rejects malformed ones', async () => {
 	await using mesh = await TestMesh.open();
 	const joining = await mesh.joining('erp');
 	mesh.use(await meshAgent('erp', joining));

@@ -23,11 +23,11 @@ const reminders = 'every appointment has one reminder';
 const laterReminders = 'no reminder comes early';
 const trips = 'a trip is booked as a whole or not at all';
 const guidedTrips = 'a trip has a guide, or is compensated';
-const pausedTrips = 'an instance that stood still has lost its trips';
+const pausedTrips = 'an instance that was paused has lost its trips';
 const wallets = 'money in two databases agrees';
 const projections = 'every projection equals a replay of its logs';
-const pausedProjections = 'an instance that stood still applies no event again';
-const parkedKeys = 'no event overtakes a parked key';
+const pausedProjections = 'an instance that was paused applies no event again';
+const parkedKeys = 'no event overtakes a failed key';
 const newEvent = 'a new event arrives in any order of updates';
 const newEventInOrder = 'a new event keeps its order within one app';
 const transfers = 'transfers keep the total';
@@ -49,7 +49,7 @@ export const bank: readonly Mutant[] = [
 	...tenantBugs,
 	{
 		name: 'handler outside of the transaction',
-		story: 'The event is recorded as seen first, and handled in a transaction of its own.',
+		story: 'The event is recorded as seen first, and handled in a separate transaction.',
 		file: 'packages/flotilla/src/features/events/subscriber.ts',
 		changes: [
 			[
@@ -175,8 +175,8 @@ export const bank: readonly Mutant[] = [
 		simulations: [erasures],
 	},
 	{
-		name: 'answer recorded after its erasure',
-		story: 'Only the erasure removes recorded answers, although a command may end later.',
+		name: 'result recorded after its erasure',
+		story: 'Only the erasure removes recorded results, although a command may end later.',
 		file: 'packages/flotilla/src/features/events/mentions.ts',
 		changes: [['secret === erasedSecret', 'false']],
 		simulations: [erasures],
@@ -202,7 +202,7 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'retry without idempotency key',
-		story: 'Each try of a call is a call of its own, so each makes a key of its own.',
+		story: 'Each attempt of a call is a separate call, so each generates its own key.',
 		file: 'packages/flotilla/src/call/remote-call.ts',
 		changes: [
 			['? call.idempotencyKey :', '? call.idempotencyKey + Math.floor(Math.random() * 1e9) :'],
@@ -223,7 +223,7 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'key of a job not stable',
-		story: 'Each call of a job is a call of its own, so each gets a key of its own.',
+		story: 'Each call of a job is a separate call, so each gets its own key.',
 		file: 'packages/flotilla/src/features/jobs/feature.ts',
 		changes: [
 			[
@@ -335,7 +335,7 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'deadline ignored',
-		story: 'A call waits for its answer as long as it takes.',
+		story: 'A call waits for its response as long as it takes.',
 		file: 'packages/flotilla/src/call/call-pipeline.ts',
 		changes: [['		this.#caller.deadlines.add(this);\n', '']],
 		simulations: [foundAgain],
@@ -351,7 +351,7 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'order per key broken',
-		story: 'Each event gets a queue of its own, so that a slow one does not delay the next.',
+		story: 'Each event gets its own queue, so that a slow one does not delay the next.',
 		file: 'packages/flotilla/src/features/events/reader-queue.ts',
 		changes: [
 			[
@@ -362,8 +362,8 @@ export const bank: readonly Mutant[] = [
 		simulations: [choreography],
 	},
 	{
-		name: 'parked key overtaken',
-		story: 'A parked key has left the memory, so its next event begins a new queue like any other.',
+		name: 'failed key overtaken',
+		story: 'A failed key has left the memory, so its next event begins a new queue like any other.',
 		file: 'packages/flotilla/src/features/events/reader-queue.ts',
 		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
 		simulations: [parkedKeys],
@@ -377,7 +377,8 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'new event overtaken in a rollout',
-		story: 'The subscriber gets a new event after its update, so the key can go on meanwhile.',
+		story:
+			'The subscriber gets a new event after its update, so the key can continue in the meantime.',
 		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
 		changes: [['expected.length > 0', 'false']],
 		simulations: [newEventInOrder],
@@ -425,12 +426,12 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'gap where catching up meets live',
-		story: 'A stream that has replayed the log goes on with the events from now on.',
+		story: 'A stream that has replayed the log continues with the events from now on.',
 		file: 'packages/flotilla/src/features/event-streaming/event-stream.ts',
 		changes: [
 			[
 				'		isLive = after === page.head;',
-				"const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileUnavailable(parts, () => log.position({ place: latest }));",
+				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileUnavailable(parts, () => log.position({ place: latest }));',
 			],
 		],
 		simulations: [projections],
@@ -469,7 +470,9 @@ export const bank: readonly Mutant[] = [
 		file: 'examples/shop/products/src/service.ts',
 		changes: [
 			[
+				// Stored spelling
 				'					if (await reserve(t, orderId, lines)) t.emit.stockReserved({ orderId, userId, total });\n					else t.emit.stockRefused({ orderId });',
+				// Stored spelling
 				'					t.emit.stockReserved({ orderId, userId, total });\n					if (!(await reserve(t, orderId, lines))) t.emit.stockRefused({ orderId });',
 			],
 		],
@@ -489,7 +492,7 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'late news overwrites a cancellation',
-		story: 'An order that was paid is confirmed, whatever had become of it meanwhile.',
+		story: 'An order that was paid is confirmed, whatever had become of it in the meantime.',
 		file: 'examples/shop/orders/src/status.ts',
 		changes: [
 			[
@@ -599,7 +602,7 @@ export const bank: readonly Mutant[] = [
 		simulations: [fleet],
 	},
 	{
-		name: 'the last pieces are refused',
+		name: 'the last pieces are rejected',
 		story: 'Somebody wanted to keep one piece for the shop window.',
 		file: 'examples/shop/products/src/stock.ts',
 		changes: [
@@ -699,7 +702,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a planned stop cuts calls in progress',
 		story:
-			'A process that is told to stop closes its connections first, so that nothing new arrives.',
+			'A process that is asked to stop closes its connections first, so that nothing new arrives.',
 		file: 'packages/flotilla/src/run/running-fleet.ts',
 		changes: [['		await this.#peers.drain();\n', '		this.#peers.close();\n']],
 		simulations: [replacement],
@@ -725,13 +728,13 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'a declined payment is called out of stock',
-		story: 'The two refusals look the same to the customer.',
+		story: 'The two rejections look the same to the customer.',
 		file: 'examples/shop/orders/src/choreography.ts',
 		changes: [["settle(t, orderId, 'declined')", "settle(t, orderId, 'outOfStock')"]],
 		simulations: [choreography],
 	},
 	{
-		name: 'commit told before it is decided',
+		name: 'commit sent before it is decided',
 		story: 'All participants have voted yes, so they can commit while the decision is written.',
 		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [

@@ -25,7 +25,7 @@ export const blindBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'a full wallet swallows the card',
-		story: 'A wallet that refuses a deposit is at its limit, so the limit is the answer.',
+		story: 'A wallet that rejects a deposit is at its limit, so the limit is the result.',
 		file: 'examples/shop/wallets/src/wallets.ts',
 		changes: [
 			['throw errors.walletFull(given.error.data)', 'return { balance: given.error.data.limit }'],
@@ -48,7 +48,7 @@ export const blindBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'a declined payment spends credit',
-		story: 'A refusal rolls its transaction back.',
+		story: 'A rejection rolls its transaction back.',
 		file: 'examples/shop/payments/src/service.ts',
 		changes: [
 			[
@@ -68,11 +68,11 @@ export const blindBugs: readonly Mutant[] = [
 				'const effect = last.effect;',
 			],
 		],
-		simulations: ['an error tells the truth about its effect'],
+		simulations: ['an error reports its effect correctly'],
 	},
 	{
-		name: 'a refusal ignores the recorded answer',
-		story: 'The key had no record when the command began, so its refusal is the answer.',
+		name: 'a rejection ignores the recorded result',
+		story: 'The key had no record when the command began, so its rejection is the result.',
 		file: 'packages/flotilla/src/work/command.ts',
 		changes: [
 			[
@@ -80,7 +80,7 @@ export const blindBugs: readonly Mutant[] = [
 				'\t\tthrow error;',
 			],
 		],
-		simulations: ['all copies of a command get one answer'],
+		simulations: ['all copies of a command get the same result'],
 	},
 	{
 		name: 'a saga misses one signal before its pause',

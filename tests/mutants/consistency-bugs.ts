@@ -64,7 +64,7 @@ export const consistencyBugs: readonly Mutant[] = [
 		simulations: [apart],
 	},
 	{
-		name: 'shared write answered without a sync',
+		name: 'CRDT write acknowledged without a sync',
 		story: 'Other instances have a copy, so the file needs no sync.',
 		file: 'packages/flotilla/src/features/crdt/journal.ts',
 		changes: [['await this.#file.sync();', '']],

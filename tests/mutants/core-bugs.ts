@@ -75,8 +75,8 @@ export const coreBugs: readonly Mutant[] = [
 		simulations: ['raft'],
 	},
 	{
-		name: 'raft: answer to an older heartbeat confirms reads',
-		story: 'The usual reply tells an old leader the new term.',
+		name: 'raft: reply to an older heartbeat confirms reads',
+		story: 'The usual reply informs an old leader of the new term.',
 		file: 'packages/protocols/src/raft/raft.ts',
 		changes: [
 			[
@@ -205,7 +205,7 @@ export const coreBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'paxos: promise without the decided slots',
-		story: 'Any member may lead, because phase 1 tells it all votes.',
+		story: 'Any member may lead, because it learns all votes in phase 1.',
 		file: 'packages/protocols/src/paxos/paxos.ts',
 		changes: [
 			[
@@ -216,8 +216,8 @@ export const coreBugs: readonly Mutant[] = [
 		simulations: ['paxos'],
 	},
 	{
-		name: 'pbft: f answers instead of f + 1',
-		story: 'At most f members lie, so f equal answers are enough.',
+		name: 'pbft: f replies instead of f + 1',
+		story: 'At most f members lie, so f equal replies are enough.',
 		file: 'packages/protocols/src/pbft/client.ts',
 		changes: [['< witnesses', '< witnesses - 1']],
 		simulations: ['pbft'],
@@ -277,6 +277,6 @@ export const coreBugs: readonly Mutant[] = [
 		file: 'packages/protocols/src/pbft/group.ts',
 		changes: [['this.#isPrepared(one)', 'one.signatures.length > 0']],
 		simulations: [],
-		schedule: ['pbft/pbft.test.ts', 'a new view with any false proof is refused'],
+		schedule: ['pbft/pbft.test.ts', 'a new view with any false proof is rejected'],
 	},
 ];

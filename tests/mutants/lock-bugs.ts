@@ -1,7 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const src = 'packages/flotilla/src';
-const paused = 'a holder that stands still has a successor';
+const paused = 'a paused holder has a successor';
 const ordered = 'waiters keep their order while clocks jump';
 const leaders = 'each token has one leader';
 
@@ -44,7 +44,7 @@ export const lockBugs: readonly Mutant[] = [
 		simulations: [ordered],
 	},
 	{
-		name: 'leader goes on after its signal',
+		name: 'leader continues after its signal',
 		story: 'A leader looks at its signal before each step, so nothing else needs to stop it.',
 		file: `${src}/features/locks/election.ts`,
 		changes: [['term.cancellation.cancel(signal.reason)', '{}']],

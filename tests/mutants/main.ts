@@ -81,7 +81,7 @@ const waiting = wanted.entries();
 await Promise.all(Array.from({ length: availableParallelism() }, huntNext));
 
 /**
- * Hunts one mutant after another. Each core has a mutant of its own, because most are found in the
+ * Hunts one mutant after another. Each core has its own mutant, because most are found in the
  * first run: a second run beside it would be wasted. The mutants of a core share a worker thread,
  * because starting one takes longer than a run.
  */
@@ -179,7 +179,7 @@ This page measures how well the simulator finds bugs. Each bug is a small, reali
 simulator must find it in each range of ${seedsInRange} seeds, and must find nothing in the unmodified code. The numbers are the runs until
 the bug was found.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
 
-Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` tries the first range.
+Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` runs the first range.
 
 | bug | mistaken reasoning | found as | ${heads.join(' | ')} |
 |---|---|---|${heads.map(() => '---|').join('')}

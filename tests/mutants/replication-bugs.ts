@@ -1,7 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const directory = 'packages/flotilla/src/features/replication';
-const simulations = ['every member reads every answered write'];
+const simulations = ['every member reads every acknowledged write'];
 
 /** Bugs between the log and SQLite. */
 export const replicationBugs: readonly Mutant[] = [

@@ -18,7 +18,7 @@ export const runtimeBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'runtime: member back with an empty disk',
-		story: 'A name and an address identify a member, whatever its folder holds.',
+		story: 'A name and an address identify a member, whatever its directory holds.',
 		file: `${directory}/admission.ts`,
 		changes: [
 			[
@@ -48,7 +48,7 @@ export const runtimeBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'runtime: snapshot renamed without a sync',
-		story: 'The sync of a folder covers its files.',
+		story: 'The sync of a directory covers its files.',
 		file: `${directory}/snapshot-files.ts`,
 		changes: [['await this.#with(name, (file) => file.sync());', '']],
 		simulations: disks,
@@ -69,7 +69,9 @@ export const runtimeBugs: readonly Mutant[] = [
 		name: 'runtime: read before the entry is applied',
 		story: 'A member has decided the index of a read, so its state has it.',
 		file: `${directory}/running-replica.ts`,
-		changes: [["resolveReads(this.#applier.position.index", "resolveReads(this.#seen.decided.index"]],
+		changes: [
+			['resolveReads(this.#applier.position.index', 'resolveReads(this.#seen.decided.index'],
+		],
 		simulations: list,
 	},
 ];

@@ -15,7 +15,7 @@ export const tenantBugs: readonly Mutant[] = [
 	},
 	{
 		name: 'saga inherits an async context',
-		story: 'A saga has a call of its own, so it does not matter which code starts it.',
+		story: 'A saga has its own call, so it does not matter which code starts it.',
 		file: `${directory}/features/sagas/saga-runner.ts`,
 		changes: [
 			[

@@ -25,12 +25,12 @@ export async function pack(): Promise<PackedPackages> {
 	return JSON.parse(readFileSync(new URL('index.json', packed), 'utf8'));
 }
 
-/** Creates an empty folder outside of this repository. */
+/** Creates an empty directory outside of this repository. */
 export function emptyDirectory(name: string): string {
 	return mkdtempSync(join(realpathSync(tmpdir()), `flotilla-${name}-`));
 }
 
-/** Installs all of our packages from tarballs in a new folder. */
+/** Installs all of our packages from tarballs in a new directory. */
 export async function installAll(packages: PackedPackages): Promise<string> {
 	const directory = emptyDirectory('consumer');
 	const ours = Object.entries(packages).map(([name, { file }]) => [

@@ -24,7 +24,7 @@ test('the commands of the tutorial print what it shows', async () => {
 	const follower = cleanUp.use(new Follower(fileURLToPath(root), env));
 	assert.ok(steps.length > 30, `only ${steps.length} steps`);
 	for (const step of steps) {
-		// The only change to the text of the page: the folder beside this checkout may contain
+		// The only change to the text of the page: the directory beside this checkout may contain
 		// something else.
 		const code = step.code.replaceAll('../my-app', join(directory, 'my-app'));
 		await follower.follow({ ...step, code });

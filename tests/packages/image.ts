@@ -5,7 +5,7 @@ import { environmentOf, must } from './commands.ts';
 import { root } from './consumer.ts';
 import { type Running, startInShell } from './running.ts';
 
-/** Returns an environment in which buildah keeps its images in a folder, and is the only builder that works. */
+/** Returns an environment in which buildah keeps its images in a directory, and is the only builder that works. */
 export function buildahIn(directory: string): NodeJS.ProcessEnv {
 	const storage = join(directory, 'storage.conf');
 	writeFileSync(

@@ -37,12 +37,12 @@ function entries(): string[] {
 	});
 }
 
-/** Writes the programs of a page into separate files. @returns The paths of those to run. */
+/** Writes the examples of a page into separate files. @returns The paths of those to run. */
 function writeExamples(page: URL, below: string): string[] {
 	const runnable: string[] = [];
 	const fences = fencesOf(page).filter(({ language }) => language === 'ts');
 	for (const [number, fence] of fences.entries()) {
-		const path = join(directory, below, fileOf(fence) ?? `program-${number}.ts`);
+		const path = join(directory, below, fileOf(fence) ?? `example-${number}.ts`);
 		mkdirSync(dirname(path), { recursive: true });
 		writeFileSync(path, fence.code);
 		if (fence.words.includes('run')) runnable.push(path);
@@ -126,7 +126,10 @@ onEachNode("the example of each package's page runs", async (env) => {
 
 onEachNode('the commands run', async (env) => {
 	assert.match(await must('npx flotilla --help', directory, env), /Usage: flotilla COMMAND/);
-	assert.match(await must('npx flotilla explain tx-nested', directory, env), /^FLOTILLA_TX_NESTED/m);
+	assert.match(
+		await must('npx flotilla explain tx-nested', directory, env),
+		/^FLOTILLA_TX_NESTED/m,
+	);
 	const simulation = `
 		import { simulation } from '@flotilla/simulator';
 		import { Counter } from './app.ts';
@@ -187,7 +190,7 @@ for (const compiler of COMPILERS) {
 				import { z } from 'zod';
 				const A = contract('a', { version: 1, queries: { get: { input: z.object({ id: z.string() }) } } });
 				declare const fleet: Awaited<ReturnType<typeof run>>;
-				// @ts-expect-error An id is a text.
+				// @ts-expect-error An id is a string.
 				void fleet.client(A).get({ id: 1 });
 				// @ts-expect-error There is no such query.
 				void fleet.client(A).got({ id: 'a' });`;
@@ -206,7 +209,7 @@ test('contracts and clients compile for a browser, without the types of Node', a
 	const lines = "export * from 'flotilla';\nexport * as client from 'flotilla/client';\n";
 	writeFileSync(join(below, 'index.ts'), lines);
 	const compilerOptions = { ...STRICT, module: 'Preserve', types: [], lib: ['ES2022', 'DOM'] };
-	// The folder has only the dependencies of `flotilla` itself, so no import works by accident.
+	// The directory has only the dependencies of `flotilla` itself, so no import works by chance.
 	const files = [join(below, 'index.ts')];
 	writeFileSync(join(below, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
 	const traced = await must(`npx tsc -p browser --listFilesOnly`, directory);

@@ -45,7 +45,7 @@ for (const { name, path } of nodes) {
 		await dev.stop('SIGINT');
 	});
 
-	test(`a new project runs in production and refuses anonymous calls, under ${name}`, {
+	test(`a new project runs in production and rejects anonymous calls, under ${name}`, {
 		skip,
 	}, async () => {
 		await using run = startInShell(

@@ -79,7 +79,7 @@ const orders = service(Orders, { migrations, needs: { prices: Prices } }, ({ tx,
 export default app('${NAME}', [orders]);
 `;
 
-/** Packs the new build of the service, and installs it in a folder of its own. */
+/** Packs the new build of the service, and installs it in a separate directory. */
 async function install(directory: string): Promise<string> {
 	const build = join(directory, 'build');
 	const place = join(directory, 'orders');
@@ -101,7 +101,11 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 		writeFileSync(join(directory, 'app.ts'), OLD);
 		const place = await install(directory);
 		const env = { ...environmentOf(process.execPath), FLOTILLA_DATABASE: url };
-		await using fleet = startInShell('node_modules/.bin/flotilla up --port 0 --json', directory, env);
+		await using fleet = startInShell(
+			'node_modules/.bin/flotilla up --port 0 --json',
+			directory,
+			env,
+		);
 		const [, text = ''] = await fleet.says(/^(\{.*"url".*\})$/m);
 		const gateway = JSON.parse(text).url;
 

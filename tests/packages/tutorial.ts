@@ -35,7 +35,7 @@ export class Follower implements AsyncDisposable {
 		await this.#background?.stop('SIGINT');
 	}
 
-	/** Runs a block in a shell. The next block starts in the folder where it ended. */
+	/** Runs a block in a shell. The next block starts in the directory where it ended. */
 	async #run(code: string, fails: boolean): Promise<void> {
 		const { code: exit, output } = await inShell(`${code}pwd`, this.#directory, this.#env);
 		assert.equal(exit === 0, !fails, `$ ${code}ended with ${exit}:\n${output}`);

@@ -8,7 +8,7 @@ import { groupOf, proposal } from '../../packages/protocols/src/log/testing-grou
 
 for (const protocol of [raft, paxos] as LogProtocol<unknown, unknown>[]) {
 	// https://github.com/etcd-io/etcd/issues/13527: a leader that was cut off waited for its disk, and never stepped down.
-	test(`${protocol.name}: a leader that is cut off steps down although its disk stands still`, () => {
+	test(`${protocol.name}: a leader that is cut off steps down although its disk stalls`, () => {
 		const group = groupOf(protocol, 'abc');
 		group.elect('a');
 		group.stall('a');
@@ -26,7 +26,7 @@ for (const protocol of [raft, paxos] as LogProtocol<unknown, unknown>[]) {
 		assert.deepEqual(group.applied('a'), ['kept']);
 	});
 
-	// https://github.com/hashicorp/raft/issues/697: a follower kept entries that contradicted a snapshot, and fetched it for ever.
+	// https://github.com/hashicorp/raft/issues/697: a follower kept entries that contradicted a snapshot, and fetched it forever.
 	test(`${protocol.name}: a member whose log contradicts a snapshot fetches it once, and follows`, () => {
 		const group = groupOf(protocol, 'abc', { keptBytes: 1 });
 		group.elect('a');

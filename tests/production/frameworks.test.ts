@@ -29,7 +29,7 @@ test('a service starts after those that it needs and stops before them, in any o
 });
 
 // https://github.com/moleculerjs/moleculer/issues/908: telemetry followed a cycle in a value until the stack overflowed.
-test('a cycle in an answer or in an error fails its call, with a log line of the usual size', async () => {
+test('a cycle in a result or in an error fails its call, with a log line of the usual size', async () => {
 	const Odd = contract('odd', {
 		version: 1,
 		queries: { cycle: { output: z.any() } },

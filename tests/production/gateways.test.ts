@@ -64,8 +64,8 @@ test('headers arrive byte for byte, however the body is framed, in both versions
 	);
 });
 
-// https://github.com/envoyproxy/envoy/issues/2929: a service refused an upload with 413 before its end, and the client got 503.
-test('a refusal reaches the client while it still uploads', async () => {
+// https://github.com/envoyproxy/envoy/issues/2929: a service rejected an upload with 413 before its end, and the client got 503.
+test('a rejection reaches the client while it still uploads', async () => {
 	await using erp = await Upstream.open((_request, response) => {
 		response.writeHead(413, { connection: 'close', 'content-length': 16 }).end('{"code":"large"}');
 	});

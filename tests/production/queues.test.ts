@@ -34,7 +34,7 @@ for (const [name, make] of Object.entries(oddErrors)) {
 }
 
 // https://github.com/taskforcesh/bullmq/issues/3381: schedules stopped without a word after a deployment.
-test('a schedule goes on after a deployment of the next major version, and after its rollback', async () => {
+test('a schedule continues after a deployment of the next major version, and after its rollback', async () => {
 	await using replay = new Replay();
 	for (const version of [1, 2, 1]) {
 		let runs = 0;

@@ -56,7 +56,7 @@ for (const [name, make] of Object.entries(oddErrors)) {
 	});
 }
 
-test('a saga whose journal cannot be written tries once a second, and goes on after the repair', async () => {
+test('a saga whose journal cannot be written retries once a second, and resumes after the repair', async () => {
 	await using replay = new Replay();
 	const { ended } = await begin(replay, async (s) => {
 		await s.sleep(5_000);

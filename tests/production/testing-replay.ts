@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import type { App } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
-import { ManualClock } from '../../packages/flotilla/src/call/testing-manual-clock.ts';
 import { advancing } from '../../packages/flotilla/src/call/testing-advancing.ts';
+import { ManualClock } from '../../packages/flotilla/src/call/testing-manual-clock.ts';
 
-/** Values that libraries throw, and that break code which turns an error into a text. */
+/** Values that libraries throw, and that break code which turns an error into a string. */
 export const oddErrors: Readonly<Record<string, () => unknown>> = {
 	'an error with a cycle in its fields': () => {
 		const error = new Error('502 from the provider');
@@ -35,7 +35,7 @@ export class Replay implements AsyncDisposable {
 	readonly #fleets: Fleet[] = [];
 	readonly directory: string = mkdtempSync(join(tmpdir(), 'replay-'));
 
-	/** @param name The name of the data folder. */
+	/** @param name The name of the data directory. */
 	async start(app: App, name = 'data', options: Partial<RunOptions> = {}): Promise<Fleet> {
 		const host = { ...nodeHost(), clock: this.clock, logs: this.sink };
 		const fleet = await run(app, { dataDir: join(this.directory, name), host, ...options });

@@ -45,7 +45,7 @@ test("the browser's loop outlasts an expired token and a proxy's error page, and
 			return { subject: token, issuer: 'test', scopes: ['user'], expiresAtMs };
 		},
 	});
-	const tokens = ['first', 'unanswered', 'second', 'wrong'];
+	const tokens = ['first', 'unavailable', 'second', 'wrong'];
 	let token: string | undefined;
 	const getItem = () => {
 		token = tokens.shift();
@@ -57,7 +57,7 @@ test("the browser's loop outlasts an expired token and a proxy's error page, and
 	});
 	const realFetch = fetch;
 	t.mock.method(globalThis, 'fetch', async (...request: Parameters<typeof fetch>) =>
-		token === 'unanswered' ? new Response('Bad Gateway', { status: 502 }) : realFetch(...request),
+		token === 'unavailable' ? new Response('Bad Gateway', { status: 502 }) : realFetch(...request),
 	);
 	const { follow } = await importFence<Page>('how-to/call-from-a-browser', 'page.ts');
 

@@ -27,7 +27,7 @@ test('a fetch reaches the double of its origin, over the simulated network', asy
 	assert.equal((await run(scenario)).traceHash, traceHash);
 });
 
-test('an answer may get lost after the double has done its work', async () => {
+test('a response may get lost after the double has done its work', async () => {
 	let lost = 0;
 	for (let seed = 1; seed <= 30 && lost === 0; seed++) {
 		const charged: string[] = [];
@@ -49,7 +49,7 @@ test('an answer may get lost after the double has done its work', async () => {
 	assert.ok(lost > 0);
 });
 
-test('a server that is cut off answers nobody, and a fetch ends with its signal', async () => {
+test('a server that is cut off responds to nobody, and a fetch ends with its signal', async () => {
 	const { failures } = await run(async (world) => {
 		world.double('https://pay.example', () => Response.json({ receipt: 'r' }));
 		const cut = world.faults.partition(['checkout-1'], ['https://pay.example']);
@@ -62,7 +62,7 @@ test('a server that is cut off answers nobody, and a fetch ends with its signal'
 	assert.deepEqual(failures, []);
 });
 
-test('an origin without a double is refused, and the error says how to give one', async () => {
+test('an origin without a double is rejected, and the error says how to add one', async () => {
 	const { failures } = await run(async (world) => {
 		await world.client(Checkout).pay({ id: 'a' });
 	});

@@ -8,7 +8,7 @@ const CALLS = 2_000;
 /** A silent instance costs a call a second. Two in a row are rare, because silence speaks against an instance. */
 const LATE_MS = 4_000;
 
-/** Greeters come and go, and the registry stands still for a while. No guest notices more than a pause. */
+/** Greeters come and go, and the registry stalls for a while. No guest notices more than a delay. */
 export const crowd: Simulation = simulation(
 	'200 instances come and go',
 	import.meta.resolve('./crowd/app.ts'),
@@ -50,7 +50,7 @@ export const crowd: Simulation = simulation(
 		isOpen = false;
 		await guests;
 
-		// The leases of those that are away expire.
+		// The leases of unavailable greeters expire.
 		await world.sleep(10_000);
 		greetings.clear();
 		await world.times(20, async () => {

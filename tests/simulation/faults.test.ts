@@ -116,9 +116,9 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 		starts(/^(\S+) is asked to stop/, record, afterwards);
 	},
 	'process.pause': stands,
-	'process.slow': ({ record }) => assert.match(record.text, /stands still \d+ ms again and again/),
+	'process.slow': ({ record }) => assert.match(record.text, /stalls for \d+ ms again and again/),
 	'process.twin': ({ record, afterwards }) => {
-		starts(/^(\S+) is started again while the old process goes on/, record, afterwards);
+		starts(/^(\S+) is started again while the old process keeps running/, record, afterwards);
 		// The successor starts although the old process is still running.
 		assert.ok(afterwards.every(({ text }) => !text.includes('FLOTILLA_LOCKED')));
 	},

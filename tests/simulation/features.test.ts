@@ -15,7 +15,7 @@ test('the features of an app run in simulations too, in each process by itself',
 		assert.equal(first + second, clicks);
 		world.faults.stop('clicks-1');
 		await world.sleep(5_000);
-		assert.deepEqual(await counts(), [0, second], 'a new process has the name and begins anew');
+		assert.deepEqual(await counts(), [0, second], 'a new process has the name and starts over');
 	});
 	assert.deepEqual(failures, []);
 });

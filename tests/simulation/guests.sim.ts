@@ -9,7 +9,7 @@ const app = import.meta.resolve('./guests/app.ts');
 const keepingDisks = Object.keys(faults).filter((name) => name !== 'process.twin') as FaultName[];
 const GUESTS = 40;
 
-/** Asks until all instances have answered. Throws unless they agree, and have all these guests. */
+/** Asks until all instances have responded. Throws unless they agree, and have all these guests. */
 async function agreed(world: World, guests: readonly string[]) {
 	const looks = await Promise.all(Array.from({ length: 12 }, () => world.client(Guests).look()));
 	assert.equal(new Set(looks.map(({ process }) => process)).size, world.instances('guests').length);
@@ -76,7 +76,7 @@ export const apart: Simulation = simulation(
 		assert.deepEqual((await right.look()).present, ['ada', 'bob']);
 		// The differences wait for connections, and must get lost.
 		await world.sleep(5_000);
-		world.eventually('a removal stays, unless the guest came again meanwhile', async () => {
+		world.eventually('a removal stays, unless the guest came again concurrently', async () => {
 			const { present, arrivals } = await agreed(world, []);
 			assert.deepEqual({ present, arrivals }, { present: ['bob', 'cy'], arrivals: 5 });
 		});

@@ -62,7 +62,7 @@ for (const [where, options] of Object.entries({ inFleet, inOneProcess })) {
 		}
 		// Equal length and time, but one different byte in the response.
 		const results = ['return { id };', "return { id: id.replace(/.$/, 'x') };"] as const;
-		assert.ok(!hashes.has(await hashOf(options, transfers, results)), 'a byte of an answer');
+		assert.ok(!hashes.has(await hashOf(options, transfers, results)), 'a byte of a response');
 	});
 }
 

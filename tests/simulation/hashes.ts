@@ -27,7 +27,7 @@ export async function hashes(seeds: readonly number[]): Promise<string> {
 export const seeds: readonly number[] = [1, 2, 3];
 const script = fileURLToPath(new URL('./hash.ts', import.meta.url));
 
-/** Returns the output of `hashes` from a process of its own. */
+/** Returns the output of `hashes` from a separate process. */
 export function hashesOf(node: string, environment: Readonly<Record<string, string>> = {}): string {
 	return execFileSync(node, ['--conditions=flotilla-src', script, seeds.join(',')], {
 		encoding: 'utf8',

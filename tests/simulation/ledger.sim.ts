@@ -22,12 +22,7 @@ export const replicated: Simulation = simulation(
 	keepBooks,
 );
 
-export const paused: Simulation = simulation(
-	'a holder that stands still has a successor',
-	app,
-	calm,
-	stall,
-);
+export const paused: Simulation = simulation('a paused holder has a successor', app, calm, stall);
 
 export const leaders: Simulation = simulation(
 	'each token has one leader',

@@ -19,7 +19,7 @@ const LEVELS = ['strong', 'causal', 'causal', 'eventual'] as const;
 const CLIENTS = ['client-1', 'client-2', 'client-3'];
 const STEPS = 36;
 
-/** One answered call. Each machine of a client is a session. */
+/** One completed call. Each machine of a client is a session. */
 interface Step {
 	readonly process: string;
 	readonly kind: 'read' | 'write';

@@ -15,7 +15,9 @@ interface Reported {
 }
 
 /** Records which process ran code, and when. */
-async function eventsDuring(scenario: (world: World) => Promise<void>): Promise<readonly Reported[]> {
+async function eventsDuring(
+	scenario: (world: World) => Promise<void>,
+): Promise<readonly Reported[]> {
 	const reported: Reported[] = [];
 	const options = { seed: 1, faults: 'none', forMs: 20_000 } as const;
 	const { failures } = await simulate(app, options, async (world) => {
@@ -49,7 +51,7 @@ for (const how of ['crash', 'powerLoss'] as const) {
 		});
 		assert.ok(between(reported, 'life-1/1', 0, diedMs).length > 3, 'it had been running');
 		assert.deepEqual(between(reported, 'life-1/1', diedMs + 0.002, Number.POSITIVE_INFINITY), []);
-		assert.ok(between(reported, 'life-2/1', diedMs, endMs).length > 10, 'others go on');
+		assert.ok(between(reported, 'life-2/1', diedMs, endMs).length > 10, 'others continue');
 		assert.ok(between(reported, 'life-1/2', endMs, endMs + 5_000).length > 5, 'its successor runs');
 	});
 }
@@ -76,7 +78,7 @@ test('a twin and its successor run at once under one name, until the twin ends',
 	assert.ok(between(reported, 'life-1/2', endedMs, lastMs).length > 5);
 });
 
-test('a process that stands still does nothing, and then all that it missed', async () => {
+test('a paused process does nothing, and then all that it missed', async () => {
 	let pausedMs = 0;
 	const reported = await eventsDuring(async (world) => {
 		await world.sleep(500);
@@ -88,7 +90,7 @@ test('a process that stands still does nothing, and then all that it missed', as
 	assert.ok(between(reported, 'life-1/1', pausedMs + 5_000, pausedMs + 7_000).length > 10);
 });
 
-test('the faults by hand are in the trace, and refuse machines that are not there', async () => {
+test('manual faults are in the trace, and reject unknown machines', async () => {
 	const options = { seed: 1, faults: 'none', forMs: 60_000, entries: 50_000 } as const;
 	let [cutMs, rejoinedMs, healedMs] = [0, 0, 0];
 	const { failures, entries } = await simulate(app, options, async (world) => {

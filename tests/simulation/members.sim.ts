@@ -31,7 +31,7 @@ export const membersInOneProcess: Simulation = simulation(
 
 async function stampCards(world: World): Promise<void> {
 	const client = world.client(Members);
-	/** The versions that each answered command has appended to a card. */
+	/** The versions that each acknowledged command has appended to a card. */
 	const appended = { a: [] as number[], b: [] as number[] };
 	const look = async (id: string, version?: number) => {
 		const card = await world.retry(() => client.card({ id, version }));
@@ -92,7 +92,7 @@ async function eraseMembers(world: World): Promise<void> {
 		await world.sleep(world.random.next() * 10_000);
 		await sign(`${person}-1`, person, 'Secret');
 		await Promise.all([
-			// The refusal quotes the name, and is recorded in a transaction of its own.
+			// The rejection quotes the name, and is recorded in a separate transaction.
 			sign(`${person}-1`, person, 'Secret', `${person}-again`),
 			sign(`${person}-2`, person, 'Secret'),
 			world.retry(() => client.forget({ person }, { idempotencyKey: person })),

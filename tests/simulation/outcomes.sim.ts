@@ -7,7 +7,7 @@ const app = import.meta.resolve('./bank/app.ts');
 
 /** The only instance dies at each commit. These clients never retry, because a retry would hide a wrong effect. */
 export const effects: Simulation = simulation(
-	'an error tells the truth about its effect',
+	'an error reports its effect correctly',
 	app,
 	{ instances: 1, faults: 'none', forMs: 60_000 },
 	async (world) => {
@@ -38,7 +38,7 @@ export const effects: Simulation = simulation(
 
 /** Copies of one command run on several instances at once. The account has enough for one of them only. */
 export const copies: Simulation = simulation(
-	'all copies of a command get one answer',
+	'all copies of a command get the same result',
 	app,
 	{ instances: { bank: 3, audit: 1 }, forMs: 5_000 },
 	async (world) => {
@@ -49,7 +49,7 @@ export const copies: Simulation = simulation(
 			const results = new Set<string>();
 			await world.times(4, async () => {
 				const result = await world.retry(() => world.client(Bank).try.transfer(transfer, options));
-				assert.ok(result.ok, 'a transfer that took effect was refused');
+				assert.ok(result.ok, 'a transfer that took effect was rejected');
 				results.add(result.value.id);
 			});
 			assert.equal(results.size, 1);

@@ -46,7 +46,7 @@ async function oneProbe(world: World): Promise<void> {
 	assert.equal(rejected.length, 9, 'one call probes');
 }
 
-/** A connection breaks under 300 calls, after so many answers that the breaker stays closed. */
+/** A connection breaks under 300 calls, after so many responses that the breaker stays closed. */
 async function retriesInBudget(world: World): Promise<void> {
 	await burst(world, 400, 0);
 	const ended = burst(world, 300, 1_000);

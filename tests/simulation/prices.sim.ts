@@ -53,7 +53,7 @@ export const withoutFaults: Simulation = simulation(
 	{ instances, faults: 'none', registry: 'database', forMs: 5_000 },
 	async (world) => {
 		const change = witness(world);
-		// The registry tells of new instances at intervals.
+		// The registry reports new instances at intervals.
 		await world.sleep(3_000);
 		for (let round = 0; round < 4; round++) assert.equal(await change(1), LISTENERS);
 	},

@@ -14,7 +14,7 @@ export const reminders: Simulation = simulation(
 	(world) => book(world, () => 0),
 );
 
-/** They get them later. A clock that jumps by an hour would make that early or late, and nobody could tell. */
+/** They get them later. A clock that jumps by an hour would make that early or late, and nobody could detect it. */
 export const laterReminders: Simulation = simulation(
 	'no reminder comes early',
 	app,
@@ -41,7 +41,7 @@ async function book(world: World, delayMs: () => number): Promise<void> {
 		const id = request.headers.get('idempotency-key') ?? '';
 		assert.ok(world.nowMs() >= (dueMs.get(id) ?? Infinity), `${id} is early`);
 		mailed.add(id);
-		world.sometimes('the mail server is away', world.random.next() < 0.2);
+		world.sometimes('the mail server is unavailable', world.random.next() < 0.2);
 		return new Response(null, { status: world.random.next() < 0.2 ? 503 : 202 });
 	});
 	world.always('nobody is reminded twice', 'mailer', (rows) => {

@@ -53,7 +53,7 @@ async function useList(world: World): Promise<void> {
 }
 
 async function harmAndUse(world: World): Promise<void> {
-	const kind = world.random.next() < 0.5 ? 'flip a bit' : 'empty the folder';
+	const kind = world.random.next() < 0.5 ? 'flip a bit' : 'delete all files';
 	const harm = () => world.retry(() => world.client(Lists).harm({ kind }, hasty));
 	await Promise.all([useList(world), world.sleep(world.random.next() * forMs * 0.7).then(harm)]);
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runSeed, simulate } from '@flotilla/simulator';
 import * as simulations from './replicated.sim.ts';
 
-// `npm run soak` tries more seeds.
+// `npm run soak` runs more seeds.
 for (const simulation of Object.values(simulations)) {
 	test(simulation.name, async () => {
 		assert.deepEqual((await runSeed(simulation, { seed: 4 })).failures, []);
@@ -15,7 +15,7 @@ test('a seed repeats a run on replicated databases', async () => {
 	assert.equal(await hash(), await hash());
 });
 
-test('a member goes on when a second process fails to start on its folder', async () => {
+test('a member keeps running when a second process fails to start on its directory', async () => {
 	await simulate(
 		simulations.responded.app,
 		{ seed: 1, replicated: true, faults: [] },
@@ -26,7 +26,7 @@ test('a member goes on when a second process fails to start on its folder', asyn
 	);
 });
 
-test('an even number of members is refused', async () => {
+test('an even number of members is rejected', async () => {
 	const options = { seed: 1, replicated: true, instances: 2 };
 	await assert.rejects(
 		simulate(simulations.responded.app, options, async () => {}),

@@ -50,9 +50,9 @@ async function balanceOfBob(world: World): Promise<number> {
 	return (await world.retry(() => world.client(Bank).balance({ name: 'bob' }))).balance;
 }
 
-/** Members stand still in the middle of their turns, and all lose their power at once. */
+/** Members stall in the middle of their turns, and all lose their power at once. */
 export const responded: Simulation = simulation(
-	'every member reads every answered write',
+	'every member reads every acknowledged write',
 	bank.app,
 	{ replicated: true, forMs: 10_000 },
 	async (world) => {
@@ -68,7 +68,7 @@ export const responded: Simulation = simulation(
 					world.faults.powerLoss(member);
 					world.faults.restart(member);
 				}
-				assert.ok((await balanceOfBob(world)) >= known, 'an answered transfer is missing');
+				assert.ok((await balanceOfBob(world)) >= known, 'an acknowledged transfer is missing');
 			}
 		});
 		assert.equal(await balanceOfBob(world), least);
@@ -76,7 +76,7 @@ export const responded: Simulation = simulation(
 );
 
 export const failover: Simulation = simulation(
-	'a group writes within two seconds of a loss, and refuses without a majority',
+	'a group writes within two seconds of a loss, and rejects writes without a majority',
 	bank.app,
 	{ replicated: true, faults: [], forMs: 100_000 },
 	async (world) => {

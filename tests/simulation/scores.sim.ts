@@ -32,7 +32,7 @@ export const embedded: Simulation = simulation(
 );
 
 export const paused: Simulation = simulation(
-	'an instance that stood still applies no event again',
+	'an instance that was paused applies no event again',
 	app,
 	{ forMs, faults: 'none' },
 	async (world) => {
@@ -51,7 +51,7 @@ export const paused: Simulation = simulation(
 );
 
 export const parked: Simulation = simulation(
-	'no event overtakes a parked key',
+	'no event overtakes a failed key',
 	import.meta.resolve('./scores/referee.ts'),
 	{ forMs, instances: 1, settleMs: 300_000, expectedErrors: ['the video is not there yet'] },
 	async (world) => {

@@ -40,7 +40,7 @@ test('a two-phase commit that loses a participant runs again with another instan
 			const wallets = world.client(Wallets, { principal: principalOf(code) });
 			assert.equal((await wallets.redeem({ code })).balance.amountMinor, 500);
 		};
-		// The first calls open the connections. The others are under way when the instance ends.
+		// The first calls open the connections. The others are in flight when the instance ends.
 		await world.times(10, redeem);
 		world.faults.pause(instance, 1_000);
 		await Promise.all([

@@ -7,7 +7,7 @@ const versions = {
 	new: import.meta.resolve('./tills/cents.ts'),
 };
 
-/** Sales go on while a version that stores cents replaces one that stores euros, with rollbacks on the way. */
+/** Sales continue while a version that stores cents replaces one that stores euros, with rollbacks on the way. */
 export const units: Simulation = simulation(
 	'a change of unit is converted once',
 	versions,

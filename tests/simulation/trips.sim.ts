@@ -89,9 +89,9 @@ export const promptGuides: Simulation = simulation(
 	},
 );
 
-/** An instance stands still in the middle of its trips. When it goes on, another one has taken them over. */
+/** An instance stalls in the middle of its trips. When it resumes, another one has taken them over. */
 export const pausedTrips: Simulation = simulation(
-	'an instance that stood still has lost its trips',
+	'an instance that was paused has lost its trips',
 	app,
 	{ instances: { trips: 2, seats: 1, purses: 1 }, faults: 'none' },
 	async (world) => {
@@ -157,7 +157,7 @@ function crashAtJournalWrites(world: World): readonly Promise<void>[] {
 	return crashes;
 }
 
-/** Says that seats, payments and trips agree with the answers in the end. */
+/** Checks that seats, payments and trips agree with the responses in the end. */
 function agree(world: World, booked: ReadonlyMap<string, number>, legs: readonly string[]): void {
 	world.always('a trip is recorded once', 'trips', (rows) => {
 		assert.deepEqual(rows`select id from trips group by id having count(*) > 1`, []);
@@ -167,7 +167,7 @@ function agree(world: World, booked: ReadonlyMap<string, number>, legs: readonly
 			select id, state, error from flotilla_sagas where state <> 'ended'`;
 		assert.deepEqual(left, []);
 		const taken = world.rows('trips')`select id from flotilla_sagas where epoch > 1`;
-		world.sometimes('another attempt goes on with a saga', taken.length > 0);
+		world.sometimes('another attempt resumes a saga', taken.length > 0);
 	});
 	world.eventually('seats, payments and trips agree', () => {
 		const ids = [...booked.keys()].sort();

@@ -26,11 +26,11 @@ test('the bug that the tutorial plants is found as it says', async () => {
 
 test('the sharper question finds it sooner', async () => {
 	const { findings } = await runSeeds(sharper, planted, [2]);
-	const { failure } = expectFinding(findings, 'always', 'no answered correction is lost');
+	const { failure } = expectFinding(findings, 'always', 'no acknowledged correction is lost');
 	assert.ok(failure.atMs < 30_000, `only after ${failure.atMs} ms`);
 });
 
-test('the shop as it is has an answer to the sharper question', async () => {
+test('the unchanged shop passes the stricter check', async () => {
 	const { findings, never } = await runSeeds(sharper, nothing, [1, 2, 3, 4, 5]);
 	assert.deepEqual(findings, []);
 	assert.deepEqual(never, []);
@@ -44,7 +44,7 @@ test('the picture of the tutorial can be drawn again', async () => {
 		const args = ['--conditions=flotilla-src', script, path];
 		await promisify(execFile)(process.execPath, args);
 		const svg = await readFile(path, 'utf8');
-		assert.match(svg, /no answered correction is lost/);
+		assert.match(svg, /no acknowledged correction is lost/);
 		assert.match(svg, /update &#34;stock/);
 	} finally {
 		await rm(directory, { recursive: true });

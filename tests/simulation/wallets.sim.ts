@@ -74,7 +74,7 @@ export const halfNotified: Simulation = simulation(
 );
 
 async function exchangeMoney(world: World): Promise<void> {
-	/** The dollars that each owner got in answered exchanges, and those of exchanges without an answer yet. */
+	/** The dollars that each owner got in completed exchanges, and those of exchanges without a response yet. */
 	const gained = new Map(owners.map((owner) => [owner, 0]));
 	for (const service of ['euros', 'dollars']) {
 		world.always(`nobody owes ${service}`, service, (rows) => {
@@ -95,7 +95,7 @@ async function exchangeMoney(world: World): Promise<void> {
 			assert.deepEqual(found, { euros: 100 - amount, dollars: 100 + amount }, owner);
 		}
 	});
-	world.eventually('the events tell the same', () => {
+	world.eventually('the events agree with the balances', () => {
 		for (const currency of ['euros', 'dollars']) {
 			const [moved] = world.rows('statistics')`
 				select coalesce(sum(amount), 0) as amount from moved where currency = ${currency}`;

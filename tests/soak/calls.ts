@@ -3,11 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sample } from '../../packages/cli/src/load/steady-load.ts';
 import type { Fleet, Gateway } from './fleet.ts';
 
-/** A call that has no answer after so long is given up. */
+/** A call that has no response after this time is abandoned. */
 const PATIENCE_MS = 90_000;
 const AGAIN_MS = 1_000;
 
-/** The errors of a call whose database is away. */
+/** The errors of a call whose database is unavailable. */
 const OF_DATABASE =
 	/FLOTILLA_(DATABASE_UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|PROJECTION_BEHIND|DEADLINE_EXCEEDED)/;
 /** The errors of a client whose gateway is gone. */
@@ -18,7 +18,7 @@ const OF_STREAM = /FLOTILLA_(CONNECTION_LOST|UNAVAILABLE)/;
 /** Sends a request once. All attempts of a call get the same idempotency key. */
 type Attempt<T> = (gateway: Gateway, idempotencyKey: string, hasBegun: () => void) => Promise<T>;
 
-/** Sends calls to the gateways in turn, and judges each attempt that fails. */
+/** Sends calls to the gateways in turn, and checks each attempt that fails. */
 export class Calls {
 	/** By kind of call. A latency includes all attempts. */
 	readonly samples = new Map<string, Sample[]>();
@@ -60,7 +60,7 @@ export class Calls {
 				}
 			}
 		}
-		throw new Error(`${kind} got no answer in ${PATIENCE_MS / 1_000} s`);
+		throw new Error(`${kind} got no response in ${PATIENCE_MS / 1_000} s`);
 	}
 
 	/** The only reasons for which an attempt may fail. Each needs its outage during the attempt, and a fitting error. */
@@ -72,7 +72,7 @@ export class Calls {
 	): string | undefined {
 		const was = (...outages: readonly string[]): boolean =>
 			outages.some((one) => this.#fleet.outages.wasUnavailable(one, sinceMs));
-		if (was('database') && OF_DATABASE.test(error)) return 'the only database was away';
+		if (was('database') && OF_DATABASE.test(error)) return 'the only database was unavailable';
 		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
 		const ofOrders = ['a killed', 'a stopped', 'b stopped', 'b freeze', 'b cut'].map(
 			(outage) => `orders-${outage}`,

@@ -18,7 +18,7 @@ interface Shop {
 
 /** The statements that must become true after the load has ended. */
 export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
-	'the shop has the acknowledged orders and no others, each settled as it was told': async ({
+	'the shop has the acknowledged orders and no others, each settled as it was reported': async ({
 		customers,
 		orders,
 	}) => {
@@ -106,7 +106,7 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 		assert.deepEqual([...new Set(Object.values(servicesOf).flat()).difference(seen)], []);
 	},
 
-	'the mesh has all processes under one authority, and has refused no call': async ({ fleet }) => {
+	'the mesh has all processes under one authority, and has denied no call': async ({ fleet }) => {
 		const { mesh } = await consoleOf(fleet).mesh({});
 		assert.ok(mesh?.enforce && mesh.calls.some(({ allowed }) => allowed > 0));
 		const rejected = mesh.calls.filter((call) => call.denied > 0);

@@ -30,7 +30,7 @@ export interface Customer {
 
 export interface Acknowledged {
 	readonly plan: OrderPlan;
-	/** The last status that an answer had. */
+	/** The last status that a response had. */
 	status: Order['status'];
 }
 
@@ -208,13 +208,17 @@ export class Customers {
 
 	#grpc<T>(kind: string, method: string, customer: Customer, input: JsonValue, key?: string) {
 		return this.#calls.send(`gRPC ${kind}`, ({ grpc }) =>
-			grpc.call(method, input, headersOf(customer, key), { deadline: Date.now() + RESPONSE_TIMEOUT_MS }).then(
-				(result) => result as T,
-				(error: ServiceError) => {
-					const info = detailsOf(error).get('google.rpc.ErrorInfo');
-					throw Object.assign(error, info && errorInfoOf(info));
-				},
-			),
+			grpc
+				.call(method, input, headersOf(customer, key), {
+					deadline: Date.now() + RESPONSE_TIMEOUT_MS,
+				})
+				.then(
+					(result) => result as T,
+					(error: ServiceError) => {
+						const info = detailsOf(error).get('google.rpc.ErrorInfo');
+						throw Object.assign(error, info && errorInfoOf(info));
+					},
+				),
 		);
 	}
 }

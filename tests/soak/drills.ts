@@ -10,7 +10,7 @@ export type Drill = (fleet: Fleet) => Promise<void>;
 
 /** Longer than the deadline of a call, so that no call can wait for the end of a fault. */
 const FAULT_MS = 12_000;
-/** Shorter than the deadline, because no other process can answer the calls that a gateway has taken. */
+/** Shorter than the deadline, because no other process can respond to the calls that a gateway has taken. */
 const GATEWAY_FREEZE_MS = 3_000;
 /** The time until a supervisor starts a killed process again. */
 const DEAD_MS = 3_000;
@@ -34,7 +34,7 @@ const restart =
 		}
 	};
 
-/** A fault of `flotilla drill`. The command itself needs `flotilla up`, which refuses a mesh. */
+/** A fault of `flotilla drill`. The command itself needs `flotilla up`, which rejects a mesh. */
 const fault =
 	(kind: 'freeze' | 'slow' | 'cut' | 'delay', name: string, forMs = FAULT_MS): Drill =>
 	async (fleet) => {
@@ -78,13 +78,13 @@ export const drills: Readonly<Record<string, Drill>> = {
 	'kill gateway-a': kill('gateway-a'),
 	'restart gateway-a': restart('gateway-a'),
 	'freeze gateway-b': fault('freeze', 'gateway-b', GATEWAY_FREEZE_MS),
-	'kill control, and meanwhile restart stock-a': kill('control', restart('stock-a')),
+	'kill control, and concurrently restart stock-a': kill('control', restart('stock-a')),
 	'freeze control': fault('freeze', 'control'),
 	'rotate the authority': async (fleet) => void (await fleet.mesh('rotate')),
 	'kill collector': kill('collector'),
 	'freeze collector': fault('freeze', 'collector'),
 	'crash the database': crashDatabase(0),
-	'crash the database, and keep it away': crashDatabase(FAULT_MS),
+	'crash the database, and keep it down': crashDatabase(FAULT_MS),
 };
 
 /** Replaces the instances of orders, one after the other. */

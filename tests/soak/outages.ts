@@ -1,4 +1,4 @@
-/** The times in which a drill has taken something away: the database, a gateway, an instance of a service. */
+/** The times in which a drill has made something unavailable: the database, a gateway, an instance of a service. */
 export class Outages {
 	readonly #outages: { readonly of: string; untilMs: number }[] = [];
 
@@ -13,7 +13,7 @@ export class Outages {
 		};
 	}
 
-	/** Whether it was away at some moment between `sinceMs` and now. */
+	/** Whether it was unavailable at some moment between `sinceMs` and now. */
 	wasUnavailable(name: string, sinceMs: number): boolean {
 		return this.#outages.some(({ of, untilMs }) => of === name && sinceMs <= untilMs);
 	}

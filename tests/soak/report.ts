@@ -27,7 +27,7 @@ export function callsReport({ samples, excused }: Calls): string {
 	].join('\n');
 }
 
-/** Compares the second fifth of the life of each process with the last one, and shows the longest life of each program. */
+/** Compares the second fifth of the life of each process with the last one, and shows the longest life of each kind. */
 export function checkResources({ processes, journal }: Fleet): string {
 	const rows = [...processes.values()].map(({ name, lives }) => {
 		const longest = lives.toSorted((a, b) => lengthMs(b) - lengthMs(a))[0] ?? [];
@@ -43,10 +43,10 @@ export function checkResources({ processes, journal }: Fleet): string {
 			return `${floorOf(longest, 1, what)}, ${floorOf(longest, 4, what)}, ${peak}`;
 		});
 		const isChecked = lengthMs(longest) > CHECKED_AFTER_MS;
-		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isChecked ? '' : ', too short to judge'}`;
+		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isChecked ? '' : ', too short to check'}`;
 		return [name, `${lives.length}`, life, ...cells];
 	});
-	const head = ['PROGRAM', 'STARTS', 'LONGEST LIFE', 'MIB EARLY, LATE, PEAK', 'DESCRIPTORS'];
+	const head = ['PROCESS', 'STARTS', 'LONGEST LIFE', 'MIB EARLY, LATE, PEAK', 'DESCRIPTORS'];
 	return table([head, ...rows]);
 }
 

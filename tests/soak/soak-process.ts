@@ -21,7 +21,7 @@ export interface Usage {
 	readonly descriptors: number;
 }
 
-/** A command of `flotilla` that keeps running, and starts again with the same data folder and ports. */
+/** A command of `flotilla` that keeps running, and starts again with the same data directory and ports. */
 export class SoakProcess {
 	readonly name: string;
 	readonly data: string;

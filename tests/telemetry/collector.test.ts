@@ -14,7 +14,7 @@ import type { LogRecord } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { logBody, postLogs, runStock, Stock, scratch, until } from './testing-telemetry.ts';
 
-test('the collector takes bodies up to its limits, and keeps nothing of a refused request', async () => {
+test('the collector takes bodies up to its limits, and keeps nothing of a rejected request', async () => {
 	using directory = scratch();
 	await using collector = await openCollector({
 		directory: directory.path,
@@ -22,7 +22,7 @@ test('the collector takes bodies up to its limits, and keeps nothing of a refuse
 		token: 'secret',
 	});
 	const gzip = { 'content-encoding': 'gzip' };
-	const rejected = logBody('refused');
+	const rejected = logBody('rejected');
 	for (const [wanted, body, headers] of [
 		[200, logBody('packed').padEnd(limits.packedBytes)],
 		[413, rejected.padEnd(limits.packedBytes + 1)],
@@ -50,7 +50,7 @@ test('the collector takes bodies up to its limits, and keeps nothing of a refuse
 	});
 });
 
-test('a collector closes its folder to other users, and refuses one that they share', async () => {
+test('a collector closes its directory to other users, and rejects one that they share', async () => {
 	using directory = scratch();
 	chmodSync(directory.path, 0o755);
 	await (await openCollector({ directory: directory.path, port: 0 })).close();
@@ -148,7 +148,7 @@ test('no request of HTTP/2 that ends together with its headers ends the collecto
 	assert.equal(await postLogs(collector.url, '{}', { authorization: 'Bearer secret' }), 200);
 });
 
-test('telemetry waits for a collector that is away, and tells failures from refusals', async () => {
+test('telemetry waits for an unavailable collector, and distinguishes failures from rejections', async () => {
 	using directory = scratch();
 	// A port whose connections break, until it leads to a collector.
 	await using door = await listen({ port: 0 });
@@ -189,7 +189,7 @@ test('telemetry waits for a collector that is away, and tells failures from refu
 	assert.equal(records.filter(({ message }) => message.includes('collector')).length, 1);
 });
 
-test('a collector that never answers holds up neither calls nor the end of a process', async () => {
+test('a collector that never responds holds up neither calls nor the end of a process', async () => {
 	using directory = scratch();
 	await using silent = await listen({ port: 0 });
 	await using fleet = await runStock(directory.path, openTelemetry({ url: silent.url }));
@@ -199,7 +199,7 @@ test('a collector that never answers holds up neither calls nor the end of a pro
 	await fleet.client(Stock).count({ sku: 'tea' });
 });
 
-test('an app keeps its telemetry though port and folder are taken, and tells of lines that it drops', async () => {
+test('an app keeps its telemetry though port and directory are taken, and reports lines that it drops', async () => {
 	using directory = scratch();
 	await using taken = await listen({ port: 0 });
 	writeFileSync(join(directory.path, 'file'), '');
@@ -219,7 +219,7 @@ test('an app keeps its telemetry though port and folder are taken, and tells of 
 	assert.equal((await store.status({})).isInMemory, true);
 });
 
-test('an impossible SLO, URL or header is refused', async () => {
+test('an impossible SLO, URL or header is rejected', async () => {
 	using directory = scratch();
 	const Bad = contract('bad', {
 		version: 1,
@@ -239,7 +239,7 @@ test('an impossible SLO, URL or header is refused', async () => {
 	}
 });
 
-test('connections and searches beyond their limits are refused, until others end', async (t) => {
+test('connections and searches beyond their limits are rejected, until others end', async (t) => {
 	t.mock.property(limits, 'connections', 4);
 	using directory = scratch();
 	await using collector = await openCollector({ directory: directory.path, port: 0 });

@@ -46,7 +46,7 @@ test('kill -9 during writes loses nothing that the collector has acknowledged', 
 
 const skip = spawnSync('prlimit', ['--version']).status !== 0 && 'needs prlimit';
 
-test('when the disk takes no more, the collector goes on with one warning, and its file stays whole', {
+test('when the disk is full, the collector continues with one warning, and its file stays intact', {
 	skip,
 }, async () => {
 	using directory = scratch();

@@ -30,7 +30,7 @@ for (const [name, skip, command, ...args] of [
 		await using fleet = await runStock(directory.path, collector.feature);
 		await using api = await gateway(fleet, { port: 0, docs: false });
 		const env = {
-			OTEL_SERVICE_NAME: 'foreign',
+			OTEL_SERVICE_NAME: 'partner',
 			OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
 			OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
 		};
@@ -40,13 +40,13 @@ for (const [name, skip, command, ...args] of [
 		assert.equal(stderr, '');
 		const { store } = collector;
 		const { traceId } = await until(
-			async () => (await store.traces({ from: 'foreign', to: 'gateway' })).rows[0],
+			async () => (await store.traces({ from: 'partner', to: 'gateway' })).rows[0],
 		);
 		const { nodes, edges } = await store.map({});
-		assert.equal(nodes.find((node) => node.name === 'foreign')?.kind, 'external');
+		assert.equal(nodes.find((node) => node.name === 'partner')?.kind, 'external');
 		assert.deepEqual(edges.map(({ from, to, calls }) => `${from} ${to} ${calls}`).sort(), [
-			'foreign gateway 1',
 			'gateway stock 1',
+			'partner gateway 1',
 		]);
 		assert.partialDeepStrictEqual(await store.trace({ traceId }), {
 			spans: [
@@ -59,7 +59,7 @@ for (const [name, skip, command, ...args] of [
 				{ service: 'gateway' },
 				{ service: 'stock' },
 			],
-			logs: [{ service: 'foreign', level: 'warn', message: 'asked' }],
+			logs: [{ service: 'partner', level: 'warn', message: 'asked' }],
 		});
 		for (const name of ['asked', 'weight'])
 			assert.equal((await store.metric({ name })).rows[0]?.points[0]?.sum, 3);

@@ -41,7 +41,9 @@ function instantiationsOf(services: number): number {
 			}),
 		);
 		const tsc = join(root, 'node_modules', '.bin', 'tsc');
-		const output = execFileSync(tsc, ['-p', directory, '--extendedDiagnostics'], { encoding: 'utf8' });
+		const output = execFileSync(tsc, ['-p', directory, '--extendedDiagnostics'], {
+			encoding: 'utf8',
+		});
 		const count = /Instantiations:\s+(\d+)/.exec(output)?.[1];
 		assert.ok(count, `the compiler printed no count:\n${output}`);
 		return Number(count);

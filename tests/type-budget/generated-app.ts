@@ -29,7 +29,7 @@ export const C${index} = contract('service-${index}', {
 		watch: { input: Id${index}, output: stream(Item${index}) },
 	},
 	commands: {
-		place: { input: New${index}, output: Item${index}, errors: { refused: Id${index} }, http: 'POST /s${index}', auth: 'user' },
+		place: { input: New${index}, output: Item${index}, errors: { rejected: Id${index} }, http: 'POST /s${index}', auth: 'user' },
 		cancel: { input: Id${index}, output: Item${index}, errors: { notFound: Id${index}, closed: Id${index} } },
 	},
 	events: { placed: { data: Item${index}, key: 'id' } },
@@ -54,7 +54,7 @@ export const service${index} = service(C${index}, { needs: { next: C${next} }, m
 	},
 	commands: {
 		place: ({ name }, { errors }) => tx(async (t) => {
-			if (name === '') throw errors.refused({ id: name });
+			if (name === '') throw errors.rejected({ id: name });
 			await t.run\`insert into items (id) values (\${name})\`;
 			t.emit.placed(item(name));
 			return item(name);

@@ -18,7 +18,7 @@ export interface BalancingOptions {
 	readonly takesTurns: boolean;
 }
 
-/** Calls a service with four instances, each in a process of its own. */
+/** Calls a service with four instances, each in its own process. */
 export async function startInstances(options: BalancingOptions): Promise<Subject<Message>> {
 	const { isOneSlow, takesTurns } = options;
 	await using opened = new AsyncDisposableStack();

@@ -16,7 +16,7 @@ const WAIT_SECONDS = 2;
 const RETRY_MS = 100;
 const GIVE_UP_MS = 120_000;
 const LOOK_MS = 200;
-/** How long the databases must stay unchanged, in addition to the longest pause of the shop. */
+/** How long the databases must stay unchanged, in addition to the shop's maximum backoff. */
 const STILL_MS = 5_000;
 
 export interface CrashOptions {
@@ -42,11 +42,11 @@ export async function observeCrashes(
 	return {
 		kills,
 		orders,
-		'pending for ever': losses.pendingOrders,
+		'pending forever': losses.pendingOrders,
 		'pieces reserved for nothing': losses.strandedPieces,
 		'charged, not confirmed': losses.strandedCharges,
 		'confirmed, not charged': losses.unpaidOrders,
-		'answers lost': lostResponses,
+		'responses lost': lostResponses,
 	};
 }
 

@@ -79,7 +79,7 @@ export class Customers {
 		assert.equal(again.status, 'confirmed');
 		assert.equal(await this.paidOrders(), orders, 'a repeated key is not paid twice');
 		const other = await this.#place(0, [TOO_DEAR], 'order-0');
-		assert.equal(other.status, 422, 'another order under a used key is refused');
+		assert.equal(other.status, 422, 'another order under a used key is rejected');
 
 		const dear = this.#orderOf(await this.#place(0, [TOO_DEAR], 'dear'), 201);
 		assert.deepEqual([dear.status, dear.reason], ['rejected', 'declined']);
@@ -89,7 +89,7 @@ export class Customers {
 		const stranger = { method: 'POST', path: '/v1/orders', body: { lines: basketOf(0).lines } };
 		assert.equal((await this.#client.ask(stranger)).status, 401, 'nobody orders without a token');
 		const none = await this.#place(0, [{ sku: 'COF-001', quantity: 0 }], 'none');
-		assert.ok(none.status >= 400 && none.status < 500, 'an order of nothing is refused');
+		assert.ok(none.status >= 400 && none.status < 500, 'an empty order is rejected');
 
 		const cashMinor = await this.#cashMinor();
 		const extra = this.#orderOf(await this.#place(0, basketOf(0).lines, 'to be cancelled'), 201);

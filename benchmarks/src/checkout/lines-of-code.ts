@@ -6,7 +6,7 @@ const LEFT_OUT = /\.(?:test|sim)\.ts$|(?:^|\/)(?:testing-[^/]*|[^/]*-scenarios|c
 
 /**
  * Counts the lines that are neither blank nor comments, in these files and in all TypeScript of
- * these folders. The rule is the same for all subjects, and all of them are formatted alike.
+ * these directories. The rule is the same for all subjects, and all of them are formatted alike.
  */
 export function linesOfCode(paths: readonly string[]): number {
 	return paths
@@ -21,7 +21,7 @@ function sourcesIn(path: string): readonly string[] {
 		.map((name) => join(path, name));
 }
 
-/** Counts the lines of a text. A line with code and a comment counts. */
+/** Counts the lines of source code. A line with code and a comment counts. */
 export function linesIn(text: string): number {
 	let count = 0;
 	let isInComment = false;

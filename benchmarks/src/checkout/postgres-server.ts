@@ -45,7 +45,7 @@ export async function newDatabase(opened: AsyncDisposableStack) {
 	};
 }
 
-/** Runs one statement in a schema, on a connection of its own. */
+/** Runs one statement in a schema, on a separate connection. */
 export async function rowsAt(url: string, schema: string, text: string): Promise<connect.Row[]> {
 	const sql = connect(url, { max: 1, connection: { search_path: schema } });
 	return sql.unsafe(text).finally(() => sql.end());

@@ -15,7 +15,7 @@ import { type ShopKind, services } from './shop-kind.ts';
 
 const START_LIMIT_MS = 60_000;
 
-/** The processes of one shop, with a temporary data folder. */
+/** The processes of one shop, with a temporary data directory. */
 export interface RunningShop {
 	readonly client: HttpClient;
 	readonly operatorToken: string;

@@ -2,13 +2,13 @@
 export interface ShopKind {
 	/** The services of each process: users, products, orders, payments and gateway, each once. */
 	readonly processes: readonly (readonly string[])[];
-	/** The source files and folders of the implementation. */
+	/** The source files and directories of the implementation. */
 	readonly sources: readonly string[];
 	/** The command of each process. */
 	readonly command: readonly string[];
 	/** Additional environment variables for each process. */
 	readonly environment?: Readonly<Record<string, string>>;
-	/** The longest pause before it resumes interrupted work after a crash; 0 if it never does. */
+	/** The maximum delay before it resumes interrupted work after a crash; 0 if it never does. */
 	readonly resumesAfterMs: number;
 	/** Selects `id` and `status` of all orders, if no table `orders` has them. */
 	readonly ordersSql?: string;

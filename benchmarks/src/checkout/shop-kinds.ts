@@ -4,14 +4,14 @@ import { compiledNestjs } from '../peers/compile-nestjs.ts';
 import { oneProcess, processEach, type ShopKind } from './shop-kind.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-/** Returns the source folder of a workspace. */
+/** Returns the source directory of a workspace. */
 const sourcesOf = (workspace: string): string =>
 	fileURLToPath(new URL('.', import.meta.resolve(workspace)));
 
 const flotillaSources = ['contracts', 'users', 'products', 'orders', 'payments', 'app'].map(
 	(name) => sourcesOf(`@shop/${name}`),
 );
-/** The longest pause between two deliveries of a parked event. */
+/** The maximum backoff between two deliveries of a failed event. */
 const PARKED_DELAY_MS = 30_000;
 const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');

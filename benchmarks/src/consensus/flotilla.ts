@@ -76,7 +76,7 @@ async function withStandby(opened: AsyncDisposableStack): Promise<string> {
 	const url = new URL('./testing-server.ts', import.meta.resolve('@flotilla/postgres'));
 	const { testServers }: typeof TestingServer = await import(url.href);
 	const servers = opened.use(await testServers(process.env.FLOTILLA_POSTGRES_URL ?? ''));
-	assert.ok(servers, 'a standby needs the programs of PostgreSQL on this machine');
+	assert.ok(servers, 'a standby needs the PostgreSQL binaries on this machine');
 	const primary = await servers.start(['synchronous_standby_names=*']);
 	await servers.follow(primary);
 	const admin = connect(primary.url, { max: 1 });

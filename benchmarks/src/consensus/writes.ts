@@ -18,7 +18,7 @@ export async function firstSuccess<T>(attempt: () => Promise<T>): Promise<T> {
 		const found = await Promise.race([first.promise, sleep(50)]);
 		if (found) return found[0];
 	}
-	throw new Error(`The group does not answer: ${cause}`);
+	throw new Error(`The group does not respond: ${cause}`);
 }
 
 export async function killLeader(id: number, write: () => Promise<unknown>): Promise<Observation> {

@@ -11,7 +11,10 @@ const EVENTS_AT_ONCE = 10;
  *
  * @param shouldContinue Gets the number of appends that have begun.
  */
-export async function raceWriters({ module }: System, shouldContinue: (appends: number) => boolean) {
+export async function raceWriters(
+	{ module }: System,
+	shouldContinue: (appends: number) => boolean,
+) {
 	await using opened = new AsyncDisposableStack();
 	const { scratch } = await openScratch(opened, true);
 	const { open } = (await import(module)) as StoreModule;

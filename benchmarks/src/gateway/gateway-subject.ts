@@ -19,7 +19,9 @@ export interface GatewaySubjectOptions {
 }
 
 /** Starts a server in its own process. This process sends the requests. */
-export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Subject<HttpResponse>> {
+export async function gatewaySubject(
+	options: GatewaySubjectOptions,
+): Promise<Subject<HttpResponse>> {
 	const { server, proxy, client, close } = await openServer(
 		options.server,
 		options.option,
@@ -37,7 +39,7 @@ export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Su
 			await proveRejections(client);
 			const response = await operate(1);
 			if (options.namesRequests && !response.head.includes('\r\nx-request-id: ')) {
-				throw new Error('an answer has no request id');
+				throw new Error('a response has no request id');
 			}
 			await server.prove();
 		},
@@ -93,7 +95,7 @@ export function posting(client: HttpClient): Asking {
 	};
 }
 
-/** Sends invalid inputs, which every server must refuse with a client error. */
+/** Sends invalid inputs, which every server must reject with a client error. */
 async function proveRejections(client: HttpClient): Promise<void> {
 	const line = { sku: 'SKU-1', quantity: 1 };
 	const wrong = [
@@ -114,6 +116,6 @@ async function proveRejections(client: HttpClient): Promise<void> {
 	for (const request of wrong) {
 		const { status } = await client.ask(request);
 		if (status >= 400 && status < 500) continue;
-		throw new Error(`${JSON.stringify(request)} was answered ${status}, not refused`);
+		throw new Error(`${JSON.stringify(request)} returned ${status} instead of being rejected`);
 	}
 }

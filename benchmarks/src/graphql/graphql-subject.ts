@@ -13,7 +13,9 @@ export interface GraphqlSubjectOptions {
 const headers = { accept: 'application/graphql-response+json' };
 
 /** Starts a server in its own process. This process sends the documents. */
-export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Subject<HttpResponse>> {
+export async function graphqlSubject(
+	options: GraphqlSubjectOptions,
+): Promise<Subject<HttpResponse>> {
 	const { server, client, close } = await openServer(options.server, 'graphql');
 	const query = `query Quote($sku: String!, $quantity: Int!, $currency: String!) {
 		quote: ${options.field}(sku: $sku, quantity: $quantity, currency: $currency) {
@@ -41,7 +43,7 @@ export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Su
 			]) {
 				const { body } = await ask({ ...quote, ...wrong });
 				if ('errors' in JSON.parse(body)) continue;
-				throw new Error(`${JSON.stringify(wrong)} was not refused: ${body}`);
+				throw new Error(`${JSON.stringify(wrong)} was not rejected: ${body}`);
 			}
 		},
 		close,

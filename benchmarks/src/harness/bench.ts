@@ -21,7 +21,7 @@ export interface Bench {
 	readonly ratios: readonly Ratio[];
 	/** Overrides parts of `fullPlan`. */
 	readonly plan?: Partial<Plan>;
-	/** The unit of latencies in the table; `us` when absent. */
+	/** The unit of latencies in the table. Default: `us`. */
 	readonly latencyUnit?: 'us' | 'ms';
 	/** Engines of scripts/engines.mjs that it measures if they are installed. */
 	readonly engines?: readonly string[];
@@ -45,7 +45,7 @@ export interface Ratio {
 	readonly of: string;
 	readonly against: string | number;
 	readonly concurrency: number;
-	/** The compared figure; `value` when absent. More is better in all cases. */
+	/** The compared metric. Default: `value`. More is better in all cases. */
 	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms';
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number | undefined;

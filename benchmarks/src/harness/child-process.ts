@@ -9,7 +9,7 @@ type Reply = { readonly value?: unknown } | { readonly reason: string };
 /**
  * Calls a function that a child offers by `serveParent`, one at a time.
  *
- * @throws {Error} The function throws, or the process ends before it answers.
+ * @throws {Error} The function throws, or the process ends before it responds.
  */
 export type Ask<Offered extends Calls> = <Name extends keyof Offered>(
 	name: Name,

@@ -2,9 +2,9 @@ import type { Bench } from './bench.ts';
 import { fullPlan } from './plan.ts';
 import type { BenchResult } from './run-bench.ts';
 import {
-	metricsTable,
 	losses,
 	markdown,
+	metricsTable,
 	observationsTable,
 	ratiosTable,
 	savings,
@@ -35,7 +35,7 @@ function opening(chapters: readonly string[]): string[] {
 		'# Benchmarks',
 		'Each chapter shows Flotilla beside its peers, measured in one run of one command, which also wrote the chapter:',
 		'```sh\nnpm run bench -- NAME --write   # or all\n```',
-		'Absolute figures belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
+		'Absolute numbers belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
 		'## At a glance',
 		'A budget is the ratio that we want. More is better. Each row has the ratio of its chapter that is furthest below its budget, or nearest to it.',
 		markdown({
@@ -45,11 +45,11 @@ function opening(chapters: readonly string[]): string[] {
 		}),
 		'## How it is measured',
 		[
-			`- Every subject runs in a process of its own, so that neither the just-in-time compiler nor the collector mixes them up. The processes stand ready together and work one at a time: ${planText({})}, interleaved, every other round in reverse order. Where a chapter wants another plan, it says so.`,
-			'- Each operation has another input, each answer is checked, and after each round the handler must have run exactly once for each operation. Otherwise there are no figures at all.',
-			'- After the last round each variant proves that what its name promises was in force, by calls that it must refuse, cut off or repeat, and by counting the spans and metrics of the rounds.',
+			`- Every subject runs in its own process, so that neither the just-in-time compiler nor the collector mixes them up. The processes stand ready together and work one at a time: ${planText({})}, interleaved, every other round in reverse order. Where a chapter wants another plan, it says so.`,
+			'- Each operation has a different input, each result is checked, and after each round the handler must have run exactly once for each operation. Otherwise no numbers are reported.',
+			'- After the last round each variant proves that what its name promises was in force, by calls that it must reject, cut off or repeat, and by counting the spans and metrics of the rounds.',
 			'- Throughput is the median of the rounds, with the slowest and the fastest beside it. Percentiles come from operations sampled about every 0.1 ms. CPU is all of the process, with its compiler and collector threads. RSS is the most after any round, and both numbers of callers share a process. The event loop turns at least every 5 ms.',
-			'- Where a subject serves HTTP, the process of its own makes the load: one client for all of them, on bare sockets, a connection kept alive for each caller. Its own work is not counted. CPU and RSS are then those of the processes that serve, all of them: every service, the gateway, every worker of nginx, every process of the database server. Shared pages count in each process, so RSS is an upper bound.',
+			'- Where a subject serves HTTP, that process generates the load: one client for all of them, on bare sockets, a connection kept alive for each caller. Its own work is not counted. CPU and RSS are then those of the processes that serve, all of them: every service, the gateway, every worker of nginx, every process of the database server. Shared pages count in each process, so RSS is an upper bound.',
 		].join('\n'),
 	];
 }

@@ -59,7 +59,7 @@ export class Meter {
 		this.#n = stretch.n;
 		const handlerRuns = (await this.#subject.handlerRuns()) - runsBefore;
 		if (stretch.wrong > 0) {
-			throw new Error(`${stretch.wrong} of ${operations} answers were wrong.`);
+			throw new Error(`${stretch.wrong} of ${operations} results were wrong.`);
 		}
 		if (handlerRuns !== operations) {
 			throw new Error(`${operations} operations ended but handlers ran ${handlerRuns} times.`);

@@ -5,7 +5,7 @@ export interface Plan {
 	/** The warm-up for each number of callers, before the first round. */
 	readonly warmUpMs: number;
 	/**
-	 * The load before each round that does not count; none when absent. Idle HTTP connections close between
+	 * The load before each round that does not count. Default: none. Idle HTTP connections close between
 	 * the rounds of a subject, and a round would measure their opening.
 	 */
 	readonly leadInMs?: number;

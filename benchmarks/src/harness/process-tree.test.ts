@@ -7,7 +7,7 @@ import { childrenOf, measureTree, titleOf, treeSize, type Usage } from './proces
 const isLinux = process.platform === 'linux';
 const skip = isLinux ? false : 'what processes use is read from /proc';
 
-/** Uses 200 ms of CPU time when it is told to, reports it, and keeps running. */
+/** Uses 200 ms of CPU time on request, reports it, and keeps running. */
 const grandchild = `process.stdin.once('data', () => {
 		const endUs = process.cpuUsage().user + 200_000;
 		while (process.cpuUsage().user < endUs);

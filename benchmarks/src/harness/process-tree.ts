@@ -20,7 +20,7 @@ const TICK_US = 10_000;
 
 /**
  * Begins to measure a whole process tree, and returns a function for the end. This process may belong to the tree: its
- * own work for the figures does not count. The CPU time of a thread is lost when it ends, so the threads should stay.
+ * own work for the measurement does not count. The CPU time of a thread is lost when it ends, so the threads should stay.
  *
  * @throws {Error} One of the roots is not running.
  */
@@ -60,7 +60,7 @@ export function treeSize(tree: ProcessTree): number {
 function processesOf({ roots, without = [] }: ProcessTree): readonly number[] {
 	const children = Map.groupBy(runningProcesses(), parentOf);
 	const found = new Set<number>(roots);
-	// Iterating over a set includes elements that are added meanwhile.
+	// Iterating over a set includes elements that are added during the iteration.
 	for (const id of found) {
 		for (const child of children.get(id) ?? []) if (!without.includes(child)) found.add(child);
 	}

@@ -11,7 +11,7 @@ import type { BenchSubject } from './subject.ts';
  * runs of its handler.
  */
 const source = (operate: string, more = ''): string =>
-	`(() => { let runs = 0; return { operate: ${operate}, isRight: (n, answer) => answer === n + 1,
+	`(() => { let runs = 0; return { operate: ${operate}, isRight: (n, result) => result === n + 1,
 	handlerRuns: () => runs, ${more} }; })()`;
 
 const honest = source('async (n) => { runs++; return n + 1; }');
@@ -70,7 +70,7 @@ test('the page begins with the ratio of each chapter that is furthest below its 
 
 test('a subject that cannot take part is listed with the reason, without its ratios', async () => {
 	const bench = benchOf({ honest, slower, elsewhere: 'nothing.at.all' });
-	const compared = { name: 'against what is away', of: 'honest', concurrency: 1 };
+	const compared = { name: 'against what is missing', of: 'honest', concurrency: 1 };
 	const result = await runBench(
 		{
 			...bench,
@@ -91,7 +91,7 @@ test('a subject that cannot take part is listed with the reason, without its rat
 	assert.ok(Math.abs(measured - cpuOf('slower') / cpuOf('honest')) <= 0.005);
 	const text = documentText(result);
 	assert.match(text, /^- elsewhere \(only one\): it is not installed$/m);
-	assert.match(text, /^\| against what is away \| {2}\| {2}\| not measured \|$/m);
+	assert.match(text, /^\| against what is missing \| {2}\| {2}\| not measured \|$/m);
 });
 
 test('only subjects of one group are compared', async () => {
@@ -118,7 +118,7 @@ test('what it takes to have a subject stands in its row and in the table', async
 	assert.match(documentText(result), /\| 3 \| 1,234 \| 57 \|$/m);
 });
 
-test('what subjects observe stands in a table of its own, with their names', async () => {
+test('observations of subjects get a separate table, with their names', async () => {
 	const observe = 'observe: async () => ({ kills: 1_500, left: 0 })';
 	const bench = benchOf({
 		blind: honest,
@@ -136,7 +136,7 @@ test('what subjects observe stands in a table of its own, with their names', asy
 });
 
 const neverRan = /^increment: liar \(only one\): \d+ operations ended but handlers ran 0 times/;
-const wrongResults = /\d+ of \d+ answers were wrong/;
+const wrongResults = /\d+ of \d+ results were wrong/;
 const ranTwice = /operations ended but handlers ran \d+ times/;
 const unproven = honest.replace(
 	'{ operate',
@@ -146,13 +146,13 @@ const unproven = honest.replace(
 for (const [what, liar, reason] of [
 	['the handler never ran', source('async (n) => n + 1'), neverRan],
 	['the handler ran twice', source('async (n) => { runs += 2; return n + 1; }'), ranTwice],
-	['answers were wrong', source('async (n) => { runs++; return 1; }'), wrongResults],
-	['an operation failed', source('async (n) => { throw Error("refused"); }'), /refused/],
+	['results were wrong', source('async (n) => { runs++; return 1; }'), wrongResults],
+	['an operation failed', source('async (n) => { throw Error("rejected"); }'), /rejected/],
 	['a policy was not in force', unproven, /off/],
 	['a subject did not start', 'nothing.at.all', /nothing is not defined/],
 	['a process ended', 'process.exit(3)', /its process ended with 3/],
 ] as const) {
-	test(`there are no figures when ${what}`, async () => {
+	test(`there are no results when ${what}`, async () => {
 		await assert.rejects(runBench(benchOf({ liar }), smokePlan), { message: reason });
 	});
 }

@@ -4,9 +4,9 @@
 // could not be separated. All processes run during all rounds, but only one works at a time, so
 // that a temporary disturbance of the machine affects all subjects alike.
 import type { Bench } from './bench.ts';
-import { type Comparison, type Measured, measuredOf, ratioOf } from './metrics.ts';
 import { installedVersions, machineText } from './machine.ts';
 import type { Round } from './meter.ts';
+import { type Comparison, type Measured, measuredOf, ratioOf } from './metrics.ts';
 import type { Plan } from './plan.ts';
 import type { BenchSubject, Footprint, Observation } from './subject.ts';
 import { forkSubject, type SubjectChild } from './subject-child.ts';

@@ -3,7 +3,7 @@ import type { ProcessTree } from './process-tree.ts';
 
 /** A running subject of a measurement. */
 export interface Subject<Result = unknown> {
-	/** The number of operations in one call of `operate`; 1 when absent. */
+	/** The number of operations in one call of `operate`. Default: 1. */
 	readonly operationsAtOnce?: number;
 
 	/**
@@ -52,7 +52,7 @@ export interface Footprint {
 	/** The number of lines that are neither blank nor comments. */
 	readonly linesOfCode: number;
 	/**
-	 * The median time from the start of its processes, with an empty folder, to the first response.
+	 * The median time from the start of its processes, with an empty directory, to the first response.
 	 */
 	readonly coldStartMs: number;
 }

@@ -107,7 +107,7 @@ function ownMeasured({ bench, measured }: BenchResult): readonly string[] {
 	return bench.own.filter((own) => measured.some(({ id }) => id === own));
 }
 
-/** The figures besides speed. Each is the minimum over the rows of a subject. */
+/** The metrics other than speed. Each is the minimum over the rows of a subject. */
 const costs: readonly (readonly [string, (row: Row) => number | undefined])[] = [
 	['CPU per operation', ({ cpuUsPerOp }) => cpuUsPerOp],
 	['memory', ({ rssMiB }) => rssMiB],

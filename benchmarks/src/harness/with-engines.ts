@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-/** Commands refuse unknown variables with their prefix. */
+/** Commands reject unknown variables with their prefix. */
 const UNDER_ENGINES = 'BENCH_UNDER_ENGINES';
 
 /**

@@ -18,7 +18,7 @@ async function serve(opened: AsyncDisposableStack, handle: RequestListener, opti
 	return { server, client };
 }
 
-test('answers are taken whole, however they are cut', async () => {
+test('responses are read completely, however they are split', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { client } = await serve(opened, (request, response) => {
 		if (request.url === '/length') response.end('12345');
@@ -69,11 +69,11 @@ test('a connection that the server has closed is replaced', async () => {
 	assert.equal((await client.ask({ method: 'GET', path: '/' })).body, 'well');
 });
 
-test('a wrong status is an error that says what was answered', async () => {
+test('a wrong status is an error that includes the response', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { client } = await serve(opened, (_, response) => {
 		response.writeHead(409).end('because');
 	});
 	const asked = client.json({ method: 'GET', path: '/a' }, 200);
-	await assert.rejects(asked, /GET \/a was answered 409: because/);
+	await assert.rejects(asked, /GET \/a returned 409: because/);
 });

@@ -1,4 +1,4 @@
-import { type HttpResponse, HttpConnection } from './http-connection.ts';
+import { HttpConnection, type HttpResponse } from './http-connection.ts';
 
 export interface HttpRequest {
 	readonly method: string;
@@ -32,7 +32,7 @@ export class HttpClient {
 		const response = await this.ask(request);
 		if (response.status !== status) {
 			const { method, path } = request;
-			throw new Error(`${method} ${path} was answered ${response.status}: ${response.body}`);
+			throw new Error(`${method} ${path} returned ${response.status}: ${response.body}`);
 		}
 		return response.body === '' ? undefined : JSON.parse(response.body);
 	}

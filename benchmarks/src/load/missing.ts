@@ -6,14 +6,14 @@ import { fileURLToPath } from 'node:url';
 
 type Versions = Readonly<Record<string, string>>;
 
-/** Folders of `peers` with packages of their own. */
+/** Directories of `peers` that have their own packages. */
 type PeerDirectory = 'durable' | 'emmett' | 'graphql' | 'grpc' | 'lock' | 'opentelemetry';
 
 function pathOf(directory: PeerDirectory): string {
 	return fileURLToPath(new URL(`../peers/${directory}`, import.meta.url));
 }
 
-/** Returns the path of a program; `undefined` if it is not installed. */
+/** Returns the path of an executable; `undefined` if it is not installed. */
 export function findExecutable(name: string): string | undefined {
 	const directories = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin'];
 	return directories.map((directory) => join(directory, name)).find((path) => existsSync(path));
@@ -26,13 +26,13 @@ export function noPostgres(): string | undefined {
 		: undefined;
 }
 
-/** @param engine Its name for `npm run engines`, if that is not the name of the program. */
+/** @param engine Its name for `npm run engines`, if that is not the name of the executable. */
 export function noExecutable(executable: string, engine = executable): string | undefined {
 	if (findExecutable(executable) !== undefined) return undefined;
 	return `${executable} is not installed (as root: npm run engines -- ${engine})`;
 }
 
-/** Returns the first version that a program prints, if it is installed. */
+/** Returns the first version that an executable prints, if it is installed. */
 export function versionOf(executable: string, option: string): string | undefined {
 	const { stdout, stderr } = spawnSync(findExecutable(executable) ?? executable, [option]);
 	return /\d+\.\d+\.\d+/.exec(`${stdout}${stderr}`)?.[0];
@@ -56,6 +56,8 @@ export async function serverVersions(): Promise<Versions> {
 /** Returns the versions of these packages of the peers, if they are installed. */
 export function peerVersions(directory: PeerDirectory, names: readonly string[]): Versions {
 	if (noPeers(directory) !== undefined) return {};
-	const { dependencies } = JSON.parse(readFileSync(join(pathOf(directory), 'package.json'), 'utf8'));
+	const { dependencies } = JSON.parse(
+		readFileSync(join(pathOf(directory), 'package.json'), 'utf8'),
+	);
 	return Object.fromEntries(names.map((name) => [name, dependencies[name]]));
 }

@@ -36,7 +36,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
 /**
  * Retries a request until there is a response.
  *
- * @param status The required status; any when absent.
+ * @param status The required status. Default: any.
  * @throws {Error} There is no such response within the time limit.
  */
 export async function whenResponding(
@@ -56,7 +56,7 @@ export async function whenResponding(
 		);
 		if (responded !== undefined && (status === undefined || responded === status)) return;
 		if (performance.now() > endMs) {
-			throw new Error(`no answer at port ${port} within ${limitMs} ms, but ${responded}`);
+			throw new Error(`no response at port ${port} within ${limitMs} ms, but ${responded}`);
 		}
 		await sleep(POLL_MS);
 	}

@@ -13,7 +13,7 @@ export interface ReverseProxy {
 const START_LIMIT_MS = 10_000;
 
 /**
- * Starts a program on a free port, with a temporary folder as its home.
+ * Starts a process on a free port, with a temporary directory as its home.
  *
  * @param prepare Writes the configuration, and returns the command.
  */

@@ -6,14 +6,14 @@ import type { Subject } from '../harness/subject.ts';
 
 /** The place where a subject keeps its data. */
 export interface Scratch {
-	/** An empty folder. */
+	/** An empty directory. */
 	readonly directory: string;
 	/** An empty database on the shared PostgreSQL server, if the subject wants one. */
 	readonly databaseUrl?: string;
 }
 
 /**
- * Starts a subject that works in this process. Its figures include the processes that it starts, and those that
+ * Starts a subject that works in this process. Its measurements include the processes that it starts, and those that
  * serve its database.
  */
 export async function startWithScratch<Result>(
@@ -45,7 +45,7 @@ export async function openScratch(opened: AsyncDisposableStack, onPostgres: bool
 	return { scratch: { directory, ...(database && { databaseUrl: database.url }) }, database };
 }
 
-/** Makes an empty folder that lasts as long as this process. */
+/** Makes an empty directory that lasts as long as this process. */
 export function processDirectory(): string {
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
 	process.once('exit', () => rmSync(directory, { recursive: true, force: true }));

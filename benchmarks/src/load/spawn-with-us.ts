@@ -14,7 +14,7 @@ export function spawnWithUs(command: readonly string[], options: SpawnOptions): 
 	return spawn(file, args, options);
 }
 
-/** Starts a program that is killed when `opened` closes. */
+/** Starts a process that is killed when `opened` closes. */
 export function spawnIn(
 	opened: AsyncDisposableStack,
 	command: readonly string[],

@@ -85,12 +85,12 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 			await assert.rejects(late, { name: 'RequestTimeoutError' });
 			assert.equal(await broker.call('proof.flaky'), 'well');
 			assert.equal(flakyRuns, 2, 'a retryable failure is repeated');
-			// Without retries, because the refusal counts as retryable and the third call would succeed
+			// Without retries, because the rejection counts as retryable and the third call would succeed
 			// later.
 			const narrow = () => broker.call('proof.narrow', {}, { retries: 0 });
 			const three = await Promise.allSettled([narrow(), narrow(), narrow()]);
 			const rejected = three.filter(({ status }) => status === 'rejected');
-			assert.equal(rejected.length, 1, 'one runs, one waits, the third is refused');
+			assert.equal(rejected.length, 1, 'one runs, one waits, the third is rejected');
 			assert.equal((rejected[0] as PromiseRejectedResult).reason.name, 'QueueIsFullError');
 			for (let call = 0; call < BREAKER_MIN_REQUESTS; call++) {
 				await assert.rejects(broker.call('proof.broken'), { code: 500 });

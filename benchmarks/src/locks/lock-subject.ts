@@ -57,7 +57,7 @@ export async function lockSubject(
 	};
 }
 
-/** Returns the URL of the server when it answers. */
+/** Returns the URL of the server once it responds. */
 async function startServer(
 	store: 'Redis' | 'etcd',
 	{ directory }: Scratch,

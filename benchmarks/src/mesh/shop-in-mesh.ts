@@ -10,7 +10,7 @@ interface Plan {
 	readonly certificateSeconds: number;
 	/** The time without a control plane: less than half of the life of a certificate. */
 	readonly outageMs: number;
-	/** The pause of each caller between two calls. */
+	/** The delay of each caller between two calls. */
 	readonly delayMs: number;
 }
 

@@ -27,7 +27,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 		this.#directory = directory;
 		const [control = '', python = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
 		await this.changePolicy((policy) => policy);
-		// Without the rates, which would refuse the load, and with the registry of the mesh.
+		// Without the rate limits, which would reject the load, and with the registry of the mesh.
 		const config = `import c from '${shop}/fleet.config.ts'; export default { app: '${shop}/fleet.ts', auth: c.auth, docs: false, logLevel: 'warn', port: 0 };`;
 		await writeFile(`${directory}/config.mjs`, config);
 		this.#serve = [

@@ -31,8 +31,9 @@ export function start(): Promise<Subject<number>> {
 			isRight: (n, response) => response === n + CALLS_AT_ONCE,
 			handlerRuns: () => next.runs,
 			prove: async () => {
-				const fail = (): Promise<never> => unavailable.run(() => Promise.reject(new Error('it is away')));
-				for (let count = 0; count < 20; count++) await assert.rejects(fail(), /it is away/);
+				const fail = (): Promise<never> =>
+					unavailable.run(() => Promise.reject(new Error('it is unavailable')));
+				for (let count = 0; count < 20; count++) await assert.rejects(fail(), /it is unavailable/);
 				await assert.rejects(fail(), { code: 'FLOTILLA_UNAVAILABLE' });
 			},
 			close: () => fleet.close(),

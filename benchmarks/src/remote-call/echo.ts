@@ -7,7 +7,7 @@ import { forkServer } from '../load/server-child.ts';
 export type Message = z.infer<typeof Message>;
 export const Message = z.object({ number: z.int(), text: z.string().max(20_000) });
 
-/** Answers a message with the next number and the same text. */
+/** Responds to a message with the next number and the same string. */
 export class Echo {
 	runs = 0;
 
@@ -34,7 +34,7 @@ export interface EchoOptions {
 	readonly textBytes: number;
 	/** For both `serve` and `connect`. */
 	readonly option?: string;
-	/** Whether the server must refuse a message that does not match its schema. */
+	/** Whether the server must reject a message that does not match its schema. */
 	readonly validates?: true;
 }
 
@@ -59,7 +59,7 @@ export async function echoSubject(options: EchoOptions): Promise<Subject<Message
 		prove: async () => {
 			await server.prove();
 			if (validates)
-				await assert.rejects(client.echo({ number: 0.5, text }), 'an invalid message was answered');
+				await assert.rejects(client.echo({ number: 0.5, text }), 'an invalid message was accepted');
 		},
 		close: () => close.disposeAsync(),
 	};

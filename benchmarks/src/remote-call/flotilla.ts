@@ -13,7 +13,7 @@ export const EchoService = contract('echo', {
 });
 
 export const echo = new Echo();
-/** How long the handler waits before it answers. */
+/** How long the handler waits before it responds. */
 let delayMs = 0;
 
 export const echoes = app('bench', [
@@ -27,12 +27,12 @@ export const echoes = app('bench', [
 	})),
 ]);
 
-/** Runs the app with default settings, and a data folder that lives as long as this process. */
+/** Runs the app with default settings, and a data directory that lives as long as this process. */
 function runEchoes(options: Pick<RunOptions, 'serve' | 'transport'>): Promise<Fleet> {
 	return run(echoes, { ...options, dataDir: processDirectory(), logLevel: 'warn' });
 }
 
-/** @param delay How long the handler waits before it answers, in milliseconds; not at all when empty. */
+/** @param delay How long the handler waits before it responds, in milliseconds; not at all when empty. */
 export async function serve(delay: string): Promise<MeasuredServer> {
 	delayMs = Number(delay);
 	const listen = { host: '127.0.0.1', port: 0 };

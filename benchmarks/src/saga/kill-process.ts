@@ -1,4 +1,4 @@
-// Books trips, and prints a line for each step and each right answer. See kill.ts.
+// Books trips, and prints a line for each step and each correct response. See kill.ts.
 import { writeSync } from 'node:fs';
 import type { KillOptions } from './kill.ts';
 import { steps, type TripsModule } from './trips.ts';
@@ -17,7 +17,7 @@ const trips = await open({ ...scratch, callsServices: true, work: { take, releas
 await Promise.all(
 	Array.from({ length: sagas }, async (_, amount) => {
 		const sum = await trips.book(`trip-${amount}`, { amount, isRejected: false });
-		if (sum === steps.length * amount) writeSync(1, 'answer\n');
+		if (sum === steps.length * amount) writeSync(1, 'response\n');
 	}),
 );
 await trips.close();

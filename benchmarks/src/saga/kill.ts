@@ -18,9 +18,9 @@ export interface KillOptions extends Scratch {
 }
 
 export interface KillCounts {
-	/** The sagas that had no answer at the kill. */
+	/** The sagas that had no response at the kill. */
 	readonly interrupted: number;
-	/** The sagas without the right answer after the restart. */
+	/** The sagas without the correct response after the restart. */
 	readonly lost: number;
 	/** The steps whose code ran a second time. */
 	readonly repeatedSteps: number;
@@ -44,7 +44,7 @@ export async function killSagas(system: string, onPostgres: boolean): Promise<Ki
 
 async function runProcess(options: KillOptions) {
 	const child = fork(new URL('./kill-process.ts', import.meta.url), [JSON.stringify(options)], {
-		// In a process group of its own, which the kill takes whole.
+		// In its own process group, which is killed as a whole.
 		detached: true,
 		stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
 		timeout: LIMIT_MS,
@@ -52,5 +52,5 @@ async function runProcess(options: KillOptions) {
 	assert.ok(child.stdout);
 	const [output, [, signal]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
 	const count = (word: string): number => output.split('\n').filter((line) => line === word).length;
-	return { signal, steps: count('step'), responses: count('answer') };
+	return { signal, steps: count('step'), responses: count('response') };
 }

@@ -5,7 +5,7 @@ import type { Scratch } from '../load/scratch.ts';
 /** The steps of the saga, in their order. In the second variant, each is a service. */
 export const steps = ['seat', 'car', 'room'] as const;
 
-/** A trip to book. The saga takes all three steps; if the trip is refused, it then compensates them. */
+/** A trip to book. The saga takes all three steps; if the trip is rejected, it then compensates them. */
 export interface Trip {
 	readonly amount: number;
 	readonly isRejected: boolean;
@@ -20,7 +20,7 @@ export interface Work {
 
 /** A system that runs the saga. */
 export interface Trips {
-	/** Returns the sum of the three prices; `undefined` if the trip was refused. A repeated id gets the same answer. */
+	/** Returns the sum of the three prices; `undefined` if the trip was rejected. A repeated id gets the same result. */
 	book(id: string, trip: Trip): Promise<number | undefined>;
 	close(): Promise<void>;
 }
@@ -61,7 +61,7 @@ export async function tripsSubject(
 			assert.equal(await trips.book('repeated', trip), 24);
 			assert.equal(taken - before, 3, 'a repeated saga runs once');
 			assert.equal(await trips.book('rejected', { ...trip, isRejected: true }), undefined);
-			assert.equal(released, 3, 'a refused saga compensates its steps');
+			assert.equal(released, 3, 'a rejected saga compensates its steps');
 		},
 		close: () => trips.close(),
 	};

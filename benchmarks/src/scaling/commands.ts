@@ -18,7 +18,7 @@ export const FLOTILLA: readonly string[] = [
 	pathOf('../../../packages/flotilla/bin/flotilla.js'),
 ];
 
-/** Runs a program to its end. */
+/** Runs a process to completion. */
 export async function execute(command: readonly string[], variables: object = {}) {
 	const child = spawnWithUs(command, {
 		env: { ...process.env, ...variables },
@@ -50,11 +50,21 @@ interface Serving extends AsyncDisposable {
 	readonly log: Interface;
 }
 
-/** Starts `flotilla run` or `flotilla up` on a free port, with an empty data folder. */
+/** Starts `flotilla run` or `flotilla up` on a free port, with an empty data directory. */
 export async function serve(...args: readonly string[]): Promise<Serving> {
 	const directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-scaling-'));
 	const child = spawnWithUs(
-		[...FLOTILLA, ...args, '--port', '0', '--data', directory.path, '--log-level', 'warn', '--json'],
+		[
+			...FLOTILLA,
+			...args,
+			'--port',
+			'0',
+			'--data',
+			directory.path,
+			'--log-level',
+			'warn',
+			'--json',
+		],
 		{},
 	);
 	assert.ok(child.stdout && child.stderr && child.pid);

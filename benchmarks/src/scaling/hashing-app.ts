@@ -4,7 +4,7 @@ import { z } from 'zod';
 
 /** The CPU time of a call. */
 const CALL_MS = 10;
-/** How long a call of `block` holds the event loop. It needs no core, so other programs do not disturb it. */
+/** How long a call of `block` holds the event loop. It needs no core, so other processes do not disturb it. */
 export const BLOCK_MS = 100;
 const BYTES = new Uint8Array(65_536);
 

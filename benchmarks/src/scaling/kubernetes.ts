@@ -97,7 +97,9 @@ async function callDuring(work: Promise<unknown>, pods: PodRunner): Promise<read
 			headers: { 'content-type': 'application/json' },
 			body: JSON.stringify({ id: randomUUID() }),
 		};
-		const response = address ? fetch(`http://${address}:8080/v1/visits`, request) : Promise.reject();
+		const response = address
+			? fetch(`http://${address}:8080/v1/visits`, request)
+			: Promise.reject();
 		responses.push(
 			response.then(
 				({ ok }) => ok,

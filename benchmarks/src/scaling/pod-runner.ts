@@ -27,14 +27,14 @@ interface Started {
 interface PodRunnerOptions {
 	/** The URL of the pods of a namespace. */
 	readonly pods: string;
-	/** Has a folder for each image. */
+	/** Has a directory for each image. */
 	readonly directory: string;
 	readonly secret: Readonly<Record<string, string>>;
 }
 
 /**
  * Stands in for the kubelet, which needs a container runtime. Runs the command of each pod with its variables, as a
- * process on a loopback address of its own, and reports its readiness.
+ * process on its own loopback address, and reports its readiness.
  */
 export class PodRunner implements AsyncDisposable {
 	readonly #options: PodRunnerOptions;

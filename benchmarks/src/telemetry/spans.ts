@@ -56,7 +56,7 @@ function subjectOf({ record, count }: Recorder): Subject<number> {
 			for (let made = 0; made < SPANS_AT_ONCE; made++) record();
 			return n;
 		},
-		// A span has no answer. The harness compares the count of the recorder.
+		// A span has no result. The harness compares the count of the recorder.
 		isRight: (n, response) => response === n,
 		handlerRuns: count,
 	};

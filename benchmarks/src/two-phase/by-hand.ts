@@ -2,7 +2,7 @@ import connect from 'postgres';
 import type { Scratch } from '../load/scratch.ts';
 import { accounts, type Transfers } from './transfers.ts';
 
-/** Two-phase commit over a driver: prepare both, store the decision, tell both. Nothing recovers after a crash. */
+/** Two-phase commit over a driver: prepare both, store the decision, notify both. Nothing recovers after a crash. */
 export async function open({ databaseUrl = '' }: Scratch): Promise<Transfers> {
 	const [exchange, ...purses] = ['exchange', 'euros', 'dollars'].map((name) => {
 		return connect(databaseUrl, { connection: { search_path: name }, onnotice: () => {} });

@@ -38,7 +38,7 @@ await withFleet([chat], async (fleet) => {
 		token = message.token;
 		break;
 	}
-	await say({ room, text: 'while you were away' });
+	await say({ room, text: 'while you were out' });
 	for await (const { text } of follow({ room, token })) {
 		console.log(`second visit: ${text}`);
 		if (text === 'live') break;

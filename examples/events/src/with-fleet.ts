@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { app, type Service } from 'flotilla';
 import { type Fleet, run } from 'flotilla/run';
 
-/** Runs services on a temporary data folder until `work` ends. */
+/** Runs services on a temporary data directory until `work` ends. */
 export async function withFleet(
 	services: readonly Service[],
 	work: (fleet: Fleet) => Promise<void>,

@@ -14,7 +14,7 @@ import struct
 
 GREETING, HELLO, WELCOME, CLOSING, PING, PONG, DRAINING = range(1, 8)
 REQUEST, CANCEL, CREDIT, MESSAGE = range(16, 20)
-REPLY, REFUSAL, ERROR, ITEM, END, REPLAY = range(32, 38)
+REPLY, REJECTION, ERROR, ITEM, END, REPLAY = range(32, 38)
 
 FRAME_BYTES = 16_777_216
 HANDSHAKE_BYTES = 16_384
@@ -39,7 +39,7 @@ class FlotillaError(Exception):
         self.body = {"code": code, "message": message, "effect": effect, "details": details or {}}
 
 
-class Refusal(Exception):
+class Rejection(Exception):
     """An error that the contract of the called service declares."""
 
     def __init__(self, code, data):
@@ -77,6 +77,7 @@ class Member:
     def proof(self, role, offered, server_nonce, client_nonce, ends):
         if self.mesh:
             return ""
+        # Wire spelling
         text = f"flotilla fabric {offered} 1 {role} {server_nonce} {client_nonce}"
         if self.token.startswith("flotilla-loopback-"):
             text += "".join(" {} {}".format(*address) for address in ends)
@@ -172,7 +173,7 @@ class Connection:
             while True:
                 async with asyncio.timeout(PING_SECONDS + PONG_SECONDS):
                     kind, number, body = await self.frames.read()
-                if kind in (REPLY, REPLAY, REFUSAL, ERROR):
+                if kind in (REPLY, REPLAY, REJECTION, ERROR):
                     response = self.waiting.get(number)
                     if response and not response.done():
                         response.set_result((kind, body))
@@ -226,8 +227,8 @@ class Fleet:
                 kind, body = await connection.request(handler, content, seconds)
                 if kind in (REPLY, REPLAY):
                     return json.loads(body) if body else None
-                if kind == REFUSAL:
-                    raise Refusal(*map(fields_of(body, "code").get, ("code", "data")))
+                if kind == REJECTION:
+                    raise Rejection(*map(fields_of(body, "code").get, ("code", "data")))
                 raise error_of(body)
             except FlotillaError as error:
                 # Another instance may be well.
@@ -272,7 +273,7 @@ class Call:
         self.ends_at = asyncio.get_running_loop().time() + request.get("timeoutMs", 10_000) / 1_000
 
     async def __call__(self, address, value):
-        """Calls `products@1/get`. Raises `Refusal` for a declared error, and `FlotillaError`."""
+        """Calls `products@1/get`. Raises `Rejection` for a declared error, and `FlotillaError`."""
         seconds = self.ends_at - asyncio.get_running_loop().time()
         names = ("principal", "principalToken", "priority")
         passed_on = {name: self.request[name] for name in names if name in self.request}
@@ -297,7 +298,7 @@ class Service:
     def __init__(self, name, version):
         self.name, self.version = name, version
         self.queries, self.subscribers = {}, {}
-        # The requests under way by number, for each connection.
+        # The requests in flight by number, for each connection.
         self.connections = {}
 
     def query(self, name, auth):
@@ -359,7 +360,7 @@ class Service:
                 # Read no further requests from a peer that does not read its responses.
                 await writer.drain()
         except FlotillaError as error:
-            log.warning("a connection was refused: %s", error)
+            log.warning("a connection was rejected: %s", error)
             frames.write(CLOSING, 0, error.body)
         except (OSError, EOFError, asyncio.CancelledError):
             pass  # The other side has left, or this process ends.
@@ -394,25 +395,25 @@ class Service:
                 raise malformed(f"its number {number} is in use")
             name, _, content = body.partition(b"\n")
             work = self._work(name, content, peer, len(requests))
-            requests[number] = asyncio.create_task(self._answer(frames, number, work))
+            requests[number] = asyncio.create_task(self._respond(frames, number, work))
         elif kind not in (CREDIT, MESSAGE):
             raise malformed(f"its kind is {kind}")
 
-    def _work(self, name, content, peer, under_way):
+    def _work(self, name, content, peer, in_flight):
         """Returns the coroutine that handles a request. A malformed one ends its connection."""
-        if under_way >= REQUESTS_AT_ONCE:
-            return refuse("FLOTILLA_OVERLOADED", f"{under_way} requests are under way on this connection.")
+        if in_flight >= REQUESTS_AT_ONCE:
+            return reject("FLOTILLA_OVERLOADED", f"{in_flight} requests are in flight on this connection.")
         if name == b"call":
             return self._call(fields_of(content, "to", "traceparent", "depth"), peer)
         if name == b"event":
             return self._event(fields_of(content, "id", "event", "data"), peer)
-        return refuse("FLOTILLA_UNAVAILABLE", f"This instance has no handler {name!r}.")
+        return reject("FLOTILLA_UNAVAILABLE", f"This instance has no handler {name!r}.")
 
-    async def _answer(self, frames, number, work):
+    async def _respond(self, frames, number, work):
         try:
             frames.write(REPLY, number, await work)
-        except Refusal as refusal:
-            frames.write(REFUSAL, number, {"code": refusal.code, "data": refusal.data})
+        except Rejection as rejection:
+            frames.write(REJECTION, number, {"code": rejection.code, "data": rejection.data})
         except FlotillaError as error:
             frames.write(ERROR, number, error.body)
         except Exception:
@@ -446,12 +447,12 @@ class Service:
         self.subscribers[event["event"]](event)
 
 
-async def refuse(code, message):
+async def reject(code, message):
     raise FlotillaError(code, message)
 
 
 def check_serves(peer, service):
-    """Refuses what only an instance of that service may do."""
+    """Rejects what only an instance of that service may do."""
     if service is not None and service.split("@")[0] not in [one.split("@")[0] for one in peer.get("serves", [])]:
         raise FlotillaError("FLOTILLA_FORBIDDEN", f"The instance '{peer['instance']}' does not run {service}.")
 

@@ -11,7 +11,7 @@ import sqlite3
 import time
 from pathlib import Path
 
-from flotilla import FlotillaError, Refusal, Service
+from flotilla import FlotillaError, Rejection, Service
 from mesh import Mesh
 
 parser = argparse.ArgumentParser(description="Serves recommendations to the shop.")
@@ -51,7 +51,7 @@ def once(event, statement, rows):
 async def recommend(value, call):
     sku = value.get("sku") if isinstance(value, dict) else None
     if not isinstance(sku, str):
-        raise FlotillaError("FLOTILLA_INPUT_INVALID", "The input needs a 'sku', which is a text.")
+        raise FlotillaError("FLOTILLA_INPUT_INVALID", "The input needs a 'sku', which is a string.")
     found = database.execute(
         """select other.sku, count(*) from ordered one join ordered other using (order_id)
         where one.sku = ? and other.sku <> one.sku group by other.sku order by 2 desc, 1 limit 5""",
@@ -65,7 +65,7 @@ async def product(call, sku):
     try:
         found = await call("products@1/get", {"sku": sku})
         return {name: found[name] for name in ("sku", "name", "price")}
-    except Refusal:
+    except Rejection:
         return None  # It has left the catalogue.
 
 

@@ -1,4 +1,4 @@
-"""The certificates and rules of a mesh, from the folder that `flotilla mesh join` keeps fresh."""
+"""The certificates and rules of a mesh, from the directory that `flotilla mesh join` keeps fresh."""
 
 import json
 import ssl

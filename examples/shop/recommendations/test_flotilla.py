@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from flotilla import GREETING, HELLO, REQUEST, WELCOME
-from flotilla import Connection, Fleet, FlotillaError, Frames, Member, Refusal, Service
+from flotilla import Connection, Fleet, FlotillaError, Frames, Member, Rejection, Service
 
 TOKEN = "flotilla-loopback-of these tests"
 USER = {"subject": "ada", "issuer": "test", "scopes": ["user"]}
@@ -20,8 +20,8 @@ echo.on("orders@1/placed")(events.append)
 
 @echo.query("same", auth="public")
 async def same(value, call):
-    if value == "refuse":
-        raise Refusal("refused", {"why": "asked"})
+    if value == "reject":
+        raise Rejection("rejected", {"why": "asked"})
     if value == "fail":
         raise ValueError("a bug")
     return await call("echo@2/same", "inner") if value == "nest" else value
@@ -57,23 +57,23 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         request = {"to": f"echo@2/{name}", "traceparent": "", "depth": 0, "input": value, **caller}
         return self.fleet.ask("echo@2", "call", request)
 
-    async def refused(self, code, asking):
+    async def rejected(self, code, asking):
         with self.assertRaises(FlotillaError) as raised:
             await asking
         self.assertEqual(raised.exception.code, code)
 
-    async def test_a_call_ends_with_a_value_a_refusal_or_an_error(self):
+    async def test_a_call_ends_with_a_value_a_rejection_or_an_error(self):
         self.assertEqual(await self.ask("same", {"text": "ä𝄞"}), {"text": "ä𝄞"})
         self.assertEqual(await self.ask("same", "nest"), "inner")
-        with self.assertRaisesRegex(Refusal, "refused.*asked"):
-            await self.ask("same", "refuse")
-        await self.refused("FLOTILLA_HANDLER_FAILED", self.ask("same", "fail"))
-        await self.refused("FLOTILLA_UNAVAILABLE", self.ask("absent"))
-        await self.refused("FLOTILLA_DEADLINE_EXCEEDED", self.ask("slow", timeoutMs=1))
+        with self.assertRaisesRegex(Rejection, "rejected.*asked"):
+            await self.ask("same", "reject")
+        await self.rejected("FLOTILLA_HANDLER_FAILED", self.ask("same", "fail"))
+        await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("absent"))
+        await self.rejected("FLOTILLA_DEADLINE_EXCEEDED", self.ask("slow", timeoutMs=1))
 
     async def test_a_user_needs_the_scope_of_the_contract(self):
-        await self.refused("FLOTILLA_UNAUTHENTICATED", self.ask("secret"))
-        await self.refused("FLOTILLA_FORBIDDEN", self.ask("secret", principal=USER))
+        await self.rejected("FLOTILLA_UNAUTHENTICATED", self.ask("secret"))
+        await self.rejected("FLOTILLA_FORBIDDEN", self.ask("secret", principal=USER))
         self.assertEqual(await self.ask("secret", principal={**USER, "scopes": ["operator"]}), "secret")
         self.assertEqual(await self.ask("secret", internal=True), "secret")
 
@@ -82,9 +82,9 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         await self.fleet.ask("echo", "event", event)
         self.assertEqual(events, [event])
         unknown = {**event, "event": "orders@1/eaten"}
-        await self.refused("FLOTILLA_NOT_LISTENING", self.fleet.ask("echo", "event", unknown))
+        await self.rejected("FLOTILLA_NOT_LISTENING", self.fleet.ask("echo", "event", unknown))
         stranger = Fleet(self.registry.name, Member(TOKEN, ["products@1"]))
-        await self.refused("FLOTILLA_FORBIDDEN", stranger.ask("echo", "event", event))
+        await self.rejected("FLOTILLA_FORBIDDEN", stranger.ask("echo", "event", event))
 
     async def test_a_malformed_frame_ends_its_connection_and_no_other(self):
         await self.ask("same")
@@ -122,4 +122,4 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         server = await asyncio.start_server(impostor, "127.0.0.1", 0)
         self.addCleanup(server.close)
         for port, token in ((self.port, "another token"), (server.sockets[0].getsockname()[1], TOKEN)):
-            await self.refused("FLOTILLA_UNAUTHENTICATED", Connection.open("127.0.0.1", port, Member(token)))
+            await self.rejected("FLOTILLA_UNAUTHENTICATED", Connection.open("127.0.0.1", port, Member(token)))

@@ -10,7 +10,7 @@ function town(...options: readonly string[]) {
 test('one liar loses its role as the primary, and no voucher is accepted twice', () => {
 	const { status, stdout, stderr } = town();
 	assert.equal(status, 0, stdout + stderr);
-	assert.match(stdout, /The bakery told [1-9]\d* lies.\n10 vouchers were sold, 10 accepted/);
+	assert.match(stdout, /The bakery sent [1-9]\d* lies.\n10 vouchers were sold, 10 accepted/);
 	assert.match(stderr, /the primary changes/);
 });
 

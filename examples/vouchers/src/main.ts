@@ -1,4 +1,4 @@
-// Customers try to spend each voucher at all honest shops at once. A checker judges the answers.
+// Customers try to spend each voucher at all honest shops at once. A checker verifies the responses.
 import { parseArgs } from 'node:util';
 import {
 	checkLinearizable,
@@ -46,7 +46,7 @@ for (; sold < Number(values.vouchers) && check().verdict === 'ok'; sold++) {
 }
 
 for (const { name, isLiar, lies } of shops)
-	if (isLiar) console.log(`The ${name} told ${lies()} lies.`);
+	if (isLiar) console.log(`The ${name} sent ${lies()} lies.`);
 console.log(
 	`${sold} vouchers were sold, ${history.filter(({ output }) => output).length} accepted.`,
 );

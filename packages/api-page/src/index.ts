@@ -4,7 +4,7 @@ export type { Json, JsonObject } from './document/json.ts';
 
 /**
  * The files of a page that shows an API and calls its operations. The page only requests
- * `/openapi.json` of its own origin.
+ * `/openapi.json` from the same origin.
  *
  * @example
  * await gateway(fleet, { docs: false, pages: [{ at: '/internal/api', directory }] });

@@ -49,7 +49,7 @@ test('docs/reference/commands.md has every command, its arguments, and each of i
 	}
 });
 
-test('every command tells examples, and those that scripts read have --json', () => {
+test('every command has examples, and those that scripts read have --json', () => {
 	// The node for Maelstrom speaks nothing but JSON.
 	const withOneFormat = new Set(['contract export', 'completion', 'new', 'maelstrom']);
 	for (const { command, path } of deeds(commands())) {
@@ -73,7 +73,8 @@ test('every command line in the documents and in the help is one that the parser
 	const texts = [
 		...globSync(['*.md', '{docs,examples,packages,benchmarks}/**/*.md'], {
 			cwd: root,
-			exclude: ['**/node_modules', '**/dist'],
+			// The changelog names commands that no longer exist.
+			exclude: ['**/node_modules', '**/dist', 'CHANGELOG.md'],
 		}).map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') })),
 		...deeds(commands()).map(({ command, path }) => ({
 			path: `flotilla ${path} --help`,
@@ -87,7 +88,8 @@ test('every command line in the documents and in the help is one that the parser
 	const rejected: string[] = [];
 	for (const { path, words, isWhole } of lines) {
 		const rejection = isWhole ? await rejectionOf(cli, words) : unknownName(cli, words);
-		if (rejection !== undefined) rejected.push(`${path}: flotilla ${words.join(' ')}: ${rejection}`);
+		if (rejection !== undefined)
+			rejected.push(`${path}: flotilla ${words.join(' ')}: ${rejection}`);
 	}
 	assert.deepEqual(rejected, []);
 });

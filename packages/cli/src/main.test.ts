@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ended, flotilla, startWith } from './sim/testing-command.ts';
 
-test('a misspelt command or option is told what was probably meant', async () => {
+test('a misspelt command or option gets a suggestion', async () => {
 	const [command, option] = await Promise.all([
 		flotilla('/', 'cal'),
 		flotilla('/', 'run', '--prot', '1'),

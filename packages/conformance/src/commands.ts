@@ -30,7 +30,7 @@ function commits(scenario: Register): void {
 		),
 	);
 
-	scenario('a refused commit changes nothing, and the same key runs again', async (engine) => {
+	scenario('a rejected commit changes nothing, and the same key runs again', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,
@@ -289,7 +289,7 @@ function contradictions(scenario: Register): void {
 function misuse(scenario: Register): void {
 	const caused = (cause: string) => ({ code: 'FLOTILLA_HANDLER_FAILED', effect: 'none', cause });
 
-	scenario('a second transaction is refused, and the first one stays committed', (engine) =>
+	scenario('a second transaction is rejected, and the first one stays committed', (engine) =>
 		withTestService(
 			engine,
 			async (input, _call, environment) => {
@@ -305,7 +305,7 @@ function misuse(scenario: Register): void {
 		),
 	);
 
-	scenario('two concurrent transactions are refused', async (engine) => {
+	scenario('two concurrent transactions are rejected', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,
@@ -324,7 +324,7 @@ function misuse(scenario: Register): void {
 		);
 	});
 
-	scenario('a transaction or a read inside a transaction is refused', (engine) =>
+	scenario('a transaction or a read inside a transaction is rejected', (engine) =>
 		withTestService(
 			engine,
 			({ id, note }, _call, { tx, read }) =>
@@ -355,7 +355,7 @@ function misuse(scenario: Register): void {
 	);
 
 	scenario(
-		'outside of a call, transactions, reads and live queries are refused',
+		'outside of a call, transactions, reads and live queries are rejected',
 		async (engine) => {
 			let escaped: Parameters<Parameters<typeof withTestService>[1]>[2] | undefined;
 			await withTestService(
@@ -443,7 +443,7 @@ function misuse(scenario: Register): void {
 		),
 	);
 
-	scenario('an ended transaction refuses statements and events', async (engine) => {
+	scenario('an ended transaction rejects statements and events', async (engine) => {
 		let late: Promise<unknown> | undefined;
 		await withTestService(
 			engine,

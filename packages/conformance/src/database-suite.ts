@@ -212,7 +212,7 @@ function prepared(scenario: Register): void {
 				await again.decide('wallets/1', 'commit');
 				assert.deepEqual([await balanceOf(again, 'ann'), await balanceOf(again, 'bob')], [5, 5]);
 				assert.deepEqual(await again.prepared(), []);
-				// A decision may be told more than once.
+				// A decision may be delivered more than once.
 				await again.decide('wallets/1', 'commit');
 				assert.equal(await totalOf(again), 10);
 			} finally {
@@ -254,7 +254,7 @@ function prepared(scenario: Register): void {
 		);
 		await sleep(20);
 		assert.equal(await balanceOf(database, 'ann'), 10);
-		// Tables of the platform go on.
+		// The platform's tables remain usable.
 		await database.transaction((t) => deposit(t, 'eve', 1), 'read-committed');
 		await database.decide('wallets/1', 'commit');
 		await Promise.all(others);
@@ -282,6 +282,7 @@ function prepared(scenario: Register): void {
 	scenario('values of every type survive until a prepared transaction commits', async (world) => {
 		const { database } = world;
 		const script =
+			// External spelling: `text` is the SQL type of the column `a`.
 			'create table samples (a text primary key, b bytea, c boolean, d double precision, e jsonb)';
 		await database.exclusive((t) => t.script(script));
 		const bytes = Uint8Array.from([0, 1, 255]);
@@ -594,7 +595,7 @@ function values(scenario: Register): void {
 		assert.equal(await balanceOf(database, name), 1);
 	});
 
-	scenario('a value that some engine cannot store is refused', async ({ database }) => {
+	scenario('a value that some engine cannot store is rejected', async ({ database }) => {
 		const texts = ['a\0b', '\ud800', 'a\udfff'];
 		const rejected = [Number.NaN, Number.POSITIVE_INFINITY, ...texts, ...texts.map(json)];
 		const wrong = [undefined, {}, 1n, Symbol('s'), new Date(0)] as unknown as readonly SqlValue[];
@@ -604,7 +605,7 @@ function values(scenario: Register): void {
 		}
 	});
 
-	scenario('an integer column refuses a number beyond 2^53 - 1', async ({ database }) => {
+	scenario('an integer column rejects a number beyond 2^53 - 1', async ({ database }) => {
 		await database.exclusive((t) => t.script('create table samples (value bigint primary key)'));
 		for (const value of [2 ** 53, -(2 ** 53), 2 ** 62]) {
 			const written = database.transaction((t) =>
@@ -902,7 +903,7 @@ function notifications(scenario: Register): void {
 }
 
 function closing(scenario: Register): void {
-	scenario('closing finishes running work and refuses new work', async ({ database }) => {
+	scenario('closing finishes running work and rejects new work', async ({ database }) => {
 		await makeAccounts(database);
 		const under = Array.from({ length: 40 }, (_, index) =>
 			database.transaction((t) => deposit(t, `a${index}`, 1)),

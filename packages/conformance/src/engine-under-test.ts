@@ -3,7 +3,7 @@ import type { Databases } from 'flotilla/engine';
 /** An engine with an empty database. */
 export interface EngineUnderTest {
 	readonly databases: Databases;
-	/** A folder for files that services store beside their databases. */
+	/** A directory for files that services store beside their databases. */
 	readonly dataDir: string;
 	/** Removes the data. */
 	close(): Promise<void>;

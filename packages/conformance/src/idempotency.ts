@@ -44,7 +44,7 @@ function scopes(scenario: Register): void {
 		);
 	});
 
-	scenario('a key that was used for another input is refused', (engine) =>
+	scenario('a key that was used for another input is rejected', (engine) =>
 		withTestService(
 			engine,
 			(input, _call, environment) => record(environment, input),
@@ -63,7 +63,7 @@ function scopes(scenario: Register): void {
 }
 
 function keys(scenario: Register): void {
-	scenario('keys that are malformed, too old or too far ahead are refused', async (engine) => {
+	scenario('keys that are malformed, too old or too far ahead are rejected', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,
@@ -80,7 +80,7 @@ function keys(scenario: Register): void {
 				const idempotencyKey = madeAt(nowMs - 8 * dayMs);
 				assert.deepEqual(await failure({ id: 'a' }, { idempotencyKey }), expired);
 				assert.equal(runs, 0);
-				// A foreign UUIDv7 may be the id of something old, or come from a wrong clock.
+				// An external UUIDv7 may be the id of something old, or come from a wrong clock.
 				const own = [nowMs - 800 * dayMs, nowMs, nowMs + 2 * dayMs].map(uuidOf);
 				const made = [nowMs, nowMs - 6 * dayMs].map(madeAt);
 				const good = ['k', 'a b', '~', 'x'.repeat(255), ...own, ...made];
@@ -90,7 +90,7 @@ function keys(scenario: Register): void {
 		);
 	});
 
-	scenario('a large response is recorded, and one beyond the limit is refused', async (engine) => {
+	scenario('a large response is recorded, and one beyond the limit is rejected', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,

@@ -68,7 +68,7 @@ function changed(scenario: Register): void {
 		'there twice': [...all, books],
 	};
 	for (const [how, others] of Object.entries(ways)) {
-		scenario(`an applied migration that is ${how} is refused`, async (engine) => {
+		scenario(`an applied migration that is ${how} is rejected`, async (engine) => {
 			await start(engine, all);
 			const before = await applications(engine);
 			const later = { name: '0009-later', sql: "insert into books values ('Emma', 474)" };
@@ -85,7 +85,7 @@ function changed(scenario: Register): void {
 		assert.deepEqual(await titles(engine), []);
 	});
 
-	scenario('tables of a newer platform are refused', async (engine) => {
+	scenario('tables of a newer platform are rejected', async (engine) => {
 		await start(engine, [books]);
 		const database = await open(engine);
 		await database.transaction((session) =>
@@ -175,7 +175,7 @@ function rejected(scenario: Register): void {
 		assert.deepEqual(await titles(engine), ['Moby Dick']);
 	});
 
-	scenario('a migration that ends its transaction is refused', async (engine) => {
+	scenario('a migration that ends its transaction is rejected', async (engine) => {
 		const ending = { name: '0002-ending', sql: `${pages.sql}; commit; nonsense` };
 		const inDialects = { sqlite: ending.sql, postgres: ending.sql };
 		for (const sql of [ending.sql, inDialects]) {
@@ -185,7 +185,7 @@ function rejected(scenario: Register): void {
 		assert.equal((await applications(engine)).length, 2);
 	});
 
-	scenario('SQL that is not portable is refused before anything changes', async (engine) => {
+	scenario('SQL that is not portable is rejected before anything changes', async (engine) => {
 		const local = { name: '0002-local', sql: stamp };
 		await rejection(engine, [books, local], 'FLOTILLA_MIGRATION_NOT_PORTABLE');
 		await start(engine, []);
@@ -193,7 +193,7 @@ function rejected(scenario: Register): void {
 	});
 
 	scenario(
-		'if the migrations of one service are refused, no other service changes',
+		'if the migrations of one service are rejected, no other service changes',
 		async (engine) => {
 			await start(engine, [books], [books]);
 			const edited = { ...books, sql: `${books.sql} ` };

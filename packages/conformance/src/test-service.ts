@@ -202,7 +202,7 @@ function worldOf(fleet: Fleet, faults: FaultyDatabases): World {
 }
 
 function unexpected(result: unknown): never {
-	throw new assert.AssertionError({ message: `it answered ${JSON.stringify(result)}` });
+	throw new assert.AssertionError({ message: `it returned ${JSON.stringify(result)}` });
 }
 
 /** Returns the parts of an error that callers act on. */

@@ -49,9 +49,7 @@ export class AuditLog implements Disposable {
 				.run(outcome === 'rejected' ? storedRejected : outcome, reason, id);
 			database.prepare('delete from entries where id <= ?').run(id - limits.auditEntries);
 		}
-		return entryOf(
-			database.prepare('select * from entries where commandId = ?').get(commandId),
-		);
+		return entryOf(database.prepare('select * from entries where commandId = ?').get(commandId));
 	}
 
 	list(cursor: string | undefined): { rows: AuditEntry[]; next?: string } {

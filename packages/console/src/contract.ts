@@ -39,7 +39,9 @@ export const AuditEntry = z.object({
 		.describe('The principal, with its tenant if it has one: `ada (tenant acme)`.'),
 	action: z.string(),
 	target: z.string(),
-	outcome: z.enum(['done', 'rejected', 'unknown']).describe('A refusal has changed nothing.'),
+	outcome: z
+		.enum(['done', 'rejected', 'unknown'])
+		.describe('A rejected action has changed nothing.'),
 	reason: z.string().describe('Empty when it is done.'),
 });
 export type AuditEntry = z.infer<typeof AuditEntry>;
@@ -115,7 +117,7 @@ export const Console = belowApi(
 		queries: {
 			map: stored(
 				'map',
-				'Lists services, foreign processes, databases and the calls between them.',
+				'Lists services, external processes, databases and the calls between them.',
 			),
 			traces: stored('traces', 'Searches the kept traces, newest first.'),
 			trace: {
@@ -185,7 +187,7 @@ export const Console = belowApi(
 				id: name,
 				action: z.enum(['retry', 'discard']),
 			}),
-			decideSaga: change('decide-saga', 'Lets a saga go on now, or compensates it.', {
+			decideSaga: change('decide-saga', 'Resumes a saga now, or compensates it.', {
 				service: name,
 				id: name,
 				action: z.enum(['retry', 'compensate']),

@@ -7,7 +7,7 @@ import type { LocalProcess } from './processes.ts';
 export type InjectFault = (fault: {
 	readonly kind: 'delay' | 'cut' | 'freeze' | 'kill';
 	readonly processId: number;
-	/** The data folder of the process. */
+	/** The data directory of the process. */
 	readonly data: string;
 	readonly forMs: number;
 	readonly signal: AbortSignal;

@@ -1,10 +1,10 @@
 /** The bounds of the console. */
 export const limits = {
-	/** The rows of each list in an answer. Lists of work have the urgent ones first. */
+	/** The rows of each list in a response. Lists of work have the urgent ones first. */
 	resultRows: 200,
-	/** A process that answers a question later counts as unreachable. */
+	/** A process that takes longer to respond to a query counts as unreachable. */
 	questionMs: 2_000,
-	/** If a process answers a change later, its outcome is unknown. */
+	/** If a process takes longer to respond to a change, the outcome is unknown. */
 	changeMs: 8_000,
 	/** The longest fault. */
 	faultSeconds: 300,

@@ -7,7 +7,7 @@ import type { ConsoleOptions } from './options.ts';
 
 const RETRY_MS = 5_000;
 
-/** Returns the path of the operator's token in the folder of a collector. Only its owner can read the file. */
+/** Returns the path of the operator's token in the directory of a collector. Only its owner can read the file. */
 export function tokenFileOf(directory: string): string {
 	return join(directory, 'console-token');
 }

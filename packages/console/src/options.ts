@@ -7,17 +7,17 @@ import type { InjectFault } from './faults.ts';
 export interface ConsoleOptions {
 	/** Has the telemetry and the port. Close the console before it. */
 	readonly collector: Collector;
-	/** The folder of the collector. The console keeps its token and its audit log there. */
+	/** The directory of the collector. The console keeps its token and its audit log there. */
 	readonly directory: string;
 	/** Whether everybody on this machine is an operator; never with `NODE_ENV=production`. Others always need the scope `operator`. */
 	readonly isDevelopment: boolean;
 	/** Verifies other credentials than the console's own token, so that the audit log names people. */
 	readonly auth?: Verifier | undefined;
-	/** Returns the data folders of the processes whose work it shows. No other user may be able to write to them. */
+	/** Returns the data directories of the processes whose work it shows. No other user may be able to write to them. */
 	readonly dataDirectories: () => readonly string[];
 	/** The operations port of any process of an app on other machines, whose work it shows too. */
 	readonly remote?: AdminEndpoint | undefined;
-	/** Breaks one of these processes; when absent, none can be broken. */
+	/** Injects a fault into one of these processes. If omitted, fault injection is disabled. */
 	readonly injectFault?: InjectFault | undefined;
 	/** Reports that the console cannot start. It tries again every 5 seconds. */
 	readonly warn: (message: string) => void;

@@ -16,17 +16,19 @@ const Description = z.object({
 	processId: z.int(),
 });
 
-/** A process on this machine, named after its data folder. */
+/** A process on this machine, named after its data directory. */
 export interface LocalProcess extends z.infer<typeof Description> {
 	readonly name: string;
 	readonly data: string;
 }
 
 /**
- * Lists the operations ports of the processes on this machine. Their addresses come from data folders, never from
+ * Lists the operations ports of the processes on this machine. Their addresses come from data directories, never from
  * telemetry, whose senders could name any address.
  */
-export async function processesOn(directories: readonly string[]): Promise<readonly LocalProcess[]> {
+export async function processesOn(
+	directories: readonly string[],
+): Promise<readonly LocalProcess[]> {
 	return (await Promise.all(directories.map(processOn))).flat();
 }
 
@@ -44,7 +46,7 @@ async function processOn(data: string): Promise<readonly LocalProcess[]> {
 		const text = await readFile(join(data, 'operations.json'), 'utf8');
 		return [{ ...Description.parse(JSON.parse(text)), name: basename(data), data }];
 	} catch {
-		// No process runs on this folder now.
+		// No process is using this directory now.
 		return [];
 	}
 }

@@ -12,7 +12,7 @@ const page = new URL('../dist/page/', import.meta.url);
 
 const operator = (subject: string) => ({ subject, issuer: 'console', scopes: ['operator'] });
 
-/** Runs the console as an app of its own behind a gateway, so its requests are not among the telemetry that it shows. */
+/** Runs the console as a separate app behind a gateway, so its requests are not among the telemetry that it shows. */
 export async function serveConsole(
 	options: ConsoleOptions,
 	token: string,

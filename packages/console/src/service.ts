@@ -122,7 +122,7 @@ export function consoleService(parts: ConsoleParts): Service {
 	}));
 }
 
-/** The queries that the store answers as they are. */
+/** The queries that are passed to the store unchanged. */
 function queriesOf(store: Store): Omit<Store, 'mark'> {
 	const names = (Object.keys(queries) as QueryName[]).filter(
 		(name) => name in Console.definition.queries,

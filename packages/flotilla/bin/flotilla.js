@@ -66,7 +66,7 @@ function endWithNpm() {
 	timer.unref();
 }
 
-/** Finds the Node that npm installed as a package, in a folder above. */
+/** Finds the Node that npm installed as a package, in a parent directory. */
 function nodeAbove(directory) {
 	const platform = process.platform === 'win32' ? 'win' : process.platform;
 	const file = process.platform === 'win32' ? 'node.exe' : 'node';

@@ -13,7 +13,7 @@ export type { ServerConnection, TransactionStart } from './database/server/serve
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
 export { singleStatement } from './database/single-statement.ts';
-// SQLite, for hosts with connections of their own.
+// SQLite, for hosts that provide their own connections.
 export { makeDurable } from './database/sqlite/durability.ts';
 export type {
 	ChangesetConnection,

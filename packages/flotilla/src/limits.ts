@@ -225,7 +225,7 @@ export const limitTable = {
 		max: Infinity as number,
 		unit: 'ms',
 		description:
-			'How long the log keeps unread events for a reader that is not running. Daily warnings precede the end.',
+			'How long the log keeps unread events for a reader that is not running. Daily warnings are logged before they are deleted.',
 	},
 	jobInputLength: {
 		min: 1_024,

@@ -1,4 +1,4 @@
-// Runs apps, and the programs around them.
+// Runs apps, and their supporting processes.
 
 export type { PendingMigration } from './database/migrate.ts';
 export type { Address, TlsOptions } from './host/network.ts';

@@ -10,7 +10,7 @@ export interface BodySize {
 	readonly depth: number;
 }
 
-/** Allowances for wrong input, so that small mistakes get a list of issues instead of a refusal. */
+/** Allowances for invalid input, so that small mistakes get a list of issues instead of a size error. */
 const spare: BodySize = { bytes: 4_096, entries: 100, depth: 4 };
 
 /** The largest body that an operation accepts: what its input schema can need, within the limits. */

@@ -50,7 +50,7 @@ test('a connection has the address of its client, unless a proxy opened it', () 
 	assert.deepEqual(['192.0.2.1', '::ffff:10.0.0.1'].map(of), ['192.0.2.1', undefined]);
 });
 
-test('a proxy that is no address is refused', () => {
+test('a proxy that is not an address is rejected', () => {
 	for (const proxy of [
 		'proxy.example',
 		'10.0.0.0/40',

@@ -3,7 +3,7 @@ import { BlockList, isIP, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { throwInvalidOptions } from './rejections.ts';
 
-/** Where a request comes from, as the headers `X-Forwarded-For`, `-Proto` and `-Host` tell it. */
+/** The origin of a request, according to the headers `X-Forwarded-For`, `-Proto` and `-Host`. */
 export interface ForwardedFrom {
 	readonly address: string;
 	readonly protocol: string;

@@ -19,7 +19,7 @@ test('a request in progress gets its response, with Connection: close', async ()
 	await closing;
 });
 
-test('a request that is sent on an open connection at the moment of closing is answered', async () => {
+test('a request that is sent on an open connection at the moment of closing gets a response', async () => {
 	await using gateway = await openTestGateway();
 	const connections = await Promise.all(Array.from({ length: 20 }, () => gateway.connect()));
 	// Half of the connections have been used, the others are new.
@@ -30,7 +30,7 @@ test('a request that is sent on an open connection at the moment of closing is a
 	}
 	using probe = await gateway.connect();
 	const closing = gateway.gateway.close();
-	// Once this request is answered, the gateway has been closing for a while.
+	// Once this request has its response, the gateway has been closing for a while.
 	probe.write(get('/health/ready'));
 	assert.equal((await probe.response()).status, 503);
 	for (const connection of connections) connection.write(get('/v1/probe/last'));
@@ -77,7 +77,7 @@ test('for a moment it accepts connections that come while it says that it is not
 	await assert.rejects(gateway.connect(), { code: 'ECONNREFUSED' });
 });
 
-test('clients that keep making connections do not delay it, and only what is answered runs', async () => {
+test('clients that keep connecting do not delay it, and only requests that get a response run', async () => {
 	await using gateway = await openTestGateway();
 	let response = 0;
 	const first = Promise.withResolvers<void>();
@@ -102,7 +102,7 @@ test('clients that keep making connections do not delay it, and only what is ans
 	assert.equal(gateway.handlers.ran.length, response);
 });
 
-test('a request of which only a part had come is answered when the rest comes', async () => {
+test('a partly received request gets a response when the rest arrives', async () => {
 	await using gateway = await openTestGateway();
 	using halfHead = await gateway.connect();
 	using halfBody = await gateway.connect();
@@ -178,7 +178,7 @@ test('a request that does not end in time is cut off', async () => {
 test('closing does not wait for connections without a request', async () => {
 	await using gateway = await openTestGateway();
 	using silent = await gateway.connect();
-	// Connections are accepted in order: once this one is answered, the other one is accepted.
+	// Connections are accepted in order: once this one has a response, the other one is accepted.
 	using speaking = await gateway.connect();
 	speaking.write(get('/v1/probe/a'));
 	await speaking.response();
@@ -205,7 +205,7 @@ test('while the services behind it are closed, callers are asked to come back la
 	assert.equal((await gateway.fetch('/health/live')).status, 200);
 });
 
-test('a call is cancelled when its client goes away', async () => {
+test('a call is cancelled when its client disconnects', async () => {
 	await using gateway = await openTestGateway();
 	const connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));

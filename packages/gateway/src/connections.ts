@@ -137,7 +137,7 @@ export class Connections {
 		if (++queued.count >= fixedLimits.requestsPerConnection) socket.destroy();
 		response.once('socket', () => {
 			queued.count--;
-			// The response before it has ended in the async context of its own request.
+			// The previous response ended in the async context of the previous request.
 			if (socket.writable) this.#clock.detach(serve);
 		});
 	}

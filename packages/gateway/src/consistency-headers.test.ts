@@ -23,7 +23,7 @@ const levels = service(Levels, { needs: { levels: Levels } }, ({ call }) => ({
 	commands: { change: (_, { consistency }) => ({ level: consistency }) },
 }));
 
-test('a client chooses the level of its own query only, and malformed choices are refused', async () => {
+test('a client chooses the level only for its own query, and malformed choices are rejected', async () => {
 	await using directory = await mkdtempDisposable(join(tmpdir(), 'levels-'));
 	await using fleet = await run(app('tested', [levels]), {
 		dataDir: directory.path,

@@ -29,7 +29,7 @@ function shared({ headers }: Response): Record<string, string> {
 const exposed =
 	'etag, flotilla-seen, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
 
-test('a page of a named origin may read answers and refusals, and their headers', async () => {
+test('a page of a listed origin may read results and errors, and their headers', async () => {
 	for (const path of [
 		'/v1/probe/a',
 		'/v1/probe/missing',
@@ -69,7 +69,7 @@ test('a page of another origin may not, and caches keep the responses apart', as
 	assert.equal((await gateway.fetch('/v1/probe/a')).headers.get('vary'), 'origin');
 });
 
-test('a preflight is answered with what the path takes', async () => {
+test('the response to a preflight lists what the path accepts', async () => {
 	const response = await gateway.fetch('/v1/things/7', preflight(origin, 'DELETE'));
 	assert.equal(response.status, 204);
 	assert.deepEqual(shared(response), {

@@ -8,7 +8,7 @@ export interface CorsOptions {
 	/** Exact origins without a path: `https://shop.example.com`, `http://localhost:5173`. */
 	readonly origins: readonly string[];
 	/**
-	 * Whether browsers may send cookies and similar credentials; `false` when absent. Bearer tokens do not need
+	 * Whether browsers may send cookies and similar credentials. Default: `false`. Bearer tokens do not need
 	 * it, because the page sends them itself.
 	 */
 	readonly credentials?: boolean;
@@ -74,8 +74,8 @@ export class CrossOrigin {
 }
 
 /**
- * Refuses a request that a page of another origin made a browser send, with the cookies of its user. Other clients than
- * browsers send neither of the headers that tell it.
+ * Rejects a request that a page of another origin made a browser send, with the cookies of its user. Only browsers
+ * send the headers that reveal this.
  *
  * @param address The operation or route, for the message.
  * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`

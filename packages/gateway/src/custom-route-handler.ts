@@ -18,7 +18,7 @@ export class CustomRouteHandler {
 		this.#parts = parts;
 	}
 
-	/** Answers an admitted request. */
+	/** Responds to an admitted request. */
 	async serve(
 		context: RequestContext,
 		{ params, body }: FastifyRequest,

@@ -132,7 +132,7 @@ test('a failure becomes a problem document, or breaks a response that has begun'
 	await gone.promise;
 });
 
-test('an invalid route is refused', () => {
+test('an invalid route is rejected', () => {
 	for (const [address, options] of [
 		['/a', { auth: 'public' }],
 		['GET a', { auth: 'public' }],

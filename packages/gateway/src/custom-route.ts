@@ -6,7 +6,7 @@ import { gatewayLimitTable } from './limits.ts';
 export interface RouteOptions {
 	/** `public`, or the scope that callers need. */
 	readonly auth: string;
-	/** The largest body in bytes, 0 to 67_108_864; that of the gateway when absent. Bodies are in memory. */
+	/** The largest body in bytes, 0 to 67_108_864. Default: the gateway's limit. Bodies are held in memory. */
 	readonly bodyBytes?: number;
 }
 
@@ -20,7 +20,7 @@ export interface RouteCall {
 	readonly principal: Principal | undefined;
 	/** Makes a client that calls in the name of the caller: their scopes must suffice, as at the gateway. */
 	readonly client: <C extends Contract>(contract: C) => Client<C>;
-	/** For calls in the name of the program, which may call every operation. */
+	/** For calls on behalf of the app, which may call every operation. */
 	readonly fleet: Fleet;
 }
 

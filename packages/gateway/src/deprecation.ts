@@ -3,7 +3,7 @@ import type { Deprecation } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 
 /**
- * Tells clients of a deprecated operation, also in responses with an error.
+ * Announces to clients that an operation is deprecated, also in error responses.
  *
  * @see RFC 9745 (Deprecation), RFC 8594 (Sunset)
  */
@@ -25,7 +25,7 @@ export function deprecationHeaders({
 	};
 }
 
-/** The reason of `@deprecated` in GraphQL, where one response may answer many operations. */
+/** The reason of `@deprecated` in GraphQL, where one response may cover many operations. */
 export function deprecationInWords({ since, sunset, see }: Deprecation): string {
 	return `Since ${since}.${sunset ? ` Sunset on ${sunset}.` : ''}${see ? ` See ${see}` : ''}`;
 }

@@ -16,7 +16,7 @@ test('a streaming result is server-sent events, one JSON value each', async () =
 	);
 });
 
-test('a failure right at the start is an answer with its status', async () => {
+test('a failure right at the start is a response with its status', async () => {
 	await using gateway = await openTestGateway();
 	const response = await gateway.fetch('/v1/count?to=-1');
 	assert.equal(response.status, 404);

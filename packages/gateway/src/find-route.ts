@@ -20,9 +20,9 @@ export interface FoundRoute {
 	readonly auth: string | undefined;
 	/** The rates that count the request: `600 requests in 60 seconds are allowed for each principal`. */
 	readonly rates: readonly string[];
-	/** The part that answers: an operation, the origins of a foreign service with their share, or a page. */
+	/** The target of the request: an operation, the origins of an external service with their shares, or a page. */
 	readonly targets: readonly string[];
-	/** The reason why the gateway would refuse the path all the same. */
+	/** The reason why the gateway would still reject the path. */
 	readonly rejection?: string;
 }
 

@@ -28,8 +28,8 @@ export interface RouterRules extends HandlerRules, ApiTitles {
 /**
  * The routes of one configuration. It owns nothing that needs closing, so a replaced one just finishes its requests.
  *
- * Fastify finds routes and reads bodies. Requests that it accepts too easily, or refuses in its own
- * words, are handled before or after it.
+ * Fastify finds routes and reads bodies. Requests that it accepts too easily, or rejects in its own
+ * format, are handled before or after it.
  */
 export class GatewayRouter {
 	readonly options: RouterRules & LastingParts;
@@ -150,7 +150,7 @@ export class GatewayRouter {
 		const hadToken = bearerTokenOf(request.headers.authorization) !== undefined;
 		const { allow, retryAfterMs } = isFlotillaError(error) ? error.details : {};
 		reply
-			// Fastify would close the connection after a refused body; this server reads the body instead.
+			// Fastify would close the connection after a rejected body; this server reads the body instead.
 			.removeHeader('connection')
 			.removeHeader('preference-applied')
 			.code(problem.status)

@@ -9,7 +9,7 @@ const headers = { 'content-type': 'Text/Event-Stream; charset=utf-8' };
 const event = Buffer.from('data: 1\n\n');
 const ada = { subject: 'ada', issuer: 'test', scopes: ['user'] };
 
-for (const path of ['/own', '/foreign/a']) {
+for (const path of ['/own', '/external/a']) {
 	test(`the event stream of ${path} ends with its token, and counts as a stream`, {
 		timeout: 60_000,
 	}, async (t) => {
@@ -23,7 +23,7 @@ for (const path of ['/own', '/foreign/a']) {
 			limits: { streamsPerAddress: 1 },
 			routes: [
 				route('GET /own', { auth: 'user' }, () => new Response(endless(), { headers })),
-				proxy('/foreign/*', { to: service.origin, auth: 'user' }),
+				proxy('/external/*', { to: service.origin, auth: 'user' }),
 			],
 		});
 		const open = () =>

@@ -14,7 +14,7 @@ export type GatewayRoute = ProxyRoute | CustomRoute;
 
 type RouteDefinition = Parameters<FastifyInstance['route']>[0];
 
-/** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
+/** The methods that a proxy route forwards. The gateway handles OPTIONS itself. */
 export const proxiedMethods: string[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**

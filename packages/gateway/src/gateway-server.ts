@@ -109,7 +109,7 @@ export class GatewayServer {
 				requestTimeout: limits.requestTimeoutMs,
 				keepAliveTimeout: limits.keepAliveTimeoutMs,
 				connectionsCheckingInterval: Math.min(1_000, Math.ceil(limits.headersTimeoutMs / 4)),
-				// The gateway refuses such requests itself, with a problem document.
+				// The gateway rejects such requests itself, with a problem document.
 				requireHostHeader: false,
 				// Other offers to upgrade are ignored, as RFC 9110 allows.
 				shouldUpgradeCallback: isHandshake,
@@ -119,7 +119,7 @@ export class GatewayServer {
 		server.on('checkContinue', (request: HttpRequest, response: ServerResponse) => {
 			const ofRoutes = this.#router.options.routes.map((route) => route.bodyBytes ?? 0);
 			const bodyBytes = Math.max(limits.bodyBytes, ...ofRoutes);
-			// Refuse a large body before the client sends it.
+			// Reject a large body before the client sends it.
 			if (!(Number(request.headers['content-length']) > bodyBytes)) response.writeContinue();
 			this.#receive(request, response);
 		});
@@ -143,7 +143,7 @@ export class GatewayServer {
 		return server;
 	}
 
-	/** @param refusal The response to a request that is not malformed; that of its route when absent. */
+	/** @param rejection The response to a request that is not malformed. Default: that of its route. */
 	#receive(request: HttpRequest, response: ServerResponse, rejection?: FlotillaError): void {
 		if (response.socket === null) {
 			this.connections.queue(response, () => this.#receive(request, response, rejection));
@@ -202,7 +202,7 @@ export class GatewayServer {
 	}
 
 	/**
-	 * Reads and drops the rest of a refused body for a while. Closing a connection with unread bytes resets
+	 * Reads and drops the rest of a rejected body for a while. Closing a connection with unread bytes resets
 	 * it, and the client might never see the response.
 	 */
 	#dropBody(request: IncomingMessage): void {

@@ -22,7 +22,7 @@ export interface RenewedTls {
 	readonly current: () => TlsOptions;
 	/** An HTTP/2 connection takes new requests for at most so long. Its client then shows its renewed certificate. */
 	readonly connectionMs: number;
-	/** Whether the handshake refuses clients without a certificate of the authority. */
+	/** Whether the handshake rejects clients without a certificate of the authority. */
 	readonly isMutual: boolean;
 }
 
@@ -68,7 +68,7 @@ export class GatewayTls {
 			...contextOf(material),
 			ALPNProtocols: ['h2', 'http/1.1'],
 			handshakeTimeout: parts.limits.headersTimeoutMs,
-			// Guests and holders of tokens have no certificate. The verifier judges the others.
+			// Guests and holders of tokens have no certificate. The verifier checks the others.
 			requestCert: material[2] !== undefined,
 			rejectUnauthorized: 'isMutual' in parts.files && parts.files.isMutual,
 		});

@@ -38,7 +38,7 @@ test('path and body make the input of a command', async () => {
 	]);
 });
 
-test('the status of a command is what its contract says, and 204 when there is no answer', async () => {
+test('the status of a command is what its contract says, and 204 when there is no result', async () => {
 	const written = await gateway.fetch('/v1/things', post({ name: 'a' }));
 	assert.equal(written.status, 201);
 	assert.match(written.headers.get('content-type') ?? '', /^application\/json\b/);
@@ -92,7 +92,7 @@ test('a bug is reported only with the request id', async () => {
 	assert.equal(JSON.parse(text).code, 'FLOTILLA_HANDLER_FAILED');
 });
 
-test('a call that outlives its deadline is answered with 504', async () => {
+test('a call that outlives its deadline gets 504', async () => {
 	assert.deepEqual(
 		(await resultKindOf('/v1/hurried?name=slow')).map(
 			(part) => (part as { code?: string }).code ?? part,
@@ -101,7 +101,7 @@ test('a call that outlives its deadline is answered with 504', async () => {
 	);
 });
 
-test('HEAD answers as GET does, without the body', async () => {
+test('HEAD responds as GET does, without the body', async () => {
 	const head = await gateway.fetch('/v1/probe/a', { method: 'HEAD' });
 	const get = await gateway.fetch('/v1/probe/a');
 	assert.equal(head.status, 200);
@@ -111,7 +111,7 @@ test('HEAD answers as GET does, without the body', async () => {
 	assert.equal((await gateway.fetch('/v1/probe/missing', { method: 'HEAD' })).status, 404);
 });
 
-test('OPTIONS tells the methods of a path', async () => {
+test('OPTIONS lists the methods of a path', async () => {
 	for (const [path, allow] of [
 		['/v1/probe/a', 'GET, HEAD, OPTIONS'],
 		['/v1/things/7', 'DELETE, OPTIONS, PUT'],
@@ -124,7 +124,7 @@ test('OPTIONS tells the methods of a path', async () => {
 	assert.equal((await gateway.fetch('/v1/nothing', { method: 'OPTIONS' })).status, 404);
 });
 
-test('an unsupported method is refused with the list of supported ones', async () => {
+test('an unsupported method is rejected with the list of supported ones', async () => {
 	const response = await gateway.fetch('/v1/things/7', { ...post({ name: 'b' }), method: 'PATCH' });
 	assert.equal(response.status, 405);
 	assert.equal(response.headers.get('allow'), 'DELETE, OPTIONS, PUT');
@@ -155,7 +155,7 @@ test('the handler gets the principal, and an operation with a scope requires one
 	);
 });
 
-test('an invalid token is refused by a public operation, too', async () => {
+test('an invalid token is rejected by a public operation, too', async () => {
 	const response = await gateway.fetch('/v1/probe/a', {
 		headers: { authorization: 'Bearer expired' },
 	});
@@ -163,7 +163,7 @@ test('an invalid token is refused by a public operation, too', async () => {
 	assert.equal(response.headers.get('www-authenticate'), 'Bearer error="invalid_token"');
 });
 
-test('answers to commands and to principals are not stored, and no answer is sniffed', async () => {
+test('responses to commands and to principals are not stored, and no response is sniffed', async () => {
 	for (const [path, init, stored] of [
 		['/v1/things', post({ name: 'a' }), false],
 		['/v1/member', { headers: user }, false],
@@ -191,7 +191,7 @@ test('a valid request id is kept, any other is replaced', async () => {
 	}
 });
 
-test('a trace goes on through the gateway into the call, and comes back to the client', async () => {
+test('a trace continues through the gateway into the call, and comes back to the client', async () => {
 	const trace = '0af7651916cd43dd8448eb211c80319c';
 	const log = mock.method(gateway.fleet.telemetry, 'log');
 	mock.method(gateway.fleet.telemetry, 'logs', () => true);
@@ -248,7 +248,7 @@ test('the document describes the operations', async () => {
 	assert.ok('/v1/probe/{id}' in document.paths);
 });
 
-test('probes of health are answered', async () => {
+test('health probes get a response', async () => {
 	assert.deepEqual(await resultKindOf('/health/live'), [200, { live: true }]);
 	assert.deepEqual(await resultKindOf('/health/ready'), [200, { ready: true }]);
 });
@@ -271,6 +271,6 @@ test('readiness probes share one check a second', async (t) => {
 	await closed;
 });
 
-test('the gateway tells nobody its metrics', async () => {
+test('the gateway does not expose its metrics', async () => {
 	assert.equal((await gateway.fetch('/metrics', { headers: user })).status, 404);
 });

@@ -25,61 +25,61 @@ import type { Transform } from './responses/transform.ts';
 export interface GatewayOptions {
 	/** An address that is already bound; the gateway owns it from then on. */
 	readonly listener?: GatewayListener;
-	/** The port to bind, 0 to 65_535; 8080 when absent. Not together with `listener`. */
+	/** The port to bind, 0 to 65_535. Default: 8080. Not together with `listener`. */
 	readonly port?: number;
-	/** The address to bind; `127.0.0.1` when absent. */
+	/** The address to bind. Default: `127.0.0.1`. */
 	readonly host?: string;
-	/** The certificate of the gateway, which then speaks HTTPS; HTTP when absent, for a TLS proxy in front. */
+	/** The certificate of the gateway, which then serves HTTPS. Default: plain HTTP, for use behind a TLS proxy. */
 	readonly tls?: GatewayTlsOptions | RenewedTls;
 	/** Verifies credentials. Without it, only public operations can be called. */
 	readonly auth?: Verifier;
 	/** Limits that differ from the defaults, each within its range. */
 	readonly limits?: Partial<GatewayLimits>;
-	/** The title of the API in its OpenAPI document; the name of the app when absent. */
+	/** The title of the API in its OpenAPI document. Default: the name of the app. */
 	readonly title?: string;
-	/** The version of the API in its OpenAPI document; `1.0.0` when absent. */
+	/** The version of the API in its OpenAPI document. Default: `1.0.0`. */
 	readonly version?: string;
-	/** The description of the API in its OpenAPI document; none when absent. */
+	/** The description of the API in its OpenAPI document. Default: none. */
 	readonly description?: string;
 	/**
 	 * Whether `/docs` serves a page that shows and calls the operations: `public` (the default) or `false`.
-	 * It shows only what `/openapi.json` tells everybody.
+	 * It shows only what `/openapi.json` already makes public.
 	 */
 	readonly docs?: 'public' | false;
 	/**
 	 * Serves the operations over gRPC too: every one with `auth`. `lock` is the content of `contracts.lock.json`, which
-	 * keeps the numbers of fields when contracts change; without it, they follow the order of the fields. Not served when
-	 * absent.
+	 * keeps the numbers of fields when contracts change; without it, they follow the order of the fields. Off by
+	 * default.
 	 */
 	readonly grpc?: true | { readonly lock: ContractsLock };
 	/**
-	 * Serves the operations at `/graphql` too: every one with `auth`. `links` join the types of different services. Not
-	 * served when absent.
+	 * Serves the operations at `/graphql` too: every one with `auth`. `links` join the types of different services. Off
+	 * by default.
 	 */
 	readonly graphql?: true | { readonly links: readonly Link[] };
 	/** Files for browsers. They cannot replace paths of the contracts or of the gateway itself. */
 	readonly pages?: readonly Pages[];
 	/**
-	 * The origins whose pages may call the operations from a browser; none when absent. Pages that the
+	 * The origins whose pages may call the operations from a browser. Default: none. Pages that the
 	 * gateway serves itself always may.
 	 */
 	readonly cors?: CorsOptions;
 	/**
-	 * The proxies in front of the gateway, as addresses or subnets such as `10.0.0.0/8`; none when absent.
+	 * The proxies in front of the gateway, as addresses or subnets such as `10.0.0.0/8`. Default: none.
 	 * `X-Forwarded-For` counts only from them. Without it, all clients behind a proxy share the limits of one
 	 * address; the gateway warns once if a private address that is not listed sends that header.
 	 */
 	readonly trustedProxies?: readonly string[];
-	/** How often operations may be called; any number of times when absent. Further calls get 429. */
+	/** How often operations may be called. Further calls get 429. Default: unlimited. */
 	readonly rates?: readonly RequestRate[];
 	/**
-	 * The server that counts `rates` for all gateways together, as `redis({ url })` or `postgres({ url })`; each gateway
-	 * counts for itself when absent, and while the server is away.
+	 * The server that counts `rates` for all gateways together, as `redis({ url })` or `postgres({ url })`. By default,
+	 * and while the server is unavailable, each gateway counts separately.
 	 */
 	readonly rateStore?: RateStore | Databases;
-	/** Routes beside those of the contracts: `proxy` for foreign services, `route` for your own functions. */
+	/** Routes beside those of the contracts: `proxy` for external services, `route` for your own functions. */
 	readonly routes?: readonly GatewayRoute[];
-	/** Other forms for the REST responses of operations, made by `transform`; none when absent. */
+	/** Other forms for the REST responses of operations, made by `transform`. Default: none. */
 	readonly transforms?: readonly Transform[];
 }
 
@@ -109,7 +109,7 @@ export interface Gateway extends AsyncDisposable {
 	 * `drainMs`.
 	 *
 	 * Requests on accepted connections get a response within that time. Connections made after it stopped
-	 * listening are refused. A connection that the operating system had accepted, but not yet handed over, may
+	 * listening are rejected. A connection that the operating system had accepted, but not yet handed over, may
 	 * be reset with its request unread: the request took no effect and can be retried with its idempotency
 	 * key.
 	 */
@@ -177,7 +177,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 interface FixedParts {
 	readonly fleet: Fleet;
 	readonly rates: Rates;
-	/** The authority of client certificates, by which the handshakes of open connections were judged. */
+	/** The authority of client certificates against which the handshakes of open connections were checked. */
 	readonly authority: string | undefined;
 }
 

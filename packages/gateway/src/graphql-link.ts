@@ -1,6 +1,6 @@
 import type { Contract, InputOf, QueryDefinition, Schema, StreamOf } from 'flotilla';
 
-/** A field that GraphQL adds to a type: the answer of a query, often of another service. */
+/** A field that GraphQL adds to a type: the result of a query, often of another service. */
 export interface Link {
 	/** The type and the new field: `OrderLine.product`. */
 	readonly field: string;
@@ -9,7 +9,7 @@ export interface Link {
 	readonly inputOf: (parent: never) => unknown;
 }
 
-/** The queries of a contract that return one answer. */
+/** The queries of a contract that return a single result. */
 type QueryOf<C> =
 	C extends Contract<string, infer D>
 		? {
@@ -31,7 +31,7 @@ type QueryInput<C extends Contract, Name extends string> = NonNullable<
 	: never;
 
 /**
- * Joins two types of GraphQL: adds a field that holds the answer of a query. Equal inputs of one request are asked
+ * Joins two GraphQL types: adds a field that holds the result of a query. Equal inputs within a request are queried
  * once. The field is `null` where `inputOf` returns `undefined`.
  *
  * @param field The type and the new field. A type has the name that its schema has by `.meta({ id })`.

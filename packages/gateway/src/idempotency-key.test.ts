@@ -17,7 +17,7 @@ for (const [header, key] of [
 }
 
 for (const header of ['', '""', '"open', '"a"b"', '"a\\n"', 'a\tb', 'ä', 'a'.repeat(256)]) {
-	test(`the header ${JSON.stringify(header.slice(0, 20))} is refused`, () => {
+	test(`the header ${JSON.stringify(header.slice(0, 20))} is rejected`, () => {
 		assert.throws(
 			() => idempotencyKeyOf(header),
 			(error) => isFlotillaError(error, 'FLOTILLA_IDEMPOTENCY_KEY_INVALID'),

@@ -191,11 +191,11 @@ export const fixedLimits = {
 	presentStateMs: 1_000,
 	/** How long an event stream waits for its first value before it sends its headers. */
 	firstEventMs: 1_000,
-	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been set meanwhile. */
+	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been changed. */
 	expiryCheckMs: 60_000,
 	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
 	lastingBodyBytes: 16_384,
-	/** How long a refused body is read and dropped, so that the client can read the response. */
+	/** How long a rejected body is read and dropped, so that the client can read the response. */
 	rejectedBodyMs: 2_000,
 	/** How long a closing gateway still accepts connections, at least. */
 	acceptLingerMs: 250,
@@ -216,15 +216,15 @@ export const fixedLimits = {
 	 * after the same time.
 	 */
 	rateStoreMs: 1_000,
-	/** How long the start of a gateway waits for the shared count. Then it counts alone until the server answers. */
+	/** How long a starting gateway waits for the shared count. Then it counts alone until the server responds. */
 	rateStoreStartMs: 5_000,
 	/** How often clients that have their whole rate again are deleted from the shared count. */
 	rateSweepMs: 60_000,
 	/** How often the files of the certificate are compared with the one in use. */
 	certificateCheckMs: 2_000,
-	/** The longest time for each of the two answers by which an OpenID Connect provider tells its keys. */
+	/** The timeout for each of the two requests that fetch the keys of an OpenID Connect provider. */
 	providerTimeoutMs: 2_500,
-	/** The size of an answer of an OpenID Connect provider. A larger one counts as a failure of the provider. */
+	/** The size of a response of an OpenID Connect provider. A larger one counts as a failure of the provider. */
 	providerResponseBytes: 1_048_576,
 	/** Characters of a bearer token. */
 	tokenLength: 8_192,
@@ -238,7 +238,7 @@ export const fixedLimits = {
 	loggedPathLength: 200,
 	/** Characters of the header `Flotilla-Seen`; a longer one gets 400. */
 	seenLength: 4_096,
-	/** Characters of a GraphQL document; a longer one is refused, and so is one beyond the limits of its tokens, brackets and fields. */
+	/** Characters of a GraphQL document; a longer one is rejected, and so is one beyond the limits of its tokens, brackets and fields. */
 	graphqlLength: 32_768,
 	/** Characters of all GraphQL documents that are kept, each of which takes up to 200 bytes. */
 	graphqlLengthKept: 262_144,
@@ -262,23 +262,23 @@ export const fixedLimits = {
 	graphqlErrorLength: 1_000,
 	/** Calls that the links of a GraphQL request make; further ones fail. */
 	graphqlLinks: 200,
-	/** Connections to one foreign service; further requests wait. */
+	/** Connections to one external service; further requests wait. */
 	proxyConnections: 256,
-	/** Requests that wait for a connection to one foreign service; further ones get 503. */
+	/** Requests that wait for a connection to one external service; further ones get 503. */
 	proxyWaiting: 2_000,
-	/** How long a request waits for a connection to a foreign service before it goes to another target, if there is one. At most half of its remaining time. */
+	/** How long a request waits for a connection to an external service before it goes to another target, if there is one. At most half of its remaining time. */
 	proxyConnectMs: 2_000,
-	/** How long a foreign service may pause within a response before it counts as broken off. */
+	/** How long an external service may stall within a response before the response counts as aborted. */
 	proxyIdleMs: 300_000,
-	/** Copies of requests for a mirror that are under way; further ones are dropped. */
+	/** Copies of requests in flight to a mirror; further ones are dropped. */
 	mirroredRequests: 100,
 	/** Bytes of a body that a mirror gets; requests with a larger one are not copied. */
 	mirroredBytes: 65_536,
 	/** Responses that are being compressed; further ones are sent as they are. */
 	compressions: 16,
-	/** Files in one folder of pages. */
+	/** Files in one directory of pages. */
 	pageFiles: 2_000,
-	/** Bytes of all files in one folder of pages, which are kept in memory. */
+	/** Bytes of all files in one directory of pages, which are kept in memory. */
 	pageBytes: 67_108_864,
 	/** Allowed origins for cross-origin requests. */
 	corsOrigins: 100,
@@ -286,11 +286,11 @@ export const fixedLimits = {
 	preflightSeconds: 600,
 	/** How long a connection waits for the gateway to start. */
 	connectionWaitMs: 30_000,
-	/** Requests in progress on one connection. HTTP/2 refuses further ones, which can be sent again; HTTP/1.1 ends the connection. */
+	/** Requests in progress on one connection. HTTP/2 rejects further ones, which can be sent again; HTTP/1.1 ends the connection. */
 	requestsPerConnection: 100,
 	/** How often the health is checked while clients of gRPC watch it. */
 	healthWatchMs: 1_000,
-	/** Invalid frames and refused requests of one HTTP/2 connection; then it is closed. */
+	/** Invalid frames and rejected requests of one HTTP/2 connection; then it is closed. */
 	invalidFrames: 100,
 	/** Settings, pings that follow no data, and cancelled requests on one HTTP/2 connection in ten seconds; then it is closed. */
 	controlFrames: 1_000,

@@ -3,8 +3,8 @@ import type { Clock, Timer } from 'flotilla/engine';
 const TURNS = 10;
 
 /**
- * Calls `done` after a pause in which data from clients can arrive. The event loop turns at least
- * ten times meanwhile: on a busy machine, a single timer would fire before connections and requests
+ * Calls `done` after a delay in which data from clients can arrive. The event loop turns at least
+ * ten times during it: on a busy machine, a single timer would fire before connections and requests
  * are read.
  */
 export function linger(

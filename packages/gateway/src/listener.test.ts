@@ -7,7 +7,7 @@ import { openTestGateway, RawConnection } from './testing-gateway.ts';
 
 const request = 'GET /v1/probe/early HTTP/1.1\r\nhost: gateway\r\n\r\n';
 
-test('a connection that comes before the gateway waits and is answered', async () => {
+test('a connection that arrives before the gateway has started waits and is served', async () => {
 	const listener = await listen({ port: 0 });
 	using early = await RawConnection.open(listener.address.port);
 	using silent = await RawConnection.open(listener.address.port);
@@ -51,7 +51,7 @@ test('only so many connections are open', async () => {
 	assert.equal(await second.rest(), '');
 });
 
-test('an address that is taken is refused, and so is one that this machine does not have', async () => {
+test('an address that is in use is rejected, and so is one that this machine does not have', async () => {
 	await using listener = await listen({ port: 0 });
 	await assert.rejects(listen({ port: listener.address.port }), (error) =>
 		isFlotillaError(error, 'FLOTILLA_ADDRESS_IN_USE'),
@@ -91,7 +91,7 @@ test('a gateway that cannot start leaves its port free', async () => {
 	assert.equal(listener.address.port, port);
 });
 
-test('limits out of range are refused before anything is bound', async () => {
+test('limits out of range are rejected before anything is bound', async () => {
 	for (const limits of [
 		{ bodyBytes: 1 },
 		{ streams: 0.5 },

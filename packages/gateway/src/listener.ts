@@ -7,11 +7,11 @@ import { fixedLimits, type GatewayLimits, resolveGatewayLimits } from './limits.
 export interface ListenOptions {
 	/** 0 to 65_535; 0 lets the operating system choose. */
 	readonly port: number;
-	/** The address to bind; `127.0.0.1` when absent, which other machines cannot reach. */
+	/** The address to bind. Default: `127.0.0.1`, which other machines cannot reach. */
 	readonly host?: string;
 	/**
 	 * Whether other listeners of this user that say so, too, may bind the same address (`SO_REUSEPORT`). Linux then
-	 * spreads new connections over them; macOS and Windows refuse it. `false` when absent.
+	 * spreads new connections over them; macOS and Windows reject the option. Default: `false`.
 	 */
 	readonly isShared?: boolean;
 	readonly limits?: Partial<Pick<GatewayLimits, 'connections' | 'connectionsWaiting'>>;
@@ -30,8 +30,8 @@ export interface GatewayListener extends AsyncDisposable {
 }
 
 /**
- * Binds an address before anything else starts. If the port is taken, the program has changed nothing, and
- * clients that connect early wait (up to 30 seconds) instead of being refused.
+ * Binds an address before anything else starts. If the port is taken, the process has changed nothing, and
+ * clients that connect early wait (up to 30 seconds) instead of getting `ECONNREFUSED`.
  *
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE`.
  * @example

@@ -39,7 +39,7 @@ const rows: readonly Row[] = [
 	['a byte order mark', write(`\xef\xbb\xbf${ok}`), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['UTF-16', write('{\x00"\x00"\x00:\x001\x00}\x00'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['half of a surrogate pair', write('{"name":"\\ud800"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
-	['U+0000 in a text', write('{"name":"a\\u0000b"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
+	['U+0000 in a string', write('{"name":"a\\u0000b"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['a key twice', write('{"name":"a","name":"b"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	[
 		'a key twice, escaped',
@@ -507,11 +507,15 @@ test('a body that comes byte by byte is taken', async () => {
 	assert.equal((await connection.response()).status, 201);
 });
 
-test('requests that are sent all at once are answered one after another', async () => {
+test('requests that are sent all at once are served one after another', async () => {
 	using connection = await gateway.connect();
 	const get = (id: string): string => `GET /v1/probe/${id} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 	connection.write(get('a') + get('missing') + get('c'));
-	const responses = [await connection.response(), await connection.response(), await connection.response()];
+	const responses = [
+		await connection.response(),
+		await connection.response(),
+		await connection.response(),
+	];
 	assert.deepEqual(
 		responses.map(({ status }) => status),
 		[200, 404, 200],
@@ -537,7 +541,7 @@ test('a request line of HTTP/1.1 cannot claim another version, whose features it
 	}
 });
 
-test('a refused body does not spoil the next request on its connection', async () => {
+test('a rejected body does not corrupt the next request on its connection', async () => {
 	using connection = await gateway.connect();
 	const large = ' '.repeat(20_000);
 	const keep = 'content-type: application/json\r\nhost: gateway\r\n';
@@ -567,7 +571,7 @@ test('the error for a malformed request is not mistaken for the response of an e
 	assert.match(await connection.rest(), /^(HTTP\/1\.1 400 |$)/);
 });
 
-test('the end of a body that is refused is not waited for longer than a moment', async () => {
+test('the gateway waits only briefly for the end of a rejected body', async () => {
 	using connection = await gateway.connect();
 	connection.write(
 		'POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: 9000\r\n\r\n{',
@@ -576,7 +580,7 @@ test('the end of a body that is refused is not waited for longer than a moment',
 	assert.equal(await connection.rest(), '');
 });
 
-test('a client that asks before it sends a large body is refused before it does', async () => {
+test('a client that asks before it sends a large body is rejected before it does', async () => {
 	using connection = await gateway.connect();
 	const ask = (length: number): string =>
 		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\nexpect: 100-continue\r\ncontent-length: ${length}\r\n\r\n`;
@@ -588,7 +592,7 @@ test('a client that asks before it sends a large body is refused before it does'
 	assert.equal((await connection.response()).status, 413);
 });
 
-test('CONNECT is answered after what came before it, and ends its connection', async () => {
+test('CONNECT gets its response after earlier requests, and ends its connection', async () => {
 	using connection = await gateway.connect();
 	connection.write(
 		'GET /v1/held/tunnel HTTP/1.1\r\nhost: gateway\r\n\r\nCONNECT gateway:443 HTTP/1.1\r\nhost: gateway\r\nx-request-id: tunnel\r\n\r\nbytes',
@@ -604,7 +608,7 @@ test('CONNECT is answered after what came before it, and ends its connection', a
 	assert.equal(await connection.rest(), '');
 });
 
-test('a client that goes away after CONNECT leaves the others alone', async () => {
+test('a client that disconnects after CONNECT does not affect the others', async () => {
 	const connection = await gateway.connect();
 	connection.write('GET /v1/held/gone HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	connection.write(head('CONNECT gateway:443'));

@@ -90,7 +90,7 @@ async function send(route: string, headers: Record<string, string> = {}, body?: 
 
 const rules = 'Path=/; Secure; HttpOnly; SameSite=Strict';
 
-test('a browser keeps the secret of an answer in a cookie, which no script can read', async () => {
+test('a browser keeps the secret of a result in a cookie, which no script can read', async () => {
 	const { body, cookie } = await send('POST /begin', {}, { secret: 'a.b-c_d' });
 	assert.deepEqual(body, { seen: 'nothing' });
 	assert.equal(cookie, `__Host-keeper.kept=a.b-c_d; ${rules}`);
@@ -99,7 +99,7 @@ test('a browser keeps the secret of an answer in a cookie, which no script can r
 	assert.equal(renewed.cookie, `__Host-keeper.kept=a.b-c_d+; ${rules}`);
 });
 
-test('an answer without a secret deletes the cookie, and so does no answer', async () => {
+test('a result without a secret deletes the cookie, and so does an empty result', async () => {
 	for (const [route, status] of [
 		['POST /renew', 200],
 		['DELETE /session', 204],
@@ -122,7 +122,7 @@ test('a cookie that another host of the site can plant is not taken for the secr
 	}
 });
 
-test('the secret is refused in a body, and one that is no cookie is a bug', async () => {
+test('the secret is rejected in a body, and one that is not a valid cookie is a bug', async () => {
 	const inBody = await send('POST /renew', {}, { kept: 'x' });
 	assert.deepEqual(
 		[inBody.status, inBody.body.errors],
@@ -205,13 +205,13 @@ test('the cookie of an operation is an optional string of a command that records
 	}
 });
 
-test('the cookie of an operation never reaches a foreign service', async () => {
+test('the cookie of an operation never reaches an external service', async () => {
 	const seen = async (cookie: string) => (await send('GET /erp/a', { cookie })).body;
 	assert.equal(await seen('x=1; __Host-keeper.kept=secret;y=2'), 'x=1; y=2');
 	assert.equal(await seen('__Host-keeper.kept=secret'), undefined);
 });
 
-test('a foreign service cannot set the cookie of an operation', async () => {
+test('an external service cannot set the cookie of an operation', async () => {
 	for (const planted of ['__Host-keeper.kept=theirs', '__Host-keeper.kept \t=theirs']) {
 		const set = (cookies: string) => send('GET /erp/a', { 'x-set': cookies });
 		assert.equal((await set(`${planted}; ${rules}`)).cookie, null);

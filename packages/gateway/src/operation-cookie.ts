@@ -38,7 +38,7 @@ export class OperationCookie {
 	}
 
 	/**
-	 * Refuses requests that a page of another origin made a browser send: they would use the session of its user, or
+	 * Rejects requests that a page of another origin made a browser send: they would use the session of its user, or
 	 * begin one for a stranger.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
@@ -54,7 +54,7 @@ export class OperationCookie {
 		return pair?.slice(start.length);
 	}
 
-	/** Makes the browser keep what the answer has in the field, or nothing. Returns the rest of the answer. */
+	/** Sets the cookie to the field of the result, or deletes it. Returns the rest of the result. */
 	move(response: unknown, reply: FastifyReply): unknown {
 		const { [this.#field]: value, ...rest } = (response ?? {}) as Readonly<Record<string, unknown>>;
 		const kept = typeof value === 'string' ? value : '';

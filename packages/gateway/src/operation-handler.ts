@@ -111,7 +111,7 @@ export class OperationHandler {
 	async #respond(response: unknown, context: RequestContext, reply: FastifyReply): Promise<void> {
 		const { operation, http } = this.#route;
 		const hasBody = context.isReplay ? response !== undefined : operation.output !== undefined;
-		// When the answer was recorded, the contract may have had another output.
+		// When the result was recorded, the contract may have had another output.
 		const isOther = hasBody !== (operation.output !== undefined);
 		reply.code(isOther ? (hasBody ? 200 : 204) : successStatus(operation, http));
 		const tags = entityTag(http, response);

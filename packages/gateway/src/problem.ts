@@ -24,7 +24,7 @@ export interface Problem {
 const TYPE = 'urn:flotilla:error:';
 
 /**
- * Converts an error for outside callers. Declared errors and refusals of the platform are shown in full; a
+ * Converts an error for outside callers. Declared errors and rejections by the platform are shown in full; a
  * bug is reported only with the request id, by which the logs explain it.
  *
  * @param operation The called operation, which declares the statuses of its errors.

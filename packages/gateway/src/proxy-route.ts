@@ -2,7 +2,7 @@ import { FlotillaError } from 'flotilla';
 import { isOrigin } from './cross-origin.ts';
 import type { HeaderChanges } from './proxy/forwarded-headers.ts';
 
-/** How requests reach a foreign service. */
+/** How requests reach an external service. */
 export interface ProxyOptions {
 	/**
 	 * The origin of the service, such as `http://10.0.0.9:3000`; or several with their weights, 0 to 1_000, in whose
@@ -13,14 +13,14 @@ export interface ProxyOptions {
 	/** `public`, or the scope that callers need. */
 	readonly auth: string;
 	/**
-	 * How long the service may take until its response begins, 1 to 600_000; 30_000 when absent. A response that has
+	 * How long the service may take until its response begins, 1 to 600_000. Default: 30_000. A response that has
 	 * begun may take any time.
 	 */
 	readonly timeoutMs?: number;
 	/** Whether the service gets the path without the part before `*`: `/orders` for `/erp/orders`. */
 	readonly strip?: boolean;
 	/**
-	 * Whether clients may open WebSockets to the service; not when absent. Each counts as a stream in the limits of the
+	 * Whether clients may open WebSockets to the service. Default: `false`. Each counts as a stream in the limits of the
 	 * gateway. It ends when its credentials expire, or after `keepAliveTimeoutMs` without a byte.
 	 */
 	readonly webSockets?: boolean;
@@ -31,7 +31,7 @@ export interface ProxyOptions {
 	 * dropped. Requests with a body of more than 64 KiB are not copied.
 	 */
 	readonly mirror?: string;
-	/** The largest body in bytes, 0 to 1_099_511_627_776; that of the gateway when absent. Bodies are streamed. */
+	/** The largest body in bytes, 0 to 1_099_511_627_776. Default: the gateway's limit. Bodies are streamed. */
 	readonly bodyBytes?: number;
 }
 

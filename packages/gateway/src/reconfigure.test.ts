@@ -27,7 +27,7 @@ test('one wrong rule keeps all others from taking over', async () => {
 		{ rates: [{ by: 'address', requests: 0, perSeconds: 1 }] },
 		{ trustedProxies: ['nobody'] },
 		{ cors: { origins: ['*'] } },
-		{ pages: [{ at: '/', directory: '/no/such/folder' }] },
+		{ pages: [{ at: '/', directory: '/no/such/directory' }] },
 		{ auth: clientCertificates({ authority: 'other.pem', scopes: {} }) },
 	];
 	for (const rules of wrong) {
@@ -39,7 +39,7 @@ test('one wrong rule keeps all others from taking over', async () => {
 	}
 });
 
-test('an unchanged rate keeps its counts, and a changed one begins anew', async () => {
+test('an unchanged rate keeps its counts, and a changed one resets them', async () => {
 	const rules = (requests: number): GatewayRules => ({
 		routes: [saying(1)],
 		rates: [{ by: 'address', requests, perSeconds: 86_400, operations: ['GET /number'] }],

@@ -24,7 +24,7 @@ const Gifts = contract('gifts', {
 /** Controls how the first attempts of a command fail. */
 interface World {
 	failures: number;
-	issuer: 'present' | 'away';
+	issuer: 'available' | 'unavailable';
 	expired: readonly string[];
 }
 
@@ -55,7 +55,7 @@ const bank = service(
  * expire.
  */
 async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions = {}) {
-	const world: World = { failures: 0, issuer: 'present', expired: [] };
+	const world: World = { failures: 0, issuer: 'available', expired: [] };
 	const dataDir = await mkdtemp(join(tmpdir(), 'gifts-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
 	const gifts = service(Gifts, { needs: { bank: Bank }, migrations: [] }, ({ call }) => ({
@@ -68,7 +68,7 @@ async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions =
 		},
 	}));
 	const holderOf = async (token: string, hasExpired: boolean): Promise<Principal | undefined> => {
-		if (world.issuer === 'away') throw new Error('connect ECONNREFUSED');
+		if (world.issuer === 'unavailable') throw new Error('connect ECONNREFUSED');
 		const subject = /^token-of-(\w+)$/.exec(token)?.[1];
 		if (subject === undefined || world.expired.includes(subject) !== hasExpired) return undefined;
 		return { subject, issuer: 'test', scopes: [] };
@@ -100,7 +100,7 @@ async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions =
 const ada = 'token-of-ada';
 const rejected = '401 FLOTILLA_UNAUTHENTICATED';
 
-test('who repeats a command with an expired token gets its answer, and nothing else runs', async () => {
+test('a client that repeats a command with an expired token gets its result, and nothing else runs', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { world, give, total } = await openGifts(opened);
 	assert.equal(await give(ada), 5);
@@ -108,7 +108,7 @@ test('who repeats a command with an expired token gets its answer, and nothing e
 	assert.equal(await give(ada), 5);
 	assert.equal(await give(ada, 'gift-2'), rejected);
 	assert.equal(await give('token-of-nobody at all'), rejected);
-	world.issuer = 'away';
+	world.issuer = 'unavailable';
 	assert.equal(await give(ada), '503 FLOTILLA_UNAVAILABLE');
 	assert.equal(await total(), 5);
 });
@@ -126,7 +126,7 @@ test('an expired token uses up neither the rate of its user nor that of an opera
 	}
 });
 
-test('a command takes effect once for a guest who signs in between the tries', async () => {
+test('a command takes effect once for a guest who signs in between attempts', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { world, give, total } = await openGifts(opened);
 	assert.equal(await give(undefined), 5);
@@ -138,11 +138,11 @@ test('a command takes effect once for a guest who signs in between the tries', a
 	assert.equal(await total(), 10);
 });
 
-test('a command takes effect once when its sender signs out between the tries', async () => {
+test('a command takes effect once when its sender signs out between attempts', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { world, give, total } = await openGifts(opened);
 	assert.equal(await give(ada), 5);
-	assert.equal(await give(undefined), rejected, 'the answer is for ada only');
+	assert.equal(await give(undefined), rejected, 'the result is for ada only');
 	world.failures = 1;
 	assert.equal(await give(ada, 'gift-2'), '500 FLOTILLA_HANDLER_FAILED');
 	assert.equal(await give(undefined, 'gift-2'), rejected);

@@ -16,7 +16,7 @@ test('half-sent bodies of many connections share a bounded memory, and others ar
 	await using gateway = await openTestGateway({ limits: { bodiesBytes: 4_194_304 } });
 	const senders = await Promise.all(Array.from({ length: 64 }, () => gateway.connect()));
 	for (const sender of senders) sender.write(head('/v1/things', large.length) + large.slice(0, -1));
-	// The gateway refuses all but the newest, and keeps half a megabyte for each of the others.
+	// The gateway rejects all but the newest, and keeps half a megabyte for each of the others.
 	const rejected = senders.slice(0, 40).map((sender) => sender.response());
 	for (const { status, problem } of await Promise.all(rejected)) {
 		assert.deepEqual([status, problem.code], [503, 'FLOTILLA_OVERLOADED']);
@@ -39,7 +39,7 @@ test('a body keeps its memory until its response, then gives it back', async () 
 	assert.equal(await write(gateway, large), 201);
 });
 
-test('streams with large bodies end when others need the memory, and those with small ones go on', async () => {
+test('streams with large bodies end when others need the memory, and those with small ones continue', async () => {
 	await using gateway = await openTestGateway({
 		graphql: true,
 		limits: { bodiesBytes: 1_048_576 },
@@ -60,7 +60,7 @@ test('streams with large bodies end when others need the memory, and those with 
 	await small.until('event: complete');
 });
 
-test('a body with more than its operation can need is refused before it is parsed', async () => {
+test('a body with more than its operation can need is rejected before it is parsed', async () => {
 	await using gateway = await openTestGateway();
 	const keys = Array.from({ length: 90_000 }, (_, index) => `"k${index}":0`).join();
 	const items = '0,'.repeat(300_000);
@@ -85,7 +85,7 @@ async function write(gateway: TestGateway, body: string): Promise<number> {
 }
 
 for (const moment of ['before', 'while']) {
-	test(`a body is refused when its client cancels ${moment} it is read, on HTTP/2`, {
+	test(`a body is rejected when its client cancels ${moment} it is read, on HTTP/2`, {
 		timeout: 30_000,
 	}, async (t) => {
 		const server = createServer().listen(0, '127.0.0.1');

@@ -39,13 +39,13 @@ export class RequestContext implements RequestRecord {
 	reachable: Reachable | undefined = undefined;
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined = undefined;
-	/** Whether the answer, or the declared error, was recorded for an earlier try. */
+	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay = false;
 	/** The rates that it has used. */
 	rates: UsedRates | undefined = undefined;
 	/** Whether its next call has been counted for its address already. */
 	isPrepaid = false;
-	/** The largest body of the operation; that of the gateway when absent. */
+	/** The largest body of the operation. Default: the gateway's limit. */
 	bodyBytes: number | undefined = undefined;
 	/** Whether a successful request is logged only at the level `debug`, such as a health probe. */
 	quiet = false;

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { unsupported } from '@flotilla/http';
 
-/** Refuses a body whose content type or encoding is not that of plain JSON. */
+/** Rejects a body whose content type or encoding is not that of plain JSON. */
 export function checkContent({ headers }: IncomingMessage): void {
 	const encoding = headers['content-encoding'];
 	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {

@@ -36,7 +36,7 @@ function pathsOf(attempt: () => unknown): readonly string[] {
 		assert.ok(isFlotillaError(error, 'FLOTILLA_INPUT_INVALID'));
 		return (error.details.issues as Issue[]).map(({ path }) => path);
 	}
-	return assert.fail('it was not refused');
+	return assert.fail('it was not rejected');
 }
 
 const Filter = z.object({
@@ -63,7 +63,7 @@ test('query values become what the schema says', () => {
 	assert.deepEqual(read('GET /x', Filter, { query: 'price=null' }), { price: null });
 });
 
-test('text that is not a number or boolean stays a string, and the validation refuses it', () => {
+test('text that is not a number or boolean stays a string, and the validation rejects it', () => {
 	for (const text of ['', '0x10', '1_000', '01', '1.', '+1', 'Infinity', ' 1', 'NaN']) {
 		const query = `limit=${encodeURIComponent(text)}`;
 		assert.deepEqual(read('GET /x', Filter, { query }), { limit: text });
@@ -79,7 +79,7 @@ test('a list is given by repeating its key, also once', () => {
 	assert.deepEqual(read('GET /x', Filter, { query: 'tag=a' }), { tag: ['a'] });
 });
 
-test('a key that is no list is refused when it comes twice', () => {
+test('a key that is not a list is rejected when it occurs twice', () => {
 	assert.throws(
 		() => read('GET /x', Filter, { query: 'limit=1&limit=2' }),
 		(error) => isFlotillaError(error, 'FLOTILLA_REQUEST_MALFORMED'),
@@ -121,7 +121,7 @@ test('the prototype of the constructor is malformed, the word alone is an unknow
 	);
 });
 
-test('a query that is too long is refused as such', () => {
+test('a query that is too long is rejected as such', () => {
 	assert.throws(
 		() => read('GET /x', Filter, { query: `text=${'a'.repeat(1_000)}` }),
 		(error) => isFlotillaError(error, 'FLOTILLA_URI_TOO_LONG'),
@@ -174,7 +174,7 @@ test('every unknown field is named, also where nothing is taken at all', () => {
 	assert.equal(read('POST /x', undefined, { body: {} }), undefined);
 });
 
-test('a body that is no object is refused', () => {
+test('a body that is not an object is rejected', () => {
 	for (const body of [null, [], 'text', 1, false]) {
 		assert.deepEqual(
 			pathsOf(() => read('POST /x', Filter, { body })),
@@ -183,7 +183,7 @@ test('a body that is no object is refused', () => {
 	}
 });
 
-test('a contract whose query would have to carry objects is refused at once', () => {
+test('a contract whose query would have to carry objects is rejected at once', () => {
 	const Nested = z.object({ near: z.object({ x: z.int() }) });
 	assert.throws(
 		() => read('GET /x', Nested, {}),

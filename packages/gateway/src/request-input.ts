@@ -165,7 +165,7 @@ export class RequestInput {
 }
 
 /**
- * Refuses fields that the contract does not know: validators would drop them in silence.
+ * Rejects fields that the contract does not know: validators would silently drop them.
  *
  * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`
  */

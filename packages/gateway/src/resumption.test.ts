@@ -62,7 +62,7 @@ test('a client resumes after its last event, and gets only its own', async () =>
 	}
 });
 
-test('a gateway refuses a `resume` that names no token', async () => {
+test('a gateway rejects a `resume` that names no token', async () => {
 	await using opened = new AsyncDisposableStack();
 	await assert.rejects(openMailbox(opened, 'data'), { code: 'FLOTILLA_CONTRACT_INVALID' });
 });

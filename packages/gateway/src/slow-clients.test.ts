@@ -29,7 +29,7 @@ test('a connection without data is closed', async () => {
 	assert.match(await connection.rest(), /^HTTP\/1\.1 408 |^$/);
 });
 
-test('a body that arrives too slowly is refused, and its operation does not run', async () => {
+test('a body that arrives too slowly is rejected, and its operation does not run', async () => {
 	await using gateway = await openTestGateway({ limits });
 	using connection = await gateway.connect();
 	connection.write(
@@ -89,14 +89,14 @@ test('a call may take longer than a request may', async () => {
 	using connection = await gateway.connect();
 	connection.write('GET /v1/held/long HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	await gateway.handlers.begun('long');
-	// Meanwhile another connection reaches all limits.
+	// In the meantime, another connection reaches all limits.
 	using other = await gateway.connect();
 	await other.rest();
 	gateway.handlers.release('long');
 	assert.equal((await connection.response()).status, 200);
 });
 
-test('a client that does not read its answer is cut off', async () => {
+test('a client that does not read its response is cut off', async () => {
 	await using gateway = await openTestGateway({ limits: { stallTimeoutMs: 200 } });
 	using connection = await gateway.connect();
 	connection.socket.pause();
@@ -108,7 +108,7 @@ test('a client that does not read its answer is cut off', async () => {
 	assert.ok((await connection.rest()).length < 30_000_000);
 });
 
-test('a client that reads its answer slowly gets all of it', async () => {
+test('a client that reads its response slowly gets all of it', async () => {
 	await using gateway = await openTestGateway({ limits: { stallTimeoutMs: 1_000 } });
 	using connection = await gateway.connect();
 	connection.write('GET /v1/large HTTP/1.1\r\nhost: gateway\r\n\r\n');

@@ -53,7 +53,7 @@ for (const [what, text, message] of [
 	['half of a surrogate pair', '{"a":"\\ud83d"}', /surrogate/],
 	['half of a surrogate pair in a key', '{"\\udc00":1}', /surrogate/],
 ] as const) {
-	test(`${what} is refused`, () => {
+	test(`${what} is rejected`, () => {
 		assert.throws(
 			() => parse(text),
 			(error) =>
@@ -62,7 +62,7 @@ for (const [what, text, message] of [
 	});
 }
 
-test('a body that is not UTF-8 is refused', () => {
+test('a body that is not UTF-8 is rejected', () => {
 	for (const bytes of [
 		[0x22, 0xff, 0x22],
 		[0x22, 0xc0, 0x80, 0x22],
@@ -72,7 +72,7 @@ test('a body that is not UTF-8 is refused', () => {
 	}
 });
 
-test('nesting is allowed up to the limit and refused beyond', () => {
+test('nesting is allowed up to the limit and rejected beyond it', () => {
 	const nested = (depth: number): string => `${'['.repeat(depth)}${']'.repeat(depth)}`;
 	parse(nested(3), 3);
 	assert.throws(() => parse(nested(4), 3), /deeper than 3/);

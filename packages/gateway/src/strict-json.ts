@@ -3,7 +3,7 @@ import { malformed } from '@flotilla/http';
 import type { BodySize } from './body-size.ts';
 
 /**
- * Parses a body as JSON (RFC 8259) with the rules of I-JSON (RFC 7493). Refuses everything that two parsers
+ * Parses a body as JSON (RFC 8259) with the rules of I-JSON (RFC 7493). Rejects everything that two parsers
  * may interpret differently, because one of them may be the one that validated it.
  *
  * @param max The largest number of entries and nesting depth, which are checked first: an object with many

@@ -266,7 +266,7 @@ export interface TestGateway extends AsyncDisposable {
 	connect(): Promise<RawConnection>;
 }
 
-/** Starts two real services in a temporary folder, behind a gateway on a free port. */
+/** Starts two real services in a temporary directory, behind a gateway on a free port. */
 export async function openTestGateway(options: GatewayOptions = {}): Promise<TestGateway> {
 	await using opened = new AsyncDisposableStack();
 	const dataDir = await mkdtemp(join(tmpdir(), 'gateway-'));

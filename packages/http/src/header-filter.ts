@@ -30,7 +30,7 @@ const CLAIMS = new RegExp(
 
 /**
  * The headers of a request or response that a proxy may pass to the next hop: all but those of one connection
- * (RFC 9110, 7.6.1), and `Proxy`, which CGI programs take as the proxy for their own requests (httpoxy).
+ * (RFC 9110, 7.6.1), and `Proxy`, which CGI scripts take as the proxy for their own requests (httpoxy).
  *
  * @param isAllowed Restricts them further. It gets each name in lower case.
  */

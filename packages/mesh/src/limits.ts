@@ -1,14 +1,14 @@
 /** The bounds of a mesh. */
 export const meshLimits = {
-	/** The rules of a policy. A longer one is refused. */
+	/** The rules of a policy. A longer one is rejected. */
 	rules: 10_000,
-	/** The services of a mesh. A policy for more is refused. */
+	/** The services of a mesh. A policy for more is rejected. */
 	services: 1_000,
-	/** The instances of one service in the registry. A further one is refused. */
+	/** The instances of one service in the registry. Further ones are rejected. */
 	endpoints: 1_000,
-	/** The processes with a certificate, and the join tokens of the last ten minutes. Further ones are refused. */
+	/** The processes with a certificate, and the join tokens of the last ten minutes. Further ones are rejected. */
 	processes: 10_000,
-	/** The services in one certificate. A token for more is refused. */
+	/** The services in one certificate. A token for more is rejected. */
 	servicesOfProcess: 100,
 	/** The pairs of caller and callee whose calls are counted. Calls of further pairs are only decided. */
 	countedPairs: 10_000,
@@ -34,15 +34,15 @@ export const meshLimits = {
 	principalTokenMs: 60_000,
 	/** The tokens of principals that a process remembers. Beyond it, it signs or verifies again. */
 	principalTokens: 5_000,
-	/** The longest time between two reports of a process, and the time for an answer of the control plane. */
+	/** The longest time between two reports of a process, and the timeout for a response of the control plane. */
 	reportMs: 10_000,
 	/** An instance without a report for so long leaves the registry, unless its service has no other. */
 	silenceMs: 30_000,
 	/** The connections on each port of a proxy; a quarter of them for one address in the mesh. Further ones are closed. */
 	proxyConnections: 1_000,
-	/** How long a proxy goes on to further instances for a request that has reached none. */
+	/** How long a proxy keeps trying further instances for a request that has reached none. */
 	proxyFailoverMs: 9_000,
-	/** The largest body that a proxy keeps for another instance, in case the program behind the first one is down. */
+	/** The largest body that a proxy keeps for another instance, in case the app behind the first one is down. */
 	proxyKeptBytes: 65_536,
 	/** A proxy ends a request after so long without a byte. */
 	proxyIdleMs: 60_000,

@@ -6,7 +6,7 @@ export const limits = {
 	exportMetricsMs: 5_000,
 	/** Telemetry that waits for a collector; beyond it the oldest is dropped and counted. */
 	exportQueueBytes: 33_554_432,
-	/** The time in which a collector or a webhook must answer; then the request is repeated. */
+	/** The time in which a collector or a webhook must respond; then the request is retried. */
 	requestMs: 10_000,
 	/** How long a process that stops waits for its collector. */
 	exportCloseMs: 2_000,
@@ -30,7 +30,7 @@ export const limits = {
 	nameLength: 256,
 	/** Characters of a message or of the value of an attribute; the rest is cut off. */
 	textLength: 4_096,
-	/** Attributes of a foreign span, or fields of a log line; further ones are dropped. */
+	/** Attributes of an external span, or fields of a log line; further ones are dropped. */
 	attributes: 32,
 	/** The size of the store; beyond it the oldest rows go. */
 	storeBytes: 2_147_483_648,
@@ -50,7 +50,7 @@ export const limits = {
 	pageBytes: 4_194_304,
 	/** Kept traces in a second that neither failed nor were slow. A burst may have 100 times as many. */
 	ordinaryTracesPerSecond: 10,
-	/** Foreign spans that wait for their parent, which names their caller; beyond it the oldest make no edge. */
+	/** External spans that wait for their parent, which names their caller; beyond it the oldest make no edge. */
 	orphanSpans: 20_000,
 	/** The latest spans, which wait in memory for a reason to keep their trace. */
 	heldSpans: 262_144,
@@ -66,9 +66,9 @@ export const limits = {
 	series: 100_000,
 	/** Processes that have sent something in the last hour; further ones are counted as `other`. */
 	processes: 2_000,
-	/** Rows of an answer; `next` leads to the rest. */
+	/** Rows of a result; `next` leads to the rest. */
 	resultRows: 200,
-	/** The time of a search; then it answers with the rows so far, and with `next`. */
+	/** The time of a search; then it returns the rows so far, and `next`. */
 	searchMs: 2_000,
 	/** The last words of a search, which may be beginnings; earlier ones must be whole. */
 	searchPrefixes: 4,

@@ -1,5 +1,5 @@
 /**
- * The questions that a store of telemetry answers, as schemas for contracts. Times are milliseconds since 1970.
+ * The queries that a telemetry store supports, as schemas for contracts. Times are milliseconds since 1970.
  *
  * @module
  */
@@ -17,8 +17,8 @@ const level = z.enum(['debug', 'info', 'warn', 'error']);
 const range = {
 	fromMs: timeMs
 		.optional()
-		.describe('When absent: no bound for lists and for a run, else 15 minutes before the end.'),
-	toMs: timeMs.optional().describe('Now when absent.'),
+		.describe('Default: no bound for lists and for a run, else 15 minutes before the end.'),
+	toMs: timeMs.optional().describe('Default: now.'),
 };
 const page = {
 	limit: z
@@ -26,12 +26,12 @@ const page = {
 		.min(1)
 		.max(limits.resultRows)
 		.optional()
-		.describe('The most rows; 200 when absent.'),
+		.describe('The maximum number of rows. Default: 200.'),
 	cursor: z
 		.string()
 		.regex(/^\d{1,16}(?::\d{1,16})?$/)
 		.optional()
-		.describe('`next` of the answer before.'),
+		.describe('`next` of the previous result.'),
 };
 const pageOf = <Row extends z.ZodType>(row: Row) =>
 	z.object({
@@ -66,7 +66,7 @@ export const Span = z.object({
 	startMs: z.number(),
 	durationMs: z.number(),
 	outcome: z.string().describe('`ok`, or the code of an error.'),
-	failed: z.boolean().describe('False after a refusal, such as a declared error or a 404.'),
+	failed: z.boolean().describe('False after a rejection, such as a declared error or a 404.'),
 	attributes,
 });
 export type Span = z.infer<typeof Span>;
@@ -149,7 +149,7 @@ const run = name.optional().describe('The id of a run.');
 
 /** Input and output of each query. Lists have the newest or busiest row first. */
 export const queries = {
-	/** Services, foreign processes and databases, and the calls between them. */
+	/** Services, external processes and databases, and the calls between them. */
 	map: {
 		input: z.object(range),
 		output: z.object({
@@ -203,7 +203,7 @@ export const queries = {
 		}),
 		output: pageOf(LogLine),
 	},
-	/** Routes, operations and subscribers with their figures. */
+	/** Routes, operations and subscribers with their metrics. */
 	operations: {
 		input: z.object({ ...range, ...page, ...operation, run }),
 		output: pageOf(
@@ -214,7 +214,7 @@ export const queries = {
 			}),
 		),
 	},
-	/** The figures of the matching operations together, in at most 200 steps. Steps without calls are absent. */
+	/** The combined metrics of the matching operations, in at most 200 steps. Steps without calls are absent. */
 	history: {
 		input: z.object({ ...range, ...operation, run }),
 		output: z.object({
@@ -259,7 +259,7 @@ export const queries = {
 		output: pageOf(
 			z.object({
 				instance: z.string(),
-				run: z.string().optional().describe('Absent for a foreign process.'),
+				run: z.string().optional().describe('Absent for an external process.'),
 				services: z.array(z.string()),
 				firstMs: z.number(),
 				lastMs: z.number(),
@@ -307,7 +307,7 @@ export const queries = {
 export type QueryName = keyof typeof queries;
 /** The input of a query. */
 export type Input<Name extends QueryName> = z.infer<(typeof queries)[Name]['input']>;
-/** The answer to a query. */
+/** The result of a query. */
 export type Output<Name extends QueryName> = z.infer<(typeof queries)[Name]['output']>;
 
 /** Kept telemetry. Check inputs from outside with the schemas of `queries` first. */

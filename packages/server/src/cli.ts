@@ -2,11 +2,11 @@
 // gateway. Not a stable interface.
 
 export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
+export { createCli, runCommand } from './commands/cli.ts';
 export { main } from './commands/main.ts';
 export { addMigrate } from './commands/migrate.ts';
 export { addressOption } from './commands/operator-command.ts';
 export { addOperatorCommands } from './commands/operator-commands.ts';
-export { createCli, runCommand } from './commands/cli.ts';
 export { addRun } from './commands/run.ts';
 export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
@@ -28,9 +28,9 @@ export {
 	DEVELOPER_TOKEN_FILE,
 	describeRunning,
 	developerTokenOf,
+	directoriesIn,
 	findGone,
 	findRunning,
-	directoriesIn,
 	isOwnProcess,
 	type RunningProcess,
 	readOwn,

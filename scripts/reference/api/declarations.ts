@@ -37,7 +37,7 @@ export class PackageDeclarations {
 	/** Returns what the exports of an entry mention, directly or not, and no entry exports. */
 	mentionedBy(entry: string): Declaration[] {
 		const reached = new Set(this.exportedBy(entry));
-		// A set goes on with what is added to it while it is read.
+		// Iterating over a set includes elements that are added during the iteration.
 		for (const { path, text } of reached) {
 			const code = text.replaceAll(/\/\*[\s\S]*?\*\//g, '');
 			for (const name of new Set(code.match(/\b[A-Za-z_$][\w$]*\b/g))) {
@@ -67,6 +67,7 @@ export class PackageDeclarations {
 }
 
 export function readDeclarations(path: string, text: string): DeclarationFile {
+	// External spelling: oxc calls the syntax tree `program`.
 	const { program: ast, module, comments } = parseSync(path, text);
 	const declarations = new Map<string, Declaration>();
 	for (const statement of ast.body) {

@@ -33,7 +33,7 @@ note(crashedMs, 'exchange-1 ends: both have voted, and nobody knows the outcome'
 ]);
 note(
 	bobRespondedMs,
-	"another customer of the same service gets an answer; ada's accounts are locked",
+	"another customer of the same service gets a response; ada's accounts are locked",
 	'remark',
 );
 for (const { atMs, machine, message } of report.logs) {

@@ -7,7 +7,7 @@ export interface BlockingWindow {
 	readonly report: Report;
 	readonly crashedMs: number;
 	readonly restartedMs: number;
-	/** When a customer who was not part of the transaction got an answer. */
+	/** When a customer who was not part of the transaction got a response. */
 	readonly bobRespondedMs: number;
 	/** When the customer of the transaction could use the account again. */
 	readonly adaRespondedMs: number;

@@ -24,7 +24,7 @@ const checkout = service(Checkout, () => ({
 				body: JSON.stringify({ minor: 1_200 }),
 				signal,
 			});
-			if (!response.ok) throw new Error(`${response.url} answered ${response.status}`);
+			if (!response.ok) throw new Error(`${response.url} returned ${response.status}`);
 			return (await response.json()) as { receipt: string };
 		},
 	},

@@ -8,7 +8,7 @@ export const Greeter = contract('greeter', { version: 1, queries: { greet: { out
 /** The knowledge of a process about an instance of another service. */
 const Known = z.object({ endpoint: z.string(), breaker: z.string() });
 
-/** Has guests greeted by any greeter, and tells which greeters it knows. */
+/** Has guests greeted by any greeter, and lists the greeters that it knows. */
 export const Desk = contract('desk', {
 	version: 1,
 	queries: { greet: { output: By }, greeters: { output: z.array(Known) } },

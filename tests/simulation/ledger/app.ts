@@ -38,7 +38,7 @@ const ledger = service(Ledger, { migrations, uses: [locks] }, ({ lock, read, tx 
 		},
 	},
 	elect: {
-		// Careless on purpose: it tries one more write after its signal.
+		// Careless on purpose: it attempts one more write after its signal.
 		auditor: async (leader) => {
 			const term = crypto.randomUUID();
 			while (!leader.signal.aborted) {

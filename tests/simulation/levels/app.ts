@@ -1,5 +1,5 @@
 import { app, type Environment, service } from 'flotilla';
-import { Replies, Desk, Page, Questions } from './contracts.ts';
+import { Desk, Page, Questions, Replies } from './contracts.ts';
 
 const migrations = [
 	{

@@ -15,7 +15,7 @@ export const Life = contract('life', {
 });
 
 /**
- * Tells the test directly that code of this process ran. Works because built-in objects are shared.
+ * Reports directly to the test that code of this process ran. Works because built-in objects are shared.
  */
 function report(what: string): void {
 	const listener = Reflect.get(Array, Symbol.for('lifecycle')) as

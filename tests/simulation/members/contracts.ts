@@ -5,7 +5,7 @@ const Id = z.object({ id: z.string() });
 const Person = z.object({ person: z.string() });
 export const Signed = Id.extend({ person: z.string(), name: z.string().optional() });
 export const CardState = z.object({ points: z.number(), name: z.string().optional() });
-/** `worth` is the number of points that the answering version gives for a stamp. */
+/** `worth` is the number of points that the responding version gives for a stamp. */
 const Card = CardState.extend({ version: z.number(), worth: z.number() });
 
 export const Members = contract('members', {

@@ -9,7 +9,7 @@ export const Carrier = contract('carrier', {
 	events: { scanned: { data: Scan, key: 'parcel' } },
 });
 
-/** Records the scans of the carrier and its own, and tells partners of each. */
+/** Records the scans of the carrier and its own, and notifies partners of each. */
 export const Tracking = contract('tracking', {
 	version: 1,
 	queries: { scans: { output: z.array(Scan) } },

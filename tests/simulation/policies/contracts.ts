@@ -1,7 +1,7 @@
 import { contract } from 'flotilla';
 import { z } from 'zod';
 
-/** Answers after the given time. */
+/** Responds after the given time. */
 export const Sleeper = contract('sleeper', {
 	version: 1,
 	queries: { sleep: { input: z.object({ ms: z.int() }) } },

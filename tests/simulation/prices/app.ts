@@ -1,7 +1,7 @@
 import { app, service } from 'flotilla';
 import { Prices, Shelves } from './contracts.ts';
 
-/** Subscribes, and tells the scenario of each change that this process hears. */
+/** Subscribes, and notifies the scenario of each change that this process receives. */
 function listener() {
 	const name = crypto.randomUUID();
 	return {

@@ -18,7 +18,7 @@ const mailer = service(
 				const headers = { 'idempotency-key': id };
 				const request = { method: 'POST', headers, body: patient, signal };
 				const { ok, status } = await fetch('https://mail.example/mails', request);
-				if (!ok) throw new Error(`the mail server answered ${status}`);
+				if (!ok) throw new Error(`the mail server returned ${status}`);
 				await tx(
 					(t) => t.run`
 					insert into sent (mail, id, patient) values (${randomUUID()}, ${id}, ${patient})`,

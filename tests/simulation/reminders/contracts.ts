@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 const Reminder = z.object({ id: z.string(), patient: z.string() });
 
-/** Sends what patients are told. */
+/** Sends notifications to patients. */
 export const Mailer = contract('mailer', {
 	version: 1,
 	commands: { remind: { input: Reminder } },

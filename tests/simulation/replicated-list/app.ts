@@ -53,18 +53,18 @@ const lists = service(Lists, { settings: Settings }, (environment) => {
 				if (member !== victim) throw new FlotillaError('FLOTILLA_UNAVAILABLE', `Ask ${victim}.`);
 				if ((await host.disk.list('/data'))?.includes('harmed')) return;
 				await writeWhole(host.disk, '/data', 'harm', kind, 0o600);
-				host.end('the scenario harms its folder');
+				host.end('the scenario damages its directory');
 			},
 		},
 	};
 });
 
-/** Returns whether the folder was ever harmed. */
+/** Returns whether the directory was ever damaged. */
 async function harm({ disk }: Host): Promise<boolean> {
 	const kind = await readWhole(disk, '/data', 'harm');
 	if (kind === undefined) return (await disk.list('/data'))?.includes('harmed') === true;
 	for (const name of (await disk.list(directory)) ?? []) {
-		if (kind === 'empty the folder') await disk.remove(`${directory}/${name}`);
+		if (kind === 'delete all files') await disk.remove(`${directory}/${name}`);
 		else if (/^log-[\d-]+$/.test(name)) {
 			const bytes = await readBytes(disk, `${directory}/${name}`);
 			const at = Math.floor(Math.random() * bytes.length);
@@ -77,7 +77,7 @@ async function harm({ disk }: Host): Promise<boolean> {
 	return true;
 }
 
-/** Plays the operator, as long as this member waits with an empty folder. */
+/** Plays the operator, as long as this member waits with an empty directory. */
 async function whileWaiting(replace: () => Promise<void>): Promise<void> {
 	while (replica === undefined) {
 		const report = await network.request(victim, 'report', '').catch(() => new Uint8Array());

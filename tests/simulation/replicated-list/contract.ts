@@ -15,9 +15,9 @@ export const Lists = contract('lists', {
 	commands: {
 		/** Does nothing if the list has the item. */
 		append: { input: z.object({ item: z.string() }), idempotent: true },
-		/** Ends the first member, and harms its folder once before it starts again. */
+		/** Ends the first member, and damages its directory once before it starts again. */
 		harm: {
-			input: z.object({ kind: z.enum(['flip a bit', 'empty the folder']) }),
+			input: z.object({ kind: z.enum(['flip a bit', 'delete all files']) }),
 			idempotent: true,
 		},
 	},

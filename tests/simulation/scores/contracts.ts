@@ -13,7 +13,7 @@ const recording = {
 } as const;
 const totals = { input: z.object({ after: z.array(z.string()) }), output: z.array(Total) };
 
-/** Has a projection of its own log. */
+/** Has a projection of the log that it writes. */
 export const Games = contract('games', { version: 1, ...recording, queries: { totals } });
 
 /** Has a projection of two logs, its own and that of the games, and passes the second on as a stream. */

@@ -6,7 +6,7 @@ const failures = new Map<string, number>();
 const tables =
 	'create table seen (player text primary key, points bigint not null, late bigint not null)';
 
-/** A subscriber that fails on some events six times, so that their keys are parked and released. */
+/** A subscriber that fails on some events six times, so that their keys are marked as failed and then released. */
 const referee = service(
 	contract('referee', { version: 1 }),
 	{ needs: { games: Games }, migrations: [{ name: '0001-seen', sql: tables }] },

@@ -9,7 +9,7 @@ const toCents = (old: Readonly<Record<string, unknown>>) => ({
 	amount: Number(old.amount) * 100,
 });
 
-/** The contract of the tills. Both versions have the same schemas, so only the schema version tells euros from cents. */
+/** The contract of the tills. Both versions have the same schemas, so only the schema version distinguishes euros from cents. */
 export function tillsWith(from: readonly (typeof toCents)[]) {
 	return contract('tills', {
 		version: 1,

@@ -145,7 +145,7 @@ const trips = service(
 						'record',
 						(t) => t.run`insert into trips values (cast(random() as text), ${id})`,
 					);
-					// Meanwhile the first sleep ends too, which must not change what has happened.
+					// In the meantime the first sleep ends too, which must not change what has happened.
 					await s.sleep(guideWithinMs);
 					return { id, guide };
 				}),

@@ -24,7 +24,7 @@ export interface Tutorial {
 /**
  * Reads the tutorial.
  *
- * @param name Names a folder for its files, so that concurrent tests need different names.
+ * @param name Names a directory for its files, so that concurrent tests need different names.
  */
 export function readTutorial(name: string): Tutorial {
 	const text = readFileSync(fileURLToPath(new URL(page, root)), 'utf8');

@@ -33,5 +33,5 @@ export const Exchange = contract('exchange', {
 	},
 });
 
-/** Counts the money that has moved, as the events tell it. */
+/** Counts the money that has moved, according to the events. */
 export const Statistics = contract('statistics', { version: 1 });

@@ -1,4 +1,4 @@
-// The message queue of ../../queue on BullMQ, with a Redis that writes every change to the disk before it answers.
+// The message queue of ../../queue on BullMQ, with a Redis that writes every change to the disk before it responds.
 import { Queue, Worker } from 'bullmq';
 import { stopped } from '../../harness/child-process.ts';
 import { freePort } from '../../load/ports.ts';

@@ -77,7 +77,7 @@ export async function open({ directory, callsServices, work }) {
 				body: { trip, ...input },
 			});
 			if (status === REJECTED) return undefined;
-			if (status !== 200) throw new Error(`Restate answered ${status}: ${body}`);
+			if (status !== 200) throw new Error(`Restate returned ${status}: ${body}`);
 			return JSON.parse(body);
 		},
 		close: async () => {

@@ -23,7 +23,7 @@ export async function open({ databaseUrl, use }) {
 	const consumers = [];
 	/** Runs `handle` in the transaction of each checkpoint, until it returns `true`. */
 	const consume = async (handle) => {
-		// By default it pauses for 50 ms after every 100 events. Without pauses, an idle consumer would spin.
+		// By default it waits 50 ms after every 100 events. Without that delay, an idle consumer would spin.
 		const pulling = { batchSize: 512, ...(use !== 'appends' && { pullingFrequencyInMs: 0 }) };
 		const consumer = store.consumer({ pulling });
 		let isDone = false;

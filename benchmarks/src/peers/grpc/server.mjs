@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { loadPackageDefinition, Server, ServerCredentials } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 
-/** Loads NAME.proto of this folder. */
+/** Loads NAME.proto of this directory. */
 export function loadProto(name) {
 	const path = fileURLToPath(new URL(`./${name}.proto`, import.meta.url));
 	return loadPackageDefinition(loadSync(path, { longs: Number }));

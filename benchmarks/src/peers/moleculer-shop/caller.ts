@@ -18,7 +18,7 @@ export function emitter(emit: (name: string, data: object) => unknown): Emit {
 	return (name, data) => void emit(name, data);
 }
 
-/** Converts a refusal to an error that Moleculer transports between nodes. */
+/** Converts a rejection to an error that Moleculer transports between nodes. */
 export async function rejecting<Result>(work: () => Result | Promise<Result>): Promise<Result> {
 	try {
 		return await work();

@@ -1,4 +1,4 @@
-// The parameter schemas for fastest-validator. `$$strict` refuses unknown parameters.
+// The parameter schemas for fastest-validator. `$$strict` rejects unknown parameters.
 const sku = { type: 'string', pattern: '^[A-Za-z0-9][A-Za-z0-9-]{0,39}$' } as const;
 const cursor = { type: 'string', pattern: '^[A-Za-z0-9_-]{1,200}$', optional: true } as const;
 const limit = {

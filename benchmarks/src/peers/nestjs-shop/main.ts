@@ -10,7 +10,12 @@ import { OrdersModule } from './orders.module.ts';
 import { PaymentsModule } from './payments.module.ts';
 import { PromptSocket, portOf, type ServiceName } from './peers.ts';
 import { ProductsModule } from './products.module.ts';
-import { httpValidation, RejectionToHttp, RejectionToRpc, RpcValidation } from './rejection-filters.ts';
+import {
+	httpValidation,
+	RejectionToHttp,
+	RejectionToRpc,
+	RpcValidation,
+} from './rejection-filters.ts';
 import { UsersModule } from './users.module.ts';
 
 const host = '127.0.0.1';

@@ -52,7 +52,7 @@ export function peers(...services: readonly ServiceName[]) {
 
 export const Peer = (name: ServiceName): ParameterDecorator => Inject(name);
 
-/** @throws {Refusal} The other service refused the request. */
+/** @throws {Rejection} The other service rejected the request. */
 export async function ask<Result>(
 	client: ClientProxy,
 	pattern: string,

@@ -13,7 +13,7 @@ import type { FastifyReply } from 'fastify';
 import { type Observable, throwError } from 'rxjs';
 import { Rejection } from '../peer-shop/rejection.ts';
 
-/** Returns a refusal to the calling service. */
+/** Returns a rejection to the calling service. */
 @Catch(Rejection)
 export class RejectionToRpc implements ExceptionFilter {
 	catch({ status, code, data }: Rejection): Observable<never> {
@@ -21,7 +21,7 @@ export class RejectionToRpc implements ExceptionFilter {
 	}
 }
 
-/** Returns a refusal of any service to the client. */
+/** Returns a rejection of any service to the client. */
 @Catch(Rejection)
 export class RejectionToHttp extends BaseExceptionFilter {
 	override catch({ status, code, data }: Rejection, host: ArgumentsHost): void {
@@ -30,7 +30,7 @@ export class RejectionToHttp extends BaseExceptionFilter {
 	}
 }
 
-/** Refuses input that does not match its schema, also between services. */
+/** Rejects input that does not match its schema, also between services. */
 @Injectable()
 export class RpcValidation extends StandardSchemaValidationPipe implements PipeTransform {
 	constructor() {

@@ -47,7 +47,7 @@ interface OrderRow {
 export interface Placing {
 	readonly userId: string;
 	readonly lines: readonly Line[];
-	/** A repeated key returns the same order; no key when absent. */
+	/** A repeated key returns the same order. Default: no key. */
 	readonly idempotencyKey?: string | undefined;
 	/** How long to wait for the order to be decided. */
 	readonly waitMs: number;

@@ -153,7 +153,7 @@ export class Products {
 	}
 }
 
-/** @throws {Refusal} A product is out of stock. */
+/** @throws {Rejection} A product is out of stock. */
 async function reserve(t: Statements, orderId: string, lines: readonly Line[]): Promise<void> {
 	const inserted = await t.run(
 		`insert into reservations values ${lines.map(() => '(?, ?, ?)').join(', ')}

@@ -17,7 +17,7 @@ export class Tokens {
 		this.#fetchKeys = fetchKeys;
 	}
 
-	/** @throws {Refusal} 401 without a valid token, 403 without the scope. */
+	/** @throws {Rejection} 401 without a valid token, 403 without the scope. */
 	async principal(
 		authorization: string | undefined,
 		scope: Principal['scope'],

@@ -29,7 +29,7 @@ interface NewUser {
 
 export class Users {
 	readonly #db: Database;
-	// Checked if the address is unknown, so that both refusals take the same time.
+	// Checked if the address is unknown, so that both rejections take the same time.
 	readonly #nobodysHash = hashPassword('the password of nobody');
 	#signingKey: Promise<JWK> | undefined;
 

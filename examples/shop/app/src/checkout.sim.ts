@@ -7,7 +7,7 @@ import { checkoutsEnd, neverWrong } from './testing-rules.ts';
 
 const app = import.meta.resolve('./app-by-saga.ts');
 
-/** Customers cancel their orders while the checkout goes on. */
+/** Customers cancel their orders during the checkout. */
 export const hasty: Simulation = simulation(
 	'orders are cancelled during their checkout',
 	app,

@@ -11,7 +11,7 @@ import { type PaymentState, whenCancelled, whenReserved } from '@shop/payments';
  */
 interface World {
 	readonly order: OrderStatus;
-	readonly stock: 'untouched' | 'reserved' | 'refused' | 'released';
+	readonly stock: 'untouched' | 'reserved' | 'rejected' | 'released';
 	readonly payment: PaymentState | 'none';
 	readonly cashMinor: number;
 	readonly queues: Readonly<Record<Route, readonly Message[]>>;
@@ -71,7 +71,7 @@ function deliver(
 			if (message === 'placed') {
 				return enoughStock
 					? sent({ ...world, stock: 'reserved' }, 'products to payments', 'stockReserved')
-					: sent({ ...world, stock: 'refused' }, 'products to orders', 'outOfStock');
+					: sent({ ...world, stock: 'rejected' }, 'products to orders', 'outOfStock');
 			}
 			return world.stock === 'reserved' ? { ...world, stock: 'released' } : world;
 		case 'products to payments': {

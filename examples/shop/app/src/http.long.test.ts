@@ -172,7 +172,7 @@ test('a token with an unknown key before the first sign-in does not shut out the
 	assert.equal((await shop.ask('GET /v1/orders', { token })).status, 200);
 });
 
-test('invalid orders are refused with the names of the wrong fields, and nothing is written', async () => {
+test('invalid orders are rejected with the names of the wrong fields, and nothing is written', async () => {
 	await using shop = await openHttpShop();
 	const token = await shop.newToken();
 	const rejection = async (body: unknown): Promise<string> => {
@@ -244,7 +244,7 @@ test('customers can read the payment limit before they order', async () => {
 	assert.deepEqual(body, { limit: { amountMinor: 5_000, currency: 'EUR' } });
 });
 
-test('clients of an older version go on, and learn that it will be gone', async () => {
+test('clients of an older version keep working, and learn of its sunset', async () => {
 	await using shop = await openHttpShop();
 	const token = shop.operatorToken;
 	await shop.ask('POST /v1/orders', { token: await shop.newToken(), body: oneBag });

@@ -77,12 +77,12 @@ test('a port in use is one clear error, and nothing is touched', async () => {
 	assert.deepEqual(await readdir(directory.path), []);
 });
 
-test('a folder that cannot be made is one clear error', async () => {
+test('a directory that cannot be created is one clear error', async () => {
 	await using directory = await temporaryDirectory();
 	const file = join(directory.path, 'file');
-	await writeFile(file, 'no folder');
+	await writeFile(file, 'no directory');
 	await rejected(['--port', '0', '--data', join(file, 'data')], /^FLOTILLA_DISK_\w+/);
-	assert.equal(await readFile(file, 'utf8'), 'no folder');
+	assert.equal(await readFile(file, 'utf8'), 'no directory');
 });
 
 test('a corrupt database is one clear error, and stays as it was', async () => {
@@ -98,7 +98,7 @@ test('a corrupt database is one clear error, and stays as it was', async () => {
 	assert.deepEqual(await fingerprint(directory.path), before);
 });
 
-test('a folder of a newer version, or of another app, is one clear error, and stays as it was', async () => {
+test('a directory of a newer version, or of another app, is one clear error, and stays as it was', async () => {
 	await using directory = await temporaryDirectory();
 	const args = ['--port', '0', '--data', directory.path];
 	await (await start(args))[Symbol.asyncDispose]();
@@ -112,7 +112,7 @@ test('a folder of a newer version, or of another app, is one clear error, and st
 	await rejected(args, 'FLOTILLA_DATA_MISMATCH');
 });
 
-test('a second shop on one folder is one clear error; the first goes on', async () => {
+test('a second shop on one directory is one clear error; the first keeps running', async () => {
 	await using directory = await temporaryDirectory();
 	await using shop = await start(['--port', '0', '--data', directory.path]);
 	await rejected(['--port', '0', '--data', directory.path], 'FLOTILLA_LOCKED');
@@ -140,7 +140,7 @@ test('an unknown key is one clear error wherever it stands, and nothing is touch
 	assert.deepEqual(await readdir(directory.path), ['flotilla.config.ts']);
 });
 
-test('a database server that does not answer is one clear error', async () => {
+test('a database server that does not respond is one clear error', async () => {
 	await using directory = await temporaryDirectory();
 	const database = `postgres://somebody:secret@127.0.0.1:${await unusedPort()}/postgres`;
 	const args = ['--port', '0', '--data', directory.path, '--database', database];
@@ -177,7 +177,7 @@ test('settings come from the file, the environment and the arguments', async () 
 	assert.ok((await readdir(data)).includes('orders.sqlite'));
 });
 
-test('--help tells every setting and starts nothing', async () => {
+test('--help lists every setting and starts nothing', async () => {
 	const ended = await run(['--help']);
 	assert.equal(ended.code, 0);
 	for (const name of ['--port', '--data', '--config', 'SHOP_DECLINE_ABOVE_MINOR']) {
@@ -185,7 +185,7 @@ test('--help tells every setting and starts nothing', async () => {
 	}
 });
 
-test('SIGTERM lets requests in flight end, answers no new ones, and exits with 0', async () => {
+test('SIGTERM lets requests in flight finish, accepts no new ones, and exits with 0', async () => {
 	await using directory = await temporaryDirectory();
 	const args = ['--port', '0', '--data', directory.path];
 	const body = { email: 'ada@example.com', password: 'analytical engine' };
@@ -204,7 +204,7 @@ test('SIGTERM lets requests in flight end, answers no new ones, and exits with 0
 		await orders[0];
 		assert.equal(await shop.stop(), 0);
 		for (const result of await Promise.all(orders)) {
-			// The request was answered, or it never arrived: 503 means that nothing took effect.
+			// The request got a response, or it never arrived: 503 means that nothing took effect.
 			assert.ok(result === undefined || result.status === 201 || result.status === 503);
 			if (result?.status === 201) placed.push(result.body.id);
 		}
@@ -261,7 +261,7 @@ async function start(
 	};
 }
 
-/** Checks that the shop refuses to start, prints one line with this beginning, and exits with 1. */
+/** Checks that the shop fails to start, prints one line with this beginning, and exits with 1. */
 async function rejected(
 	args: readonly string[],
 	beginning: string | RegExp,
@@ -320,7 +320,7 @@ async function placeAs(
 	return (await askAt(url, 'POST /v1/orders', { token, body })).body;
 }
 
-/** Returns every file of a folder with its content. */
+/** Returns every file of a directory with its content. */
 async function fingerprint(directory: string): Promise<Record<string, string>> {
 	const entries = await readdir(directory, { recursive: true, withFileTypes: true });
 	const texts = entries.map(async (entry) => {

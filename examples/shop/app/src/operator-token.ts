@@ -19,7 +19,7 @@ export interface OperatorToken {
  * default that an operator could forget to change. To replace it, stop the shop and delete the
  * file.
  *
- * @param directory The data folder of the fleet, which this process has locked.
+ * @param directory The data directory of the fleet, which this process has locked.
  */
 export async function operatorToken(fleet: Fleet, directory: string): Promise<OperatorToken> {
 	const { disk } = fleet.host;
@@ -34,7 +34,7 @@ export async function operatorToken(fleet: Fleet, directory: string): Promise<Op
 	return { token: kept, path, fresh: false };
 }
 
-/** Refuses a wrong file before the services start their work. They report a folder that cannot be read. */
+/** Rejects a wrong file before the services start their work. They report a directory that cannot be read. */
 export async function checkOperatorToken(directory: string): Promise<void> {
 	const path = join(directory, name);
 	const kept = await readFile(path, 'utf8').catch(() => undefined);

@@ -41,7 +41,9 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		assert.equal(await shop.cashMinor(), 0);
 	},
 
-	'the timeline of a declined order shows the refusal and the compensated steps': async (shop) => {
+	'the timeline of a declined order shows the rejection and the compensated steps': async (
+		shop,
+	) => {
 		const ada = shop.customer('ada');
 		const { id } = await ada.order('COF-011', 1);
 		await eventually(async () => assert.ok((await ada.timeline({ id })).isOver));

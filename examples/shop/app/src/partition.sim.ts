@@ -47,7 +47,7 @@ export const partition: Simulation = simulation(
 			code: 'FLOTILLA_UNAVAILABLE',
 			effect: 'none',
 		});
-		// Many refusals must not make the caller avoid the only instance that it reaches.
+		// Many rejections must not make the caller avoid the only instance that it reaches.
 		await world.times(30, () =>
 			assert.rejects(phone.orders.get({ id }), { code: 'FLOTILLA_UNAVAILABLE' }),
 		);

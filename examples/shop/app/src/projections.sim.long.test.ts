@@ -6,7 +6,7 @@ import { principalOf } from './testing-customers.ts';
 
 const app = import.meta.resolve('./app-by-events.ts');
 
-test('projections that share a log answer right after the first start', async () => {
+test('projections that share a log respond right after the first start', async () => {
 	for (let seed = 1; seed <= 6; seed++) {
 		const options = { seed, instances: 1, faults: 'none' } as const;
 		const { failures } = await simulate(app, options, async (world) => {

@@ -63,7 +63,7 @@ export const receipts: Simulation = simulation(
 	},
 );
 
-/** A mailer has read the cash and stands still. It goes on after another one has reported more cash. */
+/** A mailer has read the cash and stalls. It resumes after another one has reported more cash. */
 export const lateReport: Simulation = simulation(
 	'a late cash report is not recorded',
 	import.meta.resolve('./app-with-mail.ts'),

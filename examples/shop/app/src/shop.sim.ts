@@ -50,7 +50,7 @@ export const quiet: Simulation = simulation(
 		await world.sleep(30_000);
 		const night = world.effort();
 		assert.equal(night.warnings, morning.warnings, 'something was worth a warning');
-		assert.equal(night.repeats, 0, 'a call ran again although its answer was on its way');
+		assert.equal(night.repeats, 0, 'a call ran again although its response was in flight');
 		const perDay = evening.connections - morning.connections;
 		assert.ok(perDay <= DAY_CONNECTIONS, `${perDay} new connections in a busy day`);
 		const perNight = night.connections - evening.connections;
@@ -74,7 +74,7 @@ export const hiccups: Simulation = simulation(
 
 /**
  * An update replaces one machine after another, and cuts no call. A machine that vanishes cuts its calls, but
- * others answer them in time.
+ * others respond to them in time.
  */
 export const replacement: Simulation = simulation(
 	'machines are replaced while visitors browse',
@@ -87,7 +87,7 @@ export const replacement: Simulation = simulation(
 		const visits = world.times(8, async () => {
 			while (isOpen) {
 				await products.get({ sku: 'TEA-001' });
-				// A command that does not answer is not sent to another instance until its connection is lost.
+				// A command that does not respond is not sent to another instance until its connection is lost.
 				await clerk.try.adjustStock({ sku: 'TEA-001', onHand: 1, version: 1_000_000 });
 				await world.sleep(world.random.next() * 200);
 			}

@@ -23,7 +23,7 @@ export interface OpenShop extends AsyncDisposable {
 	readonly url: string;
 	/** The address of the metrics: `http://127.0.0.1:9090`. */
 	readonly operationsUrl: string | undefined;
-	/** The address of its own collector, if it has one. */
+	/** The address of its collector, if it has one. */
 	readonly consoleUrl: string | undefined;
 	/** Where the mails are shown; `undefined` when a mail server sends them. */
 	readonly mailsUrl: string | undefined;

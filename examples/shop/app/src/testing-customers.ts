@@ -116,7 +116,7 @@ async function place(
 	return placed && records.placed(customerOf(number), wanted, placed, calledAt);
 }
 
-/** Orders two things at once under one key: the first one is placed, and the other one is refused. */
+/** Orders two things at once under one key: the first one is placed, and the other one is rejected. */
 async function placeOne(
 	submit: (order: NewOrder) => Promise<Order>,
 	wanted: readonly NewOrder[],
@@ -236,7 +236,7 @@ async function browse({ world, manner }: Shop, number: number): Promise<void> {
 	const calledAt = world.nowMs();
 	const { token = begun.token, refreshToken } = await manner.retry(() => users.renew(begun));
 	const isLate = world.nowMs() - calledAt > 25_000;
-	assert.ok(isLate || refreshToken !== undefined, 'a lost answer ended a session');
+	assert.ok(isLate || refreshToken !== undefined, 'a lost response ended a session');
 	const { keys } = await manner.retry(() => users.keys());
 	const [header = ''] = token.split('.');
 	const { kid } = JSON.parse(Buffer.from(header, 'base64url').toString());
@@ -246,7 +246,7 @@ async function browse({ world, manner }: Shop, number: number): Promise<void> {
 	);
 	await manner.retry(() => users.signOut({ refreshToken }));
 	const ended = await manner.retry(() => users.renew({ refreshToken }));
-	assert.deepEqual(ended, {}, 'a session went on after its end');
+	assert.deepEqual(ended, {}, 'a session continued after its end');
 }
 
 /** Checks the ledger and the stock, and adds some pieces. */
@@ -257,7 +257,7 @@ async function audit({ world, manner, records }: Shop, number: number): Promise<
 	await manner.retry(() => payments.limit());
 	const orders = world.client(Orders, { principal });
 	await manner.retry(() => Promise.all([orders.popular(), orders.revenue()]));
-	// Every other clerk has an old program.
+	// Every other clerk has an old client.
 	const old = world.client(PaymentsV1, { principal });
 	const read = async (): Promise<readonly (readonly [string, number])[]> => {
 		if (number % 2 === 0) {

@@ -5,7 +5,7 @@ import type { Config } from '@flotilla/server';
 import type { ShopSettings } from './settings.ts';
 import { openShop } from './start.ts';
 
-/** The shop and its gateway in this process, with a temporary data folder. */
+/** The shop and its gateway in this process, with a temporary data directory. */
 export interface HttpShop extends AsyncDisposable {
 	readonly url: string;
 	readonly operatorToken: string;

@@ -33,7 +33,7 @@ const progress: Readonly<Record<OrderStatus, number>> = {
 	cancelled: 3,
 };
 
-/** Records the responses to clients. The checkers judge them at the end. */
+/** Records the responses to clients. The checkers verify them at the end. */
 export class Records {
 	/** By the id of the order. */
 	readonly purchases = new Map<string, Purchase>();
@@ -80,7 +80,7 @@ export class Records {
 		seen.push({ kind, key: order.id, version: progress[status] });
 	}
 
-	/** Returns the same purchase for a concurrent session of its own. */
+	/** Returns the same purchase for a separate, concurrent session. */
 	besides(purchase: Purchase): Purchase {
 		const seen: VersionedOperation[] = [];
 		this.#sessions.push(seen);

@@ -4,7 +4,7 @@ import { defaultOptions } from './app.ts';
 import type { Records } from './testing-records.ts';
 import { confirmedOrders, replayedOrders, totalMinorOf } from './testing-replay.ts';
 
-/** Scarce and expensive products, so that some orders are refused or declined. */
+/** Scarce and expensive products, so that some orders are rejected or declined. */
 export const SKUS = ['COF-001', 'COF-004', 'TEA-011', 'GAM-011', 'AUD-011'];
 
 /** A state and the time at which it began. */
@@ -85,7 +85,7 @@ export function checkoutsEnd(world: World): void {
 /** Checks the final state, after all faults are repaired and all events have arrived. */
 export function rightInTheEnd(world: World, records: Records): void {
 	checkoutsEnd(world);
-	// Cursors stand still for a reader without subscriptions, and for a projection, which has its own.
+	// Cursors do not advance for a reader without subscriptions, and for a projection, which has its own.
 	world.eventually('every event has taken effect', () => {
 		for (const service of ['orders', 'products', 'payments']) {
 			const behind = world.rows(service)`
@@ -152,7 +152,7 @@ export function rejectedForAReason(
 			const nextMs = moments[index + 1]?.atMs ?? Infinity;
 			return atMs <= untilMs && nextMs >= sinceMs && available < quantity;
 		});
-	world.eventually('every refusal has its reason', () => {
+	world.eventually('every rejection has its reason', () => {
 		const rejected = replayedOrders(world).filter(({ status }) => status === 'rejected');
 		for (const { id, reason, total } of rejected) {
 			const isDear = total.amountMinor > defaultOptions.declineAboveMinor;
@@ -164,7 +164,7 @@ export function rejectedForAReason(
 				const isShort = order.lines.some(({ sku, quantity }) =>
 					wasShort(sku, quantity, calledAt, rejectedMs),
 				);
-				assert.ok(isShort, `${id} was refused although there were pieces enough all the time`);
+				assert.ok(isShort, `${id} was rejected although there was always enough stock`);
 			}
 		}
 	});

@@ -15,7 +15,7 @@ import type { Client } from 'flotilla';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
 import shop from './app.ts';
 
-/** The shop in this process without a gateway, with a temporary data folder. */
+/** The shop in this process without a gateway, with a temporary data directory. */
 export interface TestShop extends AsyncDisposable {
 	readonly fleet: Fleet;
 	readonly products: Client<typeof Products>;

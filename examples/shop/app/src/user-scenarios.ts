@@ -55,7 +55,7 @@ export const userScenarios: Readonly<Record<string, (shop: TestShop) => Promise<
 		assert.notDeepEqual(await users.renew(other), {});
 	},
 
-	'neither the answer nor its time tells whether an address is known': async ({ fleet }) => {
+	'neither the response nor its timing reveals whether an address is known': async ({ fleet }) => {
 		const users = fleet.client(Users);
 		await users.register(ada);
 		const rejectedAfterMs = async (email: string): Promise<number> => {

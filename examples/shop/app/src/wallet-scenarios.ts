@@ -17,7 +17,7 @@ export const walletScenarios: Readonly<Record<string, (shop: TestShop) => Promis
 		await eventually(async () => assert.deepEqual(await money(), [1_000, 0]));
 	},
 
-	'a card that a full wallet refuses keeps its value, for one other customer': async (shop) => {
+	'a card that a full wallet rejects keeps its value, for one other customer': async (shop) => {
 		const issue = () => shop.fleet.client(GiftCards).issue({ amountMinor: 50_000 });
 		const { wallet } = shop.customer('ada');
 		await wallet.redeem(await issue());

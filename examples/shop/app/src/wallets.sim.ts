@@ -37,7 +37,7 @@ export const giftCards: Simulation = simulation(
 	},
 );
 
-/** In a choreography a refusal commits, so no rollback gives back the credit of a declined order. */
+/** In a choreography a rejection commits, so no rollback gives back the credit of a declined order. */
 export const credit: Simulation = simulation(
 	'credit pays only for confirmed orders',
 	import.meta.resolve('./app-by-events.ts'),

@@ -1,4 +1,4 @@
-// The contracts of the shop's services. They are data without code of the services, so any program
+// The contracts of the shop's services. They are data without code of the services, so any app
 // may import them.
 export { Mailer } from './mailer.ts';
 export { euros, Money } from './money.ts';

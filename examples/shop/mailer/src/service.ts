@@ -23,7 +23,7 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 			body: JSON.stringify(mail),
 			signal,
 		});
-		if (!response.ok) throw new Error(`the mail server answered ${response.status}`);
+		if (!response.ok) throw new Error(`the mail server returned ${response.status}`);
 	};
 
 	return service(Mailer, { needs, migrations, uses: [locks] }, (environment) => ({

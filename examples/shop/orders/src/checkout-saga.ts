@@ -30,7 +30,7 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 				// Only a declared error rejects a step. After any other one it runs again.
 				result = isDeclaredError(rejection, 'outOfStock') ? 'outOfStock' : 'declined';
 			}
-			// The customer may have cancelled the order meanwhile.
+			// The customer may have cancelled the order in the meantime.
 			const status = await s.tx('settle', (t) => settle(t, orderId, result));
 			if (status !== 'confirmed') throw errors.notConfirmed({ orderId });
 		});

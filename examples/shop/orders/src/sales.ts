@@ -58,7 +58,7 @@ async function count(
 			revenue_minor = sums.revenue_minor + excluded.revenue_minor`;
 }
 
-/** These queries do not wait for the projection: nobody minds figures that are a moment old. */
+/** These queries do not wait for the projection: nobody minds numbers that are a moment old. */
 export function salesQueries({
 	read,
 }: OrdersEnvironment): Pick<Handlers['queries'], 'popular' | 'revenue'> {

@@ -13,7 +13,7 @@ import { sales, salesQueries } from './sales.ts';
 import { isFinal } from './status.ts';
 
 export interface OrdersOptions {
-	/** How new orders are settled. An order that is under way ends as it began. */
+	/** How new orders are settled. An order in progress ends as it began. */
 	readonly checkout: 'saga' | 'events';
 }
 
@@ -89,7 +89,7 @@ function commands(
 				const placed = { orderId: order.id, userId, lines, total: order.total };
 				// The aggregate has emitted `opened` for the projections. `placed` is for other services.
 				t.emit.placed({ ...placed, hasSaga });
-				// A job begins the saga, so the customer gets an answer while payments is away.
+				// A job begins the saga, so the customer gets a response while payments is unavailable.
 				if (hasSaga) t.enqueue.orders.checkOut(placed, { priority: 'normal' });
 				return order;
 			});

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Sku } from '@shop/contracts';
 import { catalogue } from './catalogue.ts';
 
-test('the catalogue has at least 200 products, each under a sku and a name of its own', () => {
+test('the catalogue has at least 200 products, each with a unique sku and name', () => {
 	assert.ok(catalogue.length >= 200);
 	assert.equal(new Set(catalogue.map(({ sku }) => sku)).size, catalogue.length);
 	assert.equal(new Set(catalogue.map(({ name }) => name)).size, catalogue.length);

@@ -64,7 +64,7 @@ BAK Baking
 1290 | 1600 | Silicone baking mat | Lies flat, lets go, and replaces a mile of paper.
 1390 | 940 | Piping bag with 8 nozzles | Washable cotton and eight tips of steel.
 990 | 1700 | Cookie cutters, animals, set of 10 | Ten animals in tinned steel, from hedgehog to whale.
-1190 | 1080 | Oven thermometer | Hangs or stands, and tells the truth about your oven.
+1190 | 1080 | Oven thermometer | Hangs or stands, and shows how hot your oven really is.
 8900 | 260 | Baking steel, 40 by 35 cm | Stores more heat than stone does, and cannot crack.
 TAB Tableware
 1690 | 2200 | Dinner plate, stoneware, sand | Matt glaze the colour of wet sand, safe in the dishwasher.
@@ -76,7 +76,7 @@ TAB Tableware
 8900 | 380 | Cutlery, 24 pieces, brushed steel | Brushed steel for six, with some weight to it.
 2990 | 820 | Linen napkins, set of 4 | Stonewashed flax that needs no iron.
 7900 | 290 | Linen tablecloth, 160 by 250 cm | Enough flax for a table of eight.
-1990 | 910 | Salad servers, acacia | Acacia with a grain of its own.
+1990 | 910 | Salad servers, acacia | Acacia with a distinctive grain.
 24900 | 120 | Porcelain dinner set, 18 pieces | White porcelain for six: plates large, small and deep.
 BED Bedroom
 11900 | 430 | Duvet cover, washed linen, 135 by 200 cm | Flax that is soft from the first night.
@@ -96,7 +96,7 @@ BAT Bath
 6490 | 420 | Waffle bathrobe | Light, absorbent, with deep pockets.
 490 | 6200 | Olive soap, 200 g | Boiled in a kettle from olive oil and nothing much else.
 890 | 3700 | Shampoo bar, rosemary | As much as two bottles, without a bottle.
-990 | 4100 | Bamboo toothbrush, set of 4 | Four handles that may go on the compost.
+990 | 4100 | Bamboo toothbrush, set of 4 | Four handles that you can compost.
 3490 | 610 | Safety razor | A single blade in a brass head: closer, slower, cheaper.
 790 | 3900 | Razor blades, 20 pieces | Twenty double-edged blades in a paper box.
 2990 | 550 | Bath mat, cork | Warm under bare feet, dry in minutes.

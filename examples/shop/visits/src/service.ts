@@ -7,7 +7,7 @@ const LINES_MAX = 50;
 /** A basket expires when nobody has set a quantity in it for 30 days. */
 const KEPT_MS = 30 * 86_400_000;
 
-/** Has no database: each instance answers from its CRDTs, also when it reaches no other. */
+/** Has no database: each instance responds from its CRDTs, even when it reaches no other. */
 export const visits = service(
 	Visits,
 	{ needs: { products: Products }, uses: [crdts] },

@@ -5,7 +5,7 @@ const needs = { cards: GiftCards, payments: Payments };
 
 /**
  * Moves money between two databases by a two-phase commit: the card is emptied and the credit grows, or neither. A
- * saga would show an empty card for a moment although the wallet refuses its value. The database of this service has
+ * saga would show an empty card for a moment although the wallet rejects its value. The database of this service has
  * only the decisions.
  */
 export const wallets: Service = service(Wallets, { needs, migrations: [] }, ({ atomic, call }) => ({

@@ -19,7 +19,7 @@ const document: JsonObject = {
 				parameters: [{ name: 'id', in: 'path', required: true, schema: { type: 'string' } }],
 				responses: {
 					200: {
-						description: 'The answer.',
+						description: 'The result.',
 						headers: { 'X-Request-Id': { $ref: '#/components/headers/RequestId' } },
 						content: { 'application/json': { schema: { type: 'string' } } },
 					},
@@ -61,7 +61,7 @@ test('operations are found by tag, with what a caller has to know', () => {
 	assert.deepEqual(find?.responses, [
 		{
 			status: '200',
-			description: 'The answer.',
+			description: 'The result.',
 			headers: [{ name: 'X-Request-Id', description: 'Identifies this request.' }],
 			mediaType: 'application/json',
 			schema: { type: 'string' },
@@ -69,7 +69,7 @@ test('operations are found by tag, with what a caller has to know', () => {
 	]);
 });
 
-test('a response that is no OpenAPI document is refused', () => {
+test('a response that is not an OpenAPI document is rejected', () => {
 	for (const other of [{}, { swagger: '2.0' }, { error: 'not found' }]) {
 		assert.throws(() => readApi(other), /not an OpenAPI 3 document/);
 	}

@@ -23,7 +23,7 @@ const typeOf = (schema: Json): string => shapeOf(schema, document).type;
 const rules = (schema: Json): readonly string[] => shapeOf(schema, document).rules;
 const names = (schema: Json): string[] => shapeOf(schema, document).parts.map(({ name }) => name);
 
-test('types are told in words', () => {
+test('types are described in words', () => {
 	for (const [schema, text] of [
 		[{ type: 'string' }, 'string'],
 		[{ type: ['string', 'null'] }, 'string or null'],
@@ -53,7 +53,7 @@ test('types are told in words', () => {
 	}
 });
 
-test('what must hold is told in words, but for what holds for every number', () => {
+test('constraints are described in words, except those that hold for every number', () => {
 	for (const [schema, description] of [
 		[{ type: 'integer', minimum: 1, maximum: 9_007_199_254_740_991 }, ['at least 1']],
 		[{ type: 'integer', minimum: 0, maximum: 10 }, ['0 to 10']],
@@ -63,7 +63,7 @@ test('what must hold is told in words, but for what holds for every number', () 
 		[{ exclusiveMinimum: 0, multipleOf: 5 }, ['more than 0', 'a multiple of 5']],
 		[{ type: 'string', pattern: '^a' }, ['like ^a']],
 		[{ type: 'string', format: 'date', pattern: '^a' }, ['date']],
-		[{ default: 3 }, ['3 when absent']],
+		[{ default: 3 }, ['3 by default']],
 	] as const) {
 		assert.deepEqual(rules(schema), description, JSON.stringify(schema));
 	}
@@ -88,7 +88,7 @@ test('what is inside is found through references, arrays, maps and allOf', () =>
 	);
 });
 
-test('several forms are told apart by a constant, by name or by place', () => {
+test('several forms are distinguished by a constant, by name or by position', () => {
 	const card = { properties: { kind: { const: 'card' } } };
 	assert.deepEqual(names({ oneOf: [card, to('Money'), { properties: { x: {} } }] }), [
 		'kind: "card"',

@@ -92,8 +92,8 @@ function rulesOf(flat: JsonObject): string[] {
 		flat.uniqueItems === true ? 'each once' : '',
 		// The format already says the same in one word.
 		typeof flat.pattern === 'string' && flat.format === undefined ? `like ${flat.pattern}` : '',
-		flat.default !== undefined ? `${show(flat.default)} when absent` : '',
-		flat.readOnly === true ? 'in answers only' : '',
+		flat.default !== undefined ? `${show(flat.default)} by default` : '',
+		flat.readOnly === true ? 'in responses only' : '',
 		flat.writeOnly === true ? 'in requests only' : '',
 	];
 	return rules.filter((rule) => rule !== '');
@@ -147,7 +147,8 @@ function formOf(schema: Json, index: number, document: JsonObject): Part {
 	const constant = Object.entries(objectOf(flat.properties)).find(
 		([, field]) => flatten(field, document).const !== undefined,
 	);
-	const description = constant && `${constant[0]}: ${show(flatten(constant[1], document).const ?? null)}`;
+	const description =
+		constant && `${constant[0]}: ${show(flatten(constant[1], document).const ?? null)}`;
 	const name = description ?? nameOf(schema) ?? (textOf(flat.title) || `form ${index + 1}`);
 	return { kind: 'form', name, isRequired: false, schema };
 }

@@ -33,9 +33,9 @@ export type Reason = Arc<string>;
 
 export interface CausalHistory {
 	readonly nodes: readonly CausalNode[];
-	/** The completed operations of each process, in program order. */
+	/** The completed operations of each process, in session order. */
 	readonly processes: readonly (readonly CausalNode[])[];
-	/** Program order, and an edge from each write to the reads of its value. */
+	/** Session order, and an edge from each write to the reads of its value. */
 	readonly reasons: readonly Reason[];
 	readonly writesOf: ReadonlyMap<string, readonly CausalNode[]>;
 }
@@ -72,7 +72,7 @@ export function readCausal(
 		// Only values that were read must be unique.
 		if (shown.has(name) && (writers.has(name) || input.value === initial)) {
 			return {
-				undecidable: `${showValue(input.value)} is written to key ${input.key} more than once (or is its initial value), so a read of it does not tell which write it saw`,
+				undecidable: `${showValue(input.value)} is written to key ${input.key} more than once (or is its initial value), so a read of it does not identify which write it saw`,
 			};
 		}
 		writers.set(name, operation);

@@ -54,7 +54,7 @@ test('the histories of the textbooks', () => {
 	}
 });
 
-test('a write without an answer counts where it was seen, after what its process had done', () => {
+test('a write without a response counts where it was seen, after what its process had done', () => {
 	const [first, second] = history('wx1 wy1', 'ry1 rx0');
 	assert.ok(first && second);
 	const [, , readY, readX] = history('wx1 wy1', 'ry1 rx0');
@@ -67,7 +67,7 @@ test('a write without an answer counts where it was seen, after what its process
 	assert.deepEqual(allowedBy([first, failed, readY]), [], 'what failed is seen by nobody');
 });
 
-test('what does not tell who wrote it is unknown, if it was read', () => {
+test('reading a value with an ambiguous writer gives the verdict unknown', () => {
 	const twice = history('wx1', 'wx1', 'rx1');
 	assert.equal(checkCausal(twice).verdict, 'unknown');
 	assert.equal(checkCausal(history('wx1', 'wx1', 'rx0')).verdict, 'ok');
@@ -175,7 +175,7 @@ describe('against brute force', () => {
 		});
 	}
 
-	test('the same cases tell all three from each other', () => {
+	test('the same cases distinguish all three models', () => {
 		const classes = new Set<string>();
 		for (const operations of fc.sample(histories, { numRuns: 3_000, seed: 1 })) {
 			const allowed = CAUSAL_CONSISTENCIES.filter((one) => verdictOf(operations, one) === 'ok');

@@ -26,7 +26,7 @@ import {
  * 2017):
  * - `causal`: no read returns a value that was overwritten in its own causal past. Readers may see
  *   concurrent writes in different orders, and switch between them.
- * - `causal-memory`: each process sees all writes in one order of its own (Ahamad et al., 1995).
+ * - `causal-memory`: each process sees all writes in its own single order (Ahamad et al., 1995).
  * - `causal-convergence`: all processes agree on the order of the writes, as in replicas where the
  * last
  *   write wins.
@@ -42,9 +42,9 @@ export const CAUSAL_CONSISTENCIES: readonly CausalConsistency[] = [
 
 /** The level to check, and the initial value. */
 export interface CausalOptions {
-	/** The consistency to check; `causal-memory` when absent. */
+	/** The consistency to check. Default: `causal-memory`. */
 	readonly consistency?: CausalConsistency;
-	/** The value of a key before the first write; null when absent. */
+	/** The value of a key before the first write. Default: null. */
 	readonly initial?: CausalOutput;
 }
 
@@ -98,7 +98,9 @@ function refuted(
 		const node = nodes[index];
 		return node ? describeNode(node) : '';
 	};
-	const lines = reasons.map(({ from, to, label }) => `${describe(from)} before ${describe(to)}: ${label}`);
+	const lines = reasons.map(
+		({ from, to, label }) => `${describe(from)} before ${describe(to)}: ${label}`,
+	);
 	const [first] = reasons;
 	const isCycle = first !== undefined && reasons.at(-1)?.to === first.from;
 	const passed = reasons.flatMap(({ from }) => nodes[from]?.operation ?? []);

@@ -91,7 +91,7 @@ function reasonOf(write: CausalNode, from: CausalNode, reader: CausalNode): Reas
 }
 
 /**
- * Finds a process whose reads no order of its own operations and the writes in their past explains.
+ * Finds a process whose reads cannot be explained by any order of its operations and the writes in their past.
  * The writes in the past of a read come before the write whose value it returned.
  */
 export function noOwnOrder(history: CausalHistory): Contradiction | undefined {

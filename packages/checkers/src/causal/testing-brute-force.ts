@@ -8,7 +8,7 @@ export interface SmallOperation {
 	readonly value: number | null;
 }
 
-/** The causal order by definition: program order and reads-from, with their transitive closure. */
+/** The causal order by definition: session order and reads-from, with their transitive closure. */
 function comesBefore(operations: readonly SmallOperation[]): boolean[][] {
 	const before = operations.map((earlier, at) =>
 		operations.map((later, place) => {

@@ -16,7 +16,7 @@ export type Balances = Readonly<Record<string, number>>;
 export interface BankOptions {
 	/** The sum of all balances, which never changes. */
 	readonly total: number;
-	/** Whether an account may be overdrawn; `false` when absent. */
+	/** Whether an account may be overdrawn. Default: `false`. */
 	readonly mayOwe?: boolean;
 }
 
@@ -59,7 +59,7 @@ export function checkBank(
 		}
 	}
 	if (snapshots > 0) return { verdict: 'ok' };
-	return { verdict: 'unknown', reason: 'the history has no answered read' };
+	return { verdict: 'unknown', reason: 'the history has no completed read' };
 }
 
 const label = (accounts: readonly (readonly [string, number])[]): string =>

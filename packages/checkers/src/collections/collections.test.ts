@@ -40,7 +40,7 @@ test('a set loses nothing, shows nothing twice gone, invents nothing', () => {
 		verdictOf(checkSet(history, { isEventual }));
 	assert.equal(check([add(1, 0, 1), add(2, 2, 3), read([1, 2], 4)]), 'ok');
 	assert.equal(check([add(1, 0, 1), add(2, 2, 3), read([1], 4)]), 'lost');
-	assert.equal(check([add(1, 0, 5), read([], 4)]), 'ok', 'it was under way');
+	assert.equal(check([add(1, 0, 5), read([], 4)]), 'ok', 'it was in progress');
 	assert.equal(check([maybe, read([], 4)]), 'ok');
 	assert.equal(check([maybe, read([9], 4)]), 'ok');
 	assert.equal(check([maybe, read([9], 4), read([], 6)]), 'lost', 'it was there before');

@@ -35,7 +35,7 @@ export function checkCounter(
 	);
 	const reads = byCall.filter(({ input, outcome }) => input.kind === 'read' && outcome === 'ok');
 	if (reads.length === 0) {
-		return { verdict: 'unknown', reason: 'the history has no answered read' };
+		return { verdict: 'unknown', reason: 'the history has no completed read' };
 	}
 	let sure = initial;
 	let next = 0;
@@ -85,7 +85,7 @@ function impossible(
 	const lines = [
 		`the read was called at ${calledAt} and returned at ${returnedAt}`,
 		`acknowledged before it was called: ${sure} in all`,
-		`under way or unknown, each of which may count or not: ${open.join(' ') || 'nothing'}`,
+		`in progress or unknown, each of which may count or not: ${open.join(' ') || 'nothing'}`,
 		`so the least that it can be is ${least}, the most ${most}`,
 	];
 	const label = ({ input, output: sum, outcome }: CounterOperation): string => {

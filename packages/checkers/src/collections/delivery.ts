@@ -19,11 +19,11 @@ export interface Received {
 
 /** The guarantees of a queue or stream, besides losing no message. */
 export interface DeliveryGuarantees {
-	/** Whether a message may arrive more than once; `false` when absent. */
+	/** Whether a message may arrive more than once. Default: `false`. */
 	readonly mayRepeat?: boolean;
-	/** Whether messages of a key may overtake each other; `false` when absent. */
+	/** Whether messages of a key may overtake each other. Default: `false`. */
 	readonly mayReorder?: boolean;
-	/** Whether the receiver had enough time to receive everything; `true` when absent. */
+	/** Whether the receiver had enough time to receive everything. Default: `true`. */
 	readonly isComplete?: boolean;
 }
 

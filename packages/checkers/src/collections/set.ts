@@ -41,7 +41,7 @@ export function checkSet(
 		.sort((a, b) => a.calledAt - b.calledAt);
 	const lastCalledAt = reads.at(-1)?.calledAt;
 	if (lastCalledAt === undefined) {
-		return { verdict: 'unknown', reason: 'the history has no answered read' };
+		return { verdict: 'unknown', reason: 'the history has no completed read' };
 	}
 	const triedAt = earliest(
 		history.flatMap(({ input, outcome, calledAt }): Known[] =>

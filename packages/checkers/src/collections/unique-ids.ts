@@ -20,7 +20,7 @@ export function checkUniqueIds(history: readonly Operation<unknown, string | num
 		if (other !== undefined) {
 			const lines = [other, operation].map(
 				({ process, calledAt, returnedAt }) =>
-					`to process ${process}, which called at ${calledAt} and was answered at ${returnedAt}`,
+					`to process ${process}, which called at ${calledAt} and got its response at ${returnedAt}`,
 			);
 			const both = [other, operation];
 			const timeline = timelineOf(both, () => `generate → ${output}`, new Set([operation]));

@@ -9,7 +9,7 @@ import type { Bar, Timeline } from './timeline.ts';
 
 const EVIL = '</pre><script>alert("x")</script><!-- & \' \u0000\ud800';
 
-test('a text has the anomaly first, then the argument', () => {
+test('the text shows the anomaly first, then the argument', () => {
 	const explanation = { anomaly: 'lost-update', summary: 'x lost 2', lines: ['because', '  of 3'] };
 	assert.equal(explanationText(explanation), 'lost-update: x lost 2\n  because\n    of 3\n');
 	assert.equal(verdictText({ verdict: 'violation', explanation }), explanationText(explanation));
@@ -115,7 +115,7 @@ test('a caption says what is in the picture, and nothing else', () => {
 	});
 	assert.match(
 		all,
-		/Red: what does not fit\. Dashed: no answer came\. Each numbered dot has to come/,
+		/Red: what does not fit\. Dashed: no response arrived\. Each numbered dot has to come/,
 	);
 });
 

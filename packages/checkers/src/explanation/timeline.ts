@@ -7,7 +7,7 @@ export interface Timeline {
 	/** Indexes of bars, drawn as numbered steps. */
 	readonly order?: readonly number[];
 	/**
-	 * The meaning of `order`; `serial` when absent.
+	 * The meaning of `order`. Default: `serial`.
 	 * - `serial`: points in time of a longest possible order, from left to right.
 	 * - `way`: each operation must come before the next, regardless of the times.
 	 * - `cycle`: the last operation must also come before the first.

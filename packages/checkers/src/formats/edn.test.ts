@@ -35,14 +35,14 @@ const broken: [string, RegExp][] = [
 	['\n(1 ]', /^line 2: \] closes nothing/],
 	['1\n}', /^line 2: \} closes nothing/],
 	['{:a}', /^line 1: a map has a key without a value/],
-	['"abc', /^line 1: a text is never closed/],
-	['"\\q"', /^line 1: a text holds .* escape/],
-	['"\\u12"', /^line 1: a text holds .* escape/],
+	['"abc', /^line 1: a string is never closed/],
+	['"\\q"', /^line 1: a string contains .* escape/],
+	['"\\u12"', /^line 1: a string contains .* escape/],
 	['\n\n12x', /^line 3: "12x" is not a number/],
 	['['.repeat(300), /nested deeper than 200/],
 ];
 for (const [text, problem] of broken) {
-	test(`${JSON.stringify(text.slice(0, 20))} is refused with its line`, () => {
+	test(`${JSON.stringify(text.slice(0, 20))} is rejected with its line number`, () => {
 		assert.throws(() => readEdn(text), { message: problem });
 	});
 }

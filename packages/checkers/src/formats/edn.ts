@@ -32,7 +32,7 @@ const TOKEN =
 const NUMBER = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?[NM]?$/;
 
 /**
- * Parses all values of a text.
+ * Parses all values in a string.
  *
  * @throws {HistoryError} with the line, if the text is not EDN
  */
@@ -100,11 +100,11 @@ function atomOf(token: string, line: number): JsonValue {
 
 /** Parses a string. It has the escapes of JSON, but may contain line breaks. */
 function textOf(token: string, line: number): string {
-	if (token === '"') throw new HistoryError('a text is never closed', line);
+	if (token === '"') throw new HistoryError('a string is never closed', line);
 	const json = token.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t');
 	try {
 		return JSON.parse(json) as string;
 	} catch {
-		throw new HistoryError('a text holds a character or an escape that is not allowed', line);
+		throw new HistoryError('a string contains a character or an escape that is not allowed', line);
 	}
 }

@@ -6,7 +6,7 @@ const log = (...lines: string[]): string =>
 	lines.map((line) => `INFO  jepsen.util - ${line}`).join('\n');
 
 describe('the log of Jepsen', () => {
-	test('calls meet their answers, and what is not of a client is left out', () => {
+	test('calls are paired with their responses, and entries of non-clients are dropped', () => {
 		const text = `${log('0\t:invoke\t:cas\t[1 2]', ':nemesis\t:info\t:start\tnil', '1\t:invoke\t:read\tnil')}
 INFO  jepsen.core - Run complete
 ${log('1\t:info\t:read\t:timed-out', '0\t:fail\t:cas\t[1 2]', '2\t:invoke\t:read\tnil')}`;
@@ -27,16 +27,16 @@ ${log('1\t:info\t:read\t:timed-out', '0\t:fail\t:cas\t[1 2]', '2\t:invoke\t:read
 	});
 
 	const broken: [string, string, RegExp][] = [
-		['an answer to nothing', log('0\t:ok\t:read\t1'), /^line 1: process 0 has no open call/],
+		['a response without a call', log('0\t:ok\t:read\t1'), /^line 1: process 0 has no open call/],
 		[
 			'a second call',
 			log('0\t:invoke\t:read\tnil', '0\t:invoke\t:read\tnil'),
 			/^line 2: process 0 calls read while/,
 		],
 		[
-			'an answer to something else',
+			'a response to another function',
 			log('0\t:invoke\t:read\tnil', '0\t:ok\t:write\t1'),
-			/^line 2: process 0 called read and is answered write/,
+			/^line 2: process 0 called read but got a response to write/,
 		],
 		['an unknown type', log('0\t:done\t:read\t1'), /^line 1: the type is "done": invoke/],
 		['a missing value', log('0\t:invoke\t:read'), /^line 1: a type, a name and one value/],
@@ -44,7 +44,7 @@ ${log('1\t:info\t:read\t:timed-out', '0\t:fail\t:cas\t[1 2]', '2\t:invoke\t:read
 		['another text', 'hello', /no line of this text/],
 	];
 	for (const [name, text, problem] of broken) {
-		test(`${name} is refused`, () => {
+		test(`${name} is rejected`, () => {
 			assert.throws(() => readJepsenLog(text), { message: problem });
 		});
 	}
@@ -86,7 +86,7 @@ describe('histories in EDN', () => {
 		['an empty text', '', /holds no operation/],
 	];
 	for (const [name, text, problem] of broken) {
-		test(`${name} is refused`, () => {
+		test(`${name} is rejected`, () => {
 			assert.throws(() => readEdnHistory(text), { message: problem });
 		});
 	}

@@ -53,7 +53,7 @@ export function pairEvents(events: readonly JepsenEvent[]): JepsenOperation[] {
 		const place = open.get(process);
 		if (type === 'invoke') {
 			if (place !== undefined) {
-				throw new HistoryError(`${who} calls ${f} while its last call is under way`, line);
+				throw new HistoryError(`${who} calls ${f} while its last call is in progress`, line);
 			}
 			open.set(process, operations.length);
 			const own = process ?? `call ${operations.length}`;
@@ -64,11 +64,12 @@ export function pairEvents(events: readonly JepsenEvent[]): JepsenOperation[] {
 		const call = place === undefined ? undefined : operations[place];
 		if (place === undefined || call === undefined) {
 			throw new HistoryError(
-				`${who} has no open call that this ${type} of ${f} could answer`,
+				`${who} has no open call that this ${type} of ${f} could complete`,
 				line,
 			);
 		}
-		if (call.f !== f) throw new HistoryError(`${who} called ${call.f} and is answered ${f}`, line);
+		if (call.f !== f)
+			throw new HistoryError(`${who} called ${call.f} but got a response to ${f}`, line);
 		open.delete(process);
 		const returnedAt = type === 'info' ? Infinity : at;
 		operations[place] = { ...call, returned: value, type, returnedAt };

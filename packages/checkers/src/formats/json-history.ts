@@ -35,7 +35,7 @@ const anything: Shape = () => undefined;
 const isProcess: Shape = (value) =>
 	typeof value === 'number' || typeof value === 'string'
 		? undefined
-		: 'is missing or neither a number nor a text';
+		: 'is missing or neither a number nor a string';
 
 /** `failed` and `unknown` must be `true` if present; a `return` means success. */
 const isTrue: Shape = (value) => (value === true ? undefined : 'is not true');
@@ -172,7 +172,7 @@ function readEvents(items: readonly JsonItem[], shapes: JsonShapes): Operations 
 			need(CALL(item.value), 'the call', item);
 			need(shapes.input(call), 'call', item);
 			if (place !== undefined) {
-				throw itemError(`process ${process} calls while its last call is under way`, item);
+				throw itemError(`process ${process} calls while its last call is in progress`, item);
 			}
 			open.set(process, operations.length);
 			operations.push({
@@ -187,7 +187,7 @@ function readEvents(items: readonly JsonItem[], shapes: JsonShapes): Operations 
 		}
 		const called = place === undefined ? undefined : operations[place];
 		if (place === undefined || called === undefined) {
-			throw itemError(`process ${process} has no call that this could answer`, item);
+			throw itemError(`process ${process} has no call that this could complete`, item);
 		}
 		open.delete(process);
 		operations[place] = onResponse(called, item, at, shapes);

@@ -53,7 +53,7 @@ interface Document {
 	readonly firstPosition: number;
 }
 
-/** Parses a text that is one JSON document; `undefined` for lines. */
+/** Parses a string that is one JSON document; `undefined` for lines. */
 function documentOf(content: string): Document | undefined {
 	const start = content.trimStart();
 	if (start.startsWith('[')) {

@@ -16,12 +16,12 @@ function shape(what: string, isGood: (value: unknown) => boolean): Shape {
 	return (value) => (isGood(value) ? undefined : `is ${show(value)}: ${what} was expected`);
 }
 
-export const isText: Shape = shape('a text', (value) => typeof value === 'string');
+export const isText: Shape = shape('a string', (value) => typeof value === 'string');
 export const isNumber: Shape = shape('a number', (value) => typeof value === 'number');
 export const isBoolean: Shape = shape('true or false', (value) => typeof value === 'boolean');
 
 export const isValue: Shape = shape(
-	'a text, a number, true, false or null',
+	'a string, a number, true, false or null',
 	(value) => value === null || ['string', 'number', 'boolean'].includes(typeof value),
 );
 

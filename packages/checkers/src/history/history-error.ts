@@ -2,9 +2,9 @@
 export class HistoryError extends Error {
 	readonly code = 'FLOTILLA_HISTORY_UNREADABLE';
 	readonly effect = 'none';
-	/** The line in the text, from 1; `undefined` if the history was not parsed from a text. */
+	/** The line in the text, from 1; `undefined` if the history was not parsed from text. */
 	readonly line: number | undefined;
-	/** The index of the invalid operation, if the history was not parsed from a text. */
+	/** The index of the invalid operation, if the history was not parsed from text. */
 	readonly operation: number | undefined;
 
 	constructor(problem: string, line?: number, operation?: number) {

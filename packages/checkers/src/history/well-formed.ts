@@ -2,9 +2,9 @@ import { HistoryError } from './history-error.ts';
 import type { Operation } from './operation.ts';
 
 /**
- * Refuses a history that no clients can have seen: a response before its call, an `ok` that never
+ * Rejects a history that no clients can have seen: a response before its call, an `ok` that never
  * returned, a time that is not a number, or a process with two concurrent operations. An operation
- * of unknown outcome may stay in progress for ever, so it may overlap with later ones of its
+ * of unknown outcome may stay in progress forever, so it may overlap with later ones of its
  * process.
  *
  * @throws {HistoryError} that names the operation by its index in the history
@@ -36,7 +36,7 @@ function checkOneAtATime(history: readonly Operation[], indexes: readonly number
 		const before = responded[at - 1];
 		if (before !== undefined && before.operation.returnedAt > operation.calledAt) {
 			const { process } = operation;
-			const problem = `process ${process} called operation ${index} while its operation ${before.index} was under way`;
+			const problem = `process ${process} called operation ${index} while its operation ${before.index} was in progress`;
 			throw new HistoryError(
 				`${problem}; one process runs one operation at a time`,
 				undefined,

@@ -60,7 +60,7 @@ describe('against brute force', () => {
 			assert.ok(seen.ok > 200 && seen.violation > 200, JSON.stringify(seen));
 		});
 
-		test(`${subject.name}: what the model itself answered is linearizable`, () => {
+		test(`${subject.name}: the model's own results are linearizable`, () => {
 			const histories = correctHistories(subject, SMALL);
 			fc.assert(
 				fc.property(histories, (history) => {
@@ -191,7 +191,7 @@ describe('what decides', () => {
 		assert.equal(verdictOf([write(1, 2, 2), ...reads]), 'violation');
 	});
 
-	test('of two equal writes without an answer the one that could be first stands for the other', () => {
+	test('of two equal writes without a response, the one that could be first represents both', () => {
 		// The write of process 0 is called only after its read, which needs the write of process 1.
 		assert.equal(verdictOf([read(0, 1, 0, 5), write(0, 1, 5), write(1, 1, 5)]), 'ok');
 		assert.equal(verdictOf([read(0, 1, 0, 5), write(0, 1, 5)]), 'violation');
@@ -211,7 +211,7 @@ describe('what decides', () => {
 		assert.equal(verdictOf([write(0, 1, 0, 5), read(0, null, 5, 6)]), 'violation');
 	});
 
-	test('an empty history, and one without answers, is linearizable', () => {
+	test('an empty history, and one without responses, is linearizable', () => {
 		assert.equal(verdictOf([]), 'ok');
 		assert.equal(verdictOf([write(0, 1, 0), write(1, 2, 0)]), 'ok');
 	});
@@ -293,13 +293,13 @@ describe('bounds', () => {
 
 describe('histories that no clients can have seen', () => {
 	const cases: [string, RegisterOperation[], RegExp][] = [
-		['an answer before its call', [read(0, 1, 5, 4)], /operation 0 returned before/],
+		['a response before its call', [read(0, 1, 5, 4)], /operation 0 returned before/],
 		['a time that is not a number', [read(0, 1, Number.NaN, 4)], /operation 0 has a time/],
 		['an ok that never returned', [read(0, 1, 5, Infinity)], /operation 0 is ok, but/],
 		['two at once', [read(0, 1, 1, 4), read(0, 1, 3, 6)], /operation 1 while its operation 0/],
 	];
 	for (const [name, history, problem] of cases) {
-		test(`${name} is refused by name`, () => {
+		test(`${name} is rejected by name`, () => {
 			assert.throws(() => verdictOf(history), problem);
 		});
 	}
@@ -326,12 +326,12 @@ describe('an explanation', () => {
 		assert.equal(culprit, history[4]);
 		assert.equal(prefix.length, 5);
 		assert.deepEqual(lines, [
-			'Until `read → 1` of process 1 returned, this order explained every answer:',
+			'Until `read → 1` of process 1 returned, this order explained every response:',
 			'   1. `write 1` of process 0: 1',
 			'   2. `read → 1` of process 1: 1',
 			'   3. `write 2` of process 0: 2',
 			'   4. `read → 2` of process 2: 2',
-			'With its answer every order gets stuck. What gets furthest:',
+			'With its response every order gets stuck. What gets furthest:',
 			'1) the same first 4, then nothing more, to the state 2:',
 			'   `read → 1` of process 1 does not fit 2',
 			'In 1) it would fit 1, but `write 2` of process 0 had returned (at 5) before it was called (at 8).',
@@ -343,7 +343,7 @@ describe('an explanation', () => {
 		assert.deepEqual(timeline?.order, [0, 1, 2, 3]);
 	});
 
-	test('finds the beginning that only a later answer of a pending operation refutes', () => {
+	test('finds the prefix that only a later response to a pending operation refutes', () => {
 		const cas = { kind: 'cas', expected: null, value: 1 } as const;
 		const history = [
 			{ process: 0, input: cas, output: false, calledAt: 0, returnedAt: 9, outcome: 'ok' as const },

@@ -37,7 +37,7 @@ export function checkLinearizable<State, Input, Output>(
 	const searches = [...partition(model, history)].map(([name, operations]) => ({
 		name,
 		search: new Search(model, operations, memory),
-		result: 'under way' as SearchResult,
+		result: 'in progress' as SearchResult,
 	}));
 	let stepsLeft = steps;
 	let open = searches;
@@ -46,7 +46,7 @@ export function checkLinearizable<State, Input, Output>(
 			const turn = Math.min(limits.stepsPerTurn, stepsLeft);
 			stepsLeft -= turn;
 			one.result = one.search.run(turn);
-			if (one.result === 'under way') continue;
+			if (one.result === 'in progress') continue;
 			one.search.release();
 			if (one.result === 'refuted') {
 				const reports = searches.map(({ name, search, result }) =>
@@ -61,7 +61,7 @@ export function checkLinearizable<State, Input, Output>(
 				};
 			}
 		}
-		open = open.filter(({ result }) => result === 'under way');
+		open = open.filter(({ result }) => result === 'in progress');
 	}
 	const unfinished = searches.filter(({ result }) => result !== 'linearizable');
 	if (unfinished.length === 0) return { verdict: 'ok' };

@@ -136,13 +136,13 @@ function linesOf(
 ): string[] {
 	const lines: string[] = [];
 	if (before) {
-		lines.push(`Until ${name(model, culprit)} returned, this order explained every answer:`);
+		lines.push(`Until ${name(model, culprit)} returned, this order explained every response:`);
 		lines.push(...listed(model, before));
 	}
 	lines.push(
 		isShortest
-			? 'With its answer every order gets stuck. What gets furthest:'
-			: 'Every order gets stuck (the budget ended before the first wrong answer was found). What gets furthest:',
+			? 'With its response every order gets stuck. What gets furthest:'
+			: 'Every order gets stuck (the budget ended before the first wrong response was found). What gets furthest:',
 	);
 	for (const [index, { steps, state, rejected: next }] of stuck.entries()) {
 		const shared = sharedBeginning(before ?? [], steps);

@@ -27,7 +27,7 @@ export interface DeadEnd {
 	readonly state: unknown;
 }
 
-export type SearchResult = 'under way' | 'linearizable' | 'refuted' | 'out of memory';
+export type SearchResult = 'in progress' | 'linearizable' | 'refuted' | 'out of memory';
 
 /**
  * A return of an operation that has not taken effect yet: the search must choose the next effect.
@@ -47,10 +47,10 @@ interface Choice {
  * Searches for an order of operations that explains the responses of one object: just-in-time
  * linearization with a cache of configurations (Lowe, "Testing for linearizability", 2017). It
  * processes calls and returns in order of time. When an operation returns that has not taken effect
- * yet, the search tries the open operations in turn until that one has.
+ * yet, the search applies the open operations in turn until that one has.
  *
  * Each open operation is a bit. Operations of unknown outcome have their own bit, because they stay
- * open for ever; the others share slots. The search can run in slices, so that several take turns.
+ * open forever; the others share slots. The search can run in slices, so that several take turns.
  */
 export class Search {
 	readonly operations: readonly Operation[];
@@ -76,7 +76,7 @@ export class Search {
 
 	#furthest = -1;
 	#deadEnds: { readonly state: number; readonly order: readonly number[] }[] = [];
-	#result: SearchResult = 'under way';
+	#result: SearchResult = 'in progress';
 
 	/** @param operations The operations, without failed ones. */
 	constructor(model: AnyModel, operations: readonly Operation[], memory: Memory) {
@@ -109,9 +109,9 @@ export class Search {
 		return this.#deadEnds.map(({ state, order }) => ({ order, state: this.#states.at(state) }));
 	}
 
-	/** Continues for at most this many steps. Any result except `under way` is final. */
+	/** Continues for at most this many steps. Any result except `in progress` is final. */
 	run(steps: number): SearchResult {
-		for (let step = 0; step < steps && this.#result === 'under way'; step++) {
+		for (let step = 0; step < steps && this.#result === 'in progress'; step++) {
 			this.#result = this.#step();
 		}
 		return this.#result;
@@ -124,7 +124,7 @@ export class Search {
 		this.#countedBytes = 0;
 	}
 
-	/** Tries one candidate of the last choice. */
+	/** Explores one candidate of the last choice. */
 	#step(): SearchResult {
 		if (this.#event === this.events.length) return 'linearizable';
 		const choice = this.#choices.at(-1);
@@ -140,7 +140,7 @@ export class Search {
 			if (this.#walk()) choice.hasLedOn = true;
 			else this.#goBackTo(choice);
 		}
-		return this.#memory.usedBytes > this.#memory.limitBytes ? 'out of memory' : 'under way';
+		return this.#memory.usedBytes > this.#memory.limitBytes ? 'out of memory' : 'in progress';
 	}
 
 	/**

@@ -37,7 +37,7 @@ export function findShortestPrefix(
 	const searchUntil = (rank: number): Search => {
 		const end = (returns[rank] as number) + 1;
 		const search = new Search(model, cutAfter(operations, events, end), allowance.memory);
-		while (allowance.steps > 0 && search.run(1_024) === 'under way') allowance.steps -= 1_024;
+		while (allowance.steps > 0 && search.run(1_024) === 'in progress') allowance.steps -= 1_024;
 		search.release();
 		return search;
 	};

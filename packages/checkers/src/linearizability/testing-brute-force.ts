@@ -3,7 +3,7 @@ import { type Model, rejected } from '../models/model.ts';
 
 /**
  * Checks linearizability by definition: does the model allow any permutation of all completed
- * operations and some of unknown outcome, in real-time order and program order? Without cache,
+ * operations and some of unknown outcome, in real-time order and session order? Without cache,
  * partitions or plan, so for at most seven operations.
  */
 export function isLinearizable<State, Input, Output>(

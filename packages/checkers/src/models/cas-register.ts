@@ -48,5 +48,5 @@ function describe(operation: Operation<CasRegisterInput, CasRegisterOutput>): st
 	if (input.kind === 'read') return showCall('read', operation, showValue(output));
 	if (input.kind === 'write') return showCall(`write ${showValue(input.value)}`, operation);
 	const call = `cas ${showValue(input.expected)} to ${showValue(input.value)}`;
-	return showCall(call, operation, output === true ? 'done' : 'refused');
+	return showCall(call, operation, output === true ? 'done' : 'rejected');
 }

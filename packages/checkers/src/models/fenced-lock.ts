@@ -97,6 +97,6 @@ function describe(operation: Operation<FencedLockInput, FencedLockOutput>): stri
 	if (input.kind === 'acquire') {
 		return showCall('acquire', operation, output === null ? 'held' : `token ${output}`);
 	}
-	const result = output === false ? 'refused' : 'done';
+	const result = output === false ? 'rejected' : 'done';
 	return showCall(`${input.kind} under token ${input.token}`, operation, result);
 }

@@ -24,7 +24,7 @@ export type KeyValueInput =
 export type KeyValueOutput = Value;
 
 /**
- * A key-value store, in which each key is an object of its own. An absent key equals one with the
+ * A key-value store, in which each key is a separate object. An absent key equals one with the
  * value `null`.
  */
 export function keyValue(initial: Value = null): Model<Value, KeyValueInput, KeyValueOutput> {
@@ -80,7 +80,7 @@ function describe(operation: Operation<KeyValueInput, KeyValueOutput>): string {
 		}
 		case 'cas': {
 			const change = `${showValue(input.expected)} to ${showValue(input.value)}`;
-			return showCall(`cas ${input.key} ${change}`, operation, output ? 'done' : 'refused');
+			return showCall(`cas ${input.key} ${change}`, operation, output ? 'done' : 'rejected');
 		}
 	}
 }

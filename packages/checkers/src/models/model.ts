@@ -11,8 +11,8 @@ export interface Model<State, Input, Output> {
 	readonly name: string;
 	readonly init: State;
 	/**
-	 * Returns the state after `input` returned `output` in `state`, or `refused`. If the outcome is
-	 * unknown, `output` is `undefined`: returns the state after the effect, or `refused` if it was
+	 * Returns the state after `input` returned `output` in `state`, or `rejected`. If the outcome is
+	 * unknown, `output` is `undefined`: returns the state after the effect, or `rejected` if it was
 	 * impossible.
 	 */
 	step(state: State, input: Input, output: Output | undefined): State | typeof rejected;

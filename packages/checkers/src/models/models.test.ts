@@ -21,7 +21,7 @@ function transcript<State, Input, Output>(
 		const call = { process: 0, input, calledAt: 0, returnedAt: 1, outcome };
 		const shown = model.describe(output === undefined ? call : { ...call, output });
 		const after = model.step(state, input, output);
-		if (after === rejected) return `${shown}: refused`;
+		if (after === rejected) return `${shown}: rejected`;
 		state = after;
 		return `${shown}: ${model.describeState(state)}`;
 	});
@@ -35,7 +35,7 @@ test('a register and one with compare-and-set', () => {
 			[{ kind: 'read' }, 'b'],
 			[{ kind: 'write', value: 2 }, undefined],
 		]),
-		['read → nil: nil', 'write "a": "a"', 'read → "b": refused', 'write 2 → ?: 2'],
+		['read → nil: nil', 'write "a": "a"', 'read → "b": rejected', 'write 2 → ?: 2'],
 	);
 	assert.deepEqual(
 		transcript(casRegister(1), [
@@ -46,8 +46,8 @@ test('a register and one with compare-and-set', () => {
 		]),
 		[
 			'cas 1 to 2 → done: 2',
-			'cas 1 to 3 → refused: 2',
-			'cas 2 to 3 → refused: refused',
+			'cas 1 to 3 → rejected: 2',
+			'cas 2 to 3 → rejected: rejected',
 			'cas 1 to 3 → ?: 2',
 		],
 	);
@@ -69,7 +69,7 @@ test('keys with values', () => {
 			'get x → "a": "a"',
 			'cas x "a" to true → done: true',
 			'delete x → done: nil',
-			'delete x → done: refused',
+			'delete x → done: rejected',
 			'delete x: nil',
 			`put x "${'b'.repeat(16)}…${'b'.repeat(40)}": "${'b'.repeat(16)}…${'b'.repeat(40)}"`,
 		],
@@ -86,8 +86,8 @@ test('locks', () => {
 		]),
 		[
 			'acquire by a: held by a',
-			'acquire by b → refused: held by a',
-			'release by b: refused',
+			'acquire by b → rejected: held by a',
+			'release by b: rejected',
 			'release by a → ?: free',
 		],
 	);
@@ -106,9 +106,9 @@ test('locks', () => {
 			'acquire → held: held under token 3, highest token granted 3, seen 0',
 			'acquire → ?: held under token ?, highest token granted 4, seen 0',
 			'write under token 3 → done: held under token ?, highest token granted 4, seen 3',
-			'acquire → token 4: refused',
+			'acquire → token 4: rejected',
 			'release under token 6 → done: free, highest token granted 6, seen 3',
-			'release under token 4 → refused: free, highest token granted 6, seen 3',
+			'release under token 4 → rejected: free, highest token granted 6, seen 3',
 		],
 	);
 });
@@ -126,7 +126,7 @@ test('a queue', () => {
 		[
 			'enqueue 1: [1]',
 			'enqueue 2: [1, 2]',
-			'dequeue → 2: refused',
+			'dequeue → 2: rejected',
 			'dequeue → 1: [2]',
 			'dequeue → ?: []',
 			'dequeue → empty: []',
@@ -161,10 +161,10 @@ test('etcd', () => {
 		[
 			'put x 1 → revision 2: revision 2 {x=1@2}',
 			'get x → 1@2 at revision 2: revision 2 {x=1@2}',
-			'get x → 1: refused',
+			'get x → 1: rejected',
 			'put x 1: revision 3 {x=1@3}',
 			'if x@3 then put x 1, get x → then 1 revision 4: revision 4 {x=1@4}',
-			'if x@3 then put x 1 else get x → else nil: refused',
+			'if x@3 then put x 1 else get x → else nil: rejected',
 			'delete x → 1 deleted at revision 5: revision 5 {}',
 			'get x → nil: revision 5 {}',
 			'put x 1 → ?: revision 6 {x=1@6}',

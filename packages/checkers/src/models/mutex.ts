@@ -39,6 +39,6 @@ export function mutex(): Model<Holder, MutexInput, MutexOutput> {
 
 function describe(operation: Operation<MutexInput, MutexOutput>): string {
 	const { input, output } = operation;
-	const result = output === false ? 'refused' : undefined;
+	const result = output === false ? 'rejected' : undefined;
 	return showCall(`${input.kind} by ${input.client}`, operation, result);
 }

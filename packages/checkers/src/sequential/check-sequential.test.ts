@@ -47,7 +47,7 @@ test('what is right for each key may be wrong together', () => {
 	assert.match(together.explanation.lines.join('\n'), /which makes x = 1/);
 });
 
-test('where its process cannot tell what came first, an operation without an answer may do either', () => {
+test('an operation without a response may take either position if its process cannot observe the order', () => {
 	const write: RegisterOperation = {
 		...at(0, 5),
 		input: { kind: 'write', value: 1 },

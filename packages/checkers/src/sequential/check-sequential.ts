@@ -8,7 +8,7 @@ import { type AnyModel, type Model, rejected } from '../models/model.ts';
 import type { Explanation, Verdict } from '../verdict.ts';
 import { type Lane, lanesOf } from './lanes.ts';
 
-/** Explains why no order that respects program order matches the responses. */
+/** Explains why no order that respects session order matches the responses. */
 export interface SequentialExplanation<Input = unknown, Output = unknown> extends Explanation {
 	/** The longest valid beginning of an order. */
 	readonly longest: readonly Operation<Input, Output>[];
@@ -130,6 +130,7 @@ function explain(model: AnyModel, lanes: readonly Lane[], deepest: Place): Seque
 	const timeline = timelineOf(drawn, model.describe, new Set(responded), {
 		order: longest,
 	});
-	const summary = 'no order of all operations that keeps that of each process explains the answers';
+	const summary =
+		'no order of all operations that keeps that of each process explains the responses';
 	return { anomaly: 'not-sequential', summary, lines, longest, timeline };
 }

@@ -134,7 +134,7 @@ function verifyDelivery(
 	const arrived = new Set(received.map(({ id }) => id));
 	const lost = sent.filter(({ id, isAcknowledged }) => isAcknowledged && !arrived.has(id));
 	if (explanation.anomaly === 'lost' && lost.length <= open.length) {
-		const reason = `${lost.length} acknowledged messages did not arrive, but ${open.length} receivers had no answer and may have taken them`;
+		const reason = `${lost.length} acknowledged messages did not arrive, but ${open.length} receivers got no response and may have taken them`;
 		return { verdict: 'unknown', reason };
 	}
 	const describe = ({ input, output, outcome }: (typeof history)[number]): string => {
@@ -181,7 +181,7 @@ function verifyConvergence(history: readonly ConvergenceOperation[]): Verdict {
 		if (input.kind === 'state' && outcome === 'ok') last.set(input.replica, operation);
 	}
 	if (last.size === 0) {
-		return { verdict: 'unknown', reason: 'the history has no answered read of a replica' };
+		return { verdict: 'unknown', reason: 'the history has no completed read of a replica' };
 	}
 	const firstRead = Math.min(...[...last.values()].map(({ calledAt }) => calledAt));
 	const updates = history.filter(
@@ -189,7 +189,7 @@ function verifyConvergence(history: readonly ConvergenceOperation[]): Verdict {
 	);
 	const late = updates.find(({ returnedAt }) => returnedAt > firstRead);
 	if (late) {
-		const reason = `process ${late.process} had an update under way (until ${late.returnedAt}) when the last states were looked at (at ${firstRead})`;
+		const reason = `process ${late.process} had an update in progress (until ${late.returnedAt}) when the last states were read (at ${firstRead})`;
 		return { verdict: 'unknown', reason };
 	}
 	const replicas = [...last].map(([replica, { output }]): ReplicaState => {

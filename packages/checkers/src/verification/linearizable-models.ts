@@ -197,7 +197,8 @@ export const etcdHistories: Verifiable = verifiableFrom({
 				failure: optional(listOf(kinds(etcdSteps))),
 			},
 		}),
-		output: ({ kind }: EtcdInput) => fields({ revision: optional(isNumber), ...etcdResponses[kind] }),
+		output: ({ kind }: EtcdInput) =>
+			fields({ revision: optional(isNumber), ...etcdResponses[kind] }),
 		options: withConsistency({ initialRevision: optional(isNumber) }),
 	},
 	check: ordered(({ initialRevision = 1 }) => etcd({ initialRevision: initialRevision as number })),

@@ -10,7 +10,7 @@ const directory = fileURLToPath(new URL('../../histories', import.meta.url));
 interface Expected {
 	readonly verdict: 'ok' | 'violation' | 'unknown';
 	readonly why: string;
-	/** The file name; `NAME.jsonl` when absent. */
+	/** The file name. Default: `NAME.jsonl`. */
 	readonly file?: string;
 	/** The model, if the file does not name it. */
 	readonly model?: string;

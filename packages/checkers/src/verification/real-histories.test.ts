@@ -8,7 +8,7 @@ import { verifyHistory } from './verify-history.ts';
 const directory = process.env.FLOTILLA_HISTORIES;
 const skip =
 	directory === undefined || directory === ''
-		? 'FLOTILLA_HISTORIES names no folder with real histories'
+		? 'FLOTILLA_HISTORIES names no directory with real histories'
 		: false;
 
 /** The linearizable histories among Jepsen's tests of etcd 0.4. */

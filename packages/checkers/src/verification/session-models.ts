@@ -37,7 +37,7 @@ function verifySessions(
 	checkWellFormed(history);
 	const responded = history.filter(({ outcome }) => outcome === 'ok').sort(compareSpans);
 	if (responded.length === 0) {
-		return { verdict: 'unknown', reason: 'the history has no answered operation' };
+		return { verdict: 'unknown', reason: 'the history has no completed operation' };
 	}
 	const sessions = Map.groupBy(responded, ({ process }) => process);
 	for (const guarantee of guarantees as readonly SessionGuarantee[]) {

@@ -16,7 +16,7 @@ function verdictOf(text: string, model?: string, format?: FormatName): Verdict['
 	return verifyHistory(text, { ...(model && { model }), ...(format && { format }) }).verdict;
 }
 
-describe('what a text is', () => {
+describe('format detection', () => {
 	test('is found from its beginning, the model from its header', () => {
 		const read = ['{"process":0,"call":{"kind":"read"}}', '{"process":0,"return":null}'];
 		assert.equal(verdictOf(jsonl('register', ...read)), 'ok');
@@ -91,7 +91,7 @@ describe('what a text is', () => {
 		}
 	});
 
-	test('what is no text is refused', () => {
+	test('input that is not text is rejected', () => {
 		assert.throws(() => verdictOf('\u007fELF\u0000', 'register'), /this is not a text file/);
 		assert.throws(() => verdictOf('', 'register'), /the text is empty/);
 		const deep = '['.repeat(100_000);
@@ -100,7 +100,7 @@ describe('what a text is', () => {
 		assert.throws(() => verdictOf(nested, 'register'), { code: 'FLOTILLA_HISTORY_UNREADABLE' });
 	});
 
-	test('what is asked for in vain is said', () => {
+	test('a request that cannot be met is reported', () => {
 		const known = new RegExp(Object.keys(verifiable).join(', '));
 		assert.throws(() => verdictOf(edn()), known);
 		assert.throws(() => verdictOf(edn(), 'lock'), known);
@@ -165,7 +165,7 @@ describe('the conventions of Jepsen', () => {
 		assert.equal(verdictOf(history(':info'), 'register'), 'ok');
 	});
 
-	test('a transaction that read from one that failed is told as that', () => {
+	test('a transaction that read from a failed one is reported as such', () => {
 		const txn = (type: string, process: number, value: string) =>
 			`:process ${process} :type ${type} :f :txn :value ${value}`;
 		const history = (...more: string[]) =>
@@ -217,7 +217,7 @@ describe('the conventions of Jepsen', () => {
 		);
 	});
 
-	test('what a model does not know is refused with its line', () => {
+	test('an operation that the model does not know is rejected with its line number', () => {
 		const text = edn(':process 0 :type :invoke :f :read', ':process 1 :type :invoke :f :jump');
 		assert.throws(
 			() => verdictOf(text, 'register'),
@@ -290,7 +290,7 @@ describe('Jepsen as JSON', () => {
 		],
 	];
 	for (const [name, line, problem] of broken) {
-		test(`${name} is refused with its line`, () => {
+		test(`${name} is rejected with its line number`, () => {
 			const first = '{"process":9,"type":"invoke","f":"read","value":null}';
 			assert.throws(() => verdictOf(`${first}\n${line}`, 'register'), problem);
 		});
@@ -377,7 +377,7 @@ describe('JSON lines', () => {
 			/item 2: process 1 calls while/,
 		],
 		[
-			'an answer that is said to be none',
+			'a response that is declared missing',
 			jsonl('register', call, '{"process":1,"failed":false}'),
 			/line 3: .*failed is not true/,
 		],
@@ -411,7 +411,7 @@ describe('JSON lines', () => {
 			/line 4: return is \[1\]/,
 		],
 		[
-			'an answer to nothing',
+			'a response without a call',
 			jsonl('register', call, '{"process":2,"return":1}'),
 			/line 3: process 2/,
 		],
@@ -427,7 +427,7 @@ describe('JSON lines', () => {
 			/line 2: \.returnedAt is missing/,
 		],
 		[
-			'transactions that answer other steps',
+			'transactions whose results belong to other steps',
 			jsonl(
 				'list-append',
 				'{"process":1,"call":[["append","x",1]]}',
@@ -437,7 +437,7 @@ describe('JSON lines', () => {
 		],
 	];
 	for (const [name, text, problem] of broken) {
-		test(`${name} is refused with its line`, () => {
+		test(`${name} is rejected with its line number`, () => {
 			const model = /list-append/.test(text) ? 'list-append' : 'register';
 			assert.throws(() => verdictOf(text, model, 'json'), problem);
 		});

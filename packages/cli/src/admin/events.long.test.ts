@@ -70,7 +70,7 @@ test('an operator sees which events wait, retries a failed one, and discards one
 		);
 		assert.match((await events('tail', '--count', '1')).stdout, /orders 4 {2}placed {2}bad/);
 
-		// The platform also retries by itself: once mended, the key may leave before the command comes.
+		// The platform also retries by itself: once fixed, the key may leave before the command comes.
 		assert.match(
 			(await work('retry', 'mail/late')).stdout,
 			/^Retried the event mail\/late of orders/,
@@ -131,7 +131,7 @@ test('`work discard` discards one event, although several processes and logs hav
 	});
 });
 
-test('`events tail --follow` goes on with new events until Ctrl-C', async () => {
+test('`events tail --follow` prints new events until Ctrl-C', async () => {
 	await inDirectory({}, async (directory) => {
 		const dataDir = join(directory, '.flotilla/shop');
 		await using fleet = await run(app('shop', [orders]), { dataDir, logLevel: 'error' });

@@ -66,7 +66,7 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 		isRepaired.add('ada');
 		assert.match(
 			(await sagas('retry', idOf.get('ada') ?? '')).stdout,
-			/^trips@1\/book goes on\.$/m,
+			/^trips@1\/book resumes\.$/m,
 		);
 		assert.deepEqual(await ada, { id: 'ada' });
 		assert.match((await sagas('compensate', idOf.get('bob') ?? '')).stdout, /is being compensated/);

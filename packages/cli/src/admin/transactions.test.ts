@@ -29,7 +29,8 @@ test('an operator sees a transaction whose coordinator is lost, and ends it', as
 		};
 		const databases = { open };
 		await using fleet = await run(app('bank', [euros]), { dataDir, databases, logLevel: 'error' });
-		const transactions = (...args: readonly string[]) => flotilla(directory, 'transactions', ...args);
+		const transactions = (...args: readonly string[]) =>
+			flotilla(directory, 'transactions', ...args);
 		assert.match((await transactions('list')).stdout, /^No transaction is in doubt here\.$/m);
 
 		const id = 'exchange/0197f3a2-6f1c-7d09-a1b2-3c4d5e6f7081';
@@ -41,7 +42,7 @@ test('an operator sees a transaction whose coordinator is lost, and ends it', as
 		assert.equal((await transactions('decide', id, 'maybe')).code, 2);
 		assert.equal((await transactions('decide', `${id}0`, 'commit')).code, 2);
 		const decided = (await transactions('decide', id, 'commit')).stdout;
-		assert.match(decided, /^euros has committed exchange\S+ No instance of exchange answered/m);
+		assert.match(decided, /^euros has committed exchange\S+ No instance of exchange responded/m);
 		assert.deepEqual(await fleet.client(Euros).balance(), { amount: 5 });
 		assert.deepEqual((await transactions('list', '--json')).stdout, '');
 	});

@@ -7,7 +7,14 @@ import { openApiDocument } from 'flotilla/gateway';
 import { z } from 'zod';
 import { GREETER } from '../run/testing-greeter.ts';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { type Ended, ended, flotilla, inDirectory, start, startWith } from '../sim/testing-command.ts';
+import {
+	type Ended,
+	ended,
+	flotilla,
+	inDirectory,
+	start,
+	startWith,
+} from '../sim/testing-command.ts';
 
 /** A running greeter, and how a test calls it. */
 interface Place {
@@ -34,7 +41,7 @@ test('calls of an app that runs', async (t) => {
 });
 
 async function results(t: TestContext, { call, directory, url }: Place): Promise<void> {
-	await t.test('a call finds the app, and prints its answer', async () => {
+	await t.test('a call finds the app, and prints its result', async () => {
 		const result = await call('greeter.greet', '{"name":"Ada & Co/1"}');
 		assert.deepEqual(result, {
 			code: 0,
@@ -52,7 +59,7 @@ async function results(t: TestContext, { call, directory, url }: Place): Promise
 		assert.deepEqual(JSON.parse(json.stdout), kept);
 		assert.equal(json.stdout.trimEnd().split('\n').length, 1);
 		const again = await call('greeter.keep', JSON.stringify(kept), '--idempotency-key', 'k');
-		assert.equal(again.code, 0, 'the same key gets the first answer');
+		assert.equal(again.code, 0, 'the same key gets the first response');
 		const child = start(directory, 'call', 'greeter.greet', '-', '--json');
 		child.stdin?.end('{"name":"Ada"}');
 		assert.equal((await ended(child)).stdout, '{"text":"Hello, Ada!"}\n');
@@ -78,7 +85,7 @@ async function results(t: TestContext, { call, directory, url }: Place): Promise
 }
 
 async function rejections(t: TestContext, { call }: Place): Promise<void> {
-	await t.test('a refusal is exit code 1, for a person with what is wrong and where', async () => {
+	await t.test('a rejection is exit code 1, and says what is wrong and where', async () => {
 		const declared = await call('greeter.greet', '{"name":"Bob"}');
 		assert.equal(declared.code, 1);
 		assert.equal(declared.stdout, '');
@@ -175,10 +182,10 @@ test('an app that is not there, or is none, is exit code 2', async () => {
 	);
 	const { code, stderr } = await flotilla('/', 'call', 'a.b', '--url', closed.url);
 	assert.equal(code, 2);
-	assert.match(stderr, /^error: Nothing answers at http:.* \(ECONNREFUSED\)/);
+	assert.match(stderr, /^error: Nothing responds at http:.* \(ECONNREFUSED\)/);
 });
 
-test('when a command does not answer, it is said that it may have taken effect', async () => {
+test('when a command does not respond, the error says that it may have taken effect', async () => {
 	await withServer(
 		({ url }, response) => {
 			if (url === '/openapi.json') response.end(DOCUMENT);
@@ -198,7 +205,7 @@ test('when a command does not answer, it is said that it may have taken effect',
 			const args = ['call', 'orders.place', '{}', '--url', url, '--timeout', '2s'];
 			const late = await flotilla('/', ...args);
 			assert.equal(late.code, 2);
-			assert.match(late.stderr, /has not answered within 2 s\. Whether it took effect/);
+			assert.match(late.stderr, /has not responded within 2 s\. Whether it took effect/);
 		},
 	);
 });

@@ -1,9 +1,9 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
-import { jsonText, type Problem, problemText } from './result-view.ts';
 import { boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';
+import { jsonText, type Problem, problemText } from './result-view.ts';
 import { type CallTarget, findTarget, type TargetArguments } from './target.ts';
 
 /** The arguments of `flotilla call`. */
@@ -104,7 +104,7 @@ function typeOf({ headers }: Response): string {
 /** @returns The exit code. */
 async function show(response: Response, json: boolean): Promise<number> {
 	if (isStream(response)) return showItems(response, json);
-	const text = await boundedText(response.body, 'The answer');
+	const text = await boundedText(response.body, 'The response');
 	if (response.ok) {
 		if (text !== '') printValue(parsed(text) ?? text, json, 2);
 		return exitCodes.ok;
@@ -162,11 +162,11 @@ function failureText(
 	const cause = (error as Error).cause as NodeJS.ErrnoException | undefined;
 	const reason = cause?.code ?? cause?.message ?? (error as Error).message;
 	if (operation === undefined) {
-		const what = waited ? `no answer within ${waited}` : reason;
-		return `Nothing answers at ${url} (${what}). ${advice}`;
+		const what = waited ? `no response within ${waited}` : reason;
+		return `Nothing responds at ${url} (${what}). ${advice}`;
 	}
 	const what = waited
-		? `${operation.id} has not answered within ${waited}.`
+		? `${operation.id} has not responded within ${waited}.`
 		: `The connection to ${url} broke: ${reason}.`;
 	return mayHaveTakenEffect(operation) ? `${what} ${UNKNOWN}` : what;
 }

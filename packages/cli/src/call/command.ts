@@ -35,4 +35,4 @@ Examples:
 
 The variables FLOTILLA_URL and FLOTILLA_TOKEN replace --url and --token. Items of a streaming result
 are printed as they arrive.
-Exit codes: 0 succeeded, 1 refused or failed, 2 not reachable or no such operation, 130 stopped by Ctrl-C`;
+Exit codes: 0 succeeded, 1 rejected or failed, 2 not reachable or no such operation, 130 stopped by Ctrl-C`;

@@ -49,7 +49,7 @@ test('fields go into the query, lists as often as they have values', () => {
 	assert.equal(requestOf(list, {}, options).url, 'http://h/v1/orders');
 });
 
-test('what has no place, or would change the path, is refused', () => {
+test('what has no place, or would change the path, is rejected', () => {
 	const rejected = (operation: DescribedOperation, input: object, pattern: RegExp): void => {
 		assert.throws(() => requestOf(operation, { ...input }, options), pattern);
 	};
@@ -57,13 +57,13 @@ test('what has no place, or would change the path, is refused', () => {
 	rejected({ ...list, queryFields: [] }, { a: 1 }, /It takes nothing/);
 	rejected(rename, { id: 'a' }, /lacks 'kind'/);
 	for (const id of ['', '.', '..']) rejected(rename, { id, kind: 'a' }, /cannot be/);
-	rejected(rename, { id: {}, kind: 'a' }, /must be a text, a number or a boolean/);
-	rejected(list, { tag: [[]] }, /must be a text, a number or a boolean/);
+	rejected(rename, { id: {}, kind: 'a' }, /must be a string, a number or a boolean/);
+	rejected(list, { tag: [[]] }, /must be a string, a number or a boolean/);
 	// Inherited members are not fields of the input.
 	rejected({ ...rename, path: '/{toString}', pathFields: ['toString'] }, {}, /lacks 'toString'/);
 });
 
-test('the document of a gateway tells where each field goes', () => {
+test('the document of a gateway specifies where each field goes', () => {
 	const parameter = (name: string, place: string) => ({
 		name,
 		in: place,

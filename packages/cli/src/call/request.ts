@@ -98,6 +98,6 @@ function textOf(id: string, name: string, value: unknown): string {
 	// The app would get the text 'null'.
 	if (typeof value !== 'object') return String(value);
 	throw new UsageError(
-		`'${name}' of ${id} is part of the path or query, so it must be a text, a number or a boolean.`,
+		`'${name}' of ${id} is part of the path or query, so it must be a string, a number or a boolean.`,
 	);
 }

@@ -12,7 +12,7 @@ export interface Problem {
 	readonly data?: unknown;
 }
 
-/** Formats a JSON value: plain for programs, coloured for terminals. */
+/** Formats a JSON value: plain for scripts, coloured for terminals. */
 export function jsonText(value: unknown, indent: number): string {
 	const text = JSON.stringify(value, undefined, indent) ?? 'null';
 	return printableLines(text).replaceAll(
@@ -24,7 +24,7 @@ export function jsonText(value: unknown, indent: number): string {
 	);
 }
 
-/** Formats a refusal or failure for people. */
+/** Formats a rejection or failure for people. */
 export function problemText(problem: Problem): string {
 	const { code, title, status, detail, effect, requestId, errors, data } = problem;
 	const lines = [

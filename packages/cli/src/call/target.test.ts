@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { describeRunning } from '@flotilla/server/cli';
 import { findTarget } from './target.ts';
 
-/** Makes a folder with the descriptions of apps that seem to run with a developer token. */
+/** Makes a directory with the descriptions of apps that seem to run with a developer token. */
 function withApps(
 	apps: Readonly<Record<string, { readonly url: string; readonly processId: number }>>,
 	use: (directory: string) => void,
@@ -34,7 +34,7 @@ const dead = 2 ** 30;
 const shop = { url: 'http://127.0.0.1:9001', processId: alive };
 const bakery = { url: 'http://127.0.0.1:9002', processId: alive };
 
-test('the app that runs in this folder or above is meant, and its developer calls', () => {
+test('the app that runs in this directory or above is meant, and its developer calls', () => {
 	withApps({ shop, gone: { ...bakery, processId: dead } }, (directory) => {
 		for (const place of [directory, join(directory, 'src/deep')]) {
 			const { url, token } = findTarget({}, { directory: place, environment: {} });

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import {
 	developerTokenOf,
+	directoriesIn,
 	findGone,
 	findRunning,
-	directoriesIn,
 	type RunningProcess,
 	readRunning,
 	shownPath,
@@ -24,12 +24,12 @@ export interface CallTarget {
 	/** Without a slash at the end. */
 	readonly url: string;
 	readonly token: string | undefined;
-	/** Shown when nothing answers at the address. */
+	/** Shown when nothing responds at the address. */
 	readonly advice: string;
 }
 
 /**
- * Finds the app by its address or data folder, or the one that runs here. The developer token is
+ * Finds the app by its address or data directory, or the one that runs here. The developer token is
  * only sent to the process that made it.
  *
  * @throws {UsageError} No app was found, or several.
@@ -66,7 +66,7 @@ export function findTarget(
 
 function runningOn(data: string): RunningProcess {
 	const root = resolve(data);
-	// `flotilla up` gives the gateway a folder in its own.
+	// `flotilla up` gives the gateway a subdirectory.
 	const found = [root, ...directoriesIn(root)].flatMap((directory) => readRunning(directory) ?? []);
 	if (found.length > 0) return onlyOne(found) as RunningProcess;
 	throw new UsageError(
@@ -81,7 +81,7 @@ function onlyOne(candidates: readonly RunningProcess[]): RunningProcess | undefi
 	throw new UsageError(`Several apps are running here. Choose one:\n${list.join('\n')}`);
 }
 
-/** Refuses the default address after an app stopped: another user's app may use it now. */
+/** Rejects the default address after an app stopped: another user's app may use it now. */
 function rejectGone(directory: string): void {
 	const gone = findGone(directory);
 	if (gone === undefined) return;
@@ -94,7 +94,7 @@ function rejectGone(directory: string): void {
 function rejectToken(): never {
 	throw new UsageError(
 		`No app of yours is running here, so FLOTILLA_TOKEN was not sent to ${STANDARD_URL}. ` +
-			`If your app answers there, add --url ${STANDARD_URL}.`,
+			`If your app listens there, add --url ${STANDARD_URL}.`,
 	);
 }
 

@@ -13,7 +13,7 @@ const usedUs = () => process.cpuUsage().user + process.cpuUsage().system;
 const once = () => { for (const end = usedUs() + 20_000; usedUs() < end; ); return {}; };
 export default app('working', [service(Work, { migrations: [] }, () => ({ queries: { once } }))]);`;
 
-test('a load test and the telemetry both tell the cost of a call, and that one SQLite writer is too few', () =>
+test('a load test and the telemetry both report the cost of a call, and that one SQLite writer is too few', () =>
 	inDirectory({ 'app.ts': APP }, async (directory) => {
 		const capacity = (...args: readonly string[]) =>
 			flotilla(directory, 'capacity', '--rate', '500', '--json', ...args);
@@ -39,7 +39,7 @@ test('a load test and the telemetry both tell the cost of a call, and that one S
 			const { code, stdout, stderr } = await capacity(...source);
 			assert.equal(code, 1, stderr);
 			const { groups, bottleneck, memoryMiB }: CapacityPlan = JSON.parse(stdout);
-			// The start of the process counts, too, so this only finds wrong units and missing figures.
+			// The start of the process counts, too, so this only finds wrong units and missing metrics.
 			const cpuMs = groups[0]?.cpuMsPerRequest ?? 0;
 			assert.ok(cpuMs > 5 && cpuMs < 2_000 && memoryMiB > 20 && memoryMiB < 2_000, stdout);
 			assert.equal(bottleneck?.resource, 'one SQLite writer');

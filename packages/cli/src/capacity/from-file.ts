@@ -11,7 +11,7 @@ export function readMeasurement(path: string): Measurement {
 		const hasProcesses =
 			Array.isArray(processes) && processes.length > 0 && processes.every(isUsage);
 		if (!(hasProcesses && Number.isFinite(rate) && rate > 0))
-			throw new Error('figures are missing');
+			throw new Error('metrics are missing');
 		return { rate, processes };
 	} catch (error) {
 		throw new UsageError(

@@ -101,6 +101,6 @@ async function allRows<Row>(
 
 function reject(problem: string): never {
 	throw new UsageError(
-		`${problem}. Name another folder with --data, or a file of \`flotilla load --out\` with --from.`,
+		`${problem}. Name another directory with --data, or a file of \`flotilla load --out\` with --from.`,
 	);
 }

@@ -25,7 +25,7 @@ export function addCompletion(cli: Command): void {
 const EXAMPLES = `
 Examples:
   source <(flotilla completion bash)                                      in ~/.bashrc
-  flotilla completion zsh > ~/.zsh/completions/_flotilla                  a folder of $fpath
+  flotilla completion zsh > ~/.zsh/completions/_flotilla                  a directory of $fpath
   flotilla completion fish > ~/.config/fish/completions/flotilla.fish
 
 The script runs the command flotilla, so the shell must find it by that name: put node_modules/.bin

@@ -22,7 +22,7 @@ interface Access {
 	readonly token: string | undefined;
 }
 
-/** @throws {UsageError} There is no console, it does not answer, or it refuses a request. */
+/** @throws {UsageError} There is no console, it does not respond, or it rejects a request. */
 export async function withConsole(
 	asked: AskedConsole,
 	work: (api: HttpClient<typeof Console>) => Promise<void>,
@@ -59,7 +59,7 @@ function findConsole(data: string | undefined): Access {
 		);
 		if (another !== undefined)
 			throw new UsageError(
-				`Several consoles run on ${root}. Name the data folder of one with --data.`,
+				`Several consoles run on ${root}. Name the data directory of one with --data.`,
 			);
 		if (found !== undefined) return found;
 	}

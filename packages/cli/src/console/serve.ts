@@ -7,9 +7,9 @@ import { warn } from '@flotilla/server/cli';
 import { telemetryDirectory } from '@flotilla/server/project';
 
 interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
-	/** The data folder with the telemetry. */
+	/** The data directory with the telemetry. */
 	readonly data: string;
-	/** The data folders of processes or fleets, as `--data` names them; `undefined` for all that run here. */
+	/** The data directories of processes or fleets, as `--data` names them; `undefined` for all that run here. */
 	readonly processes: readonly (string | undefined)[];
 	/** Whether it also shows the work of the app at `FLOTILLA_ADMIN_ADDRESS`. */
 	readonly hasRemote?: boolean;
@@ -44,7 +44,7 @@ export function openConsoleOf(
 function runningOn(directory: string | undefined): readonly string[] {
 	try {
 		const directories = findOperationsPorts(directory).map(({ data }) => data);
-		// The folders within that of a process belong to its threads.
+		// The directories within that of a process belong to its threads.
 		return directories.filter((data) => !directories.includes(dirname(data)));
 	} catch {
 		// No process of this user runs there now.

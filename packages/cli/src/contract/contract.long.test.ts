@@ -38,7 +38,14 @@ test('the contracts of an app and those of a module give the same text, whatever
 			assert.equal(ofModule.stdout, ofApp.stdout);
 			assert.ok(ofApp.stdout.endsWith('}\n'));
 		}
-		const openapi = await flotilla(directory, 'contract', 'export', 'openapi', '--version', '2.0.0');
+		const openapi = await flotilla(
+			directory,
+			'contract',
+			'export',
+			'openapi',
+			'--version',
+			'2.0.0',
+		);
 		assert.deepEqual(JSON.parse(openapi.stdout).info, { title: 'shop', version: '2.0.0' });
 	});
 });
@@ -65,7 +72,7 @@ test('a file is kept, found to be as it should be however it is formatted, and f
 	});
 });
 
-test('a module without contracts, with two of one name, or a program, is exit code 2 and runs nothing', async () => {
+test('a module without contracts, with two of one name, or that starts an app, is exit code 2 and runs nothing', async () => {
 	const files = {
 		'empty.ts': 'export const one = 1;',
 		'two.ts': `${CONTRACTS}\nexport const Newer = contract('orders', { version: 2 });`,
@@ -84,7 +91,7 @@ test('a module without contracts, with two of one name, or a program, is exit co
 		};
 		await rejected(/exports no contract, service or app/, 'openapi', 'empty.ts');
 		await rejected(/exports two different contracts named orders@1/, 'json-schema', 'twice.ts');
-		await rejected(/starts a program/, 'openapi', 'main.ts');
+		await rejected(/starts an app/, 'openapi', 'main.ts');
 		await rejected(/openapi, json-schema, asyncapi/, 'openapy', 'two.ts');
 		const busy = await flotilla(directory, 'contract', 'export', 'openapi', 'busy.ts');
 		assert.equal(busy.code, 0, 'what the module has begun is not waited for');

@@ -85,6 +85,6 @@ function compare(path: string, document: unknown): number {
 	const pointer = firstDifference(kept, JSON.parse(JSON.stringify(document)));
 	if (pointer === undefined) return exitCodes.ok;
 	const place = pointer === '' ? 'as a whole' : `at ${pointer}`;
-	console.error(`${path} is stale: it differs ${place}. Write it anew with --out ${path}.`);
+	console.error(`${path} is stale: it differs ${place}. Regenerate it with --out ${path}.`);
 	return exitCodes.found;
 }

@@ -11,14 +11,14 @@ export interface FoundContracts {
 	readonly contracts: readonly Contract[];
 	/** The exported services, also those of exported apps. */
 	readonly services: readonly Service[];
-	/** The folder of the project, which holds its lock. */
+	/** The directory of the project, which holds its lock. */
 	readonly directory: string;
 }
 
 /**
  * Returns the contracts that a module exports, also those of exported services and apps.
  *
- * @param path A module, or the folder of an app.
+ * @param path A module, or the directory of an app.
  * @throws {UsageError} There are none, or two different ones have the same name and version.
  */
 export async function findContracts(path: string | undefined): Promise<FoundContracts> {
@@ -66,10 +66,10 @@ async function importModule(module: string): Promise<Readonly<Record<string, unk
 	return exported;
 }
 
-/** Refuses a module that is a program, before the program starts. */
+/** Rejects a module that starts an app, before the app starts. */
 function rejectScript(module: string): void {
 	console.error(
-		`error: ${shownPath(module)} starts a program. Name the module of its app or of its contracts.`,
+		`error: ${shownPath(module)} starts an app. Name the module that exports the app or its contracts.`,
 	);
 	process.exit(exitCodes.unusable);
 }

@@ -20,7 +20,7 @@ export default app('shop', [items]);
 
 const FILES = { 'app.ts': appWith('note: z.string()') };
 
-test('a changed contract is judged against the lock, and locked anew', async () => {
+test('a changed contract is checked against the lock, and locked again', async () => {
 	await inDirectory(FILES, async (directory) => {
 		const run = (...args: readonly string[]) => flotilla(directory, 'contract', ...args);
 		const missing = await run('diff');
@@ -90,7 +90,7 @@ test('a private event of an aggregate changes only with an upcaster', async () =
 	});
 });
 
-test('run refuses an app with a field that its lock lacks, and dev adds the field', async () => {
+test('run rejects an app with a field that its lock lacks, and dev adds the field', async () => {
 	await inDirectory(FILES, async (directory) => {
 		const path = join(directory, 'contracts.lock.json');
 		await flotilla(directory, 'contract', 'lock');
@@ -113,7 +113,7 @@ test('run refuses an app with a field that its lock lacks, and dev adds the fiel
 	});
 });
 
-test('a lock with a merge gone wrong is refused', () => {
+test('a lock with a merge gone wrong is rejected', () => {
 	const lockOf = (fields: readonly (string | null)[]): string =>
 		JSON.stringify({ lock: 1, contracts: { 'items.v1': { fields: { Item: fields } } } });
 	assert.throws(() => parseLock('<<<<<<< HEAD', 'a.json'), /a\.json is no usable lock/);

@@ -38,7 +38,7 @@ export async function lock(
 	const isCurrent = firstDifference(old, JSON.parse(JSON.stringify(now))) === undefined;
 	if (check && !isCurrent) {
 		console.error(
-			`${shownPath(path)} is out of date. Write it anew with \`flotilla contract lock\`.`,
+			`${shownPath(path)} is out of date. Regenerate it with \`flotilla contract lock\`.`,
 		);
 		return exitCodes.found;
 	}

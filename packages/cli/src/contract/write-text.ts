@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UsageError } from '@flotilla/server/cli';
 
-/** Writes a file, and its folder if necessary. */
+/** Writes a file, and its directory if necessary. */
 export function writeText(path: string, text: string): void {
 	try {
 		mkdirSync(dirname(path), { recursive: true });

@@ -13,7 +13,7 @@ export function argumentsOf(
 	{ directory, module }: Pick<Project, 'directory' | 'module'>,
 	config: string | undefined,
 ): readonly string[] {
-	// The folder of a named configuration may be `src`.
+	// The directory of a named configuration may be `src`.
 	const root = config === undefined ? directory : (packageDirectoryOf(directory) ?? directory);
 	const inside = (file: string): string => {
 		const path = relative(root, file).replaceAll(sep, '/');

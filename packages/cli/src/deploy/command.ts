@@ -83,4 +83,4 @@ Examples:
   flotilla deploy systemd --out .
 
 The command only writes files. It contacts no cluster, and writes no secret.
-Exit codes: 0 done, 1 a checked file is out of date, 2 the configuration is refused`;
+Exit codes: 0 done, 1 a checked file is out of date, 2 the configuration is rejected`;

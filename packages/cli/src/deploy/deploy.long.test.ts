@@ -29,7 +29,7 @@ export default {
 	},
 };`;
 
-test('processes that cannot run are refused', () => {
+test('processes that cannot run are rejected', () => {
 	const orders = (more: object) => ({ orders: { serve: ['orders'], ...more } });
 	for (const [change, expected] of [
 		[orders({ serve: ['order'] }), /orders.serve: .* no service 'order'. Did you mean 'orders'/],
@@ -53,7 +53,7 @@ test('processes that cannot run are refused', () => {
 	assert.throws(() => releaseOn('replicated', { app: { instances: [3, 5] } }), /3, 5 or 7/);
 });
 
-test('up and deploy refuse two instances on SQLite with the line of the file, and write nothing', () =>
+test('up and deploy reject two instances on SQLite with the line of the file, and write nothing', () =>
 	inDirectory({ 'flotilla.config.ts': CONFIG }, async (directory) => {
 		for (const args of [['up'], KUBERNETES]) {
 			const { code, stderr } = await flotilla(directory, ...args);

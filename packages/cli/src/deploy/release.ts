@@ -20,7 +20,7 @@ export interface Release {
 	readonly groups: readonly ProcessGroup[];
 	/** The arguments by which a command finds the app, if it is not the usual one. They need no quotes. */
 	readonly arguments: readonly string[];
-	/** The services that other programs run, with their configured addresses. */
+	/** The services that run externally, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
 	/** The addresses and subnets of the proxies in front of the gateway. They need no quotes. */
 	readonly trustedProxies: readonly string[];
@@ -111,7 +111,7 @@ function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, reject
 		reject([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
 }
 
-/** Whether the data folder of a process must outlive it. */
+/** Whether the data directory of a process must outlive it. */
 export function keepsData({ storage }: Release, { databases, crdts }: ProcessGroup): boolean {
 	return crdts || storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
 }
@@ -157,7 +157,7 @@ export function variablesOf(
 		// Telemetry then shows one deploy for each image, instead of one for each process.
 		FLOTILLA_RUN_ID: release.image,
 		FLOTILLA_CPUS: `${group.cpus}`,
-		// Every user may write to the root of some volumes, which a process refuses.
+		// Every user may write to the root of some volumes, which a process rejects.
 		FLOTILLA_DATA: `/data/${release.app}`,
 		FLOTILLA_OPERATIONS: `0.0.0.0:${PORTS.operations}`,
 		...(registryOf(release) && { FLOTILLA_REGISTRY: REGISTRY_FILE }),

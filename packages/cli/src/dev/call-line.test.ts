@@ -47,11 +47,11 @@ test('an input is made that the schema allows, of required fields only', async (
 	);
 });
 
-test('what no example is found for is left out, rather than printed and refused', async () => {
+test('an operation without an example is left out, rather than printed and rejected', async () => {
 	assert.equal(await lineFor({ odd: z.string().regex(/^q{17}$/) }), undefined);
 });
 
-test('a query comes before a command, and what may refuse after what may not', async () => {
+test('a query comes before a command, and operations that may reject come last', async () => {
 	const Id = z.object({ id: z.string() });
 	const Shop = contract('shop', {
 		version: 1,
@@ -67,7 +67,7 @@ test('a query comes before a command, and what may refuse after what may not', a
 	assert.equal(await callLine([Shop], { data, isOpen: false }), 'npx flotilla call shop.go');
 });
 
-test('a data folder that is not found by itself is named', async () => {
+test('a data directory that is not found by itself is named', async () => {
 	const Shop = contract('shop', {
 		version: 1,
 		queries: { all: { http: 'GET /all', auth: 'public' } },

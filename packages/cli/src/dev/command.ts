@@ -26,5 +26,5 @@ Examples:
   flotilla dev examples/shop/app/src/main.ts -- --port 0
 
 While the app listens on loopback only, flotilla call can call every operation: it takes the developer
-token from the data folder.
+token from the data directory.
 Exit codes: 0 stopped by SIGTERM, 2 there is nothing to run, 130 stopped by Ctrl-C`;

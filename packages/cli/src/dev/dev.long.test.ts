@@ -11,12 +11,12 @@ const WAITING = /Waiting for a change/;
 
 const AGAIN = /^hello runs\n$/m;
 
-/** Reads the description of the running process from the data folder. */
+/** Reads the description of the running process from the data directory. */
 function runningIn(directory: string): { readonly processId: number; readonly url: string } {
 	return JSON.parse(readFileSync(join(directory, '.flotilla/hello/running.json'), 'utf8'));
 }
 
-test('a change starts the app anew, at the same port, and a broken file waits for the next change', async () => {
+test('a change restarts the app, at the same port, and a broken file waits for the next change', async () => {
 	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
@@ -71,7 +71,7 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 	});
 });
 
-test('its configuration is watched too, and a setting that is wrong is told', async () => {
+test('its configuration is watched too, and an invalid setting is reported', async () => {
 	const config = (port: string): string => `export default { port: ${port} };`;
 	await inDirectory({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev');
@@ -156,7 +156,7 @@ test('with --json the addresses are an object a start, and log lines stay as the
 	});
 });
 
-test('a program of its own is started anew too, with its arguments', async () => {
+test('a module that calls main() is restarted too, with its arguments', async () => {
 	const script = (word: string): string => `
 		import { createServer } from 'node:net';
 		import { main } from 'flotilla/run';
@@ -174,10 +174,10 @@ test('a program of its own is started anew too, with its arguments', async () =>
 	});
 });
 
-test('what is not there is told at once', async () => {
+test('a missing path is reported at once', async () => {
 	await inDirectory({}, async (directory) => {
 		const { code, stderr } = await ended(start(directory, 'dev', 'nothing.ts'));
 		assert.equal(code, 2);
-		assert.match(stderr, /There is no file or folder nothing\.ts/);
+		assert.match(stderr, /There is no file or directory nothing\.ts/);
 	});
 });

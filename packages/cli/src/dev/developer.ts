@@ -15,9 +15,9 @@ export function isLoopback(address: string): boolean {
 
 /**
  * Accepts the developer token, which has every scope. It stays the same across restarts. Its file
- * is in the data folder, and only its owner can read it.
+ * is in the data directory, and only its owner can read it.
  *
- * @param data The data folder, locked by this process.
+ * @param data The data directory, locked by this process.
  */
 export async function developer(fleet: Fleet, data: string): Promise<Verifier> {
 	const { disk } = fleet.host;

@@ -47,5 +47,5 @@ Examples:
   flotilla drill freeze products products.get '{"sku":"COF-001"}' --rate 200 --for 30s
   flotilla drill restart gateway products.search
 
-The fleet runs by \`flotilla up\` in this folder. FLOTILLA_TOKEN is the bearer token of the calls.
+The fleet runs by \`flotilla up\` in this directory. FLOTILLA_TOKEN is the bearer token of the calls.
 Exit codes: 0 the fleet recovered, 1 it did not, 2 the drill was impossible, 130 stopped by Ctrl-C`;

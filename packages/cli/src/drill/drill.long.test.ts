@@ -75,7 +75,7 @@ const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /
 const Time = contract('time', { version: 1, queries: { now: { http: 'GET /time', auth: 'public' } } });
 export default app('office', [
 	service(Notes, { migrations: [] }, ({ tx }) => ({ commands: { write: () => tx(() => {}) } })),
-	service(Time, () => ({ queries: { now: () => { throw new Error('middleware answers'); } } })),
+	service(Time, () => ({ queries: { now: () => { throw new Error('middleware responds'); } } })),
 ]);
 `;
 

@@ -11,7 +11,7 @@ const RATE = 100;
 const FOR_MS = 10_000;
 const FOR_MAX_MS = 600_000;
 
-/** How long the calls go on before the fault and after it. */
+/** How long the calls run before the fault and after it. */
 const BEFORE_MS = 5_000;
 const AFTER_MS = 10_000;
 
@@ -29,13 +29,13 @@ export interface DrillOptions {
 	readonly rate?: number;
 	/** How long a fault lasts that does not end by itself, in milliseconds. */
 	readonly for?: number;
-	/** The data folder of the fleet, instead of the one that runs here. */
+	/** The data directory of the fleet, instead of the one that runs here. */
 	readonly data?: string;
 	readonly json?: boolean;
 }
 
 /**
- * Calls an operation at a steady rate, breaks a process meanwhile, and prints what the callers noticed.
+ * Calls an operation at a steady rate, injects a fault into a process, and prints what the callers noticed.
  *
  * @returns The exit code.
  * @throws {UsageError} No such process runs here, or the operation fails without a fault, too.

@@ -32,7 +32,7 @@ for (const fault of ['freeze', 'slow', 'full-disk']) {
 	});
 }
 
-test('a second full-disk is refused, because it would restore the limit of the first', async (t) => {
+test('a second full-disk is rejected, because it would restore the limit of the first', async (t) => {
 	const victim = victimOf(t);
 	const first = faults['full-disk']([victim], 1);
 	await assert.rejects(faults['full-disk']([victim], 1), /cannot write already/);

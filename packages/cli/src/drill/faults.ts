@@ -82,7 +82,7 @@ async function stop(
 ): Promise<void> {
 	if (isOwnProcess(processId)) process.kill(processId, 'SIGSTOP');
 	await setTimeout(forMs, undefined, { signal }).catch(() => {});
-	// It may have ended meanwhile.
+	// It may have exited already.
 	if (isOwnProcess(processId)) process.kill(processId, 'SIGCONT');
 }
 
@@ -104,13 +104,13 @@ function finallyRun(...command: readonly string[]): AsyncDisposable {
 	};
 }
 
-/** Reads or sets a limit of a process. With a file size of 0, the kernel refuses each of its writes to a file. */
+/** Reads or sets a limit of a process. With a file size of 0, the kernel rejects each of its writes to a file. */
 function prlimit({ processId }: FleetProcess, ...args: readonly string[]): string {
 	const { error, status, stdout, stderr } = spawnSync('prlimit', [`--pid=${processId}`, ...args], {
 		encoding: 'utf8',
 	});
 	if (status === 0) return stdout.trim();
 	throw new UsageError(
-		`full-disk needs the program prlimit of Linux, which failed: ${error?.message ?? stderr.trim()}.`,
+		`full-disk needs the Linux command prlimit, which failed: ${error?.message ?? stderr.trim()}.`,
 	);
 }

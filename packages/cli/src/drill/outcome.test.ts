@@ -4,7 +4,7 @@ import type { Sample } from '../load/steady-load.ts';
 import { outcomeOf } from './outcome.ts';
 import { picture, verdict } from './picture.ts';
 
-/** Ten requests a second for ten seconds, each answered within 5 ms unless `change` says otherwise. */
+/** Ten requests a second for ten seconds, each completed within 5 ms unless `change` says otherwise. */
 function samplesWith(change: (atMs: number) => Partial<Sample>): readonly Sample[] {
 	return Array.from({ length: 100 }, (_, index) => {
 		const atMs = index * 100;
@@ -34,7 +34,7 @@ test('a fleet has recovered when its last failed or slow request is over', () =>
 	assert.match(picture(samples, times.beganMs), /^ {3}0 s {2}█{40} 700 ms, 1 failed$/m);
 });
 
-test('a request that was under way when the fault began is part of it', () => {
+test('a request that was in flight when the fault began is part of it', () => {
 	const samples = samplesWith((atMs) => (atMs === 2_900 ? { failure: 'ECONNRESET' } : {}));
 	const { phases, recoveredMs } = outcomeOf(samples, { ...times, beganMs: 2_901 });
 	assert.equal(recoveredMs, 4);

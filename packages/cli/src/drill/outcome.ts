@@ -18,7 +18,7 @@ export interface FaultTimes {
 }
 
 /**
- * The requests of a part of the drill. Those that were under way when the fault began are part of
+ * The requests of a part of the drill. Those that were in flight when the fault began are part of
  * `during`.
  */
 export interface Phase extends Summary {

@@ -27,7 +27,8 @@ export function buildImage(path: string | undefined, { tag, base, json }: ImageO
 	}
 	// Docker may be installed while its engine does not run.
 	const builder = BUILDERS.find(
-		(name) => spawnSync(name, ['info'], { stdio: 'ignore', timeout: RESPONSE_TIMEOUT_MS }).status === 0,
+		(name) =>
+			spawnSync(name, ['info'], { stdio: 'ignore', timeout: RESPONSE_TIMEOUT_MS }).status === 0,
 	);
 	if (builder === undefined) {
 		throw new UsageError(

@@ -4,7 +4,7 @@ import { describedOperation, readInput } from '../call/call.ts';
 import { type CallRequest, requestOf } from '../call/request.ts';
 import { findTarget, type TargetArguments } from '../call/target.ts';
 
-/** A call without a response fails after this time, which also bounds the calls under way. */
+/** A call without a response fails after this time, which also bounds the calls in flight. */
 const TIMEOUT_MS = 10_000;
 
 /** Prepares calls of an operation. Each resolves with the reason why it failed, if it did. */
@@ -22,7 +22,7 @@ export async function callerOf(
 		(error: Error) => {
 			if (error instanceof UsageError) throw error;
 			throw new UsageError(
-				`Nothing answers at ${target.url} (${reasonOf(error)}). ${target.advice}`,
+				`Nothing responds at ${target.url} (${reasonOf(error)}). ${target.advice}`,
 			);
 		},
 	);

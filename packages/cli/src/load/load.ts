@@ -79,7 +79,10 @@ export async function load(
 	if (out === undefined) return code;
 	if (code === exitCodes.ok)
 		writeText(out, `${JSON.stringify({ format: 1, operation, rate, processes }, null, '\t')}\n`);
-	else console.error(`${out} was not written: only a whole test without failures tells the cost.`);
+	else
+		console.error(
+			`${out} was not written: only a complete test without failures measures the cost.`,
+		);
 	return code;
 }
 

@@ -15,14 +15,14 @@ export interface Load {
 	readonly send: () => Promise<string | undefined>;
 	/** Requests a second. */
 	readonly rate: number;
-	/** Ends the load. Requests under way are still awaited. */
+	/** Ends the load. Requests in flight are still awaited. */
 	readonly signal: AbortSignal;
 	/** Called when a request has ended. */
 	readonly onSample?: (sample: Sample) => void;
 }
 
 /**
- * Sends requests at a steady rate, whether or not earlier ones have been answered, as independent
+ * Sends requests at a steady rate, whether or not earlier ones have completed, as independent
  * callers do. A load that waits for responses would send little during a stall, and so hide it
  * (coordinated omission).
  */

@@ -1,6 +1,6 @@
 import type { Sample } from './steady-load.ts';
 
-/** Some requests in figures. Latencies are those of successful requests. */
+/** Statistics of a set of requests. Latencies are those of successful requests. */
 export interface Summary {
 	readonly requests: number;
 	readonly failed: number;

@@ -9,7 +9,7 @@ export interface Usage {
 	readonly cores: number;
 	/** The shares of time that its event loops were busy, added up. */
 	readonly busy: number;
-	/** The transactions and reads under way. On a server, each has a connection. */
+	/** The transactions and reads in progress. On a server, each has a connection. */
 	readonly transactions: number;
 	readonly memoryMiB: number;
 }
@@ -17,7 +17,7 @@ export interface Usage {
 /**
  * Begins to measure the processes that run here.
  *
- * @returns A function that ends the measurement. It throws a `UsageError` if processes came or went meanwhile.
+ * @returns A function that ends the measurement. It throws a `UsageError` if processes started or stopped during it.
  */
 export async function measureProcesses(
 	data: string | undefined,
@@ -46,7 +46,7 @@ export async function measureProcesses(
 }
 
 async function countersOf(data: string | undefined) {
-	// Workers have their folders in that of their process.
+	// The directories of workers are inside that of their process.
 	const found = findOperationsPorts(data).flatMap((port) => findOperationsPorts(port.data));
 	const threads = await Promise.all(
 		new Map(found.map((port) => [port.url, port])).values().map(ask),

@@ -86,7 +86,7 @@ describe('three processes stay consistent while their leader is cut off', {
 	}
 });
 
-test('bad lines and requests are refused, and the node goes on', async () => {
+test('bad lines and requests are rejected, and the node keeps running', async () => {
 	const child = start('.', 'maelstrom', 'broadcast');
 	const bodies = [
 		{ type: 'read' },

@@ -11,7 +11,7 @@ export interface Packet {
 	readonly body: Body;
 }
 
-/** Each of these tells the client that its request had no effect. */
+/** Each of these means that the client's request had no effect. */
 const CODES = {
 	'not-supported': 10,
 	'temporarily-unavailable': 11,

@@ -18,7 +18,9 @@ export async function serve(workload: WorkloadName, protocol: 'raft' | 'paxos'):
 				node = new MaelstromNode({ ...options, self: packet.dest, founders });
 				send(replyTo(packet, { type: 'init_ok' }));
 			} catch (error) {
-				send(replyTo(packet, { ...rejection('malformed-request'), text: (error as Error).message }));
+				send(
+					replyTo(packet, { ...rejection('malformed-request'), text: (error as Error).message }),
+				);
 			}
 		} else if ('msg_id' in packet.body) send(replyTo(packet, rejection('temporarily-unavailable')));
 	}

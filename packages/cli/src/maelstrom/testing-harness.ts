@@ -44,7 +44,7 @@ export class Harness implements AsyncDisposable {
 			await all(async (node) => {
 				while (Math.min(...results.values()) < RESPONSES_PER_NODE) {
 					const hasResponse = await this.#call(node, requestOf(this.#lastId));
-					assert.ok(!hasResponse || node !== this.#isolated, 'A minority has answered.');
+					assert.ok(!hasResponse || node !== this.#isolated, 'A minority has responded.');
 					if (hasResponse) results.set(node, (results.get(node) ?? 0) + 1);
 					else await once(this.#events, 'traffic');
 				}

@@ -31,7 +31,7 @@ type Options = {
 	readonly json?: boolean;
 };
 
-/** Enough to copy large databases. A second call goes on. */
+/** Enough to copy large databases. A second call resumes. */
 const REPLACE_MS = 600_000;
 
 export async function list(options: Options): Promise<number> {
@@ -122,13 +122,13 @@ async function accessOf(options: Options): Promise<GroupAccess> {
 	if ((mesh ?? options.data) !== undefined) {
 		if (data === undefined)
 			throw new UsageError(
-				'In a mesh, run this on the machine of a member, and name its folder with --data.',
+				'In a mesh, run this on the machine of a member, and name its directory with --data.',
 			);
 		return { ...access, mesh: await (await import('@flotilla/mesh')).storedIdentity(data) };
 	}
 	if (fleetToken !== undefined) return { ...access, token: fleetToken };
 	if (app === undefined)
-		throw new UsageError('Set FLOTILLA_FLEET_TOKEN, or run this in the folder of the app.');
+		throw new UsageError('Set FLOTILLA_FLEET_TOKEN, or run this in the directory of the app.');
 	const { name } = typeof app === 'string' ? await findContracts(app) : app;
 	return { ...access, token: (await withToken({}, access.host, name))?.token };
 }

@@ -12,7 +12,7 @@ const APP = [
 	'the module or directory with the contracts (default: the app in this directory)',
 ] as const;
 
-/** `flotilla mesh`: the control plane, its operators, and programs in other languages. */
+/** `flotilla mesh`: the control plane, its operators, and services in other languages. */
 export function addMesh(cli: Command): void {
 	const parent = cli
 		.command('mesh')

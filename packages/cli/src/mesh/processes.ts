@@ -26,12 +26,12 @@ interface ProxyOptions extends Options {
 	readonly port: string;
 }
 
-/** Starts an agent, and prints the variables for its program. */
+/** Starts an agent, and prints the variables for its process. */
 export async function join(service: string, options: JoinOptions): Promise<void> {
 	const joining = joiningOf(service, options);
 	if (!options.foreground) {
 		const line = await startDetached(joining.directory).catch((error: unknown) => {
-			// `eval "$(…)" && program` would take an empty output for success.
+			// `eval "$(…)" && command` would take an empty output for success.
 			if (!options.json) console.log('false');
 			throw error;
 		});
@@ -61,7 +61,7 @@ async function startDetached(directory: string): Promise<string> {
 	const path = `${directory}/agent.log`;
 	await using log = await open(path, 'a', 0o600);
 	const { size } = await log.stat();
-	// A program that npm has started stops with npm.
+	// A process that npm has started stops with npm.
 	const env = Object.fromEntries(
 		Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')),
 	);

@@ -41,7 +41,7 @@ for (const [engine, args, skip] of [
 				await migrate(0, '--check');
 				assert.ok(!existsSync(join(directory, 'data')));
 				assert.match(await migrate(0), /^b +step-0$/m);
-				assert.match(await migrate(1, 'broken.ts'), /'step-1' of 'b' was refused/);
+				assert.match(await migrate(1, 'broken.ts'), /'step-1' of 'b' was rejected/);
 				const pending = 'a  step-1\nb  step-1  older versions do not start after it\n2 migrations';
 				assert.equal(await migrate(0, 'new.ts', '--check'), `${pending} would run.\n`);
 				assert.equal(await migrate(0, 'new.ts'), `${pending} ran.\n`);

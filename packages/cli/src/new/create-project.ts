@@ -25,7 +25,7 @@ export interface NewProject extends ProjectDirectory {
 /**
  * Creates a project. Checks everything before it writes anything.
  *
- * @throws {UsageError} The name or the folder cannot be used, or `npm install` failed. In the last
+ * @throws {UsageError} The name or the directory cannot be used, or `npm install` failed. In the last
  *   case the project is complete except for its packages.
  */
 export async function createProject(path: string, options: ProjectOptions): Promise<NewProject> {

@@ -18,7 +18,7 @@ interface Installed {
  * Returns the tarballs from which the given packages and their platform dependencies were
  * installed, by name; `undefined` if one of them came from a registry.
  *
- * @param modules The `node_modules` folder with the packages.
+ * @param modules The `node_modules` directory with the packages.
  */
 export function installedTarballs(
 	names: readonly string[],

@@ -3,7 +3,7 @@ import { delimiter } from 'node:path';
 
 const OLDEST_NODE = 24;
 
-/** The folders with commands of a project, which npm adds to the front of PATH. */
+/** The directories with commands of a project, which npm adds to the front of PATH. */
 const OF_A_PROJECT = /[\\/]node_modules[\\/]/;
 
 /** Variables that npm sets for the scripts of the current project. */

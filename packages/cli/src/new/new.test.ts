@@ -21,7 +21,7 @@ async function inEmptyDirectory(use: (directory: string) => Promise<void> | void
 	}
 }
 
-test('a folder that can be no app is refused before anything is packed or written', async () => {
+test('a directory that cannot hold an app is rejected before anything is packed or written', async () => {
 	await inEmptyDirectory(async (directory) => {
 		mkdirSync(join(directory, 'full'));
 		writeFileSync(join(directory, 'full/notes.txt'), 'mine');
@@ -44,7 +44,7 @@ test('a folder that can be no app is refused before anything is packed or writte
 	});
 });
 
-test('a folder that is empty, or has nothing but its repository, is taken', async () => {
+test('a directory that is empty, or has nothing but its repository, is taken', async () => {
 	await inEmptyDirectory((directory) => {
 		mkdirSync(join(directory, 'mine/.git'), { recursive: true });
 		assert.deepEqual(findProjectDirectory(join(directory, 'mine')), {

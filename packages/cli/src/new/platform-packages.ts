@@ -11,7 +11,7 @@ export interface PlatformPackages {
 	/** By name: a version in the registry, or a `file:` path relative to the project. */
 	readonly wanted: Readonly<Record<string, string>>;
 	/**
-	 * Absolute paths of tarballs to copy into the project's `vendor` folder. They include the one for
+	 * Absolute paths of tarballs to copy into the project's `vendor` directory. They include the one for
 	 * PostgreSQL, because the project may need it later and no registry has it.
 	 */
 	readonly tarballs: readonly string[];
@@ -57,7 +57,7 @@ function ofThisVersion(names: readonly string[]): PlatformPackages {
 	return { wanted: Object.fromEntries(names.map((name) => [name, version])), tarballs: [] };
 }
 
-/** The tarball for PostgreSQL in the folder of those that this command was installed from. */
+/** The tarball for PostgreSQL in the directory of those that this command was installed from. */
 function besides(installed: ReadonlyMap<string, string>): string | undefined {
 	const known = installed.get(POSTGRES);
 	if (known !== undefined) return known;

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { UsageError } from '@flotilla/server/cli';
 import { dependencyNames } from './manifest.ts';
 
-/** The folder of a new project, and its name. */
+/** The directory of a new project, and its name. */
 export interface ProjectDirectory {
 	/** Absolute. */
 	readonly directory: string;
@@ -17,23 +17,23 @@ const NAME = /^[a-z][a-z0-9-]{0,39}$/;
 const MAY_BE_THERE = new Set(['.git']);
 
 /**
- * Checks that a project can be created in a folder. Changes nothing.
+ * Checks that a project can be created in a directory. Changes nothing.
  *
- * @throws {UsageError} The folder is not empty, or its name is not valid for an app.
+ * @throws {UsageError} The directory is not empty, or its name is not valid for an app.
  */
 export function findProjectDirectory(path: string): ProjectDirectory {
 	if (path.trim() === '')
-		throw new UsageError('The name of the folder is missing. Example: flotilla new my-app');
+		throw new UsageError('The name of the directory is missing. Example: flotilla new my-app');
 	const directory = resolve(path);
 	const name = basename(directory);
 	if (!NAME.test(name)) {
 		const like = likelyName(name);
 		throw new UsageError(
-			`The folder's name becomes that of the app, and '${name}' cannot be one: 1 to 40 of a-z, 0-9 and -, ` +
+			`The directory's name becomes that of the app, and '${name}' cannot be one: 1 to 40 of a-z, 0-9 and -, ` +
 				`starting with a letter.${like === undefined ? '' : ` Take ${like}, for example.`}`,
 		);
 	}
-	// npm refuses to install a package into a project of the same name.
+	// npm does not install a package into a project of the same name.
 	if (dependencyNames.includes(name)) {
 		throw new UsageError(
 			`An app cannot be called ${name}: it depends on the package of that name.`,
@@ -42,7 +42,7 @@ export function findProjectDirectory(path: string): ProjectDirectory {
 	const [first] = entriesOf(directory, path).filter((entry) => !MAY_BE_THERE.has(entry));
 	if (first === undefined) return { directory, name };
 	throw new UsageError(
-		`${path} is not empty: there is ${first}. Nothing was written. Choose a folder that does not exist yet.`,
+		`${path} is not empty: there is ${first}. Nothing was written. Choose a directory that does not exist yet.`,
 	);
 }
 

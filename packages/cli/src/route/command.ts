@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** `flotilla route`: prints the way of a request through the gateway. */
+/** `flotilla route`: prints the path of a request through the gateway. */
 export function addRoute(cli: Command): void {
 	cli
 		.command('route')

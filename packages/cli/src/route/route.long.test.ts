@@ -29,7 +29,7 @@ export default {
 `,
 };
 
-test('a command tells the route, credentials, rates and target of a request', async () => {
+test('a command shows the route, credentials, rate limits and target of a request', async () => {
 	await inDirectory(FILES, async (directory) => {
 		const run = (...args: readonly string[]) => flotilla(directory, 'route', ...args);
 		const operation = await run('get', '/v1/orders/1?a=b');

@@ -9,7 +9,7 @@ interface Asked {
 	readonly path: string;
 }
 
-/** Prints the way of a request through the gateway of an app. Returns the exit code. */
+/** Prints the path of a request through the gateway of an app. Returns the exit code. */
 export async function printRoute(
 	request: Asked,
 	app: string | undefined,

@@ -23,7 +23,7 @@ async function listening(server: Pick<Server, 'listen' | 'address' | 'once'>): P
 	return (server.address() as { readonly port: number }).port;
 }
 
-test('run serves an app, and SIGTERM lets a call under way end', async () => {
+test('run serves an app, and SIGTERM lets a call in flight finish', async () => {
 	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		const inFlight = Promise.withResolvers<() => void>();
 		const gate = createServer((_, response) => inFlight.resolve(() => response.end()));
@@ -50,7 +50,7 @@ test('run serves an app, and SIGTERM lets a call under way end', async () => {
 	});
 });
 
-test('an app goes on when the reader of its standard output has gone', async () => {
+test('an app keeps running when the reader of its standard output has gone', async () => {
 	const printing = GREETER.replace('hold: async () => {', `$& console.log('held');`);
 	await inDirectory({ 'app.ts': printing }, async (directory) => {
 		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
@@ -61,7 +61,7 @@ test('an app goes on when the reader of its standard output has gone', async () 
 	});
 });
 
-test('run --json tells the addresses as one object', async () => {
+test('run --json prints the addresses as one object', async () => {
 	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		const at = ['--port', '0', '--operations', '127.0.0.2:0'];
 		await using app = new RunningCommand({ directory }, 'run', ...at, '--json');
@@ -137,7 +137,10 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 			await run('--port', '0', '--database', 'postgres://ann:secret@db:99999/x'),
 			/^FLOTILLA_CONFIGURATION: The url of a PostgreSQL server has an invalid host or port/,
 		);
-		rejected(await run('--serve', 'greetr'), /^FLOTILLA_CONFIGURATION: .* Did you mean 'greeter'\?/);
+		rejected(
+			await run('--serve', 'greetr'),
+			/^FLOTILLA_CONFIGURATION: .* Did you mean 'greeter'\?/,
+		);
 		rejected(
 			await run('--serve', 'greeter'),
 			/^FLOTILLA_CONFIGURATION: This process would not find the others/,
@@ -146,7 +149,7 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 		const unreachable = await run('--port', '0', '--data', 'data', '--database', closed);
 		rejected(unreachable, /^FLOTILLA_DATABASE_UNAVAILABLE: /);
 		assert.ok(!unreachable.stderr.includes('secret'));
-		rejected(await run('nothing.ts'), /^error: There is no file or folder nothing\.ts/, 2);
+		rejected(await run('nothing.ts'), /^error: There is no file or directory nothing\.ts/, 2);
 		rejected(await run('--config', 'nothing.ts'), /^error: There is no configuration nothing/, 2);
 		rejected(
 			await run('app.ts', '--config', 'nothing.ts'),
@@ -169,7 +172,7 @@ test('the file may set every option of PostgreSQL', async () => {
 	});
 });
 
-test('a configuration that is wrong is told with its file, all of it at once', async () => {
+test('all errors of a configuration are reported at once, with its file', async () => {
 	const files = {
 		'app.ts': GREETER,
 		'flotilla.config.ts':
@@ -222,7 +225,7 @@ test('a verifier that is none keeps an app from starting, and leaves nothing beh
 	});
 });
 
-test('what is no app is told, with what to write', async () => {
+test('a module without an app is reported, with what to write', async () => {
 	const files = {
 		'busy.ts': 'setInterval(() => {}, 1_000);',
 		'named.ts': `${GREETER.replace('export default', 'export const hello =')}`,
@@ -237,14 +240,18 @@ test('what is no app is told, with what to write', async () => {
 			/^error: .* exports no app by default.*`export default hello;`/,
 			2,
 		);
-		rejected(await run('busy.ts'), /^error: .* exports no app by default, and starts no/, 2);
-		rejected(await run('main.ts', '--port', '0'), /^error: .* starts a program.* --port/, 2);
+		rejected(
+			await run('busy.ts'),
+			/^error: .* exports no app by default, and does not call main/,
+			2,
+		);
+		rejected(await run('main.ts', '--port', '0'), /^error: .* starts the app itself.* --port/, 2);
 		const ran = await run('main.ts');
 		assert.deepEqual(ran, { code: 0, stdout: 'ran\n', stderr: '' });
 	});
 });
 
-test('a program of its own gets the arguments behind --, and nothing else does', async () => {
+test('a module that calls main() gets the arguments after --, and nothing else does', async () => {
 	const script = `
 		import { main } from 'flotilla/run';
 		await main(async (process) => { process.print(process.arguments.join('|')); return undefined; });`;
@@ -297,17 +304,20 @@ test('a configuration or an app that others may write runs only when it is named
 	});
 });
 
-test('a policy that others may write is not run, and up keeps no registry in their folder', () =>
-	inDirectory({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (directory) => {
-		chmodSync(join(directory, 'mesh.ts'), 0o666);
-		chmodSync(join(directory, 'shared'), 0o777);
-		const commands = [
-			'mesh export istio',
-			'deploy kubernetes --image shop:1 --out k8s',
-			'up --port 0 --data shared',
-		];
-		for (const one of await Promise.all(
-			commands.map((line) => flotilla(directory, ...line.split(' '))),
-		))
-			rejected(one, /belongs to another user, or others may write to it/, 2);
-	}));
+test('a policy that others may write is not run, and up keeps no registry in their directory', () =>
+	inDirectory(
+		{ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' },
+		async (directory) => {
+			chmodSync(join(directory, 'mesh.ts'), 0o666);
+			chmodSync(join(directory, 'shared'), 0o777);
+			const commands = [
+				'mesh export istio',
+				'deploy kubernetes --image shop:1 --out k8s',
+				'up --port 0 --data shared',
+			];
+			for (const one of await Promise.all(
+				commands.map((line) => flotilla(directory, ...line.split(' '))),
+			))
+				rejected(one, /belongs to another user, or others may write to it/, 2);
+		},
+	));

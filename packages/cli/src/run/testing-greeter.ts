@@ -1,5 +1,5 @@
 /**
- * The source of a small app. `greet` requires a user and refuses Bob, `hold` waits for a response
+ * The source of a small app. `greet` requires a user and rejects Bob, `hold` waits for a response
  * from the address in the variable GATE, `count` is a stream that ends, `tick` is one that does
  * not.
  */

@@ -21,7 +21,7 @@ const SEARCHES = [
 		name: 'pbft',
 		seeds: 100,
 		eventsMin: 500_000,
-		expected: ['answers', 'view changes', 'stable checkpoints', 'falsified messages'],
+		expected: ['responses', 'view changes', 'stable checkpoints', 'falsified messages'],
 	},
 ];
 

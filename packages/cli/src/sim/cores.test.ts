@@ -10,7 +10,7 @@ test('a run of cores is printed as a trace, or as JSON', async () => {
 	assert.deepEqual(Object.keys(JSON.parse(json.stdout)), ['seed', 'events', 'counts', 'traceHash']);
 });
 
-test('options that do not fit a run of cores are refused', async () => {
+test('options that do not fit a run of cores are rejected', async () => {
 	const typed = { save: false, svg: true };
 	await assert.rejects(runSim('.', typed), /add --cores/);
 	await assert.rejects(runSim('shop', { ...typed, cores: 'raft' }), /leave out shop/);

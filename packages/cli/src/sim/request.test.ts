@@ -8,7 +8,7 @@ import { inDirectory, simulationOf } from './testing-command.ts';
 
 const plain: SimArguments = { save: true };
 
-/** Makes a folder with a simulation and a saved finding. */
+/** Makes a directory with a simulation and a saved finding. */
 function withFinding(use: (directory: string, finding: string) => void): Promise<void> {
 	return inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
 		mkdirSync(join(directory, 'regressions'));
@@ -19,10 +19,10 @@ function withFinding(use: (directory: string, finding: string) => void): Promise
 	});
 }
 
-test('a folder stands for the simulations below it, 20 seeds of each, earlier findings first', async () => {
+test('a directory stands for the simulations below it, 20 seeds of each, earlier findings first', async () => {
 	await withFinding((directory) => {
 		mkdirSync(join(directory, 'node_modules'));
-		writeFileSync(join(directory, 'node_modules/foreign.sim.ts'), '');
+		writeFileSync(join(directory, 'node_modules/external.sim.ts'), '');
 		const { batch, shows, saves } = requestOf(directory, plain);
 		assert.deepEqual(batch.files, [pathToFileURL(join(directory, 'counter.sim.ts')).href]);
 		assert.deepEqual([batch.seeds.length, batch.seeds[0], batch.regressions], [20, 1, true]);
@@ -52,7 +52,7 @@ test('a saved finding is run as it was found, and nothing about it can be change
 	});
 });
 
-test('what does not go together, or is not there, is refused in words', async () => {
+test('conflicting options and missing paths are rejected with a message', async () => {
 	await withFinding((directory, finding) => {
 		mkdirSync(join(directory, 'nothing'));
 		const rejected = (path: string, typed: Partial<SimArguments>, says: RegExp): void => {
@@ -61,8 +61,12 @@ test('what does not go together, or is not there, is refused in words', async ()
 				message: says,
 			});
 		};
-		rejected(join(directory, 'missing'), {}, /There is no file or folder/);
-		rejected(join(directory, 'nothing'), {}, /no \*\.sim\.ts below[\s\S]*export default simulation\(/);
+		rejected(join(directory, 'missing'), {}, /There is no file or directory/);
+		rejected(
+			join(directory, 'nothing'),
+			{},
+			/no \*\.sim\.ts below[\s\S]*export default simulation\(/,
+		);
 		rejected(directory, { faults: ['network.lost'] }, /no fault 'network\.lost'.*network\.loss/);
 		rejected(directory, { trace: true, seeds: 2 }, /--trace prints a single run/);
 		writeFileSync(finding, '{');

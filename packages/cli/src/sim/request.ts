@@ -114,13 +114,13 @@ function runOptionsOf(
 
 function rolloutOf(paths: readonly string[]): { readonly old: string; readonly new: string } {
 	const [old, now, third] = paths.map((path) => {
-		if (!existsSync(path)) throw new UsageError(`There is no file or folder ${path}.`);
+		if (!existsSync(path)) throw new UsageError(`There is no file or directory ${path}.`);
 		return pathToFileURL(realpathSync(path)).href + (statSync(path).isDirectory() ? '/' : '');
 	});
 	if (old === now)
 		throw new UsageError('OLD and NEW of --rollout are the same. Name two versions.');
 	if (old && now && !third && old.endsWith('/') === now.endsWith('/')) return { old, new: now };
-	throw new UsageError('--rollout takes OLD and NEW: two modules or two folders.');
+	throw new UsageError('--rollout takes OLD and NEW: two modules or two directories.');
 }
 
 function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] {
@@ -133,7 +133,7 @@ function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] 
 	}
 }
 
-/** Refuses options beside a saved finding, which already fixes the seed and its faults. */
+/** Rejects options beside a saved finding, which already fixes the seed and its faults. */
 function rejectBesideRegression(typed: SimArguments): void {
 	const { seed, seeds, random, simulation, faults, for: forMs, rollout } = typed;
 	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout };

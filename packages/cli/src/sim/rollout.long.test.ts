@@ -58,7 +58,7 @@ test('a version that cannot be rolled back is found by the first seed', () =>
 		assert.match(stdout, /both versions can start[\s\S]*--rollout old\/app.ts app.ts/);
 		assert.match(
 			(await flotilla(directory, 'sim', '--rollout', 'old', 'app.ts')).stderr,
-			/two modules or two folders/,
+			/two modules or two directories/,
 		);
 	}));
 

@@ -11,7 +11,7 @@ import {
 } from '@flotilla/simulator';
 import type { SimRequest } from './request.ts';
 
-/** The files of a finding, with paths relative to the current folder. */
+/** The files of a finding, with paths relative to the current directory. */
 export interface SavedFinding {
 	/** The regression, which later runs replay first. */
 	readonly regression: string;

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { type Ended, ended, flotilla, inDirectory, simulationOf, start } from './testing-command.ts';
+import {
+	type Ended,
+	ended,
+	flotilla,
+	inDirectory,
+	simulationOf,
+	start,
+} from './testing-command.ts';
 
 type Line = Readonly<Record<string, unknown>>;
 
@@ -36,11 +43,20 @@ function undocumented(words: string, line: Line | undefined): readonly string[] 
 const hashes = ({ runs }: { readonly runs: readonly Line[] }) =>
 	Object.fromEntries(runs.map(({ seed, traceHash }) => [seed, traceHash]));
 
-test('the same seeds have the same traces in two processes, from another folder, with one worker or two', async () => {
+test('the same seeds have the same traces in two processes, from another directory, with one worker or two', async () => {
 	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
 		const [one, two] = await Promise.all([
 			flotilla(directory, 'sim', '--seeds', '4', '--jobs', '1', '--json'),
-			flotilla(dirname(directory), 'sim', basename(directory), '--seeds', '4', '--jobs', '2', '--json'),
+			flotilla(
+				dirname(directory),
+				'sim',
+				basename(directory),
+				'--seeds',
+				'4',
+				'--jobs',
+				'2',
+				'--json',
+			),
 		]);
 		assert.equal(one.code, 0);
 		const [left, right] = [read(one), read(two)];
@@ -54,7 +70,7 @@ test('the same seeds have the same traces in two processes, from another folder,
 	});
 });
 
-test('a random seed is told, and gives the same run again', async () => {
+test('a random seed is printed, and gives the same run again', async () => {
 	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
 		const random = read(await flotilla(directory, 'sim', '--random', '--seeds', '1', '--json'));
 		const { firstSeed, lastSeed } = random.summary;
@@ -92,7 +108,9 @@ test('a finding is shrunk, saved and drawn, and replayed first from then on', as
 		const { seed, only } = JSON.parse(readFileSync(join(directory, 'regressions', saved), 'utf8'));
 		assert.deepEqual(only, []);
 		for (const kind of ['svg', 'mmd']) {
-			assert.ok(existsSync(join(directory, `.flotilla/findings/${basename(saved, '.json')}.${kind}`)));
+			assert.ok(
+				existsSync(join(directory, `.flotilla/findings/${basename(saved, '.json')}.${kind}`)),
+			);
 		}
 		const path = `regressions/${saved}`;
 		const [second, replayed] = await Promise.all([
@@ -151,7 +169,7 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	};
 	await inDirectory(files, async (directory) => {
 		const rejections: readonly (readonly [path: string, says: RegExp])[] = [
-			['missing', /^error: There is no file or folder missing\.\n$/],
+			['missing', /^error: There is no file or directory missing\.\n$/],
 			['throws.ts', /throws\.ts cannot be run: Error: no luck/],
 			['empty.ts', /exports no simulation[\s\S]*export default simulation\(/],
 		];

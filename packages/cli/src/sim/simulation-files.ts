@@ -16,7 +16,7 @@ export interface FoundSimulations {
 }
 
 /**
- * Finds the simulations to run: all `*.sim.ts` below a folder, one file, or that of a saved
+ * Finds the simulations to run: all `*.sim.ts` below a directory, one file, or that of a saved
  * finding.
  *
  * @throws {UsageError} The path names no simulation.
@@ -50,7 +50,7 @@ function isDirectory(whole: string, path: string): boolean {
 	try {
 		return statSync(whole).isDirectory();
 	} catch {
-		throw new UsageError(`There is no file or folder ${path}.`);
+		throw new UsageError(`There is no file or directory ${path}.`);
 	}
 }
 
@@ -64,7 +64,7 @@ function* simulationsBelow(directory: string): Generator<string> {
 	}
 }
 
-/** Finds the simulation of a saved finding, one folder above its `regressions/`. */
+/** Finds the simulation of a saved finding, one directory above its `regressions/`. */
 function simulationsOfRegression(path: string): FoundSimulations {
 	let regression: Regression;
 	try {

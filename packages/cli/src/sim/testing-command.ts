@@ -19,7 +19,7 @@ export interface StartOptions {
 	readonly detached?: boolean;
 }
 
-/** Starts the real command in a process of its own. */
+/** Starts the real command in a separate process. */
 export function start(cwd: string, ...args: readonly string[]): ChildProcess {
 	return startWith({ cwd }, ...args);
 }
@@ -81,7 +81,7 @@ export default simulation('${name}', import.meta.resolve('./app.ts'), { instance
 `;
 }
 
-/** Makes a folder with a small app and the given files. */
+/** Makes a directory with a small app and the given files. */
 export async function inDirectory(
 	files: Readonly<Record<string, string>>,
 	use: (directory: string) => Promise<void>,

@@ -9,11 +9,11 @@ import { PROCESSES } from './testing-processes.ts';
 
 const options = { skip: !CAN_SHARE_PORTS && 'only Linux shares a port', timeout: 120_000 };
 
-/** Answers with ten times the id of the process, plus that of the thread. */
+/** Returns ten times the id of the process, plus that of the thread. */
 const THREADS = `import { threadId } from 'node:worker_threads';
 ${PROCESSES.replace('process.pid', 'process.pid * 10 + threadId')}`;
 
-/** Calls over new connections until two threads have answered. @returns The number of their processes. */
+/** Calls over new connections until two threads have responded. @returns The number of their processes. */
 async function processesOfTwoThreads(url: string): Promise<number> {
 	const seen = new Set<number>();
 	while (seen.size < 2) {
@@ -63,7 +63,7 @@ test('a worker that ends takes its process along', options, () =>
 	),
 );
 
-test('two workers on SQLite are refused', options, () =>
+test('two workers on SQLite are rejected', options, () =>
 	inDirectory({}, async (directory) => {
 		const { stderr } = await flotilla(directory, 'run', '--port', '0', '--cpus', '2');
 		assert.match(stderr, /2 instances of counter .* PostgreSQL .* replicated databases/);

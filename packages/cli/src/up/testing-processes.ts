@@ -1,4 +1,4 @@
-/** An app whose answers name the process that gave them, and that can be crashed. */
+/** An app whose responses name the process that gave them, and that can be crashed. */
 export const PROCESSES = `
 import { app, contract, service } from 'flotilla';
 import { z } from 'zod';

@@ -7,7 +7,7 @@ import { PROCESSES } from './testing-processes.ts';
 const database = process.env.FLOTILLA_POSTGRES_URL;
 const skip = database === undefined && 'FLOTILLA_POSTGRES_URL is not set';
 
-/** The same app beside a service of another program, which only the configured registry lists. */
+/** The same app beside an external service, which only the configured registry lists. */
 const BESIDE = {
 	'app.ts': PROCESSES.replace('\n]);', "\n], { external: [contract('words', { version: 1 })] });"),
 	'flotilla.config.ts': `
@@ -17,7 +17,7 @@ const BESIDE = {
 
 for (const [how, files] of [
 	['only knows the database server', { 'app.ts': PROCESSES }],
-	['has a registry for services of other programs', BESIDE],
+	['has a registry for external services', BESIDE],
 ] as const) {
 	test(`a process that ${how} joins the fleet`, { skip }, () => joins(files));
 }

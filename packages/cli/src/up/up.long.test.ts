@@ -67,7 +67,7 @@ async function callersKnow(service: string, directory: string): Promise<void> {
 	}
 }
 
-/** An app that leaves its only service to another program, whose address the registry repeats. */
+/** An app that leaves its only service to an external process, whose address the registry repeats. */
 const GATEWAY = `
 import { app, contract } from 'flotilla';
 import { z } from 'zod';
@@ -92,7 +92,7 @@ test('an app whose services run elsewhere has a gateway, and lists them to other
 	});
 });
 
-test('what cannot run is refused before anything starts', async () => {
+test('what cannot run is rejected before anything starts', async () => {
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		const rejected = await flotilla(directory, 'up', '--instances', 'whom=2');
 		assert.equal(rejected.code, 2);
@@ -101,7 +101,7 @@ test('what cannot run is refused before anything starts', async () => {
 	});
 });
 
-test('a second fleet in the same folder is refused, and the first one goes on', async () => {
+test('a second fleet in the same directory is rejected, and the first one keeps running', async () => {
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		const url = await up.url();
@@ -117,7 +117,7 @@ test('a second fleet in the same folder is refused, and the first one goes on', 
 	});
 });
 
-test('a configuration that no process would accept is refused once', async () => {
+test('a configuration that no process would accept is rejected once', async () => {
 	const config = 'export default { port: 0, policies: { whom: { concurrency: 2 } } };';
 	const files = { 'app.ts': PROCESSES, 'flotilla.config.ts': config };
 	await inDirectory(files, async (directory) => {
@@ -138,7 +138,7 @@ test('a configuration that no process would accept is refused once', async () =>
 	});
 });
 
-test('commands find a fleet by its data folder, and tell of a process that is frozen', async () => {
+test('commands find a fleet by its data directory, and report a frozen process', async () => {
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		const place = ['--data', 'elsewhere'];
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', ...place);
@@ -188,7 +188,7 @@ const broken = service(Broken, () => process.exit(0));
 export default app(`,
 ).replace("'processes', [", "'processes', [broken,");
 
-test('a service that cannot start is tried less and less often, and the others go on', async () => {
+test('a service that cannot start is retried with backoff, and the others keep running', async () => {
 	await inDirectory({ 'app.ts': BROKEN }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, gateway$/m);

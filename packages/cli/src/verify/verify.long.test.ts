@@ -17,7 +17,7 @@ interface Ended {
 	readonly stderr: string;
 }
 
-/** Runs the command in a process of its own. */
+/** Runs the command in a separate process. */
 function verify(...args: readonly string[]): Promise<Ended> {
 	return new Promise((resolve) => {
 		const options = { cwd: directory, env: { ...process.env, NO_COLOR: '1' } };
@@ -27,7 +27,7 @@ function verify(...args: readonly string[]): Promise<Ended> {
 	});
 }
 
-/** Writes a file into the command's working folder. */
+/** Writes a file into the command's working directory. */
 function file(name: string, content: string | Uint8Array): string {
 	writeFileSync(join(directory, name), content);
 	return name;
@@ -63,7 +63,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		const { code, stdout } = await verify(path);
 		assert.equal(code, 1);
 		assert.match(stdout, /^not-linearizable: kv \w+ is not linearizable/);
-		assert.match(stdout, /With its answer every order gets stuck/);
+		assert.match(stdout, /With its response every order gets stuck/);
 		const [, picture = ''] = /^Picture: (.+)$/m.exec(stdout) ?? [];
 		assert.match(picture, /stale-on-one-key\.html$/);
 		const page = readFileSync(join(directory, picture), 'utf8');
@@ -92,7 +92,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		assert.equal(JSON.parse(json.stdout).verdict, 'unknown');
 	});
 
-	test('what cannot be told is unknown, with 2', async () => {
+	test('what cannot be decided is unknown, with 2', async () => {
 		const { code, stdout } = await verify(`${histories}/list-append/appended-twice.jsonl`);
 		assert.equal(code, 2);
 		assert.match(stdout, /^unknown: element 1 was appended to key x more than once/);
@@ -102,6 +102,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		const formats = `${histories}/formats`;
 		const cases: readonly (readonly [number, readonly string[]])[] = [
 			[0, [`${formats}/timed-out-write.log`, '--model', 'cas-register', '--format', 'jepsen-log']],
+			// Stored spelling: the name of a recorded history.
 			[1, [`${formats}/refused-cas.log`, '--model', 'cas-register']],
 			[1, [`${formats}/elle.edn`, '--model', 'list-append', '--format', 'edn']],
 			[0, [`${formats}/elle-json.json`, '--model', 'list-append', '--format', 'json']],
@@ -221,7 +222,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		});
 	}
 
-	test('a file that is not there, or is a folder, is named', async () => {
+	test('a file that is not there, or is a directory, is named', async () => {
 		const gone = await verify('gone.jsonl');
 		assert.equal(gone.code, 2);
 		assert.match(gone.stderr, /gone\.jsonl cannot be read: ENOENT/);

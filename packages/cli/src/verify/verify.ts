@@ -23,7 +23,7 @@ export interface VerifyArguments {
 	readonly budget?: number;
 }
 
-/** The default folder for diagrams of violations. */
+/** The default directory for diagrams of violations. */
 const DIRECTORY = '.flotilla/findings';
 
 /** Formats by file extension; other files are recognised by their first characters. */

@@ -11,5 +11,5 @@ export default {
 	//
 	//   auth: jwt({ issuer: 'https://login.example', keys: ..., scopes: ['till'] }),
 	//
-	// with `jwt` of the package @flotilla/gateway. Without it, `flotilla run` refuses all calls.
+	// with `jwt` of the package @flotilla/gateway. Without it, `flotilla run` rejects all calls.
 } satisfies Config;

@@ -17,7 +17,7 @@ test('invalid endpoints are rejected, and the message shows no password', () => 
 	}
 });
 
-test('a request tries every member, and fails with the error of the last', async (t) => {
+test('a request is attempted on every member, and fails with the error of the last', async (t) => {
 	const locks = etcd({ endpoints: ['http://127.0.0.1:1', 'http://127.0.0.1:2'] }).openLocks('a');
 	t.after(() => locks.close());
 	await assert.rejects(locks.list(), { code: 'ECONNREFUSED', port: 2 });

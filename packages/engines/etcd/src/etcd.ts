@@ -8,7 +8,7 @@ import { etcdLocks } from './locks.ts';
 export interface EtcdOptions {
 	/** The client URLs of its members: `['https://etcd-1:2379']`. After a failure, requests go to the next one. */
 	readonly endpoints: readonly string[];
-	/** The start of all keys; `flotilla/` when absent. Apps that share a cluster need different ones. */
+	/** The prefix of all keys. Default: `flotilla/`. Apps that share a cluster need different ones. */
 	readonly prefix?: string;
 	/** For `https://`, as PEM: the authority of the members, and the certificate and key of this client. */
 	readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string };
@@ -17,7 +17,7 @@ export interface EtcdOptions {
 /**
  * Names an etcd cluster as a `lockStore`. Connects at its first use.
  *
- * Locks, queues and tokens survive a restart of the cluster, which starts the lifetime of each claim anew.
+ * Locks, queues and tokens survive a restart of the cluster, which restarts the lifetime of each claim.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an endpoint is invalid.
  * @example

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 /** How long a member may be silent before the next one gets the requests. */
 const SILENCE_MS = 3_000;
 
-/** A member that is cut off from its leader then refuses at once, and ends its watches. */
+/** A member that is cut off from its leader then rejects requests at once, and ends its watches. */
 const HEADERS = { 'grpc-metadata-hasleader': 'true' };
 
 /**
@@ -25,10 +25,10 @@ export class JsonGateway {
 	}
 
 	/**
-	 * Calls a method, such as `kv/txn`, on one member after the other until one answers.
+	 * Calls a method, such as `kv/txn`, on one member after the other until one responds.
 	 *
 	 * @param body Must be safe to repeat.
-	 * @returns The answer. Its fields are absent if the request names a lease that is gone.
+	 * @returns The response. Its fields are absent if the request names a lease that is gone.
 	 */
 	async call<T>(method: string, body: object): Promise<Partial<T>> {
 		for (let attempts = 1; ; attempts++) {
@@ -40,7 +40,7 @@ export class JsonGateway {
 				if (parsed !== undefined && parsed.error === undefined) return parsed;
 				if (reply.includes('requested lease not found')) return {};
 				throw new Error(
-					`etcd refused ${method} with status ${response.statusCode}: ${reply.slice(0, 200)}`,
+					`etcd rejected ${method} with status ${response.statusCode}: ${reply.slice(0, 200)}`,
 				);
 			} catch (error) {
 				if (member === this.#current) this.#current = (member + 1) % this.#members.length;

@@ -29,18 +29,18 @@ export interface NatsOptions {
 	readonly tls?: { readonly handshakeFirst?: boolean } & {
 		readonly [Name in `${'ca' | 'cert' | 'key'}${'' | 'File'}`]?: string;
 	};
-	/** The prefix of the subjects for replies; `_INBOX` when absent. */
+	/** The prefix of the subjects for replies. Default: `_INBOX`. */
 	readonly inboxPrefix?: string;
 }
 
-/** The time for a connection to open, and between two pings. Three unanswered pings end a connection. */
+/** The time for a connection to open, and between two pings. Three missed pings end a connection. */
 const PATIENCE_MS = 5_000;
 /** Half of the default `max_pending`, beyond which the server closes a connection as a slow consumer. */
 const BATCH_BYTES = 32 * 2 ** 20;
 
 /**
  * Describes NATS JetStream, 2.9 or newer, as the `broker` of `run()` and `flotilla.config.ts`. A process connects
- * only if it runs a connector, and starts even while the servers are away.
+ * only if it runs a connector, and starts even while the servers are unavailable.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `servers` is missing, or contains credentials.
  */

@@ -6,14 +6,14 @@ const MESSAGE_TOO_LARGE = 10_054;
 
 type NatsError = Error & { readonly code?: unknown };
 
-/** Tells the failure of one event from an outage. */
+/** Distinguishes the failure of one event from an outage. */
 export function publishError(subject: string, cause: unknown): FlotillaError {
 	const { name, code, message } = cause as NatsError;
 	if (code === MESSAGE_TOO_LARGE || message.includes('max_payload')) {
-		const text = `NATS refused an event for '${subject}'. Raise max_payload of the server or max_msg_size of the stream, or drop the event.`;
+		const text = `NATS rejected an event for '${subject}'. Raise max_payload of the server or max_msg_size of the stream, or drop the event.`;
 		return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', text, { cause });
 	}
-	// The name of the client for every request that nobody answers.
+	// The client uses this name forevery request that gets no response.
 	if (name === 'JetStreamNotEnabled') return noStream(subject);
 	const text = `NATS did not confirm an event: ${message}`;
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', text, { cause, effect: 'unknown' });

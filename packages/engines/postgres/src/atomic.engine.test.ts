@@ -113,7 +113,7 @@ test('exchanges that lock each other out end soon, with or without an effect', {
 	assert.deepEqual(await market.totals(), [0 - moved, moved]);
 });
 
-test('while a row is in doubt, its writers are refused in time, and queries go on', {
+test('while a row is in doubt, its writers are rejected in time, and queries continue', {
 	skip,
 }, async () => {
 	await using market = await open();

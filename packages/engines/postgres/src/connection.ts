@@ -340,7 +340,7 @@ export class PostgresConnection implements ServerConnection {
 		}
 		// Without parameters, the driver would accept several statements.
 		const query = this.#driver.unsafe(text, [...values], { simple: false, ...options });
-		// Otherwise the driver keeps an entry for each failed query for ever.
+		// Otherwise the driver keeps an entry for each failed query forever.
 		Reflect.defineProperty(query, 'origin', { value: '' });
 		// The network may drop all packets without an error.
 		const limitMs = statementTimeoutMs + RESPONSE_GRACE_MS;

@@ -56,12 +56,12 @@ const idsOf = (rows: readonly z.infer<typeof Order>[]) => ({
 	ids: rows.map(({ id }) => id).sort(),
 });
 
-test('no answered order is lost when the primary is killed and its standby takes over', {
+test('no acknowledged order is lost when the primary is killed and its standby takes over', {
 	skip,
 	timeout: TIMEOUT_MS,
 }, async (t) => {
 	await using servers = await testServers(server ?? '');
-	if (servers === undefined) return t.skip('the programs of the server are elsewhere');
+	if (servers === undefined) return t.skip('the server binaries are elsewhere');
 	const primary = await servers.start();
 	const standby = await servers.follow(primary);
 	await replicateSynchronously(primary);

@@ -113,7 +113,7 @@ test('events that wait survive a dump and a restore into other databases', { ski
 	opened.defer(dropDatabases(to));
 	sent = [];
 	const old = await openShop(opened, from, () => {
-		throw new Error('the mail server is away');
+		throw new Error('the mail server is unavailable');
 	});
 	await old.place('a');
 	await old.close();

@@ -34,20 +34,20 @@ export interface PostgresOptions {
 	/**
 	 * `postgres://USER:PASSWORD@HOST:PORT/DATABASE`; add `?sslmode=verify-full` for verified TLS. Several hosts,
 	 * `HOST:PORT,HOST:PORT`, are a primary and its standbys: services use the one that accepts writes. A function
-	 * returns the URL for each service, so that each has a role of its own. It gets the name of the service,
+	 * returns the URL for each service, so that each has its own role. It gets the name of the service,
 	 * `flotilla-registry` for the list of instances, or `flotilla-rates` for the `rateStore` of gateways.
 	 */
 	readonly url: string | ((service: string) => string);
 	/**
-	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary answers while the
-	 * standby is away, or behind the session of the caller. When absent, all queries are strong.
+	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary serves them while the
+	 * standby is unavailable, or behind the caller's session. By default, all queries are strong.
 	 */
 	readonly replicaUrl?: string | ((service: string) => string) | undefined;
-	/** `database` when absent. */
+	/** Default: `database`. */
 	readonly layout?: PostgresLayout;
-	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`; empty when absent. */
+	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`. Default: none. */
 	readonly prefix?: string;
-	/** Randomises the pauses after a conflict; the real random source when absent. */
+	/** Randomises the backoff after a conflict. Default: the real random source. */
 	readonly random?: Pick<RandomSource, 'next'>;
 }
 
@@ -67,7 +67,7 @@ const REPLICA_SUBJECT = 'The replicaUrl of a PostgreSQL server';
 
 type ServiceConnection = Omit<ConnectionOptions, 'url'>;
 
-/** Opens the databases of services on one PostgreSQL server. Has no connections of its own. */
+/** Opens the databases of services on one PostgreSQL server. Holds no connections itself. */
 export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
 
@@ -80,7 +80,7 @@ export class PostgresDatabases implements Databases {
 		this.#options = options;
 	}
 
-	/** Ignores the folder. */
+	/** Ignores the directory. */
 	async open(
 		name: string,
 		{ rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { postgresError } from './postgres-errors.ts';
 
-test('a server that cannot prepare transactions is told its setting', () => {
-	// As PostgreSQL 15 answers with its default settings.
+test('the error names the setting when a server cannot prepare transactions', () => {
+	// The response of PostgreSQL 15 with its default settings.
 	const result = {
 		severity: 'ERROR',
 		code: '55000',
@@ -15,14 +15,14 @@ test('a server that cannot prepare transactions is told its setting', () => {
 	assert.match(message, /'max_prepared_transactions' of the PostgreSQL server is 0/);
 });
 
-test('a server without a free connection is told apart from one that is away', () => {
+test('a server without a free connection is distinguished from one that is unavailable', () => {
 	const result = { severity: 'FATAL', code: '53300', message: 'sorry, too many clients already' };
 	const { code, message, details } = postgresError('orders', result);
 	assert.deepEqual([code, details], ['FLOTILLA_DATABASE_UNAVAILABLE', { isCrowded: true }]);
 	assert.match(message, /too many clients already.*max_connections/);
 });
 
-test('a transaction that has waited for a lock in vain is not tried again', () => {
+test('a transaction that timed out waiting for a lock is not retried', () => {
 	const message = 'canceling statement due to lock timeout';
 	const result = { severity: 'ERROR', code: '55P03', message };
 	const { code, effect, details } = postgresError('orders', result);

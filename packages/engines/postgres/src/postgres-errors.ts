@@ -31,7 +31,7 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 	if (code.startsWith('23')) {
 		return new FlotillaError(
 			'FLOTILLA_DATABASE_CONSTRAINT',
-			`A constraint of database ${database} refused a statement: ${message}.`,
+			`A constraint of database ${database} rejected a statement: ${message}.`,
 			{ details: constraintDetails(error as ServerError), cause: error },
 		);
 	}
@@ -46,7 +46,7 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 		const waited = `waited ${hostLimits.preparedWaitMs} ms for a row or table that another transaction has locked`;
 		return new FlotillaError(
 			'FLOTILLA_DATABASE_CONTENTION',
-			`A statement of database ${database} ${waited}. If this goes on, \`flotilla transactions list\` shows whether that one waits for its outcome.`,
+			`A statement of database ${database} ${waited}. If this persists, \`flotilla transactions list\` shows whether that one waits for its outcome.`,
 			{ details: { isLocked: true }, cause: error },
 		);
 	}
@@ -62,7 +62,7 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 }
 
 /**
- * Converts the error of a COMMIT: the transaction may have taken effect, unless the server refused
+ * Converts the error of a COMMIT: the transaction may have taken effect, unless the server rejected
  * it.
  */
 export function commitError(database: string, error: unknown): unknown {
@@ -96,7 +96,7 @@ export function isStale(error: FlotillaError): boolean {
 	return code === FAILED_BEFORE || (code === '0A000' && routine === 'RevalidateCachedQuery');
 }
 
-/** The error of a COMMIT that the server has answered with a rollback. */
+/** The error of a COMMIT that the server turned into a rollback. */
 export function rolledBack(database: string): FlotillaError {
 	const message = 'the transaction was rolled back, because a statement had failed';
 	return postgresError(database, { code: FAILED_BEFORE, severity: 'ERROR', message });

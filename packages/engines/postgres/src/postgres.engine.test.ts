@@ -36,19 +36,19 @@ function ownScenarios(url: string): void {
 		});
 	});
 
-	test('options that make no sense are refused at once', () => {
+	test('options that make no sense are rejected at once', () => {
 		assert.throws(() => postgres({ url: 'http://127.0.0.1' }), { code: 'FLOTILLA_CONFIGURATION' });
 		assert.throws(() => postgres({ url, prefix: 'Shop"' }), TypeError);
 	});
 
-	test('a name that is none, or too long, is refused', async () => {
+	test('an invalid or overlong name is rejected', async () => {
 		const databases = postgres({ url });
 		for (const name of ['a"b', 'A', '', 'a'.repeat(64)]) {
 			await assert.rejects(databases.open(name, { directory: '' }), TypeError);
 		}
 	});
 
-	test('a database that cannot hold every text is refused', async () => {
+	test('a database that cannot hold every string is rejected', async () => {
 		const name = freshName();
 		const physicalName = name.replaceAll('-', '_');
 		await admin.unsafe(
@@ -117,7 +117,7 @@ function ownScenarios(url: string): void {
 	});
 
 	for (const arrives of [true, false]) {
-		test(`a COMMIT without an answer may have happened (it has ${arrives ? '' : 'not '}arrived)`, async () => {
+		test(`a COMMIT without a response may have happened (it has ${arrives ? '' : 'not '}arrived)`, async () => {
 			await using proxy = await openProxy(url);
 			const subject = await open(proxy.url, { layout: 'schema' });
 			const { database } = subject;
@@ -127,7 +127,11 @@ function ownScenarios(url: string): void {
 			await assert.rejects(outcome, { code: 'FLOTILLA_COMMIT_UNKNOWN', effect: 'unknown' });
 			// The server may still be committing.
 			const expected = arrives ? 1 : 0;
-			for (let attempts = 0; attempts < 100 && (await counterOf(database)) !== expected; attempts += 1);
+			for (
+				let attempts = 0;
+				attempts < 100 && (await counterOf(database)) !== expected;
+				attempts += 1
+			);
 			assert.equal(await counterOf(database), expected);
 			await subject.close();
 		});
@@ -202,7 +206,7 @@ function ownScenarios(url: string): void {
 		await subject.close();
 	});
 
-	test('an answer that never comes is not waited for without end', async () => {
+	test('the wait for a response that never arrives times out', async () => {
 		await using proxy = await openProxy(url);
 		const subject = await open(proxy.url, {
 			layout: 'schema',
@@ -297,7 +301,7 @@ function ownScenarios(url: string): void {
 		await subject.close();
 	});
 
-	test('a script that ends its own transaction is told that it may have taken effect', async () => {
+	test('a script that ends its own transaction fails with an error that says it may have taken effect', async () => {
 		const subject = await open(url, { layout: 'schema' });
 		for (const script of ['create table a (b text); commit', 'commit; begin', 'rollback']) {
 			const outcome = subject.database.exclusive((t) => t.script(script));
@@ -335,7 +339,7 @@ function ownScenarios(url: string): void {
 		await subject.close();
 	});
 
-	test('texts that are put together anew each time do not pile up on the server', async () => {
+	test('dynamically built statements do not pile up on the server', async () => {
 		const subject = await open(url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { rows } = await subject.database.snapshot(async (t) => {
 			for (let index = 0; index < 100; index += 1) {
@@ -369,7 +373,7 @@ function ownScenarios(url: string): void {
 		await subject.close();
 	});
 
-	test('a notification that is too long is refused at once', async () => {
+	test('a notification that is too long is rejected at once', async () => {
 		const subject = await open(url, { layout: 'schema' });
 		assert.throws(() => subject.database.notify('ü'.repeat(2_001)), TypeError);
 		await subject.close();

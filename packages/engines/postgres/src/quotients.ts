@@ -1,4 +1,4 @@
-// The server rounds a `numeric` quotient to an arbitrary number of digits, so no exact value exists. It does not tell
+// The server rounds a `numeric` quotient to an arbitrary number of digits, so no exact value exists. It does not report
 // how it computed a column, so this reads the select list.
 
 const TOKEN = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|\w+|\S/g;

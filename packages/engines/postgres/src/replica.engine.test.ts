@@ -51,7 +51,7 @@ async function replicatedNotes(servers: TestServers, signal: AbortSignal) {
 	const call = (name: string, origin: object) =>
 		fleet.invoke(Notes.operations.get(name) as Operation, undefined, origin);
 	const count = (consistency: Consistency, seen?: Seen) => call('count', { consistency, seen });
-	/** The primary also answers for a standby that is slow. */
+	/** The primary also serves the reads of a slow standby. */
 	const fromStandby = async (consistency: Consistency, seen?: Seen) => {
 		for (;;) {
 			const result = String(await count(consistency, seen && Seen.parse(seen.text)));
@@ -80,7 +80,7 @@ test(
 	options,
 	async (t) => {
 		await using servers = await testServers(server as string);
-		if (servers === undefined) return t.skip('the programs of the server are not on this machine');
+		if (servers === undefined) return t.skip('the server binaries are not on this machine');
 		await using all = await replicatedNotes(servers, t.signal);
 		const { admin, call, count, fromStandby } = all;
 		assert.equal(await count('eventual'), '0 from the primary');
@@ -110,9 +110,9 @@ test(
 	},
 );
 
-test('a standby answers weak reads while its primary is dead', options, async (t) => {
+test('a standby serves weak reads while its primary is dead', options, async (t) => {
 	await using servers = await testServers(server as string);
-	if (servers === undefined) return t.skip('the programs of the server are not on this machine');
+	if (servers === undefined) return t.skip('the server binaries are not on this machine');
 	await using all = await replicatedNotes(servers, t.signal);
 	const seen = new Seen();
 	await all.admin`select pg_wal_replay_resume()`;

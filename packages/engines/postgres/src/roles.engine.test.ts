@@ -74,7 +74,7 @@ function ownRoles(url: string, layout: PostgresLayout): void {
 		}
 	});
 
-	test('the server refuses a service that reads the table of another', async () => {
+	test('the server denies a service access to the table of another', async () => {
 		const rejection = { code: 'FLOTILLA_DATABASE_STATEMENT', message: /permission denied/ };
 		if (layout === 'schema') {
 			await assert.rejects(read(opened.get('orders'), `${prefix}payments.notes`), rejection);

@@ -12,11 +12,11 @@ test('each server gets the user, the database and the settings of the URL', asyn
 	const tried: string[] = [];
 	const reject = async (one: string): Promise<never> => {
 		tried.push(one);
-		throw new Error('it is away');
+		throw new Error('it is unavailable');
 	};
 	await assert.rejects(servers.connect(reject), {
 		code: 'FLOTILLA_DATABASE_UNAVAILABLE',
-		message: /a:1: it is away; b:5432: it is away; \[::1\]:3: it is away/,
+		message: /a:1: it is unavailable; b:5432: it is unavailable; \[::1\]:3: it is unavailable/,
 	});
 	assert.deepEqual(
 		tried,
@@ -29,7 +29,7 @@ test('the server that accepted the last connection is the first to be asked', as
 	const asked: string[] = [];
 	const only = (host: string) => async (url: string) => {
 		asked.push(new URL(url).hostname);
-		if (!url.endsWith(host)) throw new Error('it is away');
+		if (!url.endsWith(host)) throw new Error('it is unavailable');
 	};
 	await servers.connect(only('b'));
 	await servers.connect(only('b'));
@@ -37,7 +37,7 @@ test('the server that accepted the last connection is the first to be asked', as
 	assert.equal(asked.join(''), 'abbba');
 });
 
-test('a URL that names no server for services is refused without its password', () => {
+test('a URL that names no server for services is rejected without its password', () => {
 	const wrong = [
 		'',
 		'http://a',

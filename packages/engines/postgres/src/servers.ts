@@ -72,7 +72,9 @@ function oneServer(text: string, subject: string): string {
 		throw rejection(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
 	}
 	if (!WRITABLE.has(url.searchParams.get('target_session_attrs'))) {
-		throw rejection(`${subject} asks for a server that accepts no writes: see target_session_attrs`);
+		throw rejection(
+			`${subject} asks for a server that accepts no writes: see target_session_attrs`,
+		);
 	}
 	url.searchParams.delete('target_session_attrs');
 	return url.href;

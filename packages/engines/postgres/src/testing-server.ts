@@ -1,5 +1,5 @@
-// PostgreSQL servers for tests that kill or configure one. They run the programs of the server that
-// FLOTILLA_POSTGRES_URL names, as its user: PostgreSQL refuses to run as root.
+// PostgreSQL servers for tests that kill or configure one. They run the binaries of the server that
+// FLOTILLA_POSTGRES_URL names, as its user: PostgreSQL does not run as root.
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -23,7 +23,7 @@ export interface TestServer {
 }
 
 export interface TestServers extends AsyncDisposable {
-	/** A folder that the servers can read. It is removed at the end. */
+	/** A directory that the servers can read. It is removed at the end. */
 	readonly directory: string;
 	readonly owner: { readonly uid: number; readonly gid: number };
 	/** @param settings Such as `ssl=on`. */
@@ -32,13 +32,13 @@ export interface TestServers extends AsyncDisposable {
 	follow(primary: TestServer): Promise<TestServer>;
 }
 
-/** Returns `undefined` if the programs of that server are on another machine, or in a container. */
+/** Returns `undefined` if the binaries of that server are on another machine, or in a container. */
 export async function testServers(url: string): Promise<TestServers | undefined> {
 	const admin = connect(url, { max: 1 });
 	const [paths] = await admin`select current_setting('data_directory') as data,
-		(select setting from pg_config where name = 'BINDIR') as programs`;
+		(select setting from pg_config where name = 'BINDIR') as binaries`;
 	await admin.end();
-	const executable = (name: string): string => join(String(paths?.processes), name);
+	const executable = (name: string): string => join(String(paths?.binaries), name);
 	if (!existsSync(executable('initdb')) || !existsSync(String(paths?.data))) return undefined;
 	const { uid, gid } = await stat(String(paths?.data));
 	const options = { cwd: '/', uid, gid, env: { ...process.env, LC_ALL: 'C' } };
@@ -91,7 +91,7 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	};
 }
 
-/** Runs one statement outside of a transaction, on a connection of its own. */
+/** Runs one statement outside of a transaction, on a separate connection. */
 export function runAsAdministrator(
 	url: string,
 	statement: string,

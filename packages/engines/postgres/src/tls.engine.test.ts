@@ -9,11 +9,11 @@ import { type TestServers, testServers } from './testing-server.ts';
 const server = process.env.FLOTILLA_POSTGRES_URL;
 const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
 
-test('verify-full accepts the certificate of the server, and refuses every other', {
+test('verify-full accepts the certificate of the server, and rejects every other', {
 	skip,
 }, async (t) => {
 	await using servers = await testServers(server ?? '');
-	if (servers === undefined) return t.skip('the programs of the server are elsewhere');
+	if (servers === undefined) return t.skip('the server binaries are elsewhere');
 	const own = await certify(servers, 'own', 'DNS:localhost');
 	const other = await certify(servers, 'other', 'DNS:localhost');
 	const settings = ['ssl=on', `ssl_cert_file=${own.certificate}`, `ssl_key_file=${own.key}`];

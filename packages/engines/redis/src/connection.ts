@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 const SILENCE_MS = 5_000;
 
 /**
- * One connection, which is made anew after every failure: the name of the server may lead to a new primary by then.
+ * One connection, which is reopened after every failure: the name of the server may lead to a new primary by then.
  * It never repeats a script, because the first try may have taken effect.
  */
 export class RedisConnection {

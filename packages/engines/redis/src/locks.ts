@@ -16,7 +16,7 @@ export class RedisLocks implements LockQueues {
 	readonly #keys: readonly string[];
 	readonly #scripts: RedisConnection;
 	readonly #messages: RedisConnection;
-	/** Ends the pause of a waiter, by the id of its claim. */
+	/** Wakes a waiter, by the id of its claim. */
 	readonly #delays = new Map<string, AbortController>();
 	#isClosed = false;
 

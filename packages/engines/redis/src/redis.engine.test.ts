@@ -24,7 +24,7 @@ test('each claim of a batch gets its own grant, and its key expires', { skip }, 
 	assert.ok(leftMs > 0 && leftMs <= 181_000);
 });
 
-test('a refused connection tells its reason', { skip }, async () => {
+test('a failed connection reports its reason', { skip }, async () => {
 	const rates = redis({ url: url.replace('//', '//nobody:wrong@') }).openRates();
 	await assert.rejects(rates.maintain(), /WRONGPASS/);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redis } from './redis.ts';
 
-test('a wrong URL is refused without showing it', () => {
+test('a wrong URL is rejected without showing it', () => {
 	for (const url of ['', 'localhost:6379', 'postgres://:secret@host', 'redis://:secret@host:x']) {
 		assert.throws(() => redis({ url }), {
 			code: 'FLOTILLA_CONFIGURATION',

@@ -9,7 +9,7 @@ import { redisRates } from './rates.ts';
 export interface RedisOptions {
 	/** `redis://user:password@host:6379/0`, or `rediss://` for TLS. One server, no cluster. */
 	readonly url: string;
-	/** The start of all keys; `flotilla:` when absent. Apps that share a server need different ones. */
+	/** The prefix of all keys. Default: `flotilla:`. Apps that share a server need different ones. */
 	readonly prefix?: string;
 }
 

@@ -79,7 +79,7 @@ class ZooKeeperTicket implements LockTicket {
 		}
 	}
 
-	/** Writes, because a server that is cut off from its leader still answers reads. */
+	/** Writes, because a server that is cut off from its leader still serves reads. */
 	async renew(): Promise<boolean> {
 		const exists = !this.#session.hasEnded && (await this.#session.write(this.#node, this.#data));
 		if (!exists || this.#isReleased) return false;
@@ -107,7 +107,7 @@ class ZooKeeperTicket implements LockTicket {
 		this.#removal = setTimeout(() => this.release().catch(() => {}), delayMs).unref();
 	}
 
-	/** The answer to the creation got lost. A write comes first, so that this server has caught up with its leader. */
+	/** The response to the create request was lost. A write comes first, so that this server has caught up with its leader. */
 	async #findNode(): Promise<string | undefined> {
 		await this.#session.remove(this.#lock);
 		return (await this.#queue()).find((node) => node.includes(this.#claim.id));

@@ -7,8 +7,8 @@ const { CreateMode, Exception, State } = zookeeper;
 const SILENCE_MS = 3_000;
 
 /**
- * The client has no read timeout, keeps half a response across connections, and throws at the answer to a handshake once
- * it closes. This class mends these from outside.
+ * The client has no read timeout, keeps half a response across connections, and throws on a handshake response once
+ * it closes. This class works around these defects.
  */
 interface Internals {
 	readonly connectionManager: {
@@ -23,7 +23,7 @@ type Request<T> = (done: (error: object | null, value?: T) => void) => void;
 /** One session, across connections. A request for a node that does not exist resolves with `undefined`. */
 export class Session {
 	readonly #client: Client & Internals;
-	/** Runs while no server answers. */
+	/** Runs while no server responds. */
 	#absence: NodeJS.Timeout | undefined;
 	#hasEnded = false;
 
@@ -111,7 +111,7 @@ export class Session {
 		});
 	}
 
-	/** A server that has lost its data refuses the session without saying so. All holders know of their loss by then. */
+	/** A server that has lost its data rejects the session without saying so. All holders know of their loss by then. */
 	#awaitServer(): void {
 		this.#client.connectionManager.pendingBuffer = null;
 		clearTimeout(this.#absence);

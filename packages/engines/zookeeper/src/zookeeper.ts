@@ -8,7 +8,7 @@ import { Sessions } from './sessions.ts';
 export interface ZooKeeperOptions {
 	/** Its servers: `['zk-1:2181', 'zk-2:2181']`. The connections have no TLS and no authentication. */
 	readonly servers: readonly string[];
-	/** The node above all locks; `/flotilla` when absent. Apps that share an ensemble need different ones. */
+	/** The parent node of all locks. Default: `/flotilla`. Apps that share an ensemble need different ones. */
 	readonly root?: string;
 }
 

@@ -12,7 +12,7 @@ export interface AdminEndpoint {
 	readonly token: string;
 	/** Names the process in errors. Default: its URL. */
 	readonly name?: string | undefined;
-	/** The services that run there, if they are known: they tell which results are incomplete while it does not respond. */
+	/** The services that run there, if they are known: they show which results are incomplete while it does not respond. */
 	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
 	readonly forward?: boolean | undefined;

@@ -138,7 +138,7 @@ test('an invalid request changes nothing, and a command that fails in one servic
 		code: 'FLOTILLA_ADMIN_OPERATION_UNKNOWN',
 	});
 	await assert.rejects(
-		fleet.connection.admin('events/drop', { input: { reader: 'a', key: 'b' } }),
+		fleet.connection.admin('work/discard', { input: { kind: 'job', id: 'a' } }),
 		/requires a 'service'/,
 	);
 	assert.deepEqual((await fleet.client.list({})).items, []);

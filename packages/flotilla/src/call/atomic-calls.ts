@@ -11,7 +11,7 @@ export interface Branch {
 /** The commands that a handler calls while `atomic` runs: each takes part in one transaction. */
 export interface AtomicCalls {
 	readonly branch: Branch;
-	/** Lets a command take part, and passes its answer on. Rejects without a call if it must not. */
+	/** Lets a command take part, and returns its result. Rejects without a call if it must not. */
 	ask(
 		operation: Operation,
 		idempotencyKey: string | undefined,

@@ -14,13 +14,13 @@ import { type CallEnd, isImpatience } from '../transport/resilience/circuit-brea
 import type { CallContext } from './call-context.ts';
 import { callLimits } from './limits.ts';
 import { madeKeys } from './made-keys.ts';
-import { sleep } from './sleep.ts';
 import { isRetried, mayRetry } from './retry.ts';
+import { sleep } from './sleep.ts';
 
 const retryFirstMs = 20;
 const always = (): boolean => true;
 
-/** Sends a request to an instance, and resolves with its answer. */
+/** Sends a request to an instance, and resolves with its response. */
 export type Attempt<T> = (connection: ClientConnection) => Promise<T>;
 
 /** A failed attempt. It has no target if none could be chosen. */
@@ -30,7 +30,7 @@ interface Failed {
 }
 
 /**
- * Calls an operation in other processes until an instance has answered, within the bounds for that service: a
+ * Calls an operation in other processes until an instance responds, within the bounds for that service: a
  * bulkhead, a retry budget, and a circuit breaker for each instance. All attempts share one idempotency key.
  */
 export class Attempts {
@@ -103,8 +103,8 @@ export class Attempts {
 	}
 
 	/**
-	 * Sends a call that stays unanswered to further instances too, after pauses that double: several may have lost their power
-	 * at once. The first answer counts.
+	 * Hedges a call that gets no response: sends it to more instances, with exponential backoff, because several may have lost power
+	 * at once. The first response wins.
 	 */
 	#firstResponse<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
 		// The caller may have cancelled while the connection was opened.
@@ -199,7 +199,7 @@ export class Attempts {
 	}
 }
 
-/** How long an attempt may be silent before another one begins beside it; `undefined` for ever. */
+/** How long an attempt may be silent before a parallel one starts; `undefined` disables hedging. */
 function silentMsOf(
 	{ policy }: CalledService,
 	{ operation, branch }: CallContext,
@@ -209,7 +209,7 @@ function silentMsOf(
 	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 
-/** The errors that speak against an instance. All others are answers. */
+/** The errors that count against an instance. All others are normal responses. */
 const failures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_UNAVAILABLE',
 	'FLOTILLA_CONNECTION_LOST',
@@ -224,7 +224,7 @@ function endOf(operation: Operation, error: unknown, tookMs: number, limits: Lim
 	return failures.has(error.code) ? 'failed' : 'succeeded';
 }
 
-/** A job has retries of its own, which count crashes. One that has killed an instance must not kill the next one at once. */
+/** A job has its own retries, which count crashes. One that has killed an instance must not kill the next one at once. */
 function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolean {
 	if (details.interrupted !== true || call.command === undefined) return false;
 	return call.idempotencyKey.startsWith(madeKeys.job);

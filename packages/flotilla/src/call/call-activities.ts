@@ -69,7 +69,7 @@ export class CallActivities {
 					metric: 'rpc.server.call.duration',
 					help: 'Duration of calls to operations.',
 				} as const);
-		// The caller's span carries the SLO: it exists also when no instance answers.
+		// The caller's span carries the SLO: it exists even if no instance responds.
 		const promised = slo && {
 			'flotilla.slo.latency_ms': slo.latencyMs,
 			'flotilla.slo.target': slo.target,

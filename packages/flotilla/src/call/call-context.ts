@@ -25,17 +25,17 @@ export interface InvokeOptions {
 	readonly seen?: Seen | undefined;
 	/** Set only for a job and for a call from another instance: the schema version of the input. */
 	readonly schemaVersion?: number | undefined;
-	/** Set only by a gateway: the command must have an answer already, and does not run. */
+	/** Set only by a gateway: the command must already have a result, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
-	/** Called before the answer, or the declared error, when it was recorded for an earlier try. */
+	/** Called before the result or declared error, if it was recorded for an earlier attempt. */
 	readonly onReplay?: (() => void) | undefined;
 	/** Set only by a gateway: the authenticated caller. Otherwise that of the calling context applies. */
 	readonly principal?: Principal | undefined;
 	/** Set only by a gateway: the span that causes the call. */
 	readonly trace?: TraceContext | undefined;
-	/** Set only by a gateway: returns the answer as JSON, because the reader has no schema. */
+	/** Set only by a gateway: returns the result as JSON, because the reader has no schema. */
 	readonly wire?: boolean;
-	/** Whether a user outside of the fleet calls, whose scopes must suffice; not its own services and programs. */
+	/** Whether the caller is a user outside the fleet, whose scopes are checked, rather than one of its services or processes. */
 	readonly isExternal?: boolean;
 	/** Set only in a mesh: the calling service, where no call of that service is running. */
 	readonly peer?: string | undefined;
@@ -74,7 +74,7 @@ export class CallContext implements Context {
 	readonly sent: SentInput;
 	/** Whether the idempotency key is made here, so that no earlier try can have used it. */
 	readonly hasNewKey: boolean;
-	/** Whether the caller may only get the answer of an earlier try, because its token has expired. */
+	/** Whether the caller may only get the result of an earlier attempt, because its token has expired. */
 	readonly onlyRecorded: boolean;
 	/** Set when the handler of another command calls this one without a key. */
 	readonly inner: InnerCommand | undefined;

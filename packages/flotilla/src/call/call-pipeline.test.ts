@@ -38,7 +38,7 @@ const boom = (): never => {
 	throw new Error('secret');
 };
 
-test('a handler gets the output form of its input, and the caller that of the answer', async () => {
+test('a handler gets the output form of its input, and the caller that of the result', async () => {
 	const { call } = world(({ id }: { id: string }) => ({ id: `${id}!`, more: 1 }));
 	assert.deepEqual(await call('get', { id: 'a', more: 1 }), { id: 'a!' });
 	assert.equal(await call('ping'), undefined);
@@ -212,7 +212,7 @@ test('an unexpected error of a handler is in the log, and hidden from the caller
 	}
 });
 
-test('only errors that tell every caller what to do pass through', async () => {
+test('only errors that every caller can act on pass through', async () => {
 	const passing = [
 		'FLOTILLA_NONDETERMINISTIC_RETRY',
 		'FLOTILLA_UNAUTHENTICATED',
@@ -239,7 +239,7 @@ test('only errors that tell every caller what to do pass through', async () => {
 test('a code that only a newer version knows is a failure like any other', async () => {
 	for (const operation of ['other@1/x', 'tested@1/get']) {
 		const { call } = world(() => {
-			throw new CodedError('FLOTILLA_OF_TOMORROW', 'Told over HTTP.', {
+			throw new CodedError('FLOTILLA_OF_TOMORROW', 'Received over HTTP.', {
 				effect: 'none',
 				details: { operation },
 			});
@@ -248,7 +248,7 @@ test('a code that only a newer version knows is a failure like any other', async
 	}
 });
 
-test('the error of a failed command tells its effect', async () => {
+test('the error of a failed command reports its effect', async () => {
 	type Call = CallContext & { command: NonNullable<CallContext['command']> };
 	const busy = (effect: 'none' | 'unknown' | 'done') =>
 		new FlotillaError('FLOTILLA_UNAVAILABLE', 'Below.', { effect });
@@ -301,11 +301,11 @@ test('a command that has called another command says that it may have taken effe
 		const other = add(Below, { change: handler });
 		effects[name] = (await failureOf(call('change', { id: 'a' }))).effect;
 	}
-	// A bug before the first transaction took no effect, and neither does a refusal.
+	// A bug before the first transaction took no effect, and neither does a rejection.
 	assert.deepEqual(effects, { fine: 'unknown', bug: 'none', rejected: 'none' });
 });
 
-test('a call ends at its deadline while its handler goes on, and the handler is told', async () => {
+test('a call ends at its deadline while its handler continues, and the handler is notified', async () => {
 	let signal: AbortSignal | undefined;
 	let respondLate: (result: unknown) => void = () => {};
 	const handler = (_: never, call: CallContext) => {
@@ -424,7 +424,7 @@ test('a cancelled call cancels all calls below it, and can make no more', async 
 	await three.caller.close();
 });
 
-test('a caller that aborts is answered at once, and the handler is told why', async () => {
+test('a caller that aborts gets an error at once, and the handler gets the reason', async () => {
 	let signal: AbortSignal | undefined;
 	const { call } = world((_, call) => {
 		signal = call.signal;
@@ -491,7 +491,7 @@ test('calls leave no listener behind, neither on the signal nor on the call abov
 	assert.equal(outer.clock.keptAlive, false);
 });
 
-test('calls nested deeper than the limit are refused', async () => {
+test('calls nested deeper than the limit are rejected', async () => {
 	let depth = 0;
 	const endless: Pipeline = pipeline(
 		{ version: 1, queries: { again: {} } },
@@ -507,7 +507,7 @@ test('calls nested deeper than the limit are refused', async () => {
 	assert.equal(depth, defaultLimits.callDepth + 1);
 });
 
-test('calls beyond the limit are refused and counted, and possible again later', async () => {
+test('calls beyond the limit are rejected and counted, and possible again later', async () => {
 	const waiting: ((value: unknown) => void)[] = [];
 	const { call, telemetry, records } = world(() => new Promise((resolve) => waiting.push(resolve)));
 	const calls = Array.from({ length: defaultLimits.callsInFlight }, () => call('get', { id: 'a' }));
@@ -522,7 +522,7 @@ test('calls beyond the limit are refused and counted, and possible again later',
 	assert.deepEqual(await again, { id: 'b' });
 });
 
-test('background work of other instances is refused while there is still room for users', async () => {
+test('background work of other instances is rejected while there is still room for users', async () => {
 	const { promise, resolve } = Promise.withResolvers<unknown>();
 	const { call, caller, contract } = world(() => promise);
 	const get = contract.operations.get('get') ?? assert.fail();
@@ -535,7 +535,7 @@ test('background work of other instances is refused while there is still room fo
 	await Promise.all([...calls, rejected]);
 });
 
-test('closing refuses new calls and waits for those in progress, which may still make calls', async () => {
+test('closing rejects new calls and waits for those in progress, which may still make calls', async () => {
 	let release: (value?: unknown) => void = () => {};
 	const gate = new Promise((resolve) => {
 		release = resolve;
@@ -684,7 +684,7 @@ test('abort listeners of a handler run in its own context', async () => {
 	assert.deepEqual(seen.sort(), ['a a', 'b b']);
 });
 
-test('a call inside a transaction is refused', async () => {
+test('a call inside a transaction is rejected', async () => {
 	const { call } = world((_, context) =>
 		runInContext({ ...context, inTransaction: true } as CallContext, () => call('ping'), 0, 0),
 	);

@@ -121,7 +121,7 @@ export class CallPipeline {
 		return this.#register(this.#remote(operation), true);
 	}
 
-	/** Calls an operation with a single answer. */
+	/** Calls an operation with a single result. */
 	invoke(operation: Operation, input: unknown, options?: InvokeOptions): Promise<unknown> {
 		const parent = currentContext();
 		const atomic = parent instanceof CallContext ? parent.command?.atomic : undefined;
@@ -201,7 +201,7 @@ export class CallPipeline {
 	}
 
 	/**
-	 * Refuses new calls, ends the streaming results of outside readers, and resolves when the calls in
+	 * Rejects new calls, ends the streaming results of outside readers, and resolves when the calls in
 	 * progress have ended. Cancels those that are left after `drainMs`.
 	 */
 	close(): Promise<void> {
@@ -395,7 +395,7 @@ export class CallPipeline {
 		this.reportBug(call, error);
 	}
 
-	/** Tells the host of a failure that is neither declared, nor the caller's mistake, nor a reason to retry. */
+	/** Reports to the host a failure that is neither declared, nor the caller's mistake, nor a reason to retry. */
 	reportBug({ operation }: CallContext, error: DeclaredError | FlotillaError): void {
 		if (this.#host.onHandlerError === undefined || isDeclaredError(error)) return;
 		const { code, cause } = error;
@@ -409,7 +409,7 @@ export class CallPipeline {
 		this.#host.onHandlerError(operation.address, isWrapper ? cause : error);
 	}
 
-	/** Counts and traces a refused call. Logs it only at a low level, because an overload causes many. */
+	/** Counts and traces a rejected call. Logs it only at a low level, because an overload causes many. */
 	#rejected(
 		target: Registered | undefined,
 		parent: Context | undefined,
@@ -436,7 +436,7 @@ export class CallPipeline {
 	}
 }
 
-/** Refuses an unknown consistency level, and a weak one for a command. */
+/** Rejects an unknown consistency level, and a weak one for a command. */
 function levelError({ kind, address }: Operation, level: unknown): FlotillaError | undefined {
 	if (kind === 'query' ? isConsistency(level) : level === 'strong') return undefined;
 	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
@@ -480,7 +480,7 @@ const bugs: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_NONDETERMINISTIC_RETRY',
 ]);
 
-/** The command as a part of the one whose handler calls it. With a key of its own it stands alone. */
+/** The command as a part of the one whose handler calls it. With its own key, it is independent. */
 function innerCommandOf(
 	{ kind, address }: Operation,
 	parent: Context | undefined,
@@ -505,14 +505,14 @@ function branchOf(
 interface OpenedCall {
 	readonly call: CallContext;
 	readonly activity: Activity;
-	/** Whether the answer is returned in wire form. */
+	/** Whether the result is returned in wire form. */
 	readonly wire: boolean;
 	readonly onReplay: (() => void) | undefined;
 	/** Unsubscribes from the parent's cancellation and the caller's signal. */
 	readonly release: (() => void) | undefined;
 }
 
-/** A call between its start and its single answer. */
+/** A call between its start and its single result. */
 class PendingCall implements Expiring {
 	readonly deadlineMs: number;
 	slot = -1;
@@ -555,7 +555,7 @@ class PendingCall implements Expiring {
 		else this.#check(input, call.input, (checked) => this.#afterInput(checked));
 	}
 
-	/** Validates a value. The call gets an answer even if the validator throws or rejects. */
+	/** Validates a value. The call gets a response even if the validator throws or rejects. */
 	#check(schema: WireSchema, value: unknown, use: (checked: Checked) => void): void {
 		try {
 			const checked = schema.check(value);
@@ -614,8 +614,8 @@ class PendingCall implements Expiring {
 	}
 
 	/**
-	 * Answers as on the first try, although the contract may have changed since. For a caller in this process
-	 * the schema converts the answer, if it can.
+	 * Returns the result of the first attempt, although the contract may have changed since. For a caller in this process
+	 * the schema converts the result, if it can.
 	 */
 	#afterReplay(output: WireSchema | undefined, recorded: unknown): void {
 		if (this.#opened.wire) this.#respond(recorded);

@@ -71,7 +71,7 @@ test('a declared error arrives as it was sent', () => {
 	);
 });
 
-test('any body is decoded or refused', () => {
+test('any body is decoded or rejected', () => {
 	const names = ['to', 'depth', 'traceparent', 'principal', 'scopes', 'code', 'message', 'effect'];
 	const name = fc.oneof(fc.constantFrom(...names, '__proto__', 'constructor'), fc.string());
 	const { body } = fc.letrec<{ value: unknown; body: string }>((tie) => ({

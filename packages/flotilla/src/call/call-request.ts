@@ -31,16 +31,16 @@ export interface CallRequest {
 	readonly internal: true | undefined;
 	/** The number of calls above this one. */
 	readonly depth: number;
-	/** `normal` when absent. */
+	/** Default: `normal`. */
 	readonly priority: Priority | undefined;
 	readonly idempotencyKey: string | undefined;
-	/** Whether the command must have an answer already, and does not run. */
+	/** Whether the command must already have a result, and does not run. */
 	readonly onlyRecorded: boolean | undefined;
 	/** The transaction of the calling service in which the command takes part: see `Branch`. */
 	readonly transaction: string | undefined;
 	/** For a streaming result: the number of items that may be sent before the caller requests more. */
 	readonly credit: number | undefined;
-	/** `strong` when absent or unknown. */
+	/** A missing or unknown level means `strong`. */
 	readonly consistency: Consistency | undefined;
 	/** The text of the caller's session, if it has one: see `Seen`. */
 	readonly seen: string | undefined;

@@ -140,7 +140,7 @@ test('a reader that does not read its items pauses the source', async () => {
 	// memory.
 	for (let still = 0, last = -1; still < 200; still = yielded() === last ? still + 1 : 0) {
 		last = yielded();
-		assert.ok(last < 1_000, 'the source goes on');
+		assert.ok(last < 1_000, 'the source keeps producing');
 		await new Promise(setImmediate);
 	}
 	assert.ok(yielded() > 10);

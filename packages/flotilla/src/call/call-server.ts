@@ -20,7 +20,7 @@ export class CallServer {
 		this.#caller = caller;
 	}
 
-	/** Handles a call request. Sends exactly one answer, also after a failure. */
+	/** Handles a call request. Sends exactly one response, even after a failure. */
 	call(body: Uint8Array, incoming: IncomingRequest): void {
 		const request = decodeRequest(body);
 		const operation = this.#caller.localOperation(request.to);
@@ -141,7 +141,7 @@ function cancelled({ address }: Operation, code: string): FlotillaError {
 	return new FlotillaError(known, `The caller of ${address} cancelled the call.`);
 }
 
-/** Answers with an error. If the error itself is too large, sends a short one instead. */
+/** Responds with an error. If the error itself is too large, sends a short one instead. */
 function reject(
 	operation: Operation,
 	error: unknown,
@@ -167,7 +167,7 @@ function platformError({ address, kind }: Operation, error: unknown): FlotillaEr
 		});
 	}
 	if (error.code !== 'FLOTILLA_BODY_TOO_LARGE' || kind === 'query') return error;
-	// The command ran; only its answer is too large to send.
-	const message = `${address} ran, but its answer is too large to send.`;
+	// The command ran; only its result is too large to send.
+	const message = `${address} ran, but its result is too large to send.`;
 	return new FlotillaError(error.code, message, { effect: 'done', cause: error });
 }

@@ -15,7 +15,7 @@ export function createClient<C extends Contract>(contract: C, invoker: Invoker):
 }
 
 /**
- * Creates a typed client over an invoker with options of its own.
+ * Creates a typed client over an invoker with its own options.
  *
  * @param known Picks the options that clients may set. Those reserved for gateways, such as the
  *   principal, are dropped.

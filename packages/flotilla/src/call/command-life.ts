@@ -54,7 +54,7 @@ export class CommandLife {
 		return this.#state;
 	}
 
-	/** The effect of its own transaction, if it failed now. */
+	/** The effect of the command's transaction, if it failed now. */
 	get effect(): Effect {
 		return states[this.#state].effect;
 	}

@@ -98,7 +98,7 @@ export function describe(thrown: unknown): string {
 			.map((one) => stringOf((one as Partial<Error> | undefined)?.stack ?? one))
 			.join('\nCaused by: ');
 	} catch {
-		return 'a value without a text';
+		return 'an unprintable value';
 	}
 }
 

@@ -46,7 +46,7 @@ test('a call that is repeated by hand keeps its key, and one that is given up ke
 	);
 });
 
-test('a handler with too many calls without an answer may only repeat those', () => {
+test('a handler with too many calls without a result may only repeat those', () => {
 	const commands = tried();
 	for (let index = 0; index < callLimits.failedNestedCommands; index++) {
 		const call = commands.begin('charge', index);

@@ -16,14 +16,14 @@ interface CallingCommand {
 	readonly saga: string | undefined;
 }
 
-/** A command that the handler of another one calls without an idempotency key of its own. */
+/** A command that the handler of another one calls without an explicit idempotency key. */
 export interface InnerCommand {
 	/** The operation that calls it. */
 	readonly calledBy: string;
 	readonly idempotencyKey: string;
-	/** Set when too many calls of the handler have no answer. */
+	/** Set when too many calls of the handler have no result. */
 	readonly rejection: FlotillaError | undefined;
-	/** Reports that the call failed without an answer: a call with the same input repeats it. */
+	/** Reports that the call failed without a result: a call with the same input repeats it. */
 	unresolved(): void;
 }
 
@@ -38,7 +38,7 @@ export class InnerCommands {
 	readonly #inputDigest: string;
 	/** The number of calls so far, by operation. */
 	readonly #counts = new Map<string, number>();
-	/** The numbers of the calls without an answer, by operation and input. */
+	/** The numbers of the calls without a result, by operation and input. */
 	readonly #unresolved = new Map<string, number[]>();
 	#unresolvedCount = 0;
 
@@ -48,7 +48,7 @@ export class InnerCommands {
 		this.#inputDigest = digestOf(outer.input, outer.idempotencyKey, crypto);
 	}
 
-	/** Numbers a call. One that repeats an unanswered call gets its number, and so its key. */
+	/** Numbers a call. One that repeats a call without a result gets its number, and so its key. */
 	begin(address: string, input: unknown): InnerCommand {
 		const number = this.#repeated(address, input) ?? this.#next(address);
 		const { address: calledBy, idempotencyKey: outerKey, takesGuests, saga } = this.#outer;

@@ -21,7 +21,7 @@ function canonicalJson(value: unknown): string {
 	return JSON.stringify(value) ?? 'null';
 }
 
-/** Whether two answers are equal as JSON. */
+/** Whether two results are equal as JSON. */
 export function sameJson(left: unknown, right: unknown): boolean {
 	return left === right || canonicalJson(left) === canonicalJson(right);
 }

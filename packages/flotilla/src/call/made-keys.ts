@@ -3,7 +3,7 @@ import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
 
 /**
- * How the idempotency keys begin that the platform makes. The gateway refuses such keys from outside, so they are
+ * The prefix of the idempotency keys that the platform generates. The gateway rejects such keys from outside, so they are
  * unique.
  */
 export const madeKeys = {

@@ -114,12 +114,12 @@ function errorOf(kind: FrameKind, body: Uint8Array, { operation, command }: Call
 		if (command !== undefined) command.source = isReplayed ? 'record' : 'handler';
 		return new DeclaredError(operation.address, code, data);
 	}
-	if (kind !== frameKind.error) throw malformed(`its kind ${kind} is not an answer`);
+	if (kind !== frameKind.error) throw malformed(`its kind ${kind} is not a response`);
 	return decodeError(body);
 }
 
 function lostError({ address, kind }: Operation): FlotillaError {
-	const message = `The connection broke before the answer of ${address} arrived.`;
+	const message = `The connection broke before the response from ${address} arrived.`;
 	const effect = kind === 'query' ? 'none' : 'unknown';
 	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, {
 		effect,

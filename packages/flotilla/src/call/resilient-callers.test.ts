@@ -10,10 +10,10 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { transportLimits } from '../transport/limits.ts';
 import type { ResilienceOptions } from './resilient.ts';
 import { ResilientCallers } from './resilient-callers.ts';
-import { ManualClock } from './testing-manual-clock.ts';
 import { advancing } from './testing-advancing.ts';
+import { ManualClock } from './testing-manual-clock.ts';
 
-/** A resilient caller whose pauses are the longest possible ones. */
+/** A resilient caller whose retry delays are the longest possible ones. */
 function open(options: ResilienceOptions = {}) {
 	const clock = new ManualClock();
 	const warnings: string[] = [];
@@ -28,7 +28,7 @@ const fail = () => {
 	throw broken;
 };
 
-test('a failed request is repeated after pauses that double, and rejects with its last error', async () => {
+test('a failed request is retried with exponential backoff, and rejects with its last error', async () => {
 	const { clock, sms } = open({ retries: 3 });
 	const triedMs: number[] = [];
 	const startMs = clock.monotonicMs();
@@ -42,7 +42,7 @@ test('a failed request is repeated after pauses that double, and rejects with it
 	assert.deepEqual(triedMs, [0, 200, 600, 1_400]);
 });
 
-test('a request succeeds with the first answer, and a declared error is one', async () => {
+test('a request succeeds with the first response, and a declared error is one', async () => {
 	const { clock, sms } = open({ retries: 3 });
 	let attempts = 0;
 	const second = sms.run(() => (++attempts === 2 ? 'sent' : fail()));
@@ -71,7 +71,7 @@ test('an attempt that is silent for too long is aborted, and may have taken effe
 	await assert.rejects(sent, { code: 'FLOTILLA_DEADLINE_EXCEEDED', effect: 'unknown' });
 });
 
-test('requests beyond the bound are refused, those of every call under one name together', async () => {
+test('requests beyond the limit are rejected, counted across all calls that use the same name', async () => {
 	const { resilient, sms } = open({ concurrency: 2 });
 	const result = Promise.withResolvers<void>();
 	const first = [sms.run(() => result.promise), resilient('sms').run(() => result.promise)];
@@ -121,7 +121,7 @@ test('nothing is repeated for a caller that has left, or will have left by then'
 		return fail();
 	});
 	await assert.rejects(advancing(clock, failing, 100), broken);
-	assert.equal(attempts, 2, 'the next pause would end after the deadline');
+	assert.equal(attempts, 2, 'the next delay would end after the deadline');
 	const silent = runFor(() => new Promise(() => {}));
 	const reason = new FlotillaError('FLOTILLA_CANCELLED', 'The caller left.');
 	cancellation.cancel(reason);
@@ -139,7 +139,7 @@ async function leaving(code: ErrorCode, work: () => Promise<unknown>): Promise<v
 	await rejected;
 }
 
-test('a caller that leaves during a pause causes no further request', async () => {
+test('a caller that leaves during backoff causes no further request', async () => {
 	const { sms } = open({ retries: 5 });
 	let attempts = 0;
 	await leaving('FLOTILLA_CANCELLED', () => sms.run(() => ++attempts && fail()));
@@ -154,7 +154,7 @@ test('callers with hasty deadlines do not open the circuit breaker for others', 
 	await sms.run(() => {});
 });
 
-test('bounds that make no sense are refused', () => {
+test('bounds that make no sense are rejected', () => {
 	const { resilient } = open();
 	for (const options of [
 		{ concurrency: 0 },

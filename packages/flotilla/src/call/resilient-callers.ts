@@ -17,10 +17,10 @@ import {
 import { RetryBudget } from '../transport/resilience/retry-budget.ts';
 import { callLimits } from './limits.ts';
 import type { Logger } from './logger.ts';
-import { sleep } from './sleep.ts';
 import type { ResilienceOptions, ResilientCaller } from './resilient.ts';
+import { sleep } from './sleep.ts';
 
-/** The longest pause before the first retry, and before any. */
+/** The maximum delay before the first retry, and before any retry. */
 const BACKOFF_FIRST_MS = 200;
 const BACKOFF_MAX_MS = 10_000;
 
@@ -65,7 +65,7 @@ class ExternalCaller implements ResilientCaller {
 	readonly #bulkhead: Bulkhead;
 	readonly #breaker = new CircuitBreaker();
 	readonly #budget = new RetryBudget();
-	/** Tells callers of this service that none of its instances is at fault, so they neither retry nor spare it. */
+	/** Signals to callers of this service that none of its instances is at fault, so they neither retry nor eject one. */
 	readonly #details: { readonly operation: string };
 	/** The last failure that the circuit breaker has counted. */
 	#failure: unknown;
@@ -151,7 +151,7 @@ class ExternalCaller implements ResilientCaller {
 				fail(reason);
 			};
 			const timer = this.#parts.host.clock.setTimer(attemptTimeoutMs, () => {
-				const message = `'${this.#name}' did not answer within ${attemptTimeoutMs} ms.`;
+				const message = `'${this.#name}' did not respond within ${attemptTimeoutMs} ms.`;
 				const options = { effect: 'unknown', details: this.#details } as const;
 				cancel(new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, options));
 			});
@@ -185,7 +185,7 @@ class ExternalCaller implements ResilientCaller {
 	}
 }
 
-/** Judges the server by the end of an attempt. It has failed, too, when it outlasts the deadline of its caller. */
+/** Records the outcome of an attempt. An attempt that outlasts the deadline of its caller also counts as a failure. */
 function endOf(
 	error: unknown,
 	{ reason }: Cancellation,

@@ -12,7 +12,7 @@ const first: FailedTry = {
 	isNested: false,
 };
 
-test('a call without an answer is retried as long as its caller waits', () => {
+test('a call without a response is retried as long as its caller waits', () => {
 	const table: readonly (readonly [Partial<FailedTry>, boolean])[] = [
 		[{}, true],
 		[{ code: 'FLOTILLA_CONNECTION_LOST' }, true],

@@ -10,7 +10,7 @@ export interface FailedTry {
 	readonly remainingMs: number;
 	/** Time until the next attempt. */
 	readonly waitMs: number;
-	/** Whether the caller has already received a part of the answer. */
+	/** Whether the caller has already received a part of the response. */
 	readonly hasResponse: boolean;
 	/** Whether the error comes from a call that the operation made itself. */
 	readonly isNested: boolean;
@@ -30,7 +30,7 @@ export function mayRetry(failed: FailedTry): boolean {
 	return isRetried(code);
 }
 
-/** Whether the error speaks only of one instance, so that another one may answer. */
+/** Whether the error concerns only one instance, so that another one may succeed. */
 export function isRetried(code: ErrorCode): boolean {
 	return retried.has(code);
 }

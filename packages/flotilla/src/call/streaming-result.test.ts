@@ -281,7 +281,7 @@ test('a signal ends a stream, and an ended stream leaves no listener on it', asy
 	assert.throws(() => open('count', input, { signal }), /FLOTILLA_CANCELLED/);
 });
 
-test('two readers of one stream are refused, two readings of one result are two streams', async () => {
+test('two readers of one stream are rejected, two readings of one result are two streams', async () => {
 	let runs = 0;
 	const { call, open } = world(async function* () {
 		yield { n: runs++ };
@@ -296,7 +296,7 @@ test('two readers of one stream are refused, two readings of one result are two 
 	}
 });
 
-test('more streams than the limit are refused, and possible again later', async () => {
+test('more streams than the limit are rejected, and possible again later', async () => {
 	const { open } = world(async function* () {
 		yield { n: 1 };
 	});

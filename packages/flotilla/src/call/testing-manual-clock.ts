@@ -7,7 +7,7 @@ interface Waiting {
 	keepAlive: boolean;
 }
 
-/** A clock that stands still until a test advances it. */
+/** A clock that moves only when a test advances it. */
 export class ManualClock implements Clock {
 	#nowMs: number;
 	readonly #waiting = new Set<Waiting>();

@@ -5,7 +5,7 @@ const NAME = 'flotilla-seen';
 
 /** Where a session is kept, and how it sends requests. */
 export interface CausalSessionOptions {
-	/** Keeps the session across reloads and tabs, such as `localStorage`; only memory does when absent. */
+	/** Persists the session across reloads and tabs, such as `localStorage`. By default it is kept only in memory. */
 	readonly storage?: {
 		getItem(key: string): string | null;
 		setItem(key: string, value: string): void;
@@ -33,7 +33,7 @@ export function causalSession(
 			seen.merge(storage?.getItem(NAME) ?? '');
 			storage?.setItem(NAME, seen.text);
 		} catch {
-			// A full or forbidden storage must not cost the answer of a command.
+			// Full or blocked storage must not lose the result of a command.
 		}
 	};
 	return async (url, init) => {

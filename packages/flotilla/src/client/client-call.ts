@@ -105,7 +105,7 @@ export class ClientCall {
 	readonly #leave = (): void => this.#cancel('FLOTILLA_CANCELLED', 'before it was cancelled');
 
 	#cancel(code: ErrorCode, when: string): void {
-		const text = `${this.operation.address} did not answer ${when}. To learn whether a command took effect, retry it with the same idempotency key.`;
+		const text = `${this.operation.address} did not respond ${when}. To learn whether a command took effect, retry it with the same idempotency key.`;
 		const effect = this.#isSent ? effectIfLost(this.operation) : 'none';
 		this.#endEarly(failure(code, effect, this.operation, text));
 	}

@@ -60,7 +60,7 @@ test('a reader that leaves ends the request, and each chunk is a sign of life', 
 	assert.equal((await read([bytes(': a\n\n'), bytes(': b\n\n')])).pieces, 2);
 });
 
-test('any line end is accepted, and an endless event is refused', async () => {
+test('any line end is accepted, and an endless event is rejected', async () => {
 	const text = ': alive\n\ndata: 1\ndata:  2\n\nevent: none\n\ndata: 3\n\n';
 	const expected = [
 		{ name: 'message', data: '1\n 2' },

@@ -25,7 +25,7 @@ export function effectIfLost({ kind }: Operation): Effect {
 const UNSURE = 'Retry with the same idempotency key: the command cannot take effect twice.';
 
 export function lost(operation: Operation, cause?: unknown): CodedError {
-	const text = `The connection to the gateway failed before ${operation.address} was answered. ${UNSURE}`;
+	const text = `The connection to the gateway failed before ${operation.address} responded. ${UNSURE}`;
 	return failure('FLOTILLA_CONNECTION_LOST', effectIfLost(operation), operation, text, { cause });
 }
 

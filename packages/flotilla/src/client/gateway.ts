@@ -22,7 +22,7 @@ type Token = string | null | undefined;
 
 /** The address of the gateway, and how to authenticate. */
 export interface HttpClientOptions {
-	/** The URL of the gateway, such as `https://shop.example`. The page's own origin when absent. */
+	/** The URL of the gateway, such as `https://shop.example`. Default: the origin of the page. */
 	readonly baseUrl?: string;
 	/**
 	 * Returns the bearer token for a call; `undefined` or `null` for an anonymous one. Runs for each call.
@@ -31,7 +31,7 @@ export interface HttpClientOptions {
 	readonly token?: () => Token | Promise<Token>;
 	/** Replaces the global `fetch`, to add headers or for tests. */
 	readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
-	/** The number of attempts for a call, 1 to 10; 3 when absent. */
+	/** The number of attempts for a call, 1 to 10. Default: 3. */
 	readonly attemptsMax?: number;
 }
 
@@ -39,7 +39,7 @@ export interface HttpClientOptions {
 export interface HttpCallOptions extends CallOptions {
 	/**
 	 * For a command with `awaitOutcome`: how long the gateway waits for the outcome, in milliseconds, 0 to
-	 * 30_000. The value of the contract when absent.
+	 * 30_000. Default: the value in the contract.
 	 */
 	readonly awaitOutcomeMs?: number;
 }

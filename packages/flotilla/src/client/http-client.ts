@@ -22,11 +22,11 @@ export type HttpClient<C> =
 		: never;
 
 /**
- * Creates a typed client of a contract over HTTP, based on `fetch`: for browsers, and for programs
+ * Creates a typed client of a contract over HTTP, based on `fetch`: for browsers, and for apps
  * outside the fleet. It has the operations with an `http` binding.
  *
  * Calls behave as within the fleet. Each has a deadline, and each recorded command an idempotency key,
- * with which the client retries when it cannot reach the gateway. The contract validates answers and
+ * with which the client retries when it cannot reach the gateway. The contract validates results and
  * declared errors. Leaving the loop over a streaming result ends it; a lost connection makes the loop
  * throw.
  *

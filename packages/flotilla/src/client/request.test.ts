@@ -14,7 +14,7 @@ const Files = contract('files', {
 				tags: z.array(z.string()).optional(),
 				deep: z.boolean(),
 			}),
-			http: 'GET /folders/{directory}/files',
+			http: 'GET /directories/{directory}/files',
 			auth: 'public',
 		},
 	},
@@ -36,11 +36,11 @@ function request(name: string, input: unknown) {
 test('fields go into the path, the query of GET, and the body of the other methods', () => {
 	assert.deepEqual(request('find', { directory: 'a/b ä', tags: ['x', 'y&z'], deep: true }), {
 		method: 'GET',
-		target: '/v2/folders/a%2Fb%20%C3%A4/files?tags=x&tags=y%26z&deep=true',
+		target: '/v2/directories/a%2Fb%20%C3%A4/files?tags=x&tags=y%26z&deep=true',
 	});
 	assert.deepEqual(request('find', { directory: 'a', tags: undefined, deep: false }), {
 		method: 'GET',
-		target: '/v2/folders/a/files?deep=false',
+		target: '/v2/directories/a/files?deep=false',
 	});
 	assert.deepEqual(request('move', { id: '7', to: 'b' }), {
 		method: 'POST',
@@ -50,7 +50,7 @@ test('fields go into the path, the query of GET, and the body of the other metho
 	assert.deepEqual(request('remove', { id: '7' }), { method: 'DELETE', target: '/v2/files/7' });
 });
 
-test('a value that a URL would change or lose is refused before anything is sent', () => {
+test('a value that a URL would change or lose is rejected before anything is sent', () => {
 	for (const id of ['', '.', '..', undefined]) {
 		assert.throws(() => request('remove', { id }), {
 			code: 'FLOTILLA_INPUT_INVALID',
@@ -61,7 +61,7 @@ test('a value that a URL would change or lose is refused before anything is sent
 	assert.equal(request('remove', { id: '...' }).target, '/v2/files/...');
 });
 
-test('a value that would arrive with another type is refused', () => {
+test('a value that would arrive with another type is rejected', () => {
 	const Odd = contract('odd', {
 		version: 1,
 		queries: {

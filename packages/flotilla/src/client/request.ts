@@ -67,7 +67,7 @@ function queryOf(operation: Operation, fields: ReadonlyMap<string, unknown>): st
 	return text === '' ? '' : `?${text}`;
 }
 
-/** Converts a value to text. Refuses values that the service would read as another type. */
+/** Converts a value to text. Rejects values that the service would read as another type. */
 function textOf(operation: Operation, name: string, value: unknown, isItem: boolean): string {
 	if (typeof value === 'string') return value;
 	if (typeof value === 'object' && value !== null) {
@@ -84,7 +84,7 @@ function textOf(operation: Operation, name: string, value: unknown, isItem: bool
 
 function reject(operation: Operation, name: string, message: string): never {
 	const path = `/${name}`;
-	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Correct the fields that the message names.`;
+	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Fix the fields listed in the message.`;
 	const details = { issues: [{ path, message }] };
 	throw failure('FLOTILLA_INPUT_INVALID', 'none', operation, text, { details });
 }

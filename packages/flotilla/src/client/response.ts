@@ -17,7 +17,7 @@ export async function decode(operation: Operation, response: Response): Promise<
 	const isFromGateway = output === undefined ? isEmpty : isOfType(response, 'application/json');
 	if (!isFromGateway && !isReplay) throw notFromGateway(operation, response.status);
 	if (output === undefined || (isEmpty && isReplay)) return undefined;
-	return checked(operation, output, jsonOf(operation, text), 'The answer', isReplay);
+	return checked(operation, output, jsonOf(operation, text), 'The response', isReplay);
 }
 
 /** Whether the response was recorded for an earlier try, perhaps by another version of the service. */
@@ -108,6 +108,6 @@ export function jsonOf(operation: Operation, text: string): unknown {
 	try {
 		return JSON.parse(text);
 	} catch {
-		throw mismatch(operation, 'The answer');
+		throw mismatch(operation, 'The response');
 	}
 }

@@ -5,7 +5,7 @@ export interface Web {
 	fetch(url: string, init: RequestInit): Promise<Response>;
 	/** @returns A function that cancels the timer. */
 	setTimer(afterMs: number, fire: () => void): () => void;
-	/** A random number, 0 inclusive to 1 exclusive; for pauses, not for secrets. */
+	/** A random number, 0 inclusive to 1 exclusive; for backoff, not for secrets. */
 	random(): number;
 	/** A random unique name: 32 hexadecimal digits. */
 	uniqueName(): string;

@@ -3,7 +3,7 @@ import { captureAsyncContext, type InAsyncContext } from './async-context.ts';
 
 /**
  * A request to stop some work. It spreads from a caller to everything that it called. Work that
- * ignores it goes on, but nobody awaits the result.
+ * ignores it continues, but nobody awaits the result.
  */
 export class Cancellation {
 	#reason: FlotillaError | undefined;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Seen } from './consistency.ts';
 
-test('a session keeps the newest position of each database, in any order of its answers', () => {
+test('a session keeps the newest position of each database, in whatever order responses arrive', () => {
 	const seen = new Seen();
 	for (const text of ['v1 orders=9', 'v1 orders=7 users=3', 'v1']) assert.ok(seen.merge(text));
 	assert.equal(seen.text, 'v1 orders=9 users=3');

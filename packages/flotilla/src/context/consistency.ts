@@ -16,7 +16,7 @@ const FORMAT = 'v1';
 
 /**
  * The newest position that a session has seen of each database with replicas: a version vector (Terry et al., "Session
- * Guarantees for Weakly Consistent Replicated Data", 1994). Its text travels with calls and answers: `v1 orders=42 users=7`.
+ * Guarantees for Weakly Consistent Replicated Data", 1994). Requests and responses carry it as: `v1 orders=42 users=7`.
  */
 export class Seen {
 	/** Called when a position has grown. */
@@ -52,7 +52,7 @@ export class Seen {
 		this.onAdvance?.();
 	}
 
-	/** Records all positions of a text. Returns `false`, and changes nothing, if it is malformed. */
+	/** Records all positions in a string. Returns `false`, and changes nothing, if it is malformed. */
 	merge(text: string): boolean {
 		const [format, ...pairs] = text.split(' ');
 		if (format !== FORMAT || !pairs.every(isPair)) return false;

@@ -4,7 +4,7 @@ import type { Consistency, Seen } from './consistency.ts';
 import type { Principal } from './principal.ts';
 import type { TraceContext } from './trace-context.ts';
 
-/** Under overload, `background` work is refused first: no user waits for it. */
+/** Under overload, `background` work is rejected first: no user waits for it. */
 export type Priority = 'normal' | 'background';
 
 /** The data that travels with a call: by `AsyncLocalStorage` in a process, in the request between processes. */
@@ -19,7 +19,7 @@ export interface Context {
 	/** The calling service, authenticated by the transport. */
 	readonly peer: string | undefined;
 	readonly cancellation: Cancellation;
-	/** The level at which a query reads; `strong` when absent. The calls that it makes have their own. */
+	/** The consistency level of a query. Default: `strong`. The calls that it makes have their own level. */
 	readonly consistency?: Consistency;
 	/** The session of the caller, which all calls below it share; absent for none, as in background work. */
 	readonly seen?: Seen | undefined;

@@ -12,7 +12,7 @@ function made(wallMs: number): string {
 
 const moment = fc.double({ min: 0, max: 2 ** 48 - 1, noNaN: true });
 
-test('a UUIDv7 has the form of RFC 9562 and tells the millisecond in which it was made', () => {
+test('a UUIDv7 has the form of RFC 9562 and encodes the millisecond in which it was made', () => {
 	const form = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 	fc.assert(
 		fc.property(moment, (wallMs) => {
@@ -37,7 +37,7 @@ test('a clock before 1970 counts as 1970', () => {
 	assert.equal(timeOfUuidV7(made(-5)), 0);
 });
 
-test('other texts tell no time', () => {
+test('other strings have no timestamp', () => {
 	const uuid = made(1_700_000_000_000);
 	const wrong = [
 		'',

@@ -65,7 +65,7 @@ test('a tracestate travels to the children, unless it is too long', () => {
 	assert.equal(TraceContext.parse(text)?.state, undefined);
 });
 
-test('a child shares the trace, has a span of its own and knows its parent', () => {
+test('a child shares the trace, has its own span and knows its parent', () => {
 	const random = nodeRandom(7);
 	const parent = TraceContext.parse(`00-${id}-${span}-00`) as TraceContext;
 	const child = parent.child(random);

@@ -179,7 +179,7 @@ test('each event has a channel under its address, and is sent to it', () => {
 	]);
 });
 
-test('the ordering key is named, for people and for programs', () => {
+test('the ordering key is named, for people and for tools', () => {
 	const whole = document(Orders);
 	assert.equal(
 		at(whole, 'channels', 'orders.v1.placed', 'description'),

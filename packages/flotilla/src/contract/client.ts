@@ -12,14 +12,14 @@ export interface CallOptions {
 	readonly signal?: AbortSignal;
 	/**
 	 * Identifies this command: 1 to 255 printable ASCII characters. For 7 days a repeated call with the
-	 * same key and input gets the first answer. A new one when absent.
+	 * same key and input gets the first result. Default: a new key.
 	 */
 	readonly idempotencyKey?: string;
-	/** How new the data of a query must be; `strong` when absent. Commands are always `strong`. */
+	/** How fresh the data of a query must be. Default: `strong`. Commands are always `strong`. */
 	readonly consistency?: Consistency;
 }
 
-/** An answer as a value: the output, or an error that the contract declares. */
+/** The result of a call as a value: the output, or an error that the contract declares. */
 export type Result<Value, Problem> =
 	| { readonly ok: true; readonly value: Value }
 	| { readonly ok: false; readonly error: Problem };

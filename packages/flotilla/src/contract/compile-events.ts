@@ -1,7 +1,7 @@
 import { compileSchema } from './compile-schema.ts';
 import type { ContractDefinition, EventDefinition, Upcaster } from './definition.ts';
-import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
+import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 import type { JsonSchema, WireSchema } from './schema.ts';
 import { allowedTypes, knownFields } from './unknown-fields.ts';
 import { upcastersOf } from './upcast.ts';

@@ -11,8 +11,8 @@ import type {
 	StreamOf,
 	Upcaster,
 } from './definition.ts';
-import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
+import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 import { type JsonSchema, resolveReference, type Schema, type WireSchema } from './schema.ts';
 import { allowedTypes, type KnownField, knownFields } from './unknown-fields.ts';
 import { upcastersOf } from './upcast.ts';
@@ -30,7 +30,7 @@ export interface Operation {
 	readonly input: WireSchema | undefined;
 	/** The functions of a command's `from`, oldest first. */
 	readonly upcasters: readonly Upcaster[];
-	/** The schema of the answer, or of each value of a streaming result. */
+	/** The schema of the result, or of each value of a streaming result. */
 	readonly output: WireSchema | undefined;
 	readonly streaming: boolean;
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
@@ -40,7 +40,7 @@ export interface Operation {
 	readonly timeoutMs: number | undefined;
 	readonly slo: OperationDefinition['slo'];
 	readonly deprecated: Deprecation | undefined;
-	/** Whether the answers of the command are not recorded. */
+	/** Whether the results of the command are not recorded. */
 	readonly idempotent: boolean;
 	/** How many jobs of the command run at once; `undefined` for half of the limit `jobConcurrency`. */
 	readonly concurrency: number | undefined;
@@ -316,7 +316,7 @@ function checkRoutes(operations: ReadonlyMap<string, Operation>): void {
 	}
 }
 
-/** Checks that the streaming query can follow the answer: the answer has all fields of its input. */
+/** Checks that the streaming query can follow the result: the result has all fields of its input. */
 function checkAwaitOutcome(operation: Operation, all: ReadonlyMap<string, Operation>): void {
 	const { address, kind, http, output } = operation;
 	const wait = http?.awaitOutcome;

@@ -89,7 +89,7 @@ test('a contract is checked and made ready', () => {
 	assert.equal(Orders.events.get('placed')?.address, 'orders@2/placed');
 });
 
-test('a contract with a bad name or version is refused', () => {
+test('a contract with a bad name or version is rejected', () => {
 	for (const name of ['', 'Orders', '1orders', '-a', 'a_b', 'a b', 'a\n', 'ö', 'a'.repeat(41)]) {
 		assert.throws(
 			() => contract(name, { version: 1 }),
@@ -114,7 +114,7 @@ test('names of operations, events and errors are camelCase and no built-in membe
 		rejected({ queries: { [name]: {} } }, /'try' and 'then' are reserved/);
 });
 
-test('unknown keys are refused everywhere in a contract', () => {
+test('unknown keys are rejected everywhere in a contract', () => {
 	rejected({ querys: {} }, /contract 'orders'/, /unknown key 'querys'/);
 	query({ timeout: 3 }, /unknown key 'timeout'/);
 	query({ idempotent: true }, /unknown key 'idempotent'/);
@@ -138,7 +138,7 @@ test('a query and a command do not share a name', () => {
 	rejected({ queries: { get: {} }, commands: { get: {} } }, /orders@1\/get/, /have the same name/);
 });
 
-test('schemas without a JSON form are refused everywhere in a contract', () => {
+test('schemas without a JSON form are rejected everywhere in a contract', () => {
 	const formless = {
 		date: z.date(),
 		coerced: z.coerce.date(),
@@ -262,7 +262,7 @@ test('two operations do not share a route', () => {
 	contract('orders', { version: 1, queries: { get }, commands: { fine } } as ContractDefinition);
 });
 
-test('awaitOutcome needs a streaming query, an input for it in the answer, and a condition', () => {
+test('awaitOutcome needs a streaming query, an input for it in the result, and a condition', () => {
 	const watch = { input: Id, output: stream(Order) };
 	const awaiting = (
 		awaitOutcome: Loose,

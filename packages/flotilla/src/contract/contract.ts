@@ -1,8 +1,8 @@
 import { compileEvents, type EventType } from './compile-events.ts';
 import { compileOperations, type Operation } from './compile-operations.ts';
 import type { ContractDefinition } from './definition.ts';
-import { rejectUnknownKeys } from './naming.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
+import { rejectUnknownKeys } from './naming.ts';
 
 /**
  * The interface of a service, as data: it contains no code of the service, so browsers, other services

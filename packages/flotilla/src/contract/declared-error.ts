@@ -1,7 +1,7 @@
 import type { Effect } from '../errors/flotilla-error.ts';
 
 /**
- * An error that a contract declares: an expected answer, not a failure of the platform. Recognise it with
+ * An error that a contract declares: an expected outcome, not a failure of the platform. Recognise it with
  * `isDeclaredError` or by `code`, never by `instanceof`.
  */
 export class DeclaredError<Code extends string = string, Data = unknown> extends Error {
@@ -15,7 +15,7 @@ export class DeclaredError<Code extends string = string, Data = unknown> extends
 
 	constructor(operation: string, code: Code, data: Data) {
 		// Omits the data, which may be personal, because messages are logged.
-		super(`${operation} answered ${code}.`);
+		super(`${operation} failed with ${code}.`);
 		this.name = 'DeclaredError';
 		this.code = code;
 		this.data = data;

@@ -17,7 +17,7 @@ export function stream<S extends Schema>(item: S): StreamOf<S> {
 	return { '~flotilla': 'stream', item };
 }
 
-/** A declared error with an HTTP status of its own. */
+/** A declared error with its own HTTP status. */
 export interface ErrorOf<S extends Schema = Schema> {
 	readonly '~flotilla': 'error-definition';
 	readonly data: S;
@@ -39,10 +39,10 @@ export type HttpRoute = `${Method} /${string}`;
 export interface HttpBinding {
 	/** Method and path, such as `POST /orders`. Queries use GET, commands any other method. */
 	readonly route: HttpRoute;
-	/** The status of a successful response; 200 when absent. */
+	/** The status of a successful response. Default: 200. */
 	readonly status?: number;
 	/**
-	 * For a command whose answer is not final yet, such as a pending order: the gateway waits for the
+	 * For a command whose result is not final yet, such as a pending order: the gateway waits for the
 	 * outcome before it responds, within a limit (RFC 7240, `Prefer: wait`).
 	 */
 	readonly awaitOutcome?: AwaitOutcome;
@@ -59,9 +59,9 @@ export interface HttpBinding {
 	readonly version?: string;
 	/**
 	 * The field with a secret of a browser, such as `refreshToken`: an optional string. Between the gateway and its clients
-	 * it travels in a cookie that scripts cannot read, never in a body. After each answer the browser keeps what the
+	 * it travels in a cookie that scripts cannot read, never in a body. After each response the browser keeps what the
 	 * output has in this field, or nothing. Pages of other origins cannot use it. Needs `idempotent`, because recorded
-	 * answers would keep the secret.
+	 * results would store the secret.
 	 */
 	readonly cookie?: string;
 	/**
@@ -73,21 +73,21 @@ export interface HttpBinding {
 
 /** How the gateway waits for the outcome of a command. */
 export interface AwaitOutcome {
-	/** A streaming query of the same contract that returns newer answers. The answer's fields are its input. */
+	/** A streaming query of the same contract that returns newer results. The result's fields are its input. */
 	readonly watch: string;
-	/** The answer is not final while its fields have these values. */
+	/** The result is not final while its fields have these values. */
 	readonly while: Readonly<Record<string, string | number | boolean>>;
-	/** The default wait in milliseconds, 0 to 30_000; 2_000 when absent. Clients may set another one. */
+	/** How long to wait, in milliseconds, 0 to 30_000. Default: 2_000. Clients may override it. */
 	readonly waitMs?: number;
 }
 
-/** Announces that something will go. Clients read it in the headers of each response (RFC 9745, RFC 8594). */
+/** Announces a deprecation. Clients read it in the headers of each response (RFC 9745, RFC 8594). */
 export interface Deprecation {
-	/** The day since when nobody should begin to use it: `2026-12-01`. */
+	/** The date of the deprecation: `2026-12-01`. */
 	readonly since: string;
-	/** The day from which it may be removed: `2027-12-01`. */
+	/** The date from which it may be removed: `2027-12-01`. */
 	readonly sunset?: string;
-	/** The address of a page that tells what to use instead: `https://…`, or a path of the gateway. */
+	/** The URL of a page that explains what to use instead: `https://…`, or a path of the gateway. */
 	readonly see?: string;
 }
 
@@ -98,7 +98,7 @@ export interface OperationDefinition {
 	readonly input?: Schema;
 	/** Absent when the operation returns nothing. */
 	readonly output?: Schema | StreamOf;
-	/** Expected refusals, by name: part of the interface, and recorded like any answer. */
+	/** Expected errors, by name: part of the interface, and recorded like any result. */
 	readonly errors?: Readonly<Record<string, Schema | ErrorOf>>;
 	readonly http?: HttpRoute | HttpBinding;
 	/** The permitted callers: `public`, or principals with this scope. Required when there is an `http` binding. */
@@ -110,7 +110,7 @@ export interface OperationDefinition {
 	 * A collector raises an alert when it is missed. Not for streaming results.
 	 */
 	readonly slo?: { readonly latencyMs: number; readonly target: number };
-	/** Set when callers should move to something else; that of the contract when absent. */
+	/** Set when callers should migrate to something else. Default: the value of the contract. */
 	readonly deprecated?: Deprecation;
 }
 
@@ -126,18 +126,18 @@ export type Upcaster = (old: Readonly<Record<string, unknown>>) => object;
 /** An operation that changes state, in one transaction. */
 export interface CommandDefinition extends OperationDefinition {
 	/**
-	 * Whether running the command twice has the same effect as once. Its answers are then not recorded.
-	 * Required for services without a database, and for answers that must not be stored, such as tokens.
+	 * Whether running the command twice has the same effect as once. Its results are then not recorded.
+	 * Required for services without a database, and for results that must not be stored, such as tokens.
 	 */
 	readonly idempotent?: boolean;
 	/**
-	 * How many jobs of this command a sending service runs at once, 1 to 1_024, within its limit `jobConcurrency`;
+	 * How many jobs of this command an enqueuing service runs at once, 1 to 1_024, within its limit `jobConcurrency`;
 	 * half of that by default. A job stops counting at its timeout, even if its handler still runs, and when its saga has begun.
 	 */
 	readonly concurrency?: number;
 	/**
-	 * How many jobs of this command a sending service starts in a second, 0.001 to 1_000; no limit when absent. For
-	 * a server outside that allows no more.
+	 * How many jobs of this command an enqueuing service starts per second, 0.001 to 1_000. Default: no limit. Use it for
+	 * an external server with a rate limit.
 	 */
 	readonly perSecond?: number;
 	/**
@@ -149,7 +149,7 @@ export interface CommandDefinition extends OperationDefinition {
 
 /** The personal data in an event. */
 export interface PersonalFields {
-	/** The required string field with the id of the person. The id stays readable, so it must tell nothing: a UUID. */
+	/** The required string field with the id of the person. The id stays readable, so it must reveal nothing: use a UUID. */
 	readonly of: string;
 	/** Optional fields of the data. */
 	readonly fields: readonly string[];
@@ -182,7 +182,7 @@ export interface EventDefinition {
 	readonly unversioned?: number;
 	/** The fields that the log encrypts under the key of a person. They are absent once that person is erased. */
 	readonly personal?: PersonalFields;
-	/** Whether the event erases the person that its `key` names, for ever. Subscribers delete their copies. */
+	/** Whether the event permanently erases the person that its `key` names. Subscribers delete their copies. */
 	readonly erases?: boolean;
 }
 

@@ -92,7 +92,7 @@ test('the same contracts in another order give the same text', () => {
 	assert.equal(JSON.stringify(document(Blog, Orders)), text);
 });
 
-test('an item of a streaming result is told from an answer', () => {
+test('an item of a streaming result is distinguished from a single result', () => {
 	const { $defs } = document(Orders) as { $defs: Record<string, JsonSchema> };
 	assert.match(String($defs['orders.v1.watch.output']?.$comment), /Each value/);
 	assert.equal($defs['orders.v1.get.output']?.$comment, undefined);

@@ -28,12 +28,12 @@ export function issuePath(parent: string, key: PropertyKey): string {
 }
 
 /**
- * Why a text can be neither stored nor sent everywhere; `undefined` when it can. PostgreSQL has no U+0000,
+ * Why a string cannot be stored or sent everywhere; `undefined` when it can. PostgreSQL has no U+0000,
  * and UTF-8 no half of a surrogate pair.
  */
 export function textProblem(text: string): string | undefined {
-	if (text.includes('\0')) return 'a text with U+0000, which PostgreSQL cannot hold';
-	if (!text.isWellFormed()) return 'a text with half a surrogate pair, which UTF-8 cannot hold';
+	if (text.includes('\0')) return 'a string with U+0000, which PostgreSQL cannot hold';
+	if (!text.isWellFormed()) return 'a string with half a surrogate pair, which UTF-8 cannot hold';
 	return undefined;
 }
 
@@ -73,7 +73,7 @@ function isExactArray(values: readonly unknown[], depth: number): boolean {
 }
 
 /**
- * Copies a value as JSON text would carry it, or returns the reason why that is impossible. Refuses
+ * Copies a value as JSON text would carry it, or returns the reason why that is impossible. Rejects
  * values that JSON would change silently, such as an instance of a class. Omits fields that are
  * `undefined`; -0 becomes 0.
  */

@@ -11,7 +11,7 @@ export function isMemberName(name: string): boolean {
 }
 
 /**
- * Refuses unknown keys. The compiler accepts them, because it infers the type from the contract.
+ * Rejects unknown keys. The compiler accepts them, because it infers the type from the contract.
  *
  * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`
  */

@@ -124,7 +124,7 @@ test('the body has what the path does not have, and there is none when the path 
 	assert.equal(at(paths, '/v1/orders/{id}', 'delete', 'requestBody'), undefined);
 });
 
-test('every declared error and every refusal of the platform has its response', () => {
+test('every declared error and every rejection of the platform has its response', () => {
 	const place = at(document(Orders), 'paths', '/v1/orders', 'post', 'responses');
 	const statuses = '201, 400, 401, 403, 409, 413, 415, 422, 429, 500, 503, 504';
 	assert.equal(Object.keys(place as object).join(', '), statuses);
@@ -142,7 +142,7 @@ test('every declared error and every refusal of the platform has its response', 
 	assert.ok(at(watch, '200', 'content', 'text/event-stream'));
 });
 
-test('an operation that answers nothing answers 204', () => {
+test('an operation that returns nothing responds with 204', () => {
 	const cancel = at(document(Orders), 'paths', '/v1/orders/{id}', 'delete', 'responses');
 	assert.equal(at(cancel, '204', 'content'), undefined);
 	assert.ok(at(cancel, '204'));
@@ -163,7 +163,7 @@ test('a named schema becomes a component once, and every reference leads somewhe
 	assertReferencesResolve(described);
 });
 
-test('a recursive schema becomes a component of its own', () => {
+test('a recursive schema becomes a separate component', () => {
 	const Tree = z.object({
 		name: z.string(),
 		get children() {
@@ -202,7 +202,7 @@ test('two schemas that share a name are kept apart', () => {
 				},
 			},
 		});
-	// zod refuses a duplicate id, so the test renames it afterwards.
+	// zod rejects a duplicate id, so the test renames it afterwards.
 	const contracts = ['a', 'b'].map((field) => {
 		const made = schema(field);
 		const output = made.operations.get('get')?.output;
@@ -227,7 +227,7 @@ function assertReferencesResolve(described: ContractDocument): void {
 	}
 }
 
-test('an older version has names of its own beside the newer one, and may be deprecated', () => {
+test('an older version has its own names beside the newer one, and may be deprecated', () => {
 	const get = (output: z.ZodType) =>
 		({ get: { output, http: 'GET /it', auth: 'public' } }) as const;
 	const deprecated = { since: '2026-12-01' };

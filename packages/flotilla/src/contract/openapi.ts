@@ -216,7 +216,7 @@ function responsesOf(
 	};
 }
 
-/** The status of a successful answer: 204 when there is no output, unless the contract sets one. */
+/** The status of a successful response: 204 when there is no output, unless the contract sets one. */
 export function successStatus(operation: Operation, http: HttpOperation): number {
 	return operation.output === undefined && http.status === 200 ? 204 : http.status;
 }
@@ -247,7 +247,7 @@ function successOf(operation: Operation, http: HttpOperation, components: Compon
 			content: { 'text/event-stream': { schema } },
 		};
 	}
-	return { description: 'The answer.', headers, content: { 'application/json': { schema } } };
+	return { description: 'The result.', headers, content: { 'application/json': { schema } } };
 }
 
 function problemOf(status: number, codes: readonly string[], schema: JsonSchema): unknown {
@@ -292,7 +292,10 @@ const problemSchema: JsonSchema = {
 		title: { type: 'string', description: 'Describes the kind of problem.' },
 		status: { type: 'integer', description: 'The HTTP status.' },
 		detail: { type: 'string', description: 'What happened, and what to do about it.' },
-		code: { type: 'string', description: 'Identifies the kind of problem, for programs.' },
+		code: {
+			type: 'string',
+			description: 'Identifies the kind of problem, in machine-readable form.',
+		},
 		requestId: { type: 'string', description: 'The value of the X-Request-Id header.' },
 		effect: {
 			type: 'string',
@@ -324,7 +327,7 @@ const requestIdHeader = {
 
 const requestIdReference = { $ref: '#/components/headers/RequestId' };
 
-/** Describes a header or a cookie whose value is a text. */
+/** Describes a header or a cookie whose value is a string. */
 function text(description: string): object {
 	return { description, schema: { type: 'string' } };
 }
@@ -337,7 +340,7 @@ function header(name: string, description: string): object {
 const idempotencyKey = {
 	...header(
 		'Idempotency-Key',
-		'For 7 days a repeated request with the same key and input gets the first answer.',
+		'For 7 days a repeated request with the same key and input gets the first result.',
 	),
 	schema: { type: 'string', minLength: 1, maxLength: 255 },
 };
@@ -363,14 +366,14 @@ function cookie(name: string): unknown {
 
 const setCookie = text('Keeps or deletes the cookie of the operation.');
 
-const notModified = { description: 'The answer still has the `ETag` in `If-None-Match`.' };
+const notModified = { description: 'The result still has the `ETag` in `If-None-Match`.' };
 
-const contentTag = text('Identifies this answer, for `If-None-Match`.');
+const contentTag = text('Identifies this result, for `If-None-Match`.');
 
 const entityTag = text('The version of the resource, for `If-Match`.');
 
 function prefer(waitMs: number): unknown {
-	const description = `\`wait=N\`: how many seconds to wait for the outcome, 0 to 30 (RFC 7240); ${waitMs / 1_000} when absent.`;
+	const description = `\`wait=N\`: how many seconds to wait for the outcome, 0 to 30 (RFC 7240). Default: ${waitMs / 1_000}.`;
 	return { ...header('Prefer', description), example: 'wait=10' };
 }
 

@@ -123,7 +123,7 @@ test('a preprocessing function gets a copy, so that it cannot change what the ca
 const closed = z.object({ a: z.string().optional() });
 const open = z.looseObject({});
 
-test('a value that JSON cannot represent is refused, whatever its schema allows', async () => {
+test('a value that JSON cannot represent is rejected, whatever its schema allows', async () => {
 	class Money {
 		a = 'x';
 	}
@@ -157,7 +157,7 @@ test('a value that JSON cannot represent is refused, whatever its schema allows'
 	await rejection(z.array(z.string().optional()), [undefined]);
 });
 
-test('a refusal says where, as a JSON Pointer', async () => {
+test('a validation error gives its location as a JSON Pointer', async () => {
 	assert.match(
 		await rejection(open, { 'a/b': [{ '~': 1n }] }),
 		/^\/a~1b\/0\/~0 a bigint is not JSON/,
@@ -206,7 +206,7 @@ test('parsed JSON is accepted as it is, and so are objects without a prototype',
 	assert.deepEqual(await accepted(open, bare), { a: 'x' });
 });
 
-test('a key `__proto__` is refused, wherever it is, and changes no prototype', async () => {
+test('a key `__proto__` is rejected, wherever it is, and changes no prototype', async () => {
 	const value: unknown = JSON.parse('{"a":"x","b":{"__proto__":{"admin":true}}}');
 	const flat: unknown = JSON.parse('{"a":"x","__proto__":{"admin":true}}');
 	for (const schema of [closed, open, trusting, z.any(), z.record(z.string(), z.any())]) {
@@ -218,7 +218,7 @@ test('a key `__proto__` is refused, wherever it is, and changes no prototype', a
 	assert.deepEqual(await accepted(open, named), named);
 });
 
-test('a value that is nested too deeply, or contains itself, is refused', async () => {
+test('a value that is nested too deeply, or contains itself, is rejected', async () => {
 	const deep = (levels: number): unknown => (levels === 0 ? [] : [deep(levels - 1)]);
 	assert.deepEqual(await accepted(z.json(), deep(150)), deep(150));
 	const itself: { name: string; children: unknown[] } = { name: 'a', children: [] };

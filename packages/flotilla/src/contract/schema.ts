@@ -108,7 +108,7 @@ function transforms(schema: Schema, json: JsonSchema): boolean {
 	}
 }
 
-/** Checks a value where nothing may be awaited: a schema that validates asynchronously refuses it. */
+/** Checks a value where nothing may be awaited: a schema that validates asynchronously rejects it. */
 export function checkNow(schema: WireSchema, value: unknown): Checked {
 	const checked = schema.check(value);
 	if (!(checked instanceof Promise)) return checked;

@@ -103,7 +103,7 @@ test('an empty object schema knows no field, and a strict one no further field',
 	assert.deepEqual(unknown(z.strictObject({ b: z.int() }), { a: 1, b: 1 }), ['/a']);
 });
 
-test('a text with several patterns is a text', () => {
+test('a string with several patterns is a string', () => {
 	const json = jsonSchemaOf(z.string().regex(/a/).regex(/b/));
 	assert.deepEqual([...(allowedTypes([json], json) ?? [])], ['string']);
 });

@@ -187,7 +187,7 @@ function* collectLeaves(schema: unknown, root: JsonSchema, seen: Set<unknown>): 
 	else if (branches.length === 0) yield 'type' in node ? leafOf(node) : anything;
 }
 
-/** Whether a schema only restricts texts, as in `allOf` for a text with two patterns. */
+/** Whether a schema only restricts strings, as in `allOf` for a string with two patterns. */
 function isPattern(schema: unknown): boolean {
 	return Object.keys(schema ?? {}).join() === 'pattern';
 }

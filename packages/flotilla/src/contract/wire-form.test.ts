@@ -17,7 +17,7 @@ function wired(schema: z.ZodType, given: unknown): unknown {
 	return wireForm(wire, given, (checked as { value: unknown }).value);
 }
 
-test('codecs answer in the form that travels, without fields that the schema does not know', () => {
+test('codecs return the wire form, without fields that the schema does not know', () => {
 	const schema = z.object({ at: isoDate, units: z.array(z.object({ n: bigNumber })) });
 	const given = {
 		at: '2026-01-01T00:00:00Z',
@@ -31,13 +31,13 @@ test('codecs answer in the form that travels, without fields that the schema doe
 	assert.equal(given.secret, 'x');
 });
 
-test('plain schemas answer what validation has copied', () => {
+test('plain schemas return what validation has copied', () => {
 	const schema = z.object({ id: z.string(), note: z.string().optional() });
 	assert.equal(wireSchema(schema).transforms, false);
 	assert.deepEqual(wired(schema, { id: 'a', secret: 'x' }), { id: 'a' });
 });
 
-test('an answer does not call the function of a default that it does not need', () => {
+test('a result does not call the function of a default that it does not need', () => {
 	let calls = 0;
 	const wire = wireSchema(z.object({ id: z.string().default(() => `id-${++calls}`) }));
 	const before = calls;

@@ -4,10 +4,10 @@ import { unescaped } from './schema.ts';
 import { unknownFields } from './unknown-fields.ts';
 
 /**
- * Prepares an answer for a consumer that does not validate, such as a browser: JSON without fields that
+ * Prepares a result for a consumer that does not validate, such as a browser: JSON without fields that
  * the schema does not know.
  *
- * @param given The handler's answer, in the schema's input form.
+ * @param given The handler's result, in the schema's input form.
  * @param checked The output of the schema; equal to `given` where the schema transforms nothing.
  */
 export function wireForm(schema: WireSchema, given: unknown, checked: unknown): unknown {

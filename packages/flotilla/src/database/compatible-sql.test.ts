@@ -24,7 +24,7 @@ const additions = [
 const others = [
 	'drop table notes',
 	'alter table notes drop column author',
-	'alter table notes add column a text, drop column b',
+	'alter table notes add column c text, drop column b',
 	'alter table notes rename to entries',
 	'alter table notes rename column a to b',
 	'alter table notes add column author text not null',

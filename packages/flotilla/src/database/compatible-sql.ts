@@ -3,7 +3,7 @@ import { withoutTextsAndComments } from './portable-sql.ts';
 /**
  * Finds a statement of a migration that may break running older versions, and describes it;
  * `undefined` if all are additions: new tables and views, nullable columns or ones with a default,
- * indexes that are not unique. Matches patterns instead of parsing SQL, and refuses every statement
+ * indexes that are not unique. Matches patterns instead of parsing SQL, and rejects every statement
  * that it does not know.
  */
 export function incompatibleStatement(sql: string): string | undefined {
@@ -20,6 +20,7 @@ const newTable = new RegExp(`^create table (if not exists )?(${name}) ?(?:\\(|as
 const newView = new RegExp(`^create view ${name}`);
 const newIndex = new RegExp(`^create index (?:if not exists )?(?:${name} )?on `);
 const newColumn = new RegExp(
+	// External spelling: SQL keywords.
 	`^add (?:column (?:if not exists )?|(?!constraint |unique|primary |foreign |check|exclude ))${name} `,
 );
 /** Changes of one table, which are harmless if the migration creates the table. */

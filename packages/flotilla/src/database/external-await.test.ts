@@ -43,7 +43,7 @@ test('a function that waits for something else is given up in the next turn', as
 	assert.equal(codeOf(await outcome), 'FLOTILLA_TX_EXTERNAL_AWAIT');
 });
 
-test('a wait that begins after a statement is found when that has been answered', async () => {
+test('a wait that begins after a statement is found when the statement completes', async () => {
 	const world = openWorld();
 	const outcome = world.run(async (t) => {
 		await t.query(sql`update orders set paid = ${true}`);
@@ -93,7 +93,7 @@ test('the end waits for a statement that nobody awaited, and fails with it', asy
 	assert.equal(end.type === 'threw' && String(end.error), 'Error: locked');
 });
 
-test('what a function rejects with goes before the statement that failed, which is told as well', async () => {
+test('the error of a function takes precedence over a failed statement, which is reported too', async () => {
 	const world = openWorld();
 	const rejection = new Error('duplicate');
 	const result = new Error('already there');
@@ -123,12 +123,12 @@ function codeOf(outcome: RunOutcome<unknown>): unknown {
 /** A detector with a manual clock, and statements that the test completes. */
 function openWorld() {
 	let deferred: (() => void)[] = [];
-	const guard = new ExternalAwaitDetector('orders', (callback) => deferred.push(callback));
+	const detector = new ExternalAwaitDetector('orders', (callback) => deferred.push(callback));
 	const pending: PromiseWithResolvers<SqlResult>[] = [];
 	const world = {
 		sent: 0,
 		run: <T>(work: (t: SqlSession) => Promise<T>): Promise<RunOutcome<T>> =>
-			guard.run(() => {
+			detector.run(() => {
 				const result = Promise.withResolvers<SqlResult>();
 				pending.push(result);
 				world.sent += 1;

@@ -20,7 +20,7 @@ interface Instance {
 	pass(ms: number): Promise<void>;
 }
 
-/** Instances that compete for one lease in one database, each with a clock of its own. */
+/** Instances that compete for one lease in one database, each with its own clock. */
 async function compete(opened: AsyncDisposableStack, count: number): Promise<readonly Instance[]> {
 	const host = nodeHost();
 	const directory = await mkdtemp(join(tmpdir(), 'lease-'));
@@ -69,7 +69,7 @@ test('a holder that renews its lease keeps it, and the next one gets it on relea
 	assert.deepEqual(holders(instances), [false, true]);
 });
 
-test('one of the others replaces a holder that stands still, which learns of it when it goes on', async () => {
+test('another instance replaces a stalled holder, which finds out when it resumes', async () => {
 	await using opened = new AsyncDisposableStack();
 	const instances = await compete(opened, 3);
 	const [first, ...others] = instances as [Instance, ...Instance[]];

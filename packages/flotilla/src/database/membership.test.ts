@@ -11,7 +11,7 @@ import { databaseLimits } from './limits.ts';
 import { Membership } from './membership.ts';
 import { migrate } from './migrate.ts';
 
-/** Two members of a group in one database. Only the first one enters, and its clock stands still. */
+/** Two members of a group in one database. Only the first one joins, and its clock is frozen. */
 async function openGroup(opened: AsyncDisposableStack) {
 	const host = nodeHost();
 	const directory = await mkdtemp(join(tmpdir(), 'membership-'));
@@ -65,7 +65,7 @@ test('a member that does not renew its lease is gone after its time', async () =
 	assert.deepEqual(await watch(databaseLimits.pollIntervalMs), []);
 });
 
-test('nobody is gone because the database was away', async () => {
+test('no member is dropped because the database was unavailable', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { watcher, clock, watch } = await openGroup(opened);
 	await watcher.find();

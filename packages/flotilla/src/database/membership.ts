@@ -23,10 +23,10 @@ export interface MembershipParts {
 }
 
 /**
- * Knows which processes that share a database are alive. Each has a lease of its own, which no other competes for.
+ * Knows which processes that share a database are alive. Each has its own lease, which no other competes for.
  *
  * No clocks are compared: a member is gone when its lease has not been renewed for a while. Only time in which this
- * process could read the leases counts, because nobody can renew one while the database is away.
+ * process could read the leases counts, because nobody can renew one while the database is unavailable.
  */
 export class Membership {
 	readonly #parts: MembershipParts;
@@ -46,7 +46,7 @@ export class Membership {
 	/**
 	 * Resolves when others can see that this member is alive.
 	 *
-	 * @param description What they learn about it; its name when absent.
+	 * @param description The description that other members see. Default: its name.
 	 */
 	enter(description?: string): Promise<void> {
 		if (this.#lease !== undefined) return this.#entered.promise;

@@ -72,7 +72,7 @@ export async function checkMigrations(
 /**
  * Runs the pending migrations of a database in order, in one transaction.
  *
- * @param beforeCommit Further work, whose failure undoes these migrations.
+ * @param beforeCommit Further work, whose failure rolls back these migrations.
  * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a
  *   failure of the database. The database is unchanged.
  */
@@ -151,12 +151,12 @@ function examine(database: Database, { name, sql, portable, compatible }: Step):
 	}
 	const statement = transactionStatement(sql);
 	if (statement !== undefined) {
-		const message = `${subject} was refused: '${statement}' would end the transaction it runs in.`;
+		const message = `${subject} was rejected: '${statement}' would end the transaction it runs in.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 	}
 	const change = compatible ? incompatibleStatement(sql) : undefined;
 	if (change !== undefined) {
-		const message = `${subject} was refused: it says \`compatible: true\`, but '${change.slice(0, 200)}' is not an addition that every running version can live with.`;
+		const message = `${subject} was rejected: it says \`compatible: true\`, but '${change.slice(0, 200)}' is not an addition that every running version can tolerate.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 	}
 }
@@ -250,7 +250,7 @@ async function apply(
 		await session.script(step.sql);
 	} catch (cause) {
 		if (!isRejection(cause)) throw cause;
-		const message = `The migration '${step.name}' of '${database.name}' was refused: ${cause.message}`;
+		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
 	// The place in the plan would not do: it moves back when the service stops using a feature.

@@ -13,7 +13,7 @@ export interface Migration {
 	/**
 	 * Whether older versions can run and start after this migration. By default `true` for additions:
 	 * new tables, nullable columns or ones with a default, indexes that are not unique. With `true`
-	 * the platform refuses other changes; `false` prevents older versions from starting.
+	 * the platform rejects other changes; `false` prevents older versions from starting.
 	 */
 	readonly compatible?: boolean;
 }

@@ -44,7 +44,7 @@ const rules: readonly Rule[] = [
 	{
 		pattern:
 			/\b(?:big|small)?serial\b|\bautoincrement\b|\bgenerated\s+(?:always|by\s+default)\s+as\s+identity\b/i,
-		instead: 'a text key, such as a UUID',
+		instead: 'a key of type text, such as a UUID',
 	},
 	type('int|integer|smallint|int2|int4|int8|tinyint|mediumint', '`bigint`'),
 	type('blob', '`bytea`'),
@@ -91,9 +91,9 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * Finds SQL in a migration that one of the dialects would refuse or interpret differently, and
+ * Finds SQL in a migration that one of the dialects would reject or interpret differently, and
  * describes it; `undefined` if there is none. Matches patterns instead of parsing SQL, so an engine
- * may still refuse the rest.
+ * may still reject the rest.
  */
 export function portabilityProblem(sql: string): string | undefined {
 	const code = withoutTextsAndComments(sql);

@@ -3,7 +3,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlStatement, SqlValue } from '../host/database.ts';
 
 /**
- * Refuses values that one of the engines would change silently or cannot store, so that a service
+ * Rejects values that one of the engines would change silently or cannot store, so that a service
  * behaves the same on all of them: NaN and infinities, text with U+0000 or a lone surrogate.
  *
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`.
@@ -20,7 +20,7 @@ export function rejectUnportableValues(statement: SqlStatement): void {
 }
 
 /**
- * Refuses statements that would end their transaction or change the connection.
+ * Rejects statements that would end their transaction or change the connection.
  *
  * @returns The first word of the statement, in lower case.
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`.
@@ -76,7 +76,7 @@ function problemOf(value: SqlValue): string | undefined {
 	}
 }
 
-/** `JSON.stringify` writes U+0000 and half a surrogate pair as escapes, which PostgreSQL refuses in `jsonb`. */
+/** `JSON.stringify` writes U+0000 and half a surrogate pair as escapes, which PostgreSQL rejects in `jsonb`. */
 function problemOfJson(json: string): string | undefined {
 	if (!json.includes('\\u')) return undefined;
 	for (const [escaped] of json.matchAll(/\\(?:u0000|ud[89a-f]..|.)/g)) {

@@ -39,7 +39,7 @@ test('no row is undefined for the first, nothing for all, and an error for one',
 	await assert.rejects(t.one(Item)`select`, { code: 'FLOTILLA_ROW_COUNT', effect: 'none' });
 });
 
-test('the wrong number of rows is told with the statement and without its values', async () => {
+test('the wrong number of rows is reported with the statement and without its values', async () => {
 	const { t } = returning([row('a'), row('b')]);
 	const found = t.one(Item)`
 		select * from items
@@ -50,7 +50,7 @@ test('the wrong number of rows is told with the statement and without its values
 	});
 });
 
-test('more rows than the limit are refused', async () => {
+test('more rows than the limit are rejected', async () => {
 	const many = Array.from({ length: defaultLimits.rowsPerQuery + 1 }, () => row('a'));
 	await assert.rejects(returning(many).t.all(Item)`select`, { code: 'FLOTILLA_ROW_COUNT' });
 	const few = many.slice(1);

@@ -7,8 +7,8 @@ export interface ConflictRetryOptions {
 	/** Waits before the next attempt, longer after more conflicts. */
 	readonly backoff: (losses: number) => Promise<void>;
 	/**
-	 * Whether a refusal has nothing to do with other transactions and an immediate retry will
-	 * succeed. This must not happen for ever.
+	 * Whether a rejection has nothing to do with other transactions and an immediate retry will
+	 * succeed. This must not repeat forever.
 	 */
 	readonly isTransient?: (rejection: FlotillaError) => boolean;
 }
@@ -45,11 +45,12 @@ export async function retryOnConflict<T>(
 }
 
 /**
- * Whether a transaction lost against another one, so the next try may succeed. One that has waited in vain for a
+ * Whether a transaction lost against another one, so the next attempt may succeed. One that timed out waiting for a
  * lock does not wait again: it may hold locks in other databases.
  */
 export function isConflict(rejection: unknown): boolean {
 	return (
-		isFlotillaError(rejection, 'FLOTILLA_DATABASE_CONTENTION') && rejection.details.isLocked !== true
+		isFlotillaError(rejection, 'FLOTILLA_DATABASE_CONTENTION') &&
+		rejection.details.isLocked !== true
 	);
 }

@@ -91,7 +91,7 @@ test('any JSON value comes back as it was written', () => {
 	);
 });
 
-test('where a text is allowed beside JSON, a text that is none of it stays one', () => {
+test('where both strings and JSON are allowed, a string that is not JSON stays a string', () => {
 	const schema = z.object({ value: z.union([z.string(), z.array(z.int())]) });
 	for (const [given, expected] of [
 		['[1]', [1]],
@@ -103,7 +103,7 @@ test('where a text is allowed beside JSON, a text that is none of it stays one',
 	}
 });
 
-test('a text is never parsed where the schema wants a text', () => {
+test('a string is never parsed where the schema wants a string', () => {
 	assert.deepEqual(decodeRow(z.object({ id: z.string() }), { id: '{"a":1}' }), { id: '{"a":1}' });
 	const literal = z.object({ kind: z.literal(['[]', null]) });
 	assert.deepEqual(decodeRow(literal, { kind: '[]' }), { kind: '[]' });
@@ -153,7 +153,7 @@ test('a schema without properties gets the row as it is', () => {
 	assert.deepEqual(decodeRow(z.record(z.string(), z.union([z.int(), z.string()])), row), row);
 });
 
-test('a schema that describes no object is refused, with the columns there were', () => {
+test('a schema that describes no object is rejected, with the columns there were', () => {
 	assert.throws(
 		() => decodeRow(z.int(), { count: 3 }),
 		invalid(/\(all of it\): .*number.* \(columns: count\)/),
@@ -183,7 +183,7 @@ test('schemas of other libraries name where the problem is as well', () => {
 	assert.throws(() => decodeRow(schema as never, { a: 1 }), invalid(/a\.0: no/));
 });
 
-test('a schema that validates asynchronously is refused, and what it says later is not heard', () => {
+test('a schema that validates asynchronously is rejected, and its late result is ignored', () => {
 	const late = () => Promise.reject(new Error('late'));
 	const schema = {
 		'~standard': {

@@ -111,7 +111,7 @@ function convertTyped(column: Column, { kind, text }: TypedText): unknown {
 	);
 }
 
-/** Parses a text that may be JSON. If the schema also allows a string, other text stays a string. */
+/** Parses a string that may be JSON. If the schema also allows a string, other text stays a string. */
 function parseJson(column: Column, text: string): unknown {
 	const { types } = column;
 	if (!types.has('string')) return parsed(column, text, false);

@@ -7,7 +7,7 @@ export type RunOutcome<T> =
 	| { readonly type: 'returned'; readonly value: T }
 	/**
 	 * The function rejected with `error`, or it returned although a statement had failed: then
-	 * `error` is that of the statement. `refusal` is the error of the first failed statement, if
+	 * `error` is that of the statement. `rejection` is the error of the first failed statement, if
 	 * there is one.
 	 */
 	| { readonly type: 'threw'; readonly error: unknown; readonly rejection?: unknown }
@@ -80,7 +80,7 @@ export class SessionRun<T> implements SqlSession {
 		const last = this.#last === undefined ? 'before any statement' : `after ${excerpt(this.#last)}`;
 		const error = new FlotillaError(
 			'FLOTILLA_TX_EXTERNAL_AWAIT',
-			`A transaction of database ${this.#database} waited, ${last}, for something that is not one of its own statements. It was rolled back.`,
+			`A transaction of database ${this.#database} waited, ${last}, for something other than its own statements. It was rolled back.`,
 		);
 		this.#open = false;
 		this.#listeners.ended({ type: 'awaited-outside', error });

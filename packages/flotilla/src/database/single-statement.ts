@@ -2,7 +2,7 @@ import type { Database, SqlSession } from '../host/database.ts';
 import { reported } from './reported.ts';
 
 /**
- * Runs `work`, which issues one statement or several at once, in a transaction or snapshot of its own: `read-committed`, for the
+ * Runs `work`, which issues one statement or several at once, in its own transaction or snapshot: `read-committed`, for the
  * tables of the platform. A server gets the statement and COMMIT at once, because nothing waits between them.
  */
 export async function singleStatement<T>(

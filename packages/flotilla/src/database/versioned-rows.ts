@@ -25,7 +25,7 @@ export interface VersionedRows<Row> {
 	 * @param decide May run more than once. It may throw a declared error.
 	 * @param options.expect The version that the caller has seen. With another one the outcome is `stale`, and
 	 * `decide` does not run.
-	 * @throws {FlotillaError} `FLOTILLA_DATABASE_CONTENTION` after 10 tries; this change has written nothing.
+	 * @throws {FlotillaError} `FLOTILLA_DATABASE_CONTENTION` after 10 attempts; this change has written nothing.
 	 */
 	change(
 		t: Writer,

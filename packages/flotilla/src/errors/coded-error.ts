@@ -13,9 +13,9 @@ export type Effect = 'none' | 'unknown' | 'done';
 export class CodedError extends Error {
 	readonly code: string;
 	readonly effect: Effect;
-	/** The values that the message names, for programs: JSON only. */
+	/** The values that the message names, in machine-readable form: JSON only. */
 	readonly details: Readonly<Record<string, unknown>>;
-	/** The brand by which programs recognise errors of the platform. */
+	/** The brand that identifies errors of the platform. */
 	readonly '~flotilla' = 'error' as const;
 
 	/** @param text What happened and what to do. The constructor prepends the code. */

@@ -5,9 +5,9 @@ import { contractInvalid } from './contract-invalid.ts';
  * error may be more precise), the HTTP status of the gateway's response, and what to do.
  */
 export const errorTable = {
-	// Mistakes in definitions, found when the program starts.
+	// Errors in definitions, detected at startup.
 	FLOTILLA_CONTRACT_INVALID: {
-		when: 'A contract breaks a rule, such as a schema without a JSON form or HTTP without `auth`.',
+		when: 'A contract breaks a rule, for example with a schema that has no JSON form, or an HTTP route without `auth`.',
 		effect: contractInvalid.effect as 'none',
 		status: 500,
 		remedy: contractInvalid.remedy as string,
@@ -16,33 +16,33 @@ export const errorTable = {
 		when: 'A service does not implement its contract or lacks a feature, or an app lacks a service that another needs.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct the service or the app as the message says.',
+		remedy: 'Fix the service or the app as described in the message.',
 	},
 	FLOTILLA_CONFIGURATION: {
-		when: 'A configuration key is unknown, or its value is invalid, or a server lacks a setting.',
+		when: 'A configuration key is unknown or has an invalid value, or a required server setting is missing.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct the configuration, then start again.',
+		remedy: 'Fix the configuration and restart.',
 	},
 	// Calls.
 	FLOTILLA_INPUT_INVALID: {
 		when: 'An input does not match the schema of the operation.',
 		effect: 'none',
 		status: 422,
-		remedy: 'Correct the fields that the message names.',
+		remedy: 'Fix the fields listed in the message.',
 	},
 	FLOTILLA_OUTPUT_INVALID: {
 		when: 'A handler returned a value that does not match the output schema of its operation.',
 		effect: 'unknown',
 		status: 500,
-		remedy: 'This is a bug in the service: correct the handler or the contract.',
+		remedy: 'This is a bug in the service: fix the handler or the contract.',
 	},
 	FLOTILLA_DEADLINE_EXCEEDED: {
 		when: 'The deadline of the call passed before its response arrived.',
 		effect: 'unknown',
 		status: 504,
 		remedy:
-			'Retry with the same idempotency key; if this happens often, raise `timeoutMs` of the operation, or the limit `callTimeoutMs`.',
+			'Retry with the same idempotency key. If this happens often, raise the `timeoutMs` of the operation or the `callTimeoutMs` limit.',
 	},
 	FLOTILLA_CANCELLED: {
 		when: 'The caller cancelled the call, or was cancelled itself.',
@@ -54,7 +54,7 @@ export const errorTable = {
 		when: 'The service does not run in this process, is stopping, or cannot be reached.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again later.',
+		remedy: 'Retry later.',
 	},
 	FLOTILLA_HANDLER_FAILED: {
 		when: 'A handler threw an error that its contract does not declare: a bug in the service.',
@@ -69,19 +69,19 @@ export const errorTable = {
 		remedy: 'Add a function for the operation to the double, or remove the call.',
 	},
 	FLOTILLA_OVERLOADED: {
-		when: 'Too much work is in progress or queued: a limit is reached.',
+		when: 'A limit on in-flight or queued work was reached.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Retry later, with backoff. If this load is normal, raise the limit.',
 	},
 	FLOTILLA_RATE_LIMITED: {
-		when: 'A client sent more requests in a short time than its rate allows.',
+		when: 'A client exceeded its rate limit.',
 		effect: 'none',
 		status: 429,
-		remedy: 'Wait as long as the header Retry-After says, then try again.',
+		remedy: 'Retry after the delay given in the Retry-After header.',
 	},
 	FLOTILLA_CALL_IN_TX: {
-		when: 'A transaction called a service, which would hold its locks while the network is slow; or it changed a CRDT.',
+		when: 'A transaction called a service, which would hold its locks while waiting for the network, or changed a CRDT.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Make the call before the transaction, or emit an event in it.',
@@ -94,32 +94,32 @@ export const errorTable = {
 	},
 	// Locks.
 	FLOTILLA_LOCK_BUSY: {
-		when: 'Others held a lock for the whole of `waitMs`.',
+		when: 'A lock could not be acquired within `waitMs`.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again later.',
+		remedy: 'Retry later.',
 	},
 	FLOTILLA_LOCK_LOST: {
-		when: 'A holder, waiter or leader stood still or could not reach the store, so its lock may have passed on.',
+		when: 'A lock holder, waiter or leader stalled or could not reach the store, so another one may now hold the lock.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Take the lock again, and read again what it protects.',
+		remedy: 'Acquire the lock again, then reread the data that it protects.',
 	},
 	FLOTILLA_DEADLOCK: {
-		when: 'Calls wait for the locks of each other in a cycle, and this one is the youngest.',
+		when: 'Calls are waiting for locks in a cycle, and this call was aborted as the youngest.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again. Take locks in the same order everywhere, and each only once.',
+		remedy: 'Retry. Acquire locks in the same order everywhere, and each only once.',
 	},
 	// Authentication.
 	FLOTILLA_UNAUTHENTICATED: {
-		when: 'The token of a request is not valid, or the operation requires one and there is none. Or an instance did not prove the fleet token.',
+		when: 'A token is invalid, or is missing where the operation requires one, or an instance failed to prove that it knows the fleet token.',
 		effect: 'none',
 		status: 401,
 		remedy: 'Send a valid bearer token.',
 	},
 	FLOTILLA_FORBIDDEN: {
-		when: 'The principal lacks the scope that the operation requires. Or an instance acts for a service that it does not run. Or no rule of the mesh allows the call.',
+		when: 'The principal lacks the scope that the operation requires, an instance acted for a service that it does not run, or no mesh rule allows the call.',
 		effect: 'none',
 		status: 403,
 		remedy: 'Use a token that has the scope. In a mesh, add a rule.',
@@ -132,29 +132,29 @@ export const errorTable = {
 	},
 	// Idempotency keys.
 	FLOTILLA_IDEMPOTENCY_KEY_REUSED: {
-		when: 'An idempotency key was used again with a different input.',
+		when: 'An idempotency key was reused with a different input.',
 		effect: 'none',
 		status: 422,
 		remedy: 'Use a new idempotency key for a new command, or send the original input.',
 	},
 	FLOTILLA_NONDETERMINISTIC_RETRY: {
-		when: 'A command was tried again, and its handler called another command with a different input.',
+		when: 'A command was retried, and its handler called another command with a different input.',
 		effect: 'unknown',
 		status: 500,
 		remedy:
-			'Call it with the same input on every try: take new ids from `call.commandId`, and times from the input. Where the order of calls varies, give each an `idempotencyKey`.',
+			'Use the same input on every attempt: derive new ids from `call.commandId`, and take timestamps from the input. If the order of calls varies, give each an `idempotencyKey`.',
 	},
 	FLOTILLA_IDEMPOTENCY_KEY_EXPIRED: {
-		when: 'An idempotency key that the platform made is older than the time for which results are kept.',
+		when: 'An idempotency key generated by the platform is older than the retention period of results.',
 		effect: 'none',
 		status: 422,
 		remedy: 'Check with a query whether the command took effect, then use a new key.',
 	},
 	FLOTILLA_IF_MATCH_MISSING: {
-		when: 'A change of a resource with versions came without the header `If-Match`.',
+		when: 'A request to change a versioned resource has no `If-Match` header.',
 		effect: 'none',
 		status: 428,
-		remedy: 'Read the resource, decide, and send its `ETag` in `If-Match`.',
+		remedy: 'Read the resource first, and send its `ETag` in `If-Match`.',
 	},
 	FLOTILLA_IDEMPOTENCY_KEY_INVALID: {
 		when: 'An idempotency key is empty, too long, or contains characters that are not allowed.',
@@ -179,13 +179,13 @@ export const errorTable = {
 		when: '`tx` or `read` was called inside a transaction.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Pass `t` on instead of opening another transaction.',
+		remedy: 'Pass `t` along instead of opening another transaction.',
 	},
 	FLOTILLA_TX_SECOND: {
 		when: 'A command opened a second transaction, which cannot commit together with the first.',
 		effect: 'done',
 		status: 500,
-		remedy: 'Merge both into one `tx`, or split the command into two. In a saga, use `s.tx`.',
+		remedy: 'Merge them into one `tx`, or split the command into two. In a saga, use `s.tx`.',
 	},
 	FLOTILLA_TX_RESULT_MISMATCH: {
 		when: 'A command returned something other than the result that its transaction recorded.',
@@ -194,14 +194,14 @@ export const errorTable = {
 		remedy: 'Return the result of `tx` unchanged: a retry gets the recorded result.',
 	},
 	FLOTILLA_ATOMIC_CALL: {
-		when: 'A command was called within `atomic`, in a way in which it cannot take part.',
+		when: 'A command was called inside `atomic` in a way that prevents it from joining the transaction.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Call one command of each service, directly from `atomic`, without an idempotency key. It must have a transaction, so it is not `idempotent: true`.',
+			'Call one command per service, directly from `atomic`, without an idempotency key. The command must use a transaction, so it cannot be `idempotent: true`.',
 	},
 	FLOTILLA_ATOMIC_ABORTED: {
-		when: 'A transaction of several services lost a participant, or a participant or an operator ended it before it was decided.',
+		when: 'A distributed transaction lost a participant, or a participant or an operator aborted it before the commit decision.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Retry with the same idempotency key: nothing was changed in any service.',
@@ -213,26 +213,27 @@ export const errorTable = {
 		remedy: 'Use `read`, or make the operation a command.',
 	},
 	FLOTILLA_ROW_COUNT: {
-		when: '`t.one` found no row or more than one, or `t.all` more than the limit `rowsPerQuery`.',
+		when: '`t.one` found no row or more than one, or `t.all` exceeded the `rowsPerQuery` limit.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use `t.first` if a row may be missing, and read many rows in pages.',
+		remedy: 'Use `t.first` if a row may be missing, and paginate large results.',
 	},
 	FLOTILLA_ROW_INVALID: {
 		when: 'A row does not match the schema of the statement that read it.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct the query or the schema, or repair the data with a migration.',
+		remedy: 'Fix the query or the schema, or repair the data with a migration.',
 	},
 	FLOTILLA_SAGA_COMPENSATED: {
-		when: 'The saga of a command was compensated: by an operator, or after an error that its contract does not declare.',
+		when: 'The saga of a command was compensated, either by an operator or after an error that its contract does not declare.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct what the message names, then send the command with a new idempotency key.',
+		remedy:
+			'Fix the cause given in the message, then resend the command with a new idempotency key.',
 	},
 	// Databases.
 	FLOTILLA_DATABASE_CONSTRAINT: {
-		when: 'A statement violates a constraint of the database.',
+		when: 'A statement violates a database constraint.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Check before you write, or use `on conflict`.',
@@ -241,10 +242,10 @@ export const errorTable = {
 		when: 'The database rejected a statement.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct the SQL as the message says.',
+		remedy: 'Fix the SQL as described in the message.',
 	},
 	FLOTILLA_DATABASE_CONTENTION: {
-		when: 'A transaction conflicted with others on every attempt, or waited too long for a row that another one holds.',
+		when: 'A transaction conflicted with others on every attempt, or timed out waiting for a row lock.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Retry later, or change fewer rows in one transaction.',
@@ -262,10 +263,10 @@ export const errorTable = {
 		remedy: 'Free disk space, then retry.',
 	},
 	FLOTILLA_DATABASE_CORRUPT: {
-		when: 'A database file is damaged, or is not a database.',
+		when: 'A database file is corrupt or is not a database.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Restore the whole data folder from a backup; this process did not change it.',
+		remedy: 'Restore the whole data directory from a backup; this process did not change it.',
 	},
 	FLOTILLA_DATABASE_IN_USE: {
 		when: 'Another process has the embedded database open for writing.',
@@ -280,112 +281,112 @@ export const errorTable = {
 		remedy: 'Retry with the same idempotency key: the command cannot take effect twice.',
 	},
 	FLOTILLA_MIGRATION_CHANGED: {
-		when: 'A migration was edited, removed or reordered after it had been applied; or a newer version applied one that this version cannot live with.',
+		when: 'A migration was edited, removed or reordered after it had been applied, or a newer version applied one that is incompatible with this version.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Restore the original migration, and add a new one for the change; or start the newer version. In development you may delete the data instead.',
+			'Restore the original migration and add a new one for the change, or run the newer version. In development you may delete the data instead.',
 	},
 	FLOTILLA_MIGRATION_FAILED: {
 		when: 'The database rejected a migration.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct the migration; it was rolled back completely.',
+		remedy: 'Fix the migration. It was rolled back completely.',
 	},
 	FLOTILLA_MIGRATION_NOT_PORTABLE: {
 		when: 'A migration uses a feature that SQLite or PostgreSQL lacks.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use the portable form that the message names, or give the SQL for each dialect.',
+		remedy: 'Use the portable form given in the message, or provide separate SQL for each dialect.',
 	},
 	FLOTILLA_EVENT_UNREADABLE: {
 		when: 'The contract cannot read a stored event: it was removed or changed, its schema version is newer or ambiguous, or an upcaster failed.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the event in the contract, with all its upcasters in `from`. Update a reader that is older than its emitter.',
+			'Keep the event in the contract, with all its upcasters in `from`. If the reader is older than the emitter, upgrade it.',
 	},
 	FLOTILLA_POSITION_INVALID: {
-		when: 'A token is malformed, or a token or the start of an event reader names a place that its log never had.',
+		when: 'A token is malformed, or a token or the start of an event reader refers to a position that never existed in its log.',
 		effect: 'none',
 		status: 400,
-		remedy: 'Pass the token as you got it.',
+		remedy: 'Pass the token exactly as you received it.',
 	},
 	FLOTILLA_POSITION_EXPIRED: {
-		when: 'The log has deleted events that an event reader has not read yet.',
+		when: 'Events were deleted from the log before an event reader had read them.',
 		effect: 'none',
 		status: 410,
-		remedy: 'Begin a new stream and load the state again, or raise `eventRetentionMs`.',
+		remedy: 'Start a new reader and reload the state, or raise `eventRetentionMs`.',
 	},
 	FLOTILLA_PROJECTION_BEHIND: {
-		when: 'A projection has not reached the token of a read in time, or is still being built.',
+		when: 'A projection did not catch up with the token of a read in time, or is still being built.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again later. `flotilla events projections` shows the lag and its cause.',
+		remedy: 'Retry later. `flotilla events projections` shows the lag and its cause.',
 	},
 	FLOTILLA_CRDT_FULL: {
-		when: 'A write would grow a CRDT, or all those of its service, beyond the limit.',
+		when: 'A write would grow a CRDT, or all CRDTs of its service together, beyond the size limit.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Remove entries, spread the value over the keys of a map, or keep it in the database.',
 	},
 	FLOTILLA_AGGREGATE_UNREADABLE: {
-		when: 'The history of an aggregate has an event that the code can no longer read, or lacks a version.',
+		when: 'The history of an aggregate contains an event that the code can no longer read, or is missing a version.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the event in the aggregate, with all its upcasters in `from`, or name it in `retired`. `flotilla events verify` finds damage.',
+			'Keep the event in the aggregate, with all its upcasters in `from`, or list it in `retired`. `flotilla events verify` detects corruption.',
 	},
 	FLOTILLA_RESULT_ERASED: {
-		when: 'A command is repeated, and its recorded answer was erased with the data of a person.',
+		when: 'A command was retried, but its recorded result has been erased along with personal data.',
 		effect: 'done',
 		status: 410,
 		remedy: 'Do not send the command again. Read the current state with a query.',
 	},
 	FLOTILLA_JOB_UNREADABLE: {
-		when: 'A job has not ended, and its command is gone or takes another input now.',
+		when: 'The command of an unfinished job was removed, or its input has changed.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have ended; or start the earlier version and discard them with `flotilla jobs discard`.',
+			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have finished. Or run the earlier version and discard them with `flotilla jobs discard`.',
 	},
 	FLOTILLA_WORK_CRASHED: {
-		when: 'A process ended while it was retrying a job, an event, a saga, a projection or a message of a connector.',
+		when: 'A process exited while it was retrying a job, an event, a saga, a projection or a connector message.',
 		effect: 'unknown',
 		status: 500,
 		remedy:
-			'If this repeats, the work probably exhausts the memory or ends the process: fix its handler. `flotilla work` lists it.',
+			'If this repeats, the work probably runs out of memory or crashes the process: fix its handler. `flotilla work` lists it.',
 	},
 	FLOTILLA_WORK_STILL_FAILED: {
 		when: 'An operator tried to discard a saga, a projection or a schedule, or retried a projection that needs a rebuild or a message that is still invalid.',
 		effect: 'none',
 		status: 409,
-		remedy: 'The work stays in the list of `flotilla work`.',
+		remedy: 'The work is still listed by `flotilla work`.',
 	},
-	// The process and its surroundings.
+	// The process and its environment.
 	FLOTILLA_DATA_NEWER: {
-		when: 'The data folder was written by a newer version.',
+		when: 'The data directory was written by a newer version.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Start that version; the folder was not changed.',
+		remedy: 'Run that version. The directory was not changed.',
 	},
 	FLOTILLA_DATA_MISMATCH: {
-		when: 'The data folder belongs to another app, its description file is unreadable, or the start would ignore existing data.',
+		when: 'The data directory belongs to another app, its description file is unreadable, or starting would ignore existing data.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Follow the message, or choose another data directory.',
+		remedy: 'Follow the instructions in the message, or choose another data directory.',
 	},
 	FLOTILLA_LOCKED: {
-		when: 'Another process holds the lock of a file or folder.',
+		when: 'Another process holds the lock on a file or directory.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Stop the other process, or choose another folder.',
+		remedy: 'Stop the other process, or choose another directory.',
 	},
 	FLOTILLA_DISK_FAILED: {
 		when: 'A disk operation failed.',
 		effect: 'unknown',
 		status: 500,
-		remedy: 'Check the disk and the logs of the operating system.',
+		remedy: 'Check the disk and the system logs.',
 	},
 	FLOTILLA_DISK_FULL: {
 		when: 'The disk is full.',
@@ -394,13 +395,13 @@ export const errorTable = {
 		remedy: 'Free disk space, then retry.',
 	},
 	FLOTILLA_DISK_DENIED: {
-		when: 'The operating system denied access to a file or folder.',
+		when: 'The operating system denied access to a file or directory.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Grant the process access, or choose another folder.',
+		remedy: 'Grant the process access, or choose another directory.',
 	},
 	FLOTILLA_ADDRESS_IN_USE: {
-		when: 'Another process already listens on the address.',
+		when: 'Another process is already listening on the address.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Stop the other process, or choose another port.',
@@ -439,13 +440,15 @@ export const errorTable = {
 		when: 'An event reached an instance whose version does not subscribe to it.',
 		effect: 'none',
 		status: 503,
-		remedy: 'None needed: another instance gets the event, or it is dropped if none subscribes.',
+		remedy:
+			'No action is needed: another instance gets the event, or it is dropped if none subscribes.',
 	},
 	FLOTILLA_FRAME_MALFORMED: {
-		when: 'Another process sent bytes that are not a frame of this version of the protocol.',
+		when: 'Another process sent data that is not a valid frame in this protocol version.',
 		effect: 'none',
 		status: 400,
-		remedy: 'Check which program uses the address; docs/reference/wire.md describes the protocol.',
+		remedy:
+			'Check which process is using the address; docs/reference/wire.md describes the protocol.',
 	},
 	FLOTILLA_HTTP_FAILED: {
 		when: 'An outgoing HTTP request failed before its response was complete.',
@@ -454,35 +457,36 @@ export const errorTable = {
 		remedy: 'Retry if the request is idempotent.',
 	},
 	FLOTILLA_BODY_TOO_LARGE: {
-		when: 'A body is larger than its limit.',
+		when: 'A body exceeds its size limit.',
 		effect: 'none',
 		status: 413,
 		remedy: 'Send less data, or raise the limit if both sides have the memory for it.',
 	},
 	// The gateway.
 	FLOTILLA_UPSTREAM_FAILED: {
-		when: 'A service behind a proxy route cannot be reached, or broke off.',
+		when: 'A service behind a proxy route cannot be reached, or aborted its response.',
 		effect: 'unknown',
 		status: 502,
-		remedy: 'If it took no effect, try again later; else check first what it has done.',
+		remedy:
+			'If the request had no effect, retry later. Otherwise, check what it did before you retry.',
 	},
 	FLOTILLA_QUERY_TOO_LARGE: {
-		when: 'A GraphQL document asks for more than one request may.',
+		when: 'A GraphQL document exceeds the limits for a single request.',
 		effect: 'none',
 		status: 400,
-		remedy: 'Ask for less at once: split the document into several requests.',
+		remedy: 'Split the document into several requests.',
 	},
 	FLOTILLA_REQUEST_MALFORMED: {
 		when: 'A request contains malformed HTTP, JSON, UTF-8, or a malformed query string.',
 		effect: 'none',
 		status: 400,
-		remedy: 'Correct what the message names.',
+		remedy: 'Fix the problem described in the message.',
 	},
 	FLOTILLA_ROUTE_UNKNOWN: {
-		when: 'No operation has this path.',
+		when: 'No operation matches this path.',
 		effect: 'none',
 		status: 404,
-		remedy: 'Use a path that /openapi.json lists.',
+		remedy: 'Use a path listed in /openapi.json.',
 	},
 	FLOTILLA_METHOD_NOT_ALLOWED: {
 		when: 'The path does not support the method of the request.',
@@ -491,10 +495,10 @@ export const errorTable = {
 		remedy: 'Use one of the methods in the Allow header.',
 	},
 	FLOTILLA_ORIGIN_NOT_ALLOWED: {
-		when: 'A page of another origin made a browser call with a cookie of an operation or with a client certificate, or open a WebSocket.',
+		when: 'A page from another origin opened a WebSocket, or made a call with a client certificate or the cookie of an operation.',
 		effect: 'none',
 		status: 403,
-		remedy: 'Call it from a page of the gateway, or name the origin of the page in `cors`.',
+		remedy: 'Call it from a page served by the gateway, or add the origin of the page to `cors`.',
 	},
 	FLOTILLA_CONTENT_TYPE_UNSUPPORTED: {
 		when: 'The content type of the body is not supported.',
@@ -509,51 +513,51 @@ export const errorTable = {
 		remedy: 'Send the request again without the Expect header.',
 	},
 	FLOTILLA_URI_TOO_LONG: {
-		when: 'The query string is longer than its limit.',
+		when: 'The query string exceeds its length limit.',
 		effect: 'none',
 		status: 414,
 		remedy: 'Shorten the query string.',
 	},
 	FLOTILLA_REQUEST_TIMEOUT: {
-		when: 'A request did not arrive completely within the time limit.',
+		when: 'A request was not fully received before the timeout.',
 		effect: 'none',
 		status: 408,
 		remedy: 'Check the connection, then send the request again.',
 	},
 	FLOTILLA_HEADERS_TOO_LARGE: {
-		when: 'The headers are larger than their limit.',
+		when: 'The headers exceed their size limit.',
 		effect: 'none',
 		status: 431,
 		remedy: 'Send fewer or shorter headers.',
 	},
 	// The simulator.
 	FLOTILLA_SIM_ESCAPE: {
-		when: 'Code in a simulation used the real world: its clock, chance, files, network, or threads.',
+		when: 'Code in a simulation used the real world: its clock, randomness, files, network, or threads.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use the replacement that the message names.',
+		remedy: 'Use the replacement given in the message.',
 	},
 	FLOTILLA_SIM_STUCK: {
-		when: 'Code in a simulation kept running while virtual time stood still.',
+		when: 'Code in a simulation kept running without letting virtual time advance.',
 		effect: 'unknown',
 		status: 500,
 		remedy: 'End the loop, or wait for a timer inside it.',
 	},
 	FLOTILLA_SIM_INVALID: {
-		when: 'Simulations cannot start: their file or app cannot be imported, or exports none.',
+		when: 'Simulations cannot start: their file or app cannot be imported, or exports no simulations.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Correct what the message names.',
+		remedy: 'Fix the problem described in the message.',
 	},
 	// The command line.
 	FLOTILLA_NODE_TOO_OLD: {
-		when: 'A command was started with a version of Node.js that is too old.',
+		when: 'A command was run with a version of Node.js that is too old.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Install the version that the message names, or a newer one.',
+		remedy: 'Install the version given in the message, or a newer one.',
 	},
 	FLOTILLA_COMMANDS_MISSING: {
-		when: 'A command was started, but neither `@flotilla/cli` nor `@flotilla/server` is installed.',
+		when: 'A command was run, but neither `@flotilla/cli` nor `@flotilla/server` is installed.',
 		effect: 'none',
 		status: 500,
 		remedy:
@@ -563,8 +567,7 @@ export const errorTable = {
 		when: 'A history of operations cannot be checked: it is unreadable or contradicts itself.',
 		effect: 'none',
 		status: 500,
-		remedy:
-			'Correct the line that the message names, or name the format of the file with `--format`.',
+		remedy: 'Fix the line given in the message, or specify the file format with `--format`.',
 	},
 } as const;
 

@@ -1,14 +1,14 @@
 import { errorLimits } from './limits.ts';
 
-/** The most errors of one chain of causes in a text. */
+/** The maximum number of errors that are printed from one chain of causes. */
 const CHAIN_MAX = 20;
 
-/** Like `String`, but never throws. `String` refuses an object without a prototype, for example. */
+/** Like `String`, but never throws. `String` throws on an object without a prototype, for example. */
 export function stringOf(thrown: unknown): string {
 	try {
 		return String(thrown);
 	} catch {
-		return 'a value without a text';
+		return 'an unprintable value';
 	}
 }
 
@@ -22,7 +22,7 @@ export function withCauses(thrown: unknown): readonly unknown[] {
 	return [...chain];
 }
 
-/** A text that every database can hold: without U+0000 and half of an emoji. */
+/** A string that every database can store: without U+0000 or lone surrogates. */
 export function storableText(text: string): string {
 	return text.replaceAll('\0', '\ufffd').toWellFormed();
 }

@@ -13,13 +13,13 @@ export interface BrokerClient {
 	/**
 	 * Resolves when the broker has stored the event; settles within 30 s. The next event of its key comes only afterwards.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the broker refuses this event. Any other error means that
+	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the broker rejects this event. Any other error means that
 	 *   it takes none at present; it may have stored this one.
 	 */
 	publish(topic: string, event: PublishedEvent): Promise<void>;
 
 	/**
-	 * Yields the messages of a topic in order, without a gap, and throws when it cannot go on. It may repeat messages.
+	 * Yields the messages of a topic in order, without a gap, and throws when it cannot continue. It may repeat messages.
 	 * While none come, it yields an empty list every few seconds.
 	 *
 	 * @param options.after The `cursor` of the last handled message; `undefined` starts with the oldest one.

@@ -63,7 +63,7 @@ export interface Cryptography {
 export interface PasswordOptions {
 	/**
 	 * Removes the password from the queue when it aborts: the promise rejects with
-	 * `FLOTILLA_CANCELLED`. Does not interrupt a hash that has started. When absent, the `crypto` of
+	 * `FLOTILLA_CANCELLED`. Does not interrupt a hash that has started. By default, the `crypto` of
 	 * a service uses the signal of the running call.
 	 */
 	readonly signal?: AbortSignal | undefined;

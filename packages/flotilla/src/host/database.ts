@@ -7,8 +7,8 @@ import type { Limits } from '../limits.ts';
  * Every run of a function has the async context of the code that passed it, also if it waits in a queue or shares a
  * commit: an `AsyncLocalStorage` never shows it the store of another caller.
  *
- * Errors: `FLOTILLA_DATABASE_CONSTRAINT` (a constraint refused the statement),
- * `FLOTILLA_DATABASE_STATEMENT` (the engine refused the SQL), `FLOTILLA_DATABASE_CONTENTION` (too
+ * Errors: `FLOTILLA_DATABASE_CONSTRAINT` (a constraint rejected the statement),
+ * `FLOTILLA_DATABASE_STATEMENT` (the engine rejected the SQL), `FLOTILLA_DATABASE_CONTENTION` (too
  * many conflicts, or a lock that stays), `FLOTILLA_DATABASE_UNAVAILABLE` (connection lost before COMMIT),
  * `FLOTILLA_DATABASE_FULL`: all with `effect: 'none'`; `FLOTILLA_COMMIT_UNKNOWN` (connection lost
  * during COMMIT) with `effect: 'unknown'`.
@@ -36,7 +36,7 @@ export interface Database {
 	 */
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T>;
 
-	/** Runs `work` on one consistent snapshot, under the same rules. The engine refuses writes. */
+	/** Runs `work` on one consistent snapshot, under the same rules. The engine rejects writes. */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T>;
 
 	/**
@@ -60,7 +60,7 @@ export interface Database {
 	/**
 	 * Runs `work` once, in one transaction, while no other process runs exclusive work on this
 	 * database. For migrations: `work` may run scripts and await anything. A replicated database rolls
-	 * it back and runs it again if another member wrote meanwhile.
+	 * it back and runs it again if another member wrote concurrently.
 	 */
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T>;
 
@@ -82,7 +82,7 @@ export interface Database {
 	/** The time on which the members of a replicated database agree, in milliseconds since 1970. Absent on others. */
 	nowMs?(): number;
 
-	/** Refuses new transactions, waits for running ones, and closes. Idempotent. */
+	/** Rejects new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
 }
 
@@ -91,7 +91,7 @@ export interface Database {
  * grows with them, and means the same in every process.
  */
 export interface ReadReplica {
-	/** The databases that share one log with this one, so that their positions count here too. Only itself when absent. */
+	/** The databases that share one log with this one, so that their positions count here too. Default: only itself. */
 	readonly databases?: readonly string[];
 
 	/** Returns a position that includes all that the ended transactions and snapshots of the `Database` have seen. */
@@ -127,7 +127,7 @@ export interface PreparedTransaction {
 export type Dialect = 'sqlite' | 'postgres';
 
 /**
- * `serializable` when absent. With `read-committed`, each statement sees everything that has
+ * Default: `serializable`. With `read-committed`, each statement sees everything that has
  * committed before it: for tables of the platform, on which serializable transactions would
  * conflict without need. Embedded engines have one writer: there it means that the transaction need not
  * wait for a prepared one.
@@ -159,7 +159,7 @@ export interface SqlStatement {
 }
 
 /**
- * The type of a parameter. Use `json(value)` for objects and arrays. Refused, because some engine
+ * The type of a parameter. Use `json(value)` for objects and arrays. Rejected, because some engine
  * cannot store them: integers beyond 2^53 - 1 (pass those as text), numbers that are not finite, text with U+0000 or a
  * lone surrogate.
  */
@@ -207,7 +207,7 @@ export interface Databases {
 	): Promise<void>;
 
 	/**
-	 * Tells where a server keeps the database of a service, and creates nothing. Without it, a start cannot notice that
+	 * Returns where a server keeps the database of a service, and creates nothing. Without it, a start cannot notice that
 	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
 	 */
 	inspect?(name: string): Promise<DatabaseInspection>;
@@ -224,14 +224,14 @@ export interface DatabaseInspection {
 }
 
 export interface OpenDatabaseOptions {
-	/** The folder for the files of an embedded engine. */
+	/** The directory for the files of an embedded engine. */
 	readonly directory: string;
 	/**
-	 * The share of transactions whose function runs twice on purpose, 0 to 1; 0 when absent. It finds
+	 * The share of transactions whose function runs twice on purpose, 0 to 1. Default: 0. It finds
 	 * functions with side effects. Engines that rerun transactions anyway may ignore it.
 	 */
 	readonly rerunShare?: number;
-	/** How many databases this process opens. They share what an engine bounds for a process. 1 when absent. */
+	/** How many databases this process opens. They share the per-process limits of the engine. Default: 1. */
 	readonly among?: number;
 	/** The limits of the process; `defaultLimits` by default. */
 	readonly limits?: Limits;

@@ -3,7 +3,7 @@
  * `syncDirectory` has. Paths are absolute and in the form of the operating system.
  *
  * Failures reject with `FLOTILLA_DISK_FAILED`, `FLOTILLA_DISK_FULL` or `FLOTILLA_DISK_DENIED`. A
- * failed `append` may leave partial data at the end of the file, so further ones are refused. A
+ * failed `append` may leave partial data at the end of the file, so further ones are rejected. A
  * failed `sync` of a file ends the process and never settles: written data may be lost, and no
  * later sync would report it.
  */
@@ -14,16 +14,16 @@ export interface Disk {
 	rename(from: string, to: string): Promise<void>;
 	/** Removes a file. Does nothing if it is missing. */
 	remove(path: string): Promise<void>;
-	/** Creates the folder and its parents durably, accessible only to this user. */
+	/** Creates the directory and its parents durably, accessible only to this user. */
 	makeDirectory(path: string): Promise<void>;
 	/**
-	 * Removes the access of other users from a folder that is empty or contains the file `known`.
-	 * Rejects with `FLOTILLA_DISK_DENIED` if that is impossible, or if the folder has other uses.
+	 * Removes the access of other users from a directory that is empty or contains the file `known`.
+	 * Rejects with `FLOTILLA_DISK_DENIED` if that is impossible, or if the directory has other uses.
 	 */
 	protectDirectory(path: string, known: string): Promise<void>;
-	/** Returns the sorted names in a folder; `undefined` if it does not exist. */
+	/** Returns the sorted names in a directory; `undefined` if it does not exist. */
 	list(path: string): Promise<readonly string[] | undefined>;
-	/** Makes created, renamed and removed names in the folder durable. */
+	/** Makes created, renamed and removed names in the directory durable. */
 	syncDirectory(path: string): Promise<void>;
 	/**
 	 * Takes an exclusive lock of the operating system on `path`, and creates the file if it is
@@ -36,7 +36,7 @@ export interface Disk {
 
 export interface OpenOptions {
 	readonly create?: boolean;
-	/** The permissions of a new file, such as 0o600; 0o644 when absent. */
+	/** The permissions of a new file, such as 0o600. Default: 0o644. */
 	readonly mode?: number;
 }
 

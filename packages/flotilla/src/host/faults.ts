@@ -9,7 +9,8 @@ export const faults = {
 	'network.reset': 'A connection breaks; what was on its way is lost.',
 	'network.half-open': 'A connection breaks and only one of its two ends learns of it.',
 	'network.partition': 'Two groups of machines cannot reach each other.',
-	'network.one-way-partition': 'Bytes from one group to the other are held; answers get through.',
+	'network.one-way-partition':
+		'Bytes from one group to the other are held; the other direction works.',
 	'network.bridge': 'Two groups cannot reach each other, but one machine reaches both.',
 	'network.flapping': 'A link between two machines goes down and up again and again.',
 	'network.slow': 'A link has little bandwidth: large messages take long.',
@@ -17,13 +18,13 @@ export const faults = {
 		'A process is asked to end, as by SIGTERM in a rolling restart, and starts again.',
 	'process.crash': 'A process ends between two events. Its connections are reset; its disk stays.',
 	'process.power-loss':
-		'A machine stops: nobody is told, and what was not synced to disk is lost or torn.',
+		'A machine stops without warning, and what was not synced to disk is lost or torn.',
 	'process.pause':
-		'A process stands still, longer than any lease, then goes on as if nothing were.',
+		'A process stalls for longer than any lease, then resumes as if nothing had happened.',
 	'process.slow': 'A machine takes long for everything that it does.',
 	'process.twin':
 		'A process that was thought to be dead runs beside its successor, which has its name and its disk.',
-	'disk.slow': 'A disk stands still for up to five seconds, then goes on.',
+	'disk.slow': 'A disk stalls for up to five seconds, then resumes.',
 	'disk.read-error': 'Reading from a disk fails.',
 	'disk.bit-rot': 'A read gives a flipped bit. Strikes only when it is asked for by its name.',
 	'disk.full': 'A disk has no room.',
@@ -35,16 +36,16 @@ export const faults = {
 	'clock.drift': 'A clock goes too fast or too slow.',
 	'clock.jump': 'A wall clock jumps, forward or back.',
 	'database.connection-lost': 'The connection to a database machine breaks inside a transaction.',
-	'database.commit-unknown': 'The connection breaks while a COMMIT is under way.',
+	'database.commit-unknown': 'The connection breaks while a COMMIT is in flight.',
 	'database.serialization-failure': 'A database asks for a transaction to run again.',
 	'database.slow-statement': 'A statement takes long.',
 	'database.crash': 'A database machine stops and comes back with what was committed.',
-	'point.reply-lost': 'A callee commits, and its connection breaks before the answer leaves.',
+	'point.reply-lost': 'A callee commits, and its connection breaks before the response is sent.',
 	'point.delivery-repeated': 'An event is delivered again although its subscriber has seen it.',
 	'point.cursor-unsaved':
 		'The cursor of a reader is not saved, so its events come again after a restart.',
 	'point.outcome-unsent':
-		'Nobody tells the participants how their transaction ended: they have to ask.',
+		'Participants are not notified of the outcome of their transaction, and have to ask for it.',
 	'point.projection-rebuilt':
 		'A projection is rebuilt from its logs while events come and queries read it.',
 	'point.small-batch': 'The log is read one event at a time.',

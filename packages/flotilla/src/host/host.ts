@@ -37,7 +37,7 @@ export interface Host {
 	 * @param handler Such as `orders@1/place` or `mailer on orders@1/placed`.
 	 */
 	onHandlerError?(handler: string, error: unknown): void;
-	/** The folder that the processes of this user on this machine share; absent: the user has none. */
+	/** The directory that the processes of this user on this machine share, if the user has one. */
 	readonly userDirectory?: string;
 	/** The environment variables, which have settings of services; absent for none. */
 	readonly environment?: Readonly<Record<string, string | undefined>>;

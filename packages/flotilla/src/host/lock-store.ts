@@ -11,7 +11,7 @@ export interface LockStore {
 	openLocks(service: string): LockQueues;
 }
 
-/** The locks of one service. A request rejects with any error when the store is away; it may have taken effect. */
+/** The locks of one service. A request rejects with any error when the store is unavailable; it may have taken effect. */
 export interface LockQueues {
 	/** Prepares the requests for a claim, and sends none. */
 	ticket(claim: LockClaim): LockTicket;
@@ -50,7 +50,7 @@ export interface LockTicket {
 	 * `signal` has aborted. May be called again after a failure.
 	 */
 	wait(signal: AbortSignal): Promise<void>;
-	/** Starts the lifetime of the claim anew. Returns `false`, and changes nothing, when the claim is gone. */
+	/** Restarts the lifetime of the claim. Returns `false`, and changes nothing, when the claim is gone. */
 	renew(): Promise<boolean>;
 	/** Removes this claim and no other, also after a failed `take`. Wakes only the next waiter. Idempotent. */
 	release(): Promise<void>;

@@ -18,7 +18,7 @@ export interface Network {
 	 * Connects to an address. Rejects with `FLOTILLA_CONNECTION_FAILED` if there is no response
 	 * within `timeoutMs`.
 	 *
-	 * With TLS 1.3, a refused client certificate shows only later, when the stream closes. To know
+	 * With TLS 1.3, a rejected client certificate shows only later, when the stream closes. To know
 	 * that the server accepts the client, wait for its first message.
 	 */
 	connect(options: ConnectOptions): Promise<ByteStream>;
@@ -38,7 +38,7 @@ export interface ListenOptions extends Address {
 
 export interface ConnectOptions extends Address {
 	readonly tls?: TlsOptions;
-	/** 1 to 600_000; 10_000 when absent. */
+	/** 1 to 600_000. Default: 10_000. */
 	readonly timeoutMs?: number;
 }
 
@@ -48,7 +48,7 @@ export interface TlsOptions {
 	readonly privateKey?: string;
 	readonly authority?: string;
 	/**
-	 * The name to verify in the server's certificate; `host` when absent. A name with `://`, such as
+	 * The name to verify in the server's certificate. Default: `host`. A name with `://`, such as
 	 * `spiffe://shop/orders`, is compared with the URI names; `spiffe://shop/` stands for all of that domain.
 	 */
 	readonly serverName?: string;

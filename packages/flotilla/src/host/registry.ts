@@ -2,17 +2,17 @@ import type { Address } from './network.ts';
 
 /** The address of an instance. */
 export interface Endpoint extends Address {
-	/** The name to verify in its certificate; `host` when absent. */
+	/** The name to verify in its certificate. Default: `host`. */
 	readonly serverName?: string;
-	/** The place of the instance, such as a data centre. Callers prefer instances of their own zone. */
+	/** The location of the instance, such as a data centre. Callers prefer instances in the same zone. */
 	readonly zone?: string;
-	/** The version of its program, such as `1.4.0`. Releases get calls in proportion to their weights. */
+	/** The version of its app, such as `1.4.0`. Releases get calls in proportion to their weights. */
 	readonly release?: string;
-	/** The part of this instance in the weight of its release; 1 when absent. */
+	/** The share of this instance in the weight of its release. Default: 1. */
 	readonly weight?: number;
 }
 
-/** Lists the instances of services. It is read often, so it must answer from memory. */
+/** Lists the instances of services. It is read often, so it must respond from memory. */
 export interface Registry {
 	/**
 	 * The instances that run a service, in any order; empty when there are none. Return the same array until

@@ -42,7 +42,7 @@ test('a negative delay counts as none', async () => {
 	});
 });
 
-test('a delay that the operating system cannot wait for is refused', () => {
+test('a delay that the operating system cannot wait for is rejected', () => {
 	assert.throws(() => clock.setTimer(2 ** 31, () => {}), TypeError);
 	assert.throws(() => clock.setTimer(Number.NaN, () => {}), TypeError);
 });

@@ -16,7 +16,7 @@ export class NodeClock implements Clock {
 	}
 
 	setTimer(delayMs: number, callback: () => void): Timer {
-		// Negated, so that NaN is refused, too.
+		// Negated, so that NaN is rejected, too.
 		if (!(delayMs <= delayMsMax)) {
 			throw new TypeError(`A timer waits at most ${delayMsMax} ms, not ${delayMs}.`);
 		}

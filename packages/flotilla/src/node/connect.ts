@@ -13,7 +13,7 @@ const timeoutMsMax = 600_000;
  * Connects within `timeoutMs`, including name lookup and TLS handshake.
  *
  * With TLS 1.3 the client finishes the handshake before the server has checked its certificate. A
- * server that refuses the certificate closes the stream right after it was opened.
+ * server that rejects the certificate closes the stream right after it was opened.
  */
 export async function connect(options: ConnectOptions): Promise<ByteStream> {
 	const { host, port, tls, timeoutMs = 10_000 } = options;
@@ -34,7 +34,10 @@ function established(
 ): Promise<ByteStream> {
 	const ready = options.tls === undefined ? 'connect' : 'secureConnect';
 	return new Promise((resolve, reject) => {
-		const timer = setTimeout(() => fail(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+		const timer = setTimeout(
+			() => fail(new Error(`no response within ${timeoutMs} ms`)),
+			timeoutMs,
+		);
 		socket.on('error', fail);
 		socket.on('close', failClosed);
 		socket.on(ready, succeed);

@@ -56,7 +56,7 @@ test('a malformed signature is wrong, not an exception', () => {
 	}
 });
 
-test('a key that is none, or whose halves do not belong together, is refused', () => {
+test('an invalid key, or one whose halves do not belong together, is rejected', () => {
 	const { privateKey } = crypto.generateKeyPair();
 	const wrong: readonly unknown[] = [
 		{},
@@ -103,7 +103,7 @@ test('what comes out is never a Buffer', () => {
 	for (const bytes of results) assert.equal(Object.getPrototypeOf(bytes), Uint8Array.prototype);
 });
 
-test('decryption gives test case 14 of the GCM specification, and refuses every changed byte', () => {
+test('decryption gives test case 14 of the GCM specification, and rejects every changed byte', () => {
 	const key = new Uint8Array(32);
 	const known = `${'00'.repeat(12)}cea7403d4d606b6e074ec5d3baf39d18d0d1c8a799996bf0265b98b5d48ab919`;
 	assert.deepEqual(crypto.decrypt(key, Buffer.from(known, 'hex')), new Uint8Array(16));

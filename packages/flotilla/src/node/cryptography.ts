@@ -133,7 +133,7 @@ function readPrivateKey({ kty, crv, x, d }: PrivateKey): KeyObject {
 		createPrivateKey({ key: { kty, crv, x, d }, format: 'jwk' }),
 	);
 	// OpenSSL derives the public key and ignores `x`. If they differ, the key's own public key would
-	// refuse its signatures.
+	// reject its signatures.
 	if (createPublicKey(key).export({ format: 'jwk' }).x !== x) {
 		throw new TypeError('The halves of the Ed25519 private key do not belong together.');
 	}
@@ -150,7 +150,7 @@ function readKey(half: 'private' | 'public', read: () => KeyObject): KeyObject {
 		const key = read();
 		if (key.asymmetricKeyType === 'ed25519') return key;
 	} catch {
-		// Refused below, like a key of another type.
+		// Rejected below, like a key of another type.
 	}
 	throw new TypeError(`This is not an Ed25519 ${half} key in JSON Web Key form.`);
 }

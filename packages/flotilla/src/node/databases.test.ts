@@ -36,7 +36,7 @@ test('what was committed is there when the database is opened again', async () =
 	await second.close();
 });
 
-test('a database refuses writes that would vanish with a deleted or replaced file', async () => {
+test('a database rejects writes that would vanish with a deleted or replaced file', async () => {
 	const corruptions: readonly ((path: string) => void)[] = [
 		(path) => rmSync(join(path, '..'), { recursive: true }),
 		(path) => rmSync(`${path}-wal`),
@@ -67,7 +67,7 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 	await again.close();
 });
 
-test('a name that is none is refused before any file is touched', async () => {
+test('an invalid name is rejected before any file is touched', async () => {
 	using directory = temporaryDirectory();
 	await assert.rejects(databases.open('../orders', { directory: directory.path }), TypeError);
 });
@@ -89,7 +89,7 @@ test('a database is open once at a time, in this process too', async () => {
 	await (await databases.open('orders', { directory: directory.path })).close();
 });
 
-test('a second process is refused until the first is gone, even when that was killed', async () => {
+test('a second process is rejected until the first is gone, even when that was killed', async () => {
 	using directory = temporaryDirectory();
 	const child = startWriter(directory.path);
 	await child.acknowledgements(10);
@@ -127,7 +127,7 @@ for (const [title, damage] of [
 	['a file with garbage in the middle', (path) => overwrite(path, 40_960, 8_192)],
 	['a file with garbage in its header', (path) => overwrite(path, 16, 84)],
 ] as const satisfies readonly (readonly [string, (path: string) => void])[]) {
-	test(`${title} is refused and left as it is`, async () => {
+	test(`${title} is rejected and left as it is`, async () => {
 		using directory = temporaryDirectory();
 		const path = await makeDatabase(directory.path, 3_000);
 		damage(path);
@@ -138,7 +138,7 @@ for (const [title, damage] of [
 	});
 }
 
-test('a damaged file with a log is refused, and both are left as they are', async () => {
+test('a damaged file with a log is rejected, and both are left as they are', async () => {
 	using directory = temporaryDirectory();
 	const path = await makeDatabase(directory.path, 3_000);
 	const child = startWriter(directory.path);
@@ -185,7 +185,7 @@ test('checking an intact file with a log of a killed process changes neither', a
 	await database.close();
 });
 
-test('a folder that cannot be made is reported with its path', async () => {
+test('a directory that cannot be created is reported with its path', async () => {
 	using directory = temporaryDirectory();
 	writeFileSync(join(directory.path, 'file'), '');
 	await assert.rejects(
@@ -197,7 +197,7 @@ test('a folder that cannot be made is reported with its path', async () => {
 	);
 });
 
-test('a snapshot cannot write and does not see what is committed meanwhile', async () => {
+test('a snapshot cannot write and does not see what is committed concurrently', async () => {
 	using directory = temporaryDirectory();
 	const database = await databases.open('orders', { directory: directory.path });
 	await fill(database, 1);

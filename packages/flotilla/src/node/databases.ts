@@ -37,7 +37,7 @@ const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
 const LOOK_EVERY_MS = 250;
 
 /**
- * SQLite files, one for each service: `FOLDER/NAME.sqlite`, with `-wal` and `-shm` beside it while
+ * SQLite files, one for each service: `DIRECTORY/NAME.sqlite`, with `-wal` and `-shm` beside it while
  * it is open, and `NAME.lock`, which keeps other processes out.
  *
  * No other code in this process may open these files, not even to read: on POSIX systems, closing
@@ -130,7 +130,7 @@ function pathOf(name: string, directory: string): string {
 	throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
 }
 
-/** SQLite goes on writing to a deleted file, and all those commits vanish with the process. */
+/** SQLite keeps writing to a deleted file, and all those commits vanish with the process. */
 function watchFiles(paths: readonly string[]): () => FlotillaError | undefined {
 	const opened = paths.map(inodeOf);
 	let lookedMs = performance.now();
@@ -141,7 +141,7 @@ function watchFiles(paths: readonly string[]): () => FlotillaError | undefined {
 			lost = paths.find((path, index) => inodeOf(path) !== opened[index]);
 		}
 		if (lost === undefined) return undefined;
-		const message = `${lost} was deleted or replaced while in use, so this process writes no more. Stop it with SIGTERM, and restore the data folder unless only the -wal file is gone.`;
+		const message = `${lost} was deleted or replaced while in use, so this process writes no more. Stop it with SIGTERM, and restore the data directory unless only the -wal file is gone.`;
 		return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
 	};
 }

@@ -14,7 +14,7 @@ export type SyncFailed = (error: FlotillaError) => void;
  * would run them in any order. A sync waits only for earlier appends, so a log can grow while its
  * last batch is being synced.
  *
- * After a failed append, further ones are refused: they would follow partial data, where no reader
+ * After a failed append, further ones are rejected: they would follow partial data, where no reader
  * looks. After a failed sync the process must end without any response: the operating system
  * reports a failed page once and then treats it as clean, so the next sync would wrongly succeed
  * (Rebello and others, "Can Applications Recover from fsync Failures?", 2020).

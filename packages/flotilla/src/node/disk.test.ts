@@ -75,7 +75,7 @@ test('closing waits for what was issued, can be repeated, and ends the file', as
 	}
 });
 
-test('a full disk is named, and further appends are refused', {
+test('a full disk is named, and further appends are rejected', {
 	skip: existsSync('/dev/full') ? false : 'needs /dev/full',
 }, async () => {
 	const file = await disk.open('/dev/full');
@@ -88,16 +88,16 @@ test('a full disk is named, and further appends are refused', {
 	await file.close();
 });
 
-test('a failed sync ends the process, and no sync is answered after it', {
+test('a failed sync ends the process, and no sync settles after it', {
 	skip: existsSync('/dev/null') ? false : 'needs /dev/null',
 }, async () => {
 	// A device that does not support sync.
 	const script = `
 		import { nodeHost } from ${JSON.stringify(new URL('./node-host.ts', import.meta.url).href)};
 		const file = await nodeHost().disk.open('/dev/null');
-		const answered = () => process.stdout.write('answered');
-		file.sync().then(answered, answered);
-		file.sync().then(answered, answered);
+		const settled = () => process.stdout.write('settled');
+		file.sync().then(settled, settled);
+		file.sync().then(settled, settled);
 		setInterval(() => {}, 1_000);
 	`;
 	const options = ['--conditions=flotilla-src', '--input-type=module', '--eval', script];
@@ -118,7 +118,7 @@ test('errors of the operating system keep their meaning', () => {
 	}
 });
 
-test('folders are made with those above, listed in order, and synced', async () => {
+test('directories are created with their parents, listed in order, and synced', async () => {
 	await using directory = await temporaryDirectory();
 	const path = join(directory.path, 'a', 'b');
 	assert.equal(await disk.list(path), undefined);

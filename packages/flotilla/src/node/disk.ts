@@ -34,14 +34,18 @@ export class NodeDisk implements Disk {
 	}
 
 	makeDirectory(path: string): Promise<void> {
-		return attempt(makeDirectoryDurably(path), { action: 'make the folder', path, effect: 'none' });
+		return attempt(makeDirectoryDurably(path), {
+			action: 'create the directory',
+			path,
+			effect: 'none',
+		});
 	}
 
 	async protectDirectory(path: string, known: string): Promise<void> {
-		const protecting = { action: 'protect the folder', path, effect: 'none' } as const;
+		const protecting = { action: 'protect the directory', path, effect: 'none' } as const;
 		const reason = await attempt(protectDirectory(path, known), protecting);
 		if (reason === undefined) return;
-		const message = `The data would not be safe in ${path}: ${reason}. Choose a folder that only this user can access.`;
+		const message = `The data would not be safe in ${path}: ${reason}. Choose a directory that only this user can access.`;
 		throw new FlotillaError('FLOTILLA_DISK_DENIED', message, { effect: 'none', details: { path } });
 	}
 

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { dns } from './dns-registry.ts';
 
-/** The records of a type, as the data of answers (RFC 1035, section 3.2.1). */
+/** The records of a type, as the data of responses (RFC 1035, section 3.2.1). */
 type Zone = Readonly<Record<string, readonly Buffer[]>>;
 
 const TYPES: Readonly<Record<number, string>> = { 1: 'A', 28: 'AAAA', 33: 'SRV' };
 
-/** A DNS server that answers each query from a zone: `A orders.test`. */
+/** A DNS server that resolves each query from a zone: `A orders.test`. */
 async function openDns(opened: AsyncDisposableStack, zone: Zone): Promise<string> {
 	const socket = createSocket('udp4');
 	opened.defer(() => void socket.close());
@@ -75,7 +75,7 @@ test('a name is resolved as the system does it, and not by its DNS server alone'
 	assert.deepEqual(registry.instancesOf('orders'), [{ host: '127.0.0.1', port: 7400 }]);
 });
 
-test('a name that DNS does not know is reported, and an impossible port is refused', async () => {
+test('a name that DNS does not know is reported, and an impossible port is rejected', async () => {
 	await using opened = new AsyncDisposableStack();
 	const name = (service: string): string => `${service}.test`;
 	const registry = dns({ name, port: 7400, servers: [await openDns(opened, {})] });

@@ -18,7 +18,7 @@ export interface DnsOptions {
 	readonly name: (service: string) => string;
 	/**
 	 * The port of all instances. The name then has an address record for each instance, as that of a headless
-	 * service in Kubernetes. When absent, it has service records (SRV) with host and port.
+	 * service in Kubernetes. Without a port, the name has service records (SRV) with host and port.
 	 */
 	readonly port?: number;
 	/** Other DNS servers than those of the system, such as `127.0.0.1:8600`. */
@@ -40,7 +40,7 @@ export function dns(options: DnsOptions): Registry {
 		const message = `'port' of dns() is ${port}, but must be a whole number from 1 to 65535.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
-	const resolver = new Resolver({ timeout: 2_000, tries: 2 });
+	const resolver = new Resolver({ timeout: 2_000, tries: 2 }); // External spelling
 	if (servers !== undefined) resolver.setServers(servers);
 	const known = new Map<string, readonly Endpoint[]>();
 	const listeners = new RegistryListeners();
@@ -83,7 +83,7 @@ export function dns(options: DnsOptions): Registry {
 	};
 }
 
-/** Returns all instances in a stable order, because DNS servers rotate their answers. */
+/** Returns all instances in a stable order, because DNS servers rotate their records. */
 async function instancesOf(
 	service: string,
 	resolver: Resolver,

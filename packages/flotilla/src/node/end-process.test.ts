@@ -36,7 +36,7 @@ test('a second signal ends the process at once although nobody reads its log', {
 });
 
 /**
- * Starts a program that has logged more than its standard error accepts, while nothing reads it.
+ * Starts a process that has logged more than its standard error accepts, while nothing reads it.
  */
 async function start(stderr: 'fifo' | 'socket', closing: string) {
 	const script = `

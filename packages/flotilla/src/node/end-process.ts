@@ -51,7 +51,7 @@ function endBySignal(signal: NodeJS.Signals): void {
 	if (signal !== 'SIGKILL') process.removeAllListeners(signal);
 	process.kill(process.pid, signal);
 	// The first process of a container ignores its own signals. Aborting ends it after printing a
-	// stack. Opening standard error as a stream makes a full pipe refuse the stack instead of
+	// stack. Opening standard error as a stream makes a full pipe reject the stack instead of
 	// blocking.
 	void process.stderr;
 	process.abort();

@@ -32,7 +32,7 @@ export interface HttpServer {
 /**
  * Binds an address and responds to HTTP requests with small bodies.
  *
- * @param answer Must not reject.
+ * @param reply Must not reject.
  * @param bodyLengthMax The most characters of a body, for a request whose body is still empty.
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE`.
  */

@@ -53,7 +53,7 @@ export async function listen(
 
 /** Closes the oldest connection beyond the limit of handshakes, and each one whose handshake is late. */
 function boundHandshakes(server: TlsServer): TlsServer {
-	// Node.js does not tell which TCP socket is below a TLS socket.
+	// Node.js does not expose which TCP socket is below a TLS socket.
 	const nameOf = (one: Socket): string =>
 		`${one.localAddress} ${one.remoteAddress} ${one.remotePort}`;
 	const begun = new Map<string, Socket>();

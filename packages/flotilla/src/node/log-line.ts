@@ -24,7 +24,7 @@ const SERVICE_STYLES: readonly Style[] = [
 const SERVICE_WIDTH = 10;
 /** How many digits of a trace id are shown: enough to distinguish the traces on a screen. */
 const TRACE_DIGITS = 8;
-/** Fields that the headline shows already, and ids for programs only. */
+/** Fields that the headline shows already, and ids that only tools need. */
 const LEFT_OUT = new Set(['level', 'time', 'message', 'service', 'name', 'span_id', 'outcome']);
 const HTTP_FIELDS = ['http_request_method', 'http_response_status_code', 'http_route', 'url_path'];
 

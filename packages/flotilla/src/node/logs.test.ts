@@ -26,7 +26,7 @@ test('a record is one line: level, time, message, then its fields', async () => 
 	]);
 });
 
-/** Runs a command on a terminal of its own. */
+/** Runs a command on its own terminal. */
 const terminal = '/usr/bin/script';
 const hasTerminal = existsSync(terminal) && process.platform === 'linux';
 
@@ -164,7 +164,7 @@ test('a flush waits for all that was written so far, and returns when there is n
 	assert.equal(JSON.parse(lines.at(-1) ?? '').i, 4_999);
 });
 
-test('a reader that stands still costs records, which are counted, and never memory', async () => {
+test('a stalled reader costs records, which are counted, and never memory', async () => {
 	// Logs everything before the event loop can write any of it.
 	const text = 'x'.repeat(60_000);
 	const count = 400;

@@ -14,11 +14,11 @@ const rank: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, e
 
 export interface NodeLogsOptions {
 	/**
-	 * The file for the lines; 2, standard error, when absent. It must stay open until the process
+	 * The file for the lines. Default: 2, standard error. It must stay open until the process
 	 * ends.
 	 */
 	readonly fileDescriptor?: number | undefined;
-	/** The lowest level that is logged; `info` when absent. */
+	/** The lowest level that is logged. Default: `info`. */
 	readonly level?: LogLevel | undefined;
 }
 

@@ -2,12 +2,16 @@ import { mkdir, open, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
 /**
- * Creates a folder and its parents durably, accessible only to this user. Creates each level
+ * Creates a directory and its parents durably, accessible only to this user. Creates each level
  * separately: where nothing can be created, as below /proc, Node's own recursion never ends.
  */
 export async function makeDirectoryDurably(path: string): Promise<void> {
 	const missing: string[] = [];
-	for (let directory = resolve(path); !(await isDirectory(directory)); directory = dirname(directory)) {
+	for (
+		let directory = resolve(path);
+		!(await isDirectory(directory));
+		directory = dirname(directory)
+	) {
 		missing.unshift(directory);
 	}
 	for (const directory of missing) {
@@ -19,9 +23,9 @@ export async function makeDirectoryDurably(path: string): Promise<void> {
 	}
 }
 
-/** Makes the names in a folder durable. */
+/** Makes the names in a directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
-	// Windows cannot open a folder, but its journal keeps names consistent.
+	// Windows cannot open a directory, but its journal keeps names consistent.
 	if (process.platform === 'win32') return;
 	const directory = await open(path, 'r');
 	try {
@@ -39,5 +43,5 @@ async function isDirectory(path: string): Promise<boolean> {
 	});
 	if (found === undefined) return false;
 	if (found.isDirectory()) return true;
-	throw Object.assign(new Error(`${path} is a file, not a folder`), { code: 'ENOTDIR' });
+	throw Object.assign(new Error(`${path} is a file, not a directory`), { code: 'ENOTDIR' });
 }

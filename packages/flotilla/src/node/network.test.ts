@@ -48,7 +48,7 @@ test('many small writes of one turn leave together', async () => {
 	const client = await open(server);
 	const peer = await server.next();
 	for (let i = 0; i < 100; i++) client.stream.write(Buffer.from('x'));
-	// Includes writes in microtasks, as when a hundred calls are answered at once.
+	// Includes writes in microtasks, as when a hundred calls complete at once.
 	await Promise.resolve();
 	client.stream.write(Buffer.from('y'));
 	client.stream.end();
@@ -57,7 +57,7 @@ test('many small writes of one turn leave together', async () => {
 	assert.equal(peer.chunks.length, 1);
 });
 
-test('writing says no beyond 1 MiB, and says when it may go on', async () => {
+test('writing signals backpressure beyond 1 MiB, and signals when it may resume', async () => {
 	await using server = await serve();
 	const client = await open(server);
 	const peer = await server.next();
@@ -194,7 +194,7 @@ test('a stream that the other side resets is closed with an error', async () => 
 	assert.equal(peer.closes, 1);
 });
 
-test('a stream that broke before it was started tells so afterwards', async () => {
+test('a stream that broke before it was started reports it afterwards', async () => {
 	let accepted: Socket | undefined;
 	const server = createServer((socket) => {
 		accepted = socket;
@@ -257,7 +257,7 @@ test('an address that is taken, or is not of this machine, is named', async () =
 	);
 });
 
-test('an impossible timeout is a mistake of the program', async () => {
+test('an impossible timeout is a programming error', async () => {
 	const options = { host: '127.0.0.1', port: 1, timeoutMs: 0 };
 	await assert.rejects(network.connect(options), TypeError);
 });

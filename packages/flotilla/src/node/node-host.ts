@@ -14,9 +14,9 @@ import { NodeLogs } from './logs.ts';
 import { nodeRandom } from './random.ts';
 
 export interface NodeHostOptions {
-	/** The file descriptor for log lines; 2, standard error, when absent. */
+	/** The file descriptor for log lines. Default: 2, standard error. */
 	readonly logFileDescriptor?: number;
-	/** The lowest level that is logged; `info` when absent. */
+	/** The lowest level that is logged. Default: `info`. */
 	readonly logLevel?: LogLevel;
 	/** Makes `random` reproducible, for tests. `crypto` stays unpredictable. */
 	readonly seed?: number | string;

@@ -1,9 +1,9 @@
 const checkEveryMs = 500;
 
 /**
- * Calls `callback` when the shell in which npm started this program has ended. npm forwards signals
- * only to that shell, which ends without telling the program: the program would continue to run and
- * keep its port. Does nothing outside of npm scripts, where a program may outlive its parent on
+ * Calls `callback` when the shell in which npm started this process has ended. npm forwards signals
+ * only to that shell, which ends without notifying the process: the process would continue to run and
+ * keep its port. Does nothing outside of npm scripts, where a process may outlive its parent on
  * purpose.
  */
 export function onNpmStopped(callback: () => void): void {

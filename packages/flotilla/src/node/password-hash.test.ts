@@ -29,7 +29,7 @@ test('a hash made elsewhere, with another cost, verifies', async () => {
 	assert.equal(await new PasswordHasher().verify('pleaseletmein', hash), true);
 });
 
-test('a password of more than 1024 bytes is refused, and never right', async () => {
+test('a password of more than 1024 bytes is rejected, and never right', async () => {
 	const passwords = new PasswordHasher();
 	await assert.rejects(passwords.hash('é'.repeat(513)), TypeError);
 	const hash = await passwords.hash('é'.repeat(512));
@@ -72,7 +72,7 @@ test('hashings beyond the limit wait and then run in order', async () => {
 	assert.deepEqual(order, [0, 1, 2, 3, 4, 5]);
 });
 
-test('a crowd is turned away instead of piling up, and the hasher goes on after it', async () => {
+test('excess requests are rejected instead of piling up, and the hasher continues afterwards', async () => {
 	const passwords = new PasswordHasher({ runningMax: 1 });
 	const cheap = `$scrypt$ln=1,r=1,p=1$${'A'.repeat(22)}$${'A'.repeat(43)}`;
 	const results = await Promise.allSettled(
@@ -122,7 +122,7 @@ test('an honest caller after 300 abandoned ones waits for those in progress only
 	assert.deepEqual(order, ['in progress', 'honest']);
 });
 
-test('a signal that has aborted already is refused, and none keeps a listener', async () => {
+test('a signal that has aborted already is rejected, and none keeps a listener', async () => {
 	const passwords = new PasswordHasher({ runningMax: 1 });
 	const aborted = passwords.hash('x', { signal: AbortSignal.abort() });
 	await assert.rejects(aborted, (error) => isFlotillaError(error, 'FLOTILLA_CANCELLED'));

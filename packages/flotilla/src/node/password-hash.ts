@@ -44,7 +44,7 @@ export interface PasswordHasherOptions {
 	/** The cost of new hashes. */
 	readonly cost?: ScryptCost;
 	readonly randomBytes?: (size: number) => Uint8Array;
-	/** Computes a hash; in the thread pool when absent. */
+	/** Computes a hash. By default, in the thread pool. */
 	readonly derive?: (
 		password: Uint8Array,
 		salt: Uint8Array,
@@ -114,7 +114,7 @@ export class PasswordHasher {
 		await this.#enter(signal);
 		try {
 			const N = 2 ** logarithm;
-			// Node.js refuses hashes that need more than `maxmem`. Its default is slightly too low for N
+			// Node.js rejects hashes that need more than `maxmem`. Its default is slightly too low for N
 			// = 2^15.
 			const maxmem = memoryBytes({ logarithm, blockSize, parallelism }) + 1024 * 1024;
 			const options = { N, r: blockSize, p: parallelism, maxmem };

@@ -39,7 +39,7 @@ export function observeProcess(metrics: Metrics): () => void {
 	return () => void delays.disable();
 }
 
-/** Linux tells it in a file, which a process without free descriptors cannot open. */
+/** Linux reports it in a file, which a process without free descriptors cannot open. */
 function residentBytes(): number | undefined {
 	try {
 		return process.memoryUsage.rss();

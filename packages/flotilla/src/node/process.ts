@@ -3,9 +3,9 @@ import { endProcess } from './end-process.ts';
 import { onNpmStopped } from './npm-stop.ts';
 import { onStopSignal } from './stop-signals.ts';
 
-/** The arguments and the environment of a program, and its standard output. */
+/** The arguments and the environment of a process, and its standard output. */
 export interface Process {
-	/** The arguments without the paths of Node.js and of the program. */
+	/** The arguments without the paths of Node.js and of the script. */
 	readonly arguments: readonly string[];
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	readonly id: number;
@@ -26,14 +26,14 @@ export interface ProcessControl extends Process {
 }
 
 /**
- * The diagnostics channel that announces the start of a main function. It tells the importer of a
- * module that the module is a program, which may run until the process ends.
+ * The diagnostics channel that announces the start of a main function. It notifies the importer of a
+ * module that the module is an entry point, which may run until the process ends.
  */
-export const processChannel = 'flotilla.program';
+export const processChannel = 'flotilla.program'; // Wire spelling
 
-/** Makes this process a program, and publishes on `processChannel`. Subscribers run before this returns. */
+/** Marks this process as running a main function, and publishes on `processChannel`. Subscribers run before this returns. */
 export function announceScript(): void {
-	// A program outlives the readers of its output, unlike the command that may have started it.
+	// An app outlives the readers of its output, unlike the command that may have started it.
 	process.stdout.removeAllListeners('error').on('error', () => {});
 	process.stderr.on('error', () => {});
 	channel(processChannel).publish({});

@@ -5,12 +5,12 @@ const accessOfOthers = 0o077;
 const writingOfOthers = 0o022;
 
 /**
- * Removes the access of other users from an existing folder, so that they can neither read its
- * files nor hold their locks. Does not change a folder with other uses: `chmod` on `/var` would
+ * Removes the access of other users from an existing directory, so that they can neither read its
+ * files nor hold their locks. Does not change a directory with other uses: `chmod` on `/var` would
  * break the machine.
  *
- * @param known A file that every folder of the platform contains.
- * @returns The reason why the folder cannot be protected.
+ * @param known A file that every directory of the platform contains.
+ * @returns The reason why the directory cannot be protected.
  */
 export async function protectDirectory(path: string, known: string): Promise<string | undefined> {
 	// Windows has no permission bits.

@@ -45,7 +45,7 @@ test('a seed repeats its numbers, another one or none does not', () => {
 	assert.notEqual(first(), first());
 });
 
-test('a state of zeros is refused', () => {
+test('a state of zeros is rejected', () => {
 	assert.throws(() => new Xoshiro128StarStar([0, 0, 0, 2 ** 32]), TypeError);
 });
 

@@ -48,7 +48,7 @@ export class Xoshiro128StarStar implements RandomSource {
 /**
  * Creates a random source for this process.
  *
- * @param seed Makes the numbers reproducible, for tests; unpredictable when absent.
+ * @param seed Makes the numbers reproducible, for tests. By default they are unpredictable.
  */
 export function nodeRandom(seed?: number | string): RandomSource {
 	// Seeds are short and similar, so hash them to mix all bits of the state.

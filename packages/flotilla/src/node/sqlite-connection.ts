@@ -11,7 +11,7 @@ import type { SqlRow } from '../host/database.ts';
 import { typedRows } from './typed-rows.ts';
 
 /**
- * How long to wait for a program that locks the file without the platform, such as the sqlite3
+ * How long to wait for a process that locks the file without the platform, such as the sqlite3
  * shell.
  */
 const BUSY_TIMEOUT_MS = 250;
@@ -79,7 +79,7 @@ function open(path: string | URL, readOnly: boolean): ChangesetConnection {
 		enableDoubleQuotedStringLiterals: false,
 		allowExtension: false,
 	});
-	// The schema of a damaged or foreign file must not run functions. LIKE works as in PostgreSQL.
+	// The schema of a damaged or external file must not run functions. LIKE works as in PostgreSQL.
 	database.exec(`
 		pragma trusted_schema = off;
 		pragma temp_store = memory;

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The folder of the platform's own packages, whose frames are hidden. */
+/** The directory of the platform's own packages, whose frames are hidden. */
 const PLATFORM = new URL('../../../', import.meta.url).href;
 
 /** Whether a stack frame is in Node.js, an installed package or the platform. */
@@ -14,7 +14,7 @@ export function isExternalFrame(line: string): boolean {
 	);
 }
 
-/** Shortens the path in a stack frame, relative to the current folder. */
+/** Shortens the path in a stack frame, relative to the current directory. */
 export function shortFrame(line: string): string {
 	return line.replace(/file:\/\/[^\s)]+?(?=:\d+)/, (url) => {
 		try {
@@ -27,7 +27,7 @@ export function shortFrame(line: string): string {
 	});
 }
 
-/** Removes all foreign frames from a stack. */
+/** Removes all external frames from a stack. */
 export function ownStack(stack: string): string {
 	return stack
 		.split('\n')

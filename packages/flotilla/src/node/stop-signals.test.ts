@@ -6,7 +6,7 @@ import { onStopSignal } from './stop-signals.ts';
 
 const skip = process.platform === 'win32' ? 'POSIX only' : false;
 
-test('the first signal calls back with its name and the process goes on', { skip }, async () => {
+test('the first signal calls back with its name and the process continues', { skip }, async () => {
 	await using child = await start();
 	for (const signal of ['SIGTERM', 'SIGINT'] as const) {
 		await using one = await start();

@@ -1,7 +1,7 @@
 /**
  * X.509 certificates for tests, generated on demand: nothing to install, nothing that expires, and
  * no private key in the repository. Encodes DER (X.690) directly, with the necessary parts of RFC
- * 5280, and signs with ECDSA (RFC 5758), because browsers refuse Ed25519.
+ * 5280, and signs with ECDSA (RFC 5758), because browsers reject Ed25519.
  */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 

@@ -16,7 +16,7 @@ import { alternativeNames } from './peer-identity.ts';
 const handshakeTimeoutMs = 10_000;
 
 /**
- * Makes the options for the listening side. With `authority`, the handshake refuses clients without
+ * Makes the options for the listening side. With `authority`, the handshake rejects clients without
  * a certificate signed by it.
  */
 export function listeningTls(tls: TlsOptions): ServerOptions {

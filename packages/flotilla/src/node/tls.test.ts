@@ -59,7 +59,7 @@ test('a client without a certificate, or with one of another authority, gets not
 	assert.equal(server.accepted.length, 0);
 });
 
-test('a server of another authority is refused', async () => {
+test('a server of another authority is rejected', async () => {
 	const other = testAuthority();
 	await using server = await echo(other.issue('DNS:localhost', 'IP:127.0.0.1'));
 	await assert.rejects(server.connect(clientTls), (error) => {
@@ -91,7 +91,7 @@ test('without an authority the server proves itself and the client need not', as
 	await client.closed;
 });
 
-test('a certificate that the system does not know is refused without an authority', async () => {
+test('a certificate that the system does not know is rejected without an authority', async () => {
 	await using server = await echo(orders);
 	await assert.rejects(server.connect({}), (error) => {
 		return isFlotillaError(error, 'FLOTILLA_CONNECTION_FAILED');
@@ -119,7 +119,7 @@ test('material that cannot be used is a mistake of configuration and is not show
 	});
 });
 
-test('a server that does not answer the handshake is given up in time', async () => {
+test('a server that does not respond to the handshake times out', async () => {
 	const silent = await network.listen({ host: '127.0.0.1', port: 0 }, (stream) => {
 		stream.start({ data() {}, closed() {} });
 	});

@@ -111,7 +111,7 @@ const host = () => ({
 	logs: { write: () => {}, flush: () => Promise.resolve() },
 });
 
-/** The program of a separate process: sends without end, and prints the acknowledged letters. */
+/** The script of a separate process: sends without end, and prints the acknowledged letters. */
 async function sendWithoutEnd(dataDir: string): Promise<void> {
 	const random = nodeRandom(dataDir);
 	const unlucky = receiver(() => random.next() > 0.1);
@@ -172,5 +172,6 @@ async function checkAll(): Promise<void> {
 	await rm(dataDir, { recursive: true });
 }
 
-if (process.env.LETTERS_DIRECTORY !== undefined) await sendWithoutEnd(process.env.LETTERS_DIRECTORY);
+if (process.env.LETTERS_DIRECTORY !== undefined)
+	await sendWithoutEnd(process.env.LETTERS_DIRECTORY);
 else test('however often the process is killed, each event has its effect once', checkAll);

@@ -57,7 +57,7 @@ export function checkOwner(description: Description | undefined, path: string, a
 	if (description === undefined || description.app === app) return;
 	throw new FlotillaError(
 		'FLOTILLA_DATA_MISMATCH',
-		`The data folder ${path} belongs to the app '${description.app}', not to '${app}'. If the app was renamed, change "app" in its ${DESCRIPTION_FILE}.`,
+		`The data directory ${path} belongs to the app '${description.app}', not to '${app}'. If the app was renamed, change "app" in its ${DESCRIPTION_FILE}.`,
 	);
 }
 

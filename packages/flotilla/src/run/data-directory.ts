@@ -9,10 +9,10 @@ import {
 	readDescription,
 } from './data-description.ts';
 
-/** A data folder, locked by this process. */
+/** A data directory, locked by this process. */
 export interface DataDirectory {
 	readonly path: string;
-	/** The name of the instance to which the folder belongs: the same after each restart. */
+	/** The name of the instance to which the directory belongs: the same after each restart. */
 	readonly instance: string;
 	/** Its description when it was opened. */
 	readonly description: Description;
@@ -20,10 +20,10 @@ export interface DataDirectory {
 }
 
 /**
- * Opens a data folder: creates it if necessary, locks it for the lifetime of this process, and checks its
+ * Opens a data directory: creates it if necessary, locks it for the lifetime of this process, and checks its
  * owner before it changes anything.
  *
- * @param fresh For the description of a new folder.
+ * @param fresh For the description of a new directory.
  * @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of
  *   the disk. The data is unchanged.
  */
@@ -48,7 +48,7 @@ export async function openDataDirectory(
 	}
 }
 
-/** Creates a data folder, or takes an existing one, and closes it to other users. */
+/** Creates a data directory, or takes an existing one, and closes it to other users. */
 export async function makeDataDirectory(disk: Disk, path: string): Promise<void> {
 	await disk.makeDirectory(path);
 	await disk.protectDirectory(path, DESCRIPTION_FILE);
@@ -59,22 +59,22 @@ async function lockDirectory(disk: Disk, path: string): Promise<DiskLock> {
 		return await disk.lock(`${path}/lock`);
 	} catch (cause) {
 		if ((cause as FlotillaError).code !== 'FLOTILLA_LOCKED') throw cause;
-		const message = `Another process uses the data folder ${path}.`;
+		const message = `Another process uses the data directory ${path}.`;
 		throw new FlotillaError('FLOTILLA_LOCKED', message, { details: { path }, cause });
 	}
 }
 
-/** Replaces the description of a folder that this process has locked. */
+/** Replaces the description of a directory that this process has locked. */
 export async function describe(disk: Disk, path: string, description: Description): Promise<void> {
 	await writeWhole(disk, path, DESCRIPTION_FILE, `${JSON.stringify(description)}\n`, 0o600);
 }
 
-/** Refuses databases without a description, because they may belong to another app or a newer version. */
+/** Rejects databases without a description, because they may belong to another app or a newer version. */
 export function rejectUnknownDatabases(path: string, names: readonly string[]): void {
 	const found = names.find((name) => name.endsWith('.sqlite'));
 	if (found === undefined) return;
 	throw new FlotillaError(
 		'FLOTILLA_DATA_MISMATCH',
-		`The folder ${path} contains '${found}', but no ${DESCRIPTION_FILE} that names its app.`,
+		`The directory ${path} contains '${found}', but no ${DESCRIPTION_FILE} that names its app.`,
 	);
 }

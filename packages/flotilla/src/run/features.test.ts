@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { ManualClock } from '../call/testing-manual-clock.ts';
 import { advancing } from '../call/testing-advancing.ts';
+import { ManualClock } from '../call/testing-manual-clock.ts';
 import { contract } from '../contract/contract.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, staticRegistry } from '../host/registry.ts';
@@ -48,7 +48,7 @@ const clicks = service(Clicks, { uses: [counter] }, ({ counter }) => ({
 	commands: { click: () => counter.add() },
 }));
 
-test('a feature brings members of the environment and answers other instances', async () => {
+test('a feature brings members of the environment and responds to other instances', async () => {
 	await using opened = new AsyncDisposableStack();
 	const directory = await mkdtemp(join(tmpdir(), 'features-'));
 	opened.defer(() => rm(directory, { recursive: true, force: true }));

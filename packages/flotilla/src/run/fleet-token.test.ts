@@ -104,7 +104,7 @@ test('a stranger on the port of a dead instance cannot relay a handshake to a li
 	assert.match((await target.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
 });
 
-test('a token is not kept in a folder that other users share', async () => {
+test('a token is not kept in a directory that other users share', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { directory, start } = await openPlace(opened);
 	const shared = join(directory, 'user/tested');
@@ -143,7 +143,7 @@ test('the scopes of a user are checked where the operation runs', async () => {
 	for (const fleet of [server, caller]) {
 		assert.equal(await codeOf(fleet, ['operator']), 'secret');
 		assert.equal(await codeOf(fleet, ['user']), 'FLOTILLA_FORBIDDEN');
-		// Programs and services of the fleet may call each other.
+		// Scripts and services of the fleet may call each other.
 		assert.deepEqual(await fleet.client(Greeter).secret(), { text: 'secret' });
 	}
 	assert.deepEqual(await caller.client(Porter).ask(), { text: 'secret' });

@@ -10,7 +10,7 @@ const fileName = 'fleet-token';
  * Gives a transport without credentials the token that all processes of this user on this machine share. It is
  * made once for each app. Without it, every other user of the machine could call services and forge events.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: other machines are to connect, or the user has no folder
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: other machines are to connect, or the user has no directory
  *   for the token. Or an error of the disk.
  */
 export async function withToken(
@@ -24,7 +24,7 @@ export async function withToken(
 		const { host: name, port } = listen;
 		reject(`${name}:${port} is not a loopback address, so it needs a fleet token or mutual TLS`);
 	}
-	if (host.userDirectory === undefined) reject('This user has no home folder for a fleet token');
+	if (host.userDirectory === undefined) reject('This user has no home directory for a fleet token');
 	return { ...transport, token: await sharedToken(host, `${host.userDirectory}/${app}`) };
 }
 

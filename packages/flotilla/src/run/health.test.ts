@@ -96,7 +96,7 @@ test('a full disk makes a process unready', {
 	]);
 });
 
-test('a needed service that cannot be reached makes a process unready, a gateway only when all are away', async () => {
+test('a needed service that cannot be reached makes a process unready, a gateway only when all are unavailable', async () => {
 	await using opened = new AsyncDisposableStack();
 	const shop = app('shop', [stock, orders]);
 	const known: Record<string, Address[]> = { stock: [], orders: [] };
@@ -122,7 +122,10 @@ test('a needed service that cannot be reached makes a process unready, a gateway
 	await first.close();
 	const stockIsUnavailable = { name: 'service stock@1', ok: false, reason: 'FLOTILLA_UNAVAILABLE' };
 	assert.deepEqual(await second.health(), { ready: false, parts: [stockIsUnavailable] });
-	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsUnavailable, ordersAreWell] });
+	assert.deepEqual(await gateway.health(), {
+		ready: true,
+		parts: [stockIsUnavailable, ordersAreWell],
+	});
 	await second.close();
 	assert.equal((await gateway.health()).ready, false);
 });

@@ -17,7 +17,7 @@ export interface HealthCheckParts {
 	readonly services: readonly Service[];
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly peers: Peers;
-	/** The path of the data folder. */
+	/** The path of the data directory. */
 	readonly directory: string;
 	readonly limits: Limits;
 }
@@ -57,7 +57,7 @@ export class HealthCheck {
 
 	async #run(): Promise<Health> {
 		const { host, databases, peers, services } = this.#parts;
-		// All embedded databases are in the data folder, so one probe of its disk serves them all.
+		// All embedded databases are in the data directory, so one probe of its disk serves them all.
 		const embedded = databases.values().find(({ shared }) => !shared);
 		const disk = embedded && this.#fillDisk(embedded.name);
 		const [own, others] = await Promise.all([
@@ -66,7 +66,7 @@ export class HealthCheck {
 				this.#elsewhere.map((service) => this.#part(`service ${service}`, peers.reach(service))),
 			),
 		]);
-		// Without services of its own, a process is of use as long as it reaches one.
+		// A process that runs no services is useful as long as it reaches one.
 		const canCall =
 			services.length > 0 || others.length === 0
 				? others.every(({ ok }) => ok)

@@ -101,7 +101,7 @@ function* renamedService(start: Start): Iterable<string> {
 		});
 		if (empty === undefined) continue;
 		const location = served.get(empty)?.location ?? start.directories.own.path;
-		yield `The app has no service '${data.service}', whose data is in ${locationOf(data)}, and '${empty}' would start empty in ${location}. If the service was renamed, restore its name, or rename its data too. If it was removed, or the data is another program's, ${removalOf(data)}.`;
+		yield `The app has no service '${data.service}', whose data is in ${locationOf(data)}, and '${empty}' would start empty in ${location}. If the service was renamed, restore its name, or rename its data too. If it was removed, or the data belongs to another app, ${removalOf(data)}.`;
 	}
 }
 

@@ -24,7 +24,7 @@ function imaginedProcess(): { control: ProcessControl; log: string[]; stop: () =
 	return { control, log, stop: () => stop() };
 }
 
-test('a process that is told to stop closes its app and exits with 0', async () => {
+test('a process that is asked to stop closes its app and exits with 0', async () => {
 	const { control, log, stop } = imaginedProcess();
 	const ended = runCli(control, async (process) => {
 		process.print(`started with ${process.arguments.join(' ')}`);
@@ -37,7 +37,7 @@ test('a process that is told to stop closes its app and exits with 0', async () 
 	assert.deepEqual(log, ['started with --port 1', 'closed', 'exit 0']);
 });
 
-test('a process that is told to stop during its start closes its app', async () => {
+test('a process that is asked to stop during its start closes its app', async () => {
 	const { control, log, stop } = imaginedProcess();
 	await runCli(control, async () => {
 		stop();
@@ -46,7 +46,7 @@ test('a process that is told to stop during its start closes its app', async () 
 	assert.deepEqual(log, ['closed', 'exit 0']);
 });
 
-test('a program with nothing to close exits with 0', async () => {
+test('a script with nothing to close exits with 0', async () => {
 	const { control, log } = imaginedProcess();
 	await runCli(control, async () => undefined);
 	assert.deepEqual(log, ['exit 0']);
@@ -58,7 +58,7 @@ test('an error of the platform is one line, a bug comes with its stack; both exi
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', 'The argument --prot is unknown.');
 	});
 	assert.deepEqual(platform.log, [
-		'error: FLOTILLA_CONFIGURATION: The argument --prot is unknown. Correct the configuration, then start again.',
+		'error: FLOTILLA_CONFIGURATION: The argument --prot is unknown. Fix the configuration and restart.',
 		'exit 1',
 	]);
 
@@ -83,7 +83,7 @@ test('a failure to close is reported like any other', async () => {
 	assert.equal(log[1], 'exit 1');
 });
 
-test('a start that does not end is aborted a while after the process is told to stop', async () => {
+test('a start that does not end is aborted a while after the process is asked to stop', async () => {
 	const { control, log, stop } = imaginedProcess();
 	const clock = new ManualClock();
 	const ended = runCli(control, () => new Promise<undefined>(() => {}), clock);
@@ -93,11 +93,11 @@ test('a start that does not end is aborted a while after the process is told to 
 	assert.deepEqual(log, []);
 	clock.advance(1);
 	await ended;
-	assert.match(log[0] ?? '', /^error: The process was told to stop during its start/);
+	assert.match(log[0] ?? '', /^error: The process was asked to stop during its start/);
 	assert.equal(log[1], 'exit 1');
 });
 
-test('a program without an open handle goes on until it is asked to stop', async () => {
+test('a process without an open handle keeps running until it is asked to stop', async () => {
 	const { control, log, stop } = imaginedProcess();
 	const clock = new ManualClock();
 	const worker = { [Symbol.asyncDispose]: async () => void log.push('closed') };

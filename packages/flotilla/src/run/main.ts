@@ -1,23 +1,18 @@
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import { NodeClock } from '../node/clock.ts';
-import {
-	announceScript,
-	type Process,
-	type ProcessControl,
-	thisProcess,
-} from '../node/process.ts';
+import { announceScript, type Process, type ProcessControl, thisProcess } from '../node/process.ts';
 import { runLimits } from './limits.ts';
 
 /**
- * Runs the main function of a program.
+ * Runs the main function of a process.
  *
  * Closes the result of `start` when the process gets SIGTERM or SIGINT, and exits with 0. If `start` or the
  * closing fails, writes one line `CODE: message` to standard error for an error of the platform, or a
- * stack for a bug, and exits with 1. It also exits with 1 when the process is told to stop during
+ * stack for a bug, and exits with 1. It also exits with 1 when the process is asked to stop during
  * `start` and that does not end soon.
  *
- * @param start Must undo its work before it rejects. A program with nothing to close, such as one that
+ * @param start Must undo its work before it rejects. A script with nothing to close, such as one that
  *   prints its help, resolves with `undefined` and exits with 0.
  * @example
  * await main(() => serve({ app: shop }));
@@ -43,7 +38,7 @@ export async function runCli(
 		if (started === 'abandoned') {
 			const seconds = runLimits.startAbortMs / 1_000;
 			control.printError(
-				`The process was told to stop during its start, which did not end within ${seconds} seconds and was aborted.`,
+				`The process was asked to stop during its start, which did not end within ${seconds} seconds and was aborted.`,
 			);
 			return control.exit(1);
 		}

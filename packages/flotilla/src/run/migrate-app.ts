@@ -12,7 +12,7 @@ import { Storage } from './storage.ts';
 /** The databases to migrate. */
 export interface MigrateOptions
 	extends Pick<RunOptions, 'dataDir' | 'appDir' | 'serve' | 'limits'> {
-	/** A database server; embedded SQLite when absent. */
+	/** A database server. Default: embedded SQLite. */
 	readonly databases?: Databases;
 	/** Whether the migrations are only examined and listed. Missing databases are still created, empty. */
 	readonly check?: boolean;
@@ -23,7 +23,7 @@ export interface MigrateOptions
  * migrations of all have succeeded.
  *
  * @returns The migrations that were pending.
- * @throws {FlotillaError} A migration was refused, and none took effect. After an error of a database, some
+ * @throws {FlotillaError} A migration was rejected, and none took effect. After an error of a database, some
  *   databases may be migrated completely; run it again.
  */
 export async function migrateApp(

@@ -44,7 +44,7 @@ export async function openDatabases(
 }
 
 /**
- * Closes all databases, even if one fails, then their member, and releases their folder.
+ * Closes all databases, even if one fails, then their member, and releases their directory.
  *
  * @throws The first error.
  */

@@ -13,7 +13,7 @@ function problemOf(transport: TransportOptions, isEmbedded = false): string | un
 	}
 }
 
-test('a process that no other could find is refused', () => {
+test('a process that no other could find is rejected', () => {
 	assert.match(
 		problemOf({}, true) ?? '',
 		/^FLOTILLA_CONFIGURATION: .* neither a 'registry' nor a database server/,

@@ -23,7 +23,7 @@ export function checkRegistry(transport: TransportOptions | undefined, isEmbedde
 	const { listen, weight = 1 } = transport;
 	if (listen !== undefined && UNSPECIFIED.has(listen.host)) {
 		reject(
-			`'transport.listen' is ${listen.host}, which the registry cannot tell to other processes. Set the address of this machine`,
+			`'transport.listen' is ${listen.host}, which the registry cannot advertise to other processes. Set the address of this machine`,
 		);
 	}
 	if (!(weight > 0)) reject(`'transport.weight' is ${weight}, but must be above 0`);
@@ -32,7 +32,7 @@ export function checkRegistry(transport: TransportOptions | undefined, isEmbedde
 /**
  * Opens the registry on the database server, unless the transport has another one that lists everything.
  *
- * @param isMixed Whether that other one may list only the services that other programs run.
+ * @param isMixed Whether that other one may list only the services that other apps run.
  */
 export async function openRegistry(
 	transport: TransportOptions | undefined,

@@ -28,7 +28,7 @@ async function open(options: Partial<RunOptions> = {}, features: readonly Featur
 	return { fleet, dataDir, ask, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-test('a process without a gateway tells its operators its health and metrics', async () => {
+test('a process without a gateway serves its health and metrics to operators', async () => {
 	await using worker = await open();
 	assert.deepEqual(await (await worker.ask('/health/live')).json(), { live: true });
 	await worker.fleet.ready();

@@ -15,13 +15,13 @@ import { encodeError } from '../transport/error-body.ts';
 import type { Health } from './fleet.ts';
 import { runLimits } from './limits.ts';
 
-/** In the data folder of a running process: where its operations port is, for its owner only. */
+/** In the data directory of a running process: where its operations port is, for its owner only. */
 export const descriptionFile = 'operations.json';
 
 export interface OperationsPortParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
-	/** The path of the data folder. */
+	/** The path of the data directory. */
 	readonly directory: string;
 	readonly health: () => Promise<Health>;
 	/** The name of the app. */

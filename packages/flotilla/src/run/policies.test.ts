@@ -24,7 +24,7 @@ const Ping = contract('ping', {
 });
 const Pong = contract('pong', { version: 1, queries: { hit: { input: Depth, output: Depth } } });
 
-/** Two services that call each other. Some operations never answer in the instance named `silent`. */
+/** Two services that call each other. Some operations never respond in the instance named `silent`. */
 function players(isSilent = false) {
 	const never = new Promise<never>(() => {});
 	const ping = service(Ping, { needs: { pong: Pong } }, ({ call }) => ({
@@ -50,7 +50,7 @@ async function opening(opened: AsyncDisposableStack) {
 
 const listen = { host: '127.0.0.1', port: 0 };
 
-test('services that call each other refuse calls when both are full, and do not wait for ever', async () => {
+test('services that call each other reject calls when both are full, and do not wait forever', async () => {
 	await using opened = new AsyncDisposableStack();
 	const start = await opening(opened);
 	const known: Record<string, readonly Endpoint[]> = { ping: [], pong: [] };
@@ -70,7 +70,7 @@ test('services that call each other refuse calls when both are full, and do not 
 	assert.deepEqual(await ping.client(Ping).hit({ depth: 2 }), { depth: 0 }, 'nothing is left over');
 });
 
-test('a call that stays unanswered is sent to another instance, too: a query always, a command if told', async () => {
+test('a call without a response is sent to another instance, too: a query always, a command if configured', async () => {
 	await using opened = new AsyncDisposableStack();
 	const start = await opening(opened);
 	const transport = { registry: staticRegistry({}), listen, token };
@@ -84,10 +84,10 @@ test('a call that stays unanswered is sent to another instance, too: a query alw
 			Ping,
 		);
 	};
-	const reported = await caller('told', 20);
+	const configured = await caller('configured', 20);
 	for (let call = 0; call < 5; call++) {
-		assert.deepEqual(await reported.hit({ depth: 0 }), { depth: 0 });
-		assert.deepEqual(await reported.serve({ depth: call }), { depth: call });
+		assert.deepEqual(await configured.hit({ depth: 0 }), { depth: 0 });
+		assert.deepEqual(await configured.serve({ depth: call }), { depth: call });
 	}
 	const usual = await caller('usual');
 	// The connection to the silent instance may take longer than that to the other one.
@@ -101,7 +101,7 @@ test('a call that stays unanswered is sent to another instance, too: a query alw
 	for (let call = 0; call < 5; call++) await usual.hit({ depth: 0 });
 });
 
-test('policies for unknown services and with impossible numbers are refused at the start', async () => {
+test('policies for unknown services and with impossible numbers are rejected at the start', async () => {
 	await using opened = new AsyncDisposableStack();
 	const start = await opening(opened);
 	await assert.rejects(start('a', { policies: { pingg: {} } }), {

@@ -58,7 +58,7 @@ function appOver(below: Below) {
 			},
 			reject: () => {
 				below.calls++;
-				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'What it needs is away.');
+				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'What it needs is unavailable.');
 			},
 			count: async function* () {
 				yield { number: 1 };
@@ -104,12 +104,12 @@ async function starter(opened: AsyncDisposableStack, tested: ReturnType<typeof a
 
 async function failureOf(result: Promise<unknown>): Promise<FlotillaError> {
 	return result.then(
-		() => assert.fail('it was answered'),
+		() => assert.fail('it succeeded'),
 		(error: FlotillaError) => error,
 	);
 }
 
-test('an app calls a service that another program runs, when a registry leads to it', async () => {
+test('an app calls a service that another app runs, when a registry leads to it', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { bottom } = await openTower(opened, { calls: 0, respond: Promise.resolve({ number: 1 }) });
 	const directory = await mkdtemp(join(tmpdir(), 'elsewhere-'));
@@ -117,7 +117,9 @@ test('an app calls a service that another program runs, when a registry leads to
 	const other = app('other', [], { external: [Bottom] });
 	const registry = staticRegistry({ bottom: [bottom.address as never] });
 	const transport = { registry, token: rawToken };
-	const connected = opened.use(await run(other, { dataDir: join(directory, 'connected'), transport }));
+	const connected = opened.use(
+		await run(other, { dataDir: join(directory, 'connected'), transport }),
+	);
 	assert.deepEqual(connected.contracts, [Bottom]);
 	assert.deepEqual(await connected.client(Bottom).wait(), { number: 1 });
 	const alone = opened.use(await run(other, { dataDir: join(directory, 'alone') }));
@@ -173,7 +175,7 @@ test('a connection lost at the top cancels the calls at the bottom', async () =>
 	await aborted;
 });
 
-test('a stopping process finishes its calls and refuses new ones', async () => {
+test('a stopping process finishes its calls and rejects new ones', async () => {
 	await using opened = new AsyncDisposableStack();
 	let respond: (value: { number: number }) => void = () => {};
 	const below: Below = {
@@ -208,7 +210,7 @@ async function openFalse(
 	return { caller: await start(undefined, { bottom: [listener] }), listener };
 }
 
-/** Answers every request on every connection. */
+/** Responds to every request on every connection. */
 async function respondToAll(
 	listener: RawListener,
 	result: (peer: RawPeer, exchange: number) => void,
@@ -221,7 +223,7 @@ async function respondToAll(
 	}
 }
 
-test('after a malformed answer, the effect of a command is unknown', async () => {
+test('after a malformed response, the effect of a command is unknown', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { caller, listener } = await openFalse(opened);
 	const bodies = ['{', '{"number":', 'undefined'];
@@ -234,7 +236,7 @@ test('after a malformed answer, the effect of a command is unknown', async () =>
 	assert.equal(error.effect, 'unknown', error.message);
 });
 
-test('after an answer of the wrong shape, the effect of a command is unknown', async () => {
+test('after a response of the wrong shape, the effect of a command is unknown', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { caller, listener } = await openFalse(opened);
 	void respondToAll(listener, (peer, exchange) => {
@@ -278,7 +280,7 @@ test('a command that is cancelled before it was sent is not sent', async () => {
 	const asking = failureOf(caller.client(Bottom).reject(undefined, { timeoutMs: 500 }));
 	const { kind, body } = (await peer.next()) ?? {};
 	assert.equal(kind, frameKind.request);
-	assert.match(body ?? '', /bottom@1\/refuse/);
+	assert.match(body ?? '', /bottom@1\/reject/);
 	await asking;
 });
 
@@ -299,7 +301,7 @@ const ends: readonly (readonly [
 		},
 	],
 	[
-		'with a request unanswered',
+		'with a request pending',
 		'unknown',
 		async (peer) => {
 			await admit(peer, 'bottom@1');
@@ -307,7 +309,7 @@ const ends: readonly (readonly [
 		},
 	],
 	[
-		'in the middle of an answer',
+		'in the middle of a response',
 		'unknown',
 		async (peer) => {
 			await admit(peer, 'bottom@1');

@@ -108,7 +108,7 @@ async function open() {
 	};
 }
 
-test('an answer is kept for 7 days, swept or not, and then the key is free again', async () => {
+test('a result is kept for 7 days, swept or not, and then the key is free again', async () => {
 	for (const isSwept of [true, false]) {
 		await using world = await open();
 		const { clock, count, sweep } = world;
@@ -123,7 +123,7 @@ test('an answer is kept for 7 days, swept or not, and then the key is free again
 	}
 });
 
-test('an answer outlives a wall clock that is a year off for some hours', async () => {
+test('a result outlives a wall clock that is a year off for some hours', async () => {
 	const yearMs = 365 * 24 * hourMs;
 	await using world = await open();
 	const { clock, count, sweep } = world;
@@ -156,7 +156,7 @@ test('a call that the platform repeats after a long stop has no effect again', a
 	}
 });
 
-test('a generated key is refused when its answer may be gone, and never runs again', async () => {
+test('a generated key is rejected when its result may be gone, and never runs again', async () => {
 	await using world = await open();
 	const { clock, count, sweep, host } = world;
 	const key = freshKey(clock, host.random);
@@ -168,7 +168,7 @@ test('a generated key is refused when its answer may be gone, and never runs aga
 	await assert.rejects(count(key), { code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED', effect: 'none' });
 });
 
-test('an answer under a key that is ahead of the clock is kept as long as the key is good', async () => {
+test('a result under a key that is ahead of the clock is kept as long as the key is good', async () => {
 	await using world = await open();
 	const { clock, count, sweep, host } = world;
 	clock.aheadMs = formatLimits.idempotencyKeyAheadMs - hourMs;

@@ -13,7 +13,7 @@ import type { Policy } from '../transport/discovery/policy.ts';
 
 /** Options for an app in this process. */
 export interface RunOptions {
-	/** The folder of the embedded databases. It is created if necessary, and locked while the app runs. */
+	/** The directory of the embedded databases. It is created if necessary, and locked while the app runs. */
 	readonly dataDir: string;
 	/**
 	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` by default.
@@ -21,11 +21,11 @@ export interface RunOptions {
 	 */
 	readonly appDir?: string;
 	/**
-	 * The names of the services that run here; all when absent. With an empty list this process only calls.
+	 * The names of the services that run here. Default: all. With an empty list this process only calls.
 	 * Only the contracts of the other services are used.
 	 */
 	readonly serve?: readonly string[];
-	/** The connection to other processes. When absent, this process must run every service that is needed. */
+	/** The connection to other processes. Without it, this process must run every service that is needed. */
 	readonly transport?: TransportOptions;
 	/**
 	 * Bounds for the calls to services in other processes, by name of the service:
@@ -46,11 +46,11 @@ export interface RunOptions {
 	readonly databases?: Databases | DatabaseGroup;
 	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
-	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */
+	/** A server for locks and elections, such as `etcd({ endpoints })`. By default, each service keeps them in its database. */
 	readonly lockStore?: LockStore;
 	/**
 	 * Where this process serves health, metrics and the requests of operators; a free port of the loopback
-	 * interface when absent, `false` for none. The file `operations.json` of the data folder has the address.
+	 * interface by default, `false` for none. The file `operations.json` of the data directory has the address.
 	 * A process in a simulation has none.
 	 */
 	readonly operations?: Address | false;
@@ -65,12 +65,12 @@ export interface RunOptions {
 	readonly adminToken?: string;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
-	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. When absent they stay in memory. */
+	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. By default they stay in memory. */
 	readonly telemetry?: FeatureFactory;
-	/** The lowest level of log records that are written; `info` when absent. */
+	/** The lowest level of log records that are written. Default: `info`. */
 	readonly logLevel?: LogLevel;
 	/**
-	 * The share of transactions that run twice on purpose, 0 to 1; 0 when absent. For development and tests:
+	 * The share of transactions that run twice on purpose, 0 to 1. Default: 0. For development and tests:
 	 * it finds transaction functions with side effects.
 	 */
 	readonly rerunTransactions?: number;

@@ -134,7 +134,7 @@ test('a command commits, its event is delivered, and a live query shows the resu
 	assert.deepEqual(await fleet.client(Copies).texts(), { texts: ['hello'] });
 });
 
-test('declared errors are answers, and a repeated key gets the same one', async () => {
+test('declared errors are results, and a repeated key gets the same one', async () => {
 	await using data = await directory();
 	await using fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	const client = fleet.client(Notes);
@@ -165,7 +165,7 @@ test('concurrent commands with one key run once', async () => {
 	for (const result of results) assert.deepEqual(result, results[0]);
 });
 
-test('a second start on one folder is refused, and a third after the end is not', async () => {
+test('a second start on one directory is rejected, and a third after the end is not', async () => {
 	await using data = await directory();
 	const fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	await assert.rejects(run(example, { dataDir: data.path }), (error) =>
@@ -177,7 +177,7 @@ test('a second start on one folder is refused, and a third after the end is not'
 	assert.equal((await again.client(Notes).get({ id: 'a' })).text, 'kept');
 });
 
-test('a folder of a newer version or of another app is refused and left as it is', async () => {
+test('a directory of a newer version or of another app is rejected and left as it is', async () => {
 	await using data = await directory();
 	const file = join(data.path, 'flotilla.json');
 	for (const [text, code] of [
@@ -214,7 +214,7 @@ const Plain = contract('plain', {
 	commands: { wipe: { idempotent: true } },
 });
 
-test('a service without a database answers, and has neither tables nor transactions', async () => {
+test('a service without a database responds, and has neither tables nor transactions', async () => {
 	await using data = await directory();
 	let wiped = 0;
 	const plain = service(Plain, ({ read, tx }) => ({
@@ -242,7 +242,7 @@ test('a service without a database answers, and has neither tables nor transacti
 	assert.deepEqual(await fleet.health(), { ready: true, parts: [] });
 });
 
-test('services that need a database and have none are refused, and so are half-made ones', async () => {
+test('services that need a database and have none are rejected, and so are half-made ones', async () => {
 	await using data = await directory();
 	const Commanding = contract('commanding', { version: 1, commands: { act: {} } });
 	const rejections = [
@@ -261,7 +261,7 @@ test('services that need a database and have none are refused, and so are half-m
 		const whole = app('example', [broken, ...(broken.contract === Copies ? [notes] : [])]);
 		await assert.rejects(run(whole, { dataDir: data.path, logLevel: 'error' }));
 	}
-	// All of them have released the folder.
+	// All of them have released the directory.
 	await (await run(app('example', [service(Plain, plainly)]), { dataDir: data.path })).close();
 });
 
@@ -332,7 +332,7 @@ test('events that were not delivered before the close are delivered after the ne
 	assert.equal((await fleet.client(Copies).texts()).texts.length, 50);
 });
 
-test('fleets in one process share nothing when their folders differ', async () => {
+test('fleets in one process share nothing when their directories differ', async () => {
 	await using data = await directory();
 	const [left, right] = await Promise.all(
 		['left', 'right'].map((name) =>
@@ -349,7 +349,7 @@ test('fleets in one process share nothing when their folders differ', async () =
 	await right.close();
 });
 
-test('a data folder may be given relative to where the process runs, and is made when missing', async () => {
+test('a data directory may be given relative to where the process runs, and is created when missing', async () => {
 	await using data = await directory();
 	const dataDir = relative(process.cwd(), join(data.path, 'one/two'));
 	await (await run(example, { dataDir, logLevel: 'error' })).close();
@@ -357,7 +357,7 @@ test('a data folder may be given relative to where the process runs, and is made
 	assert.ok(files.includes('flotilla.json') && files.includes('notes.sqlite'), files.join());
 });
 
-test('health tells which database does not answer', async () => {
+test('health reports which database does not respond', async () => {
 	await using data = await directory();
 	const host = nodeHost();
 	let broken = '';
@@ -382,7 +382,7 @@ test('health tells which database does not answer', async () => {
 	broken = '';
 });
 
-test('a database that cannot be closed does not keep the folder locked', async () => {
+test('a database that cannot be closed does not keep the directory locked', async () => {
 	await using data = await directory();
 	const host = nodeHost();
 	const databases: Databases = {
@@ -449,7 +449,7 @@ test('transactions that run twice on purpose have their effect once', async () =
 	}
 });
 
-test('a transaction that fails after the answer of its command is logged', async () => {
+test('a transaction that fails after its command has returned is logged', async () => {
 	await using data = await directory();
 	const Late = contract('late', { version: 1, commands: { leave: {} } });
 	const reported = Promise.withResolvers<LogRecord>();
@@ -477,7 +477,7 @@ test('a transaction that fails after the answer of its command is logged', async
 	});
 	await fleet.client(Late).leave();
 	const { message, fields } = await reported.promise;
-	assert.equal(message, 'a transaction failed after its command had been answered');
+	assert.equal(message, 'a transaction failed after its command had returned');
 	assert.match(String(fields.error), /FLOTILLA_TX_SECOND/);
 });
 
@@ -512,7 +512,7 @@ test('the first try of a retried command logs no error when its transaction come
 	assert.deepEqual(errors, []);
 });
 
-test('an invalid share of transactions is refused', async () => {
+test('an invalid share of transactions is rejected', async () => {
 	await using data = await directory();
 	for (const rerunTransactions of [-0.1, 1.1, Number.NaN]) {
 		await assert.rejects(run(example, { dataDir: data.path, rerunTransactions }), {
@@ -588,7 +588,7 @@ test('the stored data of a command and its events contains no key, no input and 
 	assert.ok(!bytes.includes(plain), 'a plain digest of the input can be guessed');
 });
 
-/** Returns the names, sizes and contents of all files of a folder. */
+/** Returns the names, sizes and contents of all files of a directory. */
 async function contentOf(path: string): Promise<Record<string, string>> {
 	const names = (await readdir(path)).sort();
 	const digests = names.map(async (name) => {
@@ -598,7 +598,7 @@ async function contentOf(path: string): Promise<Record<string, string>> {
 	return Object.fromEntries(await Promise.all(digests));
 }
 
-test('a database that was made and is missing or empty now is refused', async () => {
+test('a database that was made and is missing or empty now is rejected', async () => {
 	await using data = await directory();
 	await (await run(example, { dataDir: data.path, logLevel: 'error' })).close();
 	const file = join(data.path, 'notes.sqlite');
@@ -634,7 +634,7 @@ test('after a crash, a damaged database leaves the others and their logs as they
 	assert.deepEqual(after, before);
 });
 
-test('databases without the description of their folder are refused, other files do no harm', async () => {
+test('databases without the description of their directory are rejected, other files do no harm', async () => {
 	await using data = await directory();
 	await writeFile(join(data.path, 'out.log'), '');
 	await (await run(example, { dataDir: data.path, logLevel: 'error' })).close();
@@ -653,7 +653,7 @@ test('only this user can read the created files', async () => {
 		assert.equal((await stat(join(path, name))).mode & 0o777, 0o600, name);
 });
 
-test('a data folder that existed becomes private, and so does its lock', async () => {
+test('a data directory that existed becomes private, and so does its lock', async () => {
 	await using data = await directory();
 	const path = join(data.path, 'data');
 	const modeOf = async (name: string) => (await stat(join(path, name))).mode & 0o777;
@@ -666,7 +666,7 @@ test('a data folder that existed becomes private, and so does its lock', async (
 	}
 });
 
-test('a folder of other files that others can read is refused and keeps its mode', async () => {
+test('a directory of other files that others can read is rejected and keeps its mode', async () => {
 	await using data = await directory();
 	await writeFile(join(data.path, 'index.html'), '');
 	await chmod(data.path, 0o755);
@@ -679,7 +679,7 @@ test('a folder of other files that others can read is refused and keeps its mode
 	assert.deepEqual(await readdir(data.path), ['index.html']);
 });
 
-test('a folder in which another user has planted a description is refused and keeps its mode', {
+test('a directory in which another user has planted a description is rejected and keeps its mode', {
 	skip: process.getuid?.() !== 0 && 'only root can make files of other users',
 }, async () => {
 	await using data = await directory();
@@ -691,7 +691,7 @@ test('a folder in which another user has planted a description is refused and ke
 	assert.equal((await stat(data.path)).mode & 0o777, 0o777);
 });
 
-test('a folder that cannot be made is an error at once', async () => {
+test('a directory that cannot be created is an error at once', async () => {
 	await using data = await directory();
 	await writeFile(join(data.path, 'file'), '');
 	for (const path of [

@@ -23,7 +23,7 @@ import { Storage } from './storage.ts';
 import { warnOfUnusedFeatures } from './unused-features.ts';
 
 /**
- * Runs an app in this process: locks its data folder, migrates the database of each service, starts
+ * Runs an app in this process: locks its data directory, migrates the database of each service, starts
  * the services, and delivers the events that an earlier process had not delivered.
  *
  * @throws {FlotillaError} An option is unknown or out of range, the app, its data or a database is unusable, or the start would ignore existing data
@@ -135,7 +135,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 }
 
 /**
- * Checks options as `run` does, and opens nothing. For programs that start others, which would all fail.
+ * Checks options as `run` does, and opens nothing. For processes that start others, which would all fail.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_SERVICE_INVALID`
  */
@@ -144,7 +144,7 @@ export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'
 }
 
 /**
- * Checks as `run` does that a start would find all existing data, and changes nothing. For programs that start others.
+ * Checks as `run` does that a start would find all existing data, and changes nothing. For processes that start others.
  *
  * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`, `FLOTILLA_DATA_NEWER`, or an error of a database.
  */

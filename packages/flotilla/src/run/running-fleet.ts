@@ -301,7 +301,7 @@ export class RunningFleet implements Fleet {
 		for (const feature of this.#features) await feature.drain?.();
 		await this.#peers.drain();
 		await this.#calls.close();
-		// An instance that does not answer must not delay the end. It gets its events again.
+		// An instance that does not respond must not delay shutdown. It gets its events again.
 		const late = this.host.clock.setTimer(this.limits.drainMs, () => this.#peers.close());
 		for (const feature of this.#features.toReversed()) await feature.close?.();
 		late.cancel();

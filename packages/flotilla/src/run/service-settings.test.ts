@@ -51,9 +51,9 @@ async function report(
 	}
 }
 
-test('a service has its own settings, from the program or the environment', async () => {
-	const given = { 'text-messages': { smsKey: 'from the program' } };
-	assert.deepEqual(await report({}, given), { smsKey: 'from the program', perMail: 1 });
+test('a service has its own settings, from the code or the environment', async () => {
+	const given = { 'text-messages': { smsKey: 'from the code' } };
+	assert.deepEqual(await report({}, given), { smsKey: 'from the code', perMail: 1 });
 	const environment = {
 		TEXT_MESSAGES_SMS_KEY: 'from outside',
 		TEXT_MESSAGES_PER_MAIL: '3',
@@ -63,7 +63,7 @@ test('a service has its own settings, from the program or the environment', asyn
 	assert.deepEqual(await report(environment, given), { smsKey: 'from outside', perMail: 3 });
 });
 
-test('all wrong settings are told before the start, by their variables and without their values', async () => {
+test('all wrong settings are reported before startup, by their variables and without their values', async () => {
 	const environment = { TEXT_MESSAGES_SMS_KEY: 'secret' };
 	const given = { 'text-messages': { perMial: 2 }, 'text-message': {} };
 	await assert.rejects(report(environment, given, ['text-messages', 'other']), (error) => {

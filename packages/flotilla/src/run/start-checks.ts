@@ -7,7 +7,7 @@ import { FollowedLog } from '../features/event-streaming/followed-log.ts';
 import { retryWhileUnavailable } from '../features/event-streaming/retry-while-unavailable.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 
-/** Tells of accidents that happened while no process ran. Each has a harmless cause too, so the process goes on. */
+/** Reports incidents that happened while no process ran. Each has a harmless cause too, so the process continues. */
 export function startChecks(parts: FeatureParts): FeatureInstance {
 	const cancellation = new Cancellation();
 	const checks: (() => Promise<void>)[] = [];

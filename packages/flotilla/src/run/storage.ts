@@ -228,7 +228,7 @@ export class Storage {
 	}
 }
 
-/** `undefined` for an engine that does not tell where it keeps data. */
+/** `undefined` for an engine that does not report where it keeps data. */
 async function targetOf(
 	service: string,
 	{ own, main }: Directories,

@@ -9,7 +9,7 @@ export interface App {
 	readonly '~flotilla': 'app';
 	readonly name: string;
 	readonly services: readonly Service[];
-	/** The contracts of services that other programs run, such as one in another language. */
+	/** The contracts of services that other apps run, such as one in another language. */
 	readonly external: readonly Contract[];
 	/** The features that apply to all services, and run in every process. */
 	readonly features: readonly Feature[];
@@ -20,11 +20,11 @@ export interface App {
  *
  * @param name 1 to 40 of `a-z`, `0-9` and `-`, starting with a letter.
  * @param services Services, and the older versions of their contracts that they serve too.
- * @param options.external The contracts of services that other programs run, also in several versions. Processes with
+ * @param options.external The contracts of services that other apps run, possibly in several versions. Processes with
  *   a `transport` find their instances in its registry, and the gateway serves their routes.
  * @param options.features Features for all services, such as middleware: results of `feature()` from `flotilla/feature`.
  *   They start in this order, after the built-in ones. A service gets the types of a feature's members only from `uses`.
- * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: an entry is no service, two have the same name, or nothing
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: an entry is not a service, two have the same name, or nothing
  *   serves an older version.
  * @example
  * export const shop = app('shop', [users, products, orders, olderVersion(OrdersV1, Orders, {}), payments]);

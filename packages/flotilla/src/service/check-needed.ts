@@ -3,7 +3,7 @@ import type { Peer } from '../transport/incoming-request.ts';
 import type { App } from './app.ts';
 
 /**
- * In a mesh, refuses questions about the transactions and sagas of a service from a process that cannot take part in
+ * In a mesh, rejects queries about the transactions and sagas of a service from a process that cannot take part in
  * them. The code decides that, not the policy: a withdrawn rule must not leave a prepared transaction without its outcome.
  *
  * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`

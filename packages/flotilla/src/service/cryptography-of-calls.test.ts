@@ -56,7 +56,7 @@ test('a cancelled call removes its password from the queue', async () => {
 	await client.check({ hash });
 });
 
-test('a command refused because too many passwords wait took no effect', async () => {
+test('a command rejected because too many passwords wait took no effect', async () => {
 	const host = quiet();
 	await using data = await mkdtempDisposable(join(tmpdir(), 'flotilla-vault-'));
 	await using fleet = await run(app('bank', [vault]), { host, dataDir: data.path });

@@ -45,11 +45,11 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 
 	/**
 	 * Runs `work`, and commits the changes of all commands that it calls, or none: two-phase commit. The result
-	 * is the answer of the command, which has no `tx` of its own.
+	 * becomes the result of the command, which must not call `tx` itself.
 	 *
-	 * Each service takes part with one command, whose databases must be able to prepare transactions. If `work`
-	 * or a command fails, nothing is changed anywhere. A declared error that `work` catches takes only its own
-	 * command out.
+	 * Each service participates with one command, and its database must support prepared transactions. If `work`
+	 * or a command fails, nothing is changed anywhere. If `work` catches a declared error, only the command
+	 * that threw it is left out.
 	 */
 	atomic<T>(work: () => Promise<T> | T): Promise<T>;
 
@@ -57,11 +57,11 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	 * Runs a command in several steps, which may call services, wait for days, and be compensated. The command is
 	 * either one `tx` or one `saga`. Each handler of it is `(input, call) => saga(async (s) => …)`.
 	 *
-	 * A journal in the database of this service survives crashes: then another instance goes on. The command
-	 * waits for the end; if its caller leaves, the saga goes on, and a repeated command finds it. If `work` throws
-	 * a declared error, the steps are compensated, the last one first, and the error is the answer.
+	 * A journal in the database of this service survives crashes: another instance resumes the saga. The command
+	 * waits for the saga. If its caller leaves, the saga continues, and a retry attaches to it. If `work` throws
+	 * a declared error, the steps are compensated in reverse order, and the command fails with that error.
 	 *
-	 * @param work Its result is the answer.
+	 * @param work Its result becomes the result of the command.
 	 */
 	saga<T>(work: (s: Saga<C, N, U>) => Promise<T>): Promise<T>;
 
@@ -78,7 +78,7 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	): Promise<T>;
 
 	/**
-	 * Reads how far a saga of this service is; `undefined` before its beginning, and 7 days after its end. It cannot
+	 * Returns the progress of a saga of this service; `undefined` before it starts, and 7 days after it ends. It cannot
 	 * be used inside a transaction.
 	 *
 	 * @param id The `commandId` of the command that is a saga.
@@ -95,7 +95,7 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	 * Wraps requests to an external server in a bulkhead, a circuit breaker, a timeout and retries:
 	 * `resilient('sms', { concurrency: 50, retries: 2 }).run((signal) => fetch(url, { signal }))`.
 	 *
-	 * @param name Requests under one name share their bounds in this process, which are those of the first call.
+	 * @param name Requests with the same name share their limits in this process. The first call sets them.
 	 */
 	resilient(name: string, options?: ResilienceOptions): ResilientCaller;
 
@@ -115,10 +115,10 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 
 /** The current call: the second argument of a handler. */
 export interface Call<D extends OperationDefinition = OperationDefinition> {
-	/** The id of this call; a repeated command has another one. */
+	/** The id of this call; each retry of a command has a new one. */
 	readonly id: string;
 	/**
-	 * The id of this command, a UUID that is the same on every try. Use it as the id of new rows, also in other
+	 * The id of this command, a UUID that is the same on every attempt. Use it as the id of new rows, also in other
 	 * services. In a query it equals the `id` of the call.
 	 */
 	readonly commandId: string;
@@ -149,7 +149,7 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 export interface Delivery<C, N extends Needs = Readonly<Record<never, never>>, U = never> {
 	/** The id of the event, the same for each delivery. */
 	readonly id: string;
-	/** The time of emission, in milliseconds since 1970. */
+	/** The time of emission, in milliseconds since the Unix epoch. */
 	readonly emittedAtMs: number;
 	/** The principal of the emitting command. */
 	readonly principal: Principal | undefined;
@@ -170,8 +170,8 @@ export type Implementation<C, N extends Needs, U = never> =
 					/** Subscribers, by the name of the emitting service in `needs`. */
 					readonly on?: { readonly [Name in keyof N]?: Subscribers<N[Name], C, N, U> };
 					/**
-					 * Runs commands of this service at certain times, by their names: those without an input. A due
-					 * command runs in one of all instances. If none was there at the time, it runs once afterwards.
+					 * Runs commands of this service on a schedule, by name. They must have no input. A due
+					 * command runs on one of the instances. If none was running at the time, it runs once afterwards.
 					 */
 					readonly schedules?: Timings<NonNullable<D['commands']>>;
 					/**
@@ -192,7 +192,7 @@ type Timings<Operations> = {
 
 /** The times at which a command runs. */
 export type Timing = Times & {
-	/** As for a job. The next run takes the place of a failed one. */
+	/** As for a job. The next run replaces a failed one. */
 	readonly retry?: RetryPolicy;
 };
 
@@ -200,14 +200,14 @@ type Times =
 	| {
 			/**
 			 * Minute, hour, day of the month, month and day of the week, with ranges, lists, steps and names:
-			 * `0 3 * * *`, `*\/15 9-17 * * mon-fri`. A time that summer time skips comes at the next minute that exists;
-			 * one that comes twice counts once.
+			 * `0 3 * * *`, `*\/15 9-17 * * mon-fri`. A time skipped by daylight saving runs at the next valid minute;
+			 * one that occurs twice runs once.
 			 */
 			readonly cron: string;
 			/** The time zone, such as `Europe/Berlin` or `UTC`. */
 			readonly timeZone: string;
 	  }
-	/** The interval in milliseconds, 1_000 or more: at its multiples since 1970. */
+	/** The interval in milliseconds, 1_000 or more. Runs are aligned to the Unix epoch. */
 	| { readonly everyMs: number };
 
 type Queries<D> = D extends { readonly queries: infer Operations }

@@ -22,9 +22,9 @@ export type ReadStart =
 /** Selects the events that `events()` returns. */
 export interface EventReaderOptions<Name = string> {
 	readonly from: ReadStart;
-	/** The names of the wanted events; all when absent. */
+	/** The names of the events to read. Default: all. */
 	readonly only?: readonly Name[];
-	/** The ordering key of the wanted events; all keys when absent. An explicit `undefined` is a `TypeError`. */
+	/** The ordering key of the events to read. Default: all keys. An explicit `undefined` is a `TypeError`. */
 	readonly key?: string;
 	/** Ends the reader when it aborts. The end of the surrounding call does so too. */
 	readonly signal?: AbortSignal;
@@ -41,7 +41,7 @@ export interface RecordedEvent<Name = string, Data = unknown> {
 	readonly position: number;
 	/** Resumes a reader after this event, or makes a `read` wait for it. */
 	readonly token: string;
-	/** The time of emission, in milliseconds since 1970. */
+	/** The time of emission, in milliseconds since the Unix epoch. */
 	readonly emittedAtMs: number;
 	/** The tenant of the emitting command; `undefined` if its caller had none. A reader gets the events of all tenants. */
 	readonly tenant: string | undefined;

@@ -110,10 +110,10 @@ export interface FeatureInstance<
 	implemented?(service: Service, implementation: AnyImplementation): void;
 	/**
 	 * Wraps each call of an operation that runs in this process, for tenants, audits and caches. The first feature is
-	 * the outermost one. An error of the platform that it throws before `next` is the answer. It does not run for
+	 * the outermost one. An error of the platform that it throws before `next` becomes the response. It does not run for
 	 * subscribers, projections and the code of sagas, which start in an empty async context.
 	 *
-	 * @param next Runs the operation, once. A query may be answered without it. A command always has the answer of `next`,
+	 * @param next Runs the operation, once. A query may return a result without it. A command always has the result of `next`,
 	 *   which it has committed.
 	 */
 	middleware?(call: ServedCall, next: () => Promise<unknown>): unknown;
@@ -158,7 +158,7 @@ export interface FeatureParts {
 	readonly services: readonly Service[];
 	/** The transactions of those services that have a database, by name of the service. */
 	readonly units: ReadonlyMap<string, UnitOfWork>;
-	/** The path of the data folder. */
+	/** The path of the data directory. */
 	readonly directory: string;
 	/** The data directories of the app's other processes on this machine, past and present. Do not write there. */
 	readonly otherDirectories?: readonly string[];

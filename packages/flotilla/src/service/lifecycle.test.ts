@@ -64,7 +64,7 @@ test('a service starts before its first call, and stops while its database is op
 	});
 });
 
-test('a service that cannot start ends the process, and is not told to stop', async () => {
+test('a service that cannot start ends the process, and is not asked to stop', async () => {
 	await inDirectory(async (dataDir) => {
 		const reported: string[] = [];
 		const fails = ratesThat(reported, () => {

@@ -77,7 +77,7 @@ export class Lifecycle implements FeatureInstance {
 		}
 	}
 
-	/** A service that does not stop must not keep its process for ever. */
+	/** A service that does not stop must not keep its process alive forever. */
 	async #inTime(stopping: Promise<void>): Promise<void> {
 		const { drainMs } = this.#parts.limits;
 		const late = Promise.withResolvers<never>();

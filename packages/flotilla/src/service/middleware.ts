@@ -31,7 +31,7 @@ function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 			return result;
 		};
 		try {
-			// A scope of its own, so that `enterWith` does not change the context of the caller.
+			// A separate scope, so that `enterWith` does not change the context of the caller.
 			const given = await captureAsyncContext()(() => feature.middleware?.(call, next));
 			if (operation.kind === 'query') return given;
 			if (result !== undefined) return await result;

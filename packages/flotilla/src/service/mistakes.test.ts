@@ -65,7 +65,7 @@ const mistakes: Readonly<Record<string, readonly [Work, RegExp]>> = {
 };
 
 for (const [name, [work, cure]] of Object.entries(mistakes)) {
-	test(`${name} is refused with its cure, and changes nothing`, async (t) => {
+	test(`${name} is rejected with a remedy, and changes nothing`, async (t) => {
 		await using fleet = await open(t, work);
 		const { book, count } = fleet.client(Rooms);
 		await assert.rejects(book(), (error: Error) => {
@@ -76,14 +76,14 @@ for (const [name, [work, cure]] of Object.entries(mistakes)) {
 	});
 }
 
-test('a member of a service that nothing would read is refused', async (t) => {
+test('a member of a service that nothing would read is rejected', async (t) => {
 	await assert.rejects(
 		open(t, () => {}, { cron: { book: { everyMs: 1_000 } } }),
 		/'rooms' returns the unknown member 'cron'; known are queries, commands, on, schedules/,
 	);
 });
 
-test('an app refuses an entry that is no service', () => {
+test('an app rejects an entry that is no service', () => {
 	for (const entry of [Rooms, undefined, () => {}]) {
 		assert.throws(() => app('test', [entry as never]), /Entry 1 of the app 'test' is no service/);
 	}

@@ -156,7 +156,7 @@ test('calls of a deprecated version are counted by caller', async () => {
 	assert.deepEqual(counted, [line('outside'), line('shelf')]);
 });
 
-test('a subscriber to an older version is refused, because nobody emits its events', async () => {
+test('a subscriber to an older version is rejected, because nobody emits its events', async () => {
 	const event = { happened: { data: Sku, key: 'sku' } } as const;
 	const [Old, Now] = [1, 2].map((version) => contract('shelf', { version, events: event }));
 	assert.ok(Old && Now);
@@ -172,7 +172,7 @@ test('a subscriber to an older version is refused, because nobody emits its even
 	);
 });
 
-test('an older version that nothing can serve is refused', () => {
+test('an older version that nothing can serve is rejected', () => {
 	const invalid = (work: () => unknown, pattern: RegExp): void =>
 		assert.throws(work, (error) => {
 			assert.ok(isFlotillaError(error, 'FLOTILLA_SERVICE_INVALID'));

@@ -28,7 +28,7 @@ export interface AnyConversion {
  * have one state, and an idempotency key means the same command in both.
  *
  * An operation needs a conversion only where the types do not fit: `input` turns an old input into a current one,
- * `output` a current answer, or each value of a stream, into an old one, and `errors` has a function for each declared
+ * `output` a current result, or each value of a stream, into an old one, and `errors` has a function for each declared
  * error that the old version lacks or describes otherwise. Events are not converted.
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the current version lacks an operation of the old one.
@@ -101,7 +101,7 @@ type InputFor<D, F extends 'input' | 'output'> = D extends {
 	? Form<S, F>
 	: undefined;
 
-/** The answer, or each value of a stream. */
+/** The result, or each value of a stream. */
 type ResponseFor<D, F extends 'input' | 'output'> = D extends {
 	readonly output: StreamOf<infer Item>;
 }

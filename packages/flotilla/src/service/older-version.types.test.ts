@@ -33,7 +33,7 @@ test('conversions are wanted where the types do not fit, and nowhere else', () =
 	assert.equal(version.contract, Old);
 	assert.ok(olderVersion(contract('orders', { version: 1 }), Current, {}));
 
-	// @ts-expect-error The answer of `all` has another type, and `place` wants more.
+	// @ts-expect-error The result of `all` has another type, and `place` wants more.
 	olderVersion(Old, Current, {});
 	olderVersion(Old, Current, {
 		all,
@@ -41,7 +41,7 @@ test('conversions are wanted where the types do not fit, and nowhere else', () =
 		place: { input: ({ id }) => ({ id, by: 'nobody' }) },
 	});
 	olderVersion(Old, Current, {
-		// @ts-expect-error A text is no number.
+		// @ts-expect-error A string is not a number.
 		all: { output: ({ total }) => ({ total }) },
 		place: {
 			input: ({ id }) => ({ id, by: 'nobody' }),

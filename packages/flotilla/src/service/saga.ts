@@ -4,14 +4,14 @@ import type { Needs, Transaction } from './transaction.ts';
 
 /**
  * The handle of a saga. Everything with an effect happens in its steps: the code between them runs again after
- * a crash, and the journal answers the steps that have ended.
+ * a crash, and the journal supplies the results of completed steps.
  *
  * A name identifies a step, and sleeps are numbered. After an update, the new code replays the journals of sagas in
  * flight, so most changes to their steps are unsafe: put such a change into a new command.
  */
 export interface Saga<C, N extends Needs, U = never> {
 	/**
-	 * Runs `run`, which may call services and the outside. Calls of services take effect once. Other effects may
+	 * Runs `run`, which may call services and external systems. Calls of services take effect once. Other effects may
 	 * happen again after a crash, unless the other side knows a key such as `call.commandId`.
 	 *
 	 * Only a declared error rejects the step. After any other one it runs again: without a limit if the platform
@@ -48,9 +48,9 @@ export interface Saga<C, N extends Needs, U = never> {
 
 	/**
 	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. The `id` is the `commandId` of
-	 * the command. Resolves with `undefined` when the time is over.
+	 * the command. Resolves with `undefined` on timeout.
 	 *
-	 * Signals of one name queue up, and each wait takes the next. One that does not match the schema is dropped with
+	 * Signals with the same name are queued, and each wait takes the next. One that does not match the schema is dropped with
 	 * a warning in the log.
 	 */
 	wait<S extends Schema>(
@@ -60,11 +60,11 @@ export interface Saga<C, N extends Needs, U = never> {
 	): Promise<OutputOf<S> | undefined>;
 	wait<S extends Schema>(name: string, schema: S): Promise<OutputOf<S>>;
 
-	/** Waits for some milliseconds, at most 10 years. */
+	/** Waits for the given number of milliseconds, at most 10 years. */
 	sleep(ms: number): Promise<void>;
 }
 
-/** How far a saga is. It has no inputs, results or errors, so a service may show it to its users. */
+/** The progress of a saga. It has no inputs, results or errors, so a service may show it to its users. */
 export interface SagaTimeline {
 	/** `running` includes waits and the delays before retries; `failed` waits for an operator. */
 	readonly state: 'running' | 'compensating' | 'failed' | 'ended';
@@ -73,7 +73,7 @@ export interface SagaTimeline {
 		readonly name: string;
 		/** `begun`: the outcome is not known yet. `rejected`: it ended with a declared error. */
 		readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated';
-		/** When the journal recorded this state, in milliseconds since 1970. */
+		/** When the journal recorded this state, in milliseconds since the Unix epoch. */
 		readonly atMs: number;
 	}[];
 }

@@ -57,7 +57,7 @@ function respondBy({ operation, target, conversion, calls }: Route) {
 			);
 			if (command === undefined || !isReplay) return result;
 			command.source = 'record';
-			// Nobody checks replayed answers, and this one is made anew.
+			// Replayed results are not validated elsewhere, and this one is newly converted.
 			const checked = await operation.output?.check(result);
 			if (operation.output === undefined || checked?.issues !== undefined) return result;
 			return wireForm(operation.output, result, checked?.value);

@@ -29,7 +29,7 @@ export interface Service {
 	readonly olderVersions?: readonly OlderVersion[];
 	/** The topic and the events that an `outboundConnector()` publishes. */
 	readonly outbound?: { readonly topic: string; readonly events: readonly EventType[] };
-	/** Whether `replicatedStateMachine()` has made it. A machine keeps its idempotency records without a database. */
+	/** Whether `replicatedStateMachine()` created it. A replicated state machine keeps its idempotency records without a database. */
 	readonly isMachine?: boolean;
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;
@@ -93,8 +93,8 @@ export interface ServiceOptions<
 	/** The projections in the service's database. Tables of a projection that leaves this list are dropped an hour later. */
 	readonly projections?: readonly AnyProjection[];
 	/**
-	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`; 7 days when
-	 * absent. A log from which a projection is derived keeps all events.
+	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`. Default:
+	 * 7 days. A log from which a projection is derived keeps all events.
 	 */
 	readonly eventRetentionMs?: number;
 }

@@ -92,7 +92,7 @@ test('wrong calls do not compile', () => {
 		await orders.fetch({ id: 'a' });
 		// @ts-expect-error an unknown option
 		await orders.get({ id: 'a' }, { timeout: 3 });
-		// @ts-expect-error the consumer's form is a Date, not a text
+		// @ts-expect-error the consumer's form is a Date, not a string
 		const text: string = (await orders.get({ id: 'a' })).placedAt;
 		// @ts-expect-error a streaming result is iterated, not awaited
 		(await orders.watch({ id: 'a' })).id;
@@ -131,7 +131,7 @@ test('wrong implementations do not compile', () => {
 		service(Orders, () => ({ queries: right, commands: { place: async () => ({ id: 'a' }) } })),
 		service(Orders, () => ({
 			queries: right,
-			// @ts-expect-error the producer's form is a text, not a Date
+			// @ts-expect-error the producer's form is a string, not a Date
 			commands: { place: async () => ({ ...wire, placedAt: new Date() }) },
 		})),
 		service(Payments, ({ call }) => ({

@@ -24,7 +24,7 @@ export interface BaseTransaction<C, N extends Needs> extends Writer {
 	/** Emits an event. Subscribers get it if and only if the transaction commits. */
 	readonly emit: C extends Contract<string, infer D> ? Emitters<NonNullable<D['events']>> : never;
 	/**
-	 * Returns a token for the events that this transaction has emitted so far. Put it into the answer: a
+	 * Returns a token for the events that this transaction has emitted so far. Include it in the result: a
 	 * `read(…, { after: token })` of any service then sees them in its projections.
 	 */
 	token(): string;
@@ -34,11 +34,11 @@ export interface BaseTransaction<C, N extends Needs> extends Writer {
 	 */
 	readonly enqueue: { readonly [Name in keyof N]: Enqueuers<N[Name]> };
 	/**
-	 * Tells a saga of this service what it waits for, now or later. Signals of one name queue up. One for a saga
-	 * that has ended, or never was, does nothing.
+	 * Sends a signal that a saga of this service waits for, now or later. Signals with one name are queued. A signal to a saga
+	 * that has ended, or never existed, is ignored.
 	 *
 	 * @param id The `commandId` of the command that is a saga.
-	 * @param name The name that it gives to `s.wait`.
+	 * @param name The name that the saga passes to `s.wait`.
 	 * @param data JSON, at most 256 KiB.
 	 */
 	signal(id: string, name: string, data?: unknown): void;
@@ -61,20 +61,20 @@ export type Enqueuers<C> =
 
 /** When and in which order a job runs. */
 export interface EnqueueOptions {
-	/** The time until the job is due, in milliseconds: 0 to 10 years. At once when absent. */
+	/** The time until the job is due, in milliseconds: 0 to 10 years. Default: 0. */
 	readonly delayMs?: number;
-	/** The time when the job is due, instead of `delayMs`. One in the past means at once. */
+	/** The time when the job is due, instead of `delayMs`. A time in the past means immediately. */
 	readonly at?: Date;
 	/**
 	 * The ordering key, at most 255 characters. Due jobs with the same key for the same service run one after
 	 * another, in the order in which they were enqueued.
 	 */
 	readonly key?: string;
-	/** `background` when absent: it runs after the due jobs of normal priority. */
+	/** Default: `background`, which runs after the due jobs of normal priority. */
 	readonly priority?: 'normal' | 'background';
 	/**
-	 * Runs the job for this tenant, 1 to 255 characters, as a schedule must. Its principal is then the sending service:
-	 * the issuer `flotilla`, the name of the service as the subject, and no scopes. By default a job has the principal of its sender.
+	 * Runs the job for this tenant, 1 to 255 characters, as a schedule must. Its principal is then the enqueuing service:
+	 * the issuer `flotilla`, the name of the service as the subject, and no scopes. Default: the principal of the transaction.
 	 */
 	readonly tenant?: string;
 	/** By default 20 attempts, with delays from 1 s to 1 hour. A declared error is never retried. */

@@ -6,7 +6,7 @@ export type SpanKind = 'server' | 'client' | 'internal' | 'producer' | 'consumer
 export interface SpanShape {
 	readonly name: string;
 	readonly kind: SpanKind;
-	/** The service that did the work; `gateway` for HTTP requests. Absent for the program around the services. */
+	/** The service that did the work; `gateway` for HTTP requests. Absent for work outside any service. */
 	readonly service?: string | undefined;
 	/** The caller of a server or consumer, else the callee. */
 	readonly peer?: string | undefined;

@@ -12,9 +12,9 @@ const severity: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 
 export interface TelemetryOptions {
 	readonly clock: Clock;
 	readonly logs: LogSink;
-	/** The lowest level of log records that are written; `info` when absent. */
+	/** The lowest level of log records that are written. Default: `info`. */
 	readonly logLevel?: LogLevel;
-	/** The number of finished spans kept in memory; 8_192 when absent. */
+	/** The number of finished spans kept in memory. Default: 8_192. */
 	readonly spanCapacity?: number;
 }
 
@@ -128,7 +128,7 @@ export class Activity {
 	 *
 	 * @param startMs Its start, on the monotonic clock.
 	 * @param outcome `ok`, or the code of the error that ended it.
-	 * @param level The level of the log line after an error; `warn` when absent.
+	 * @param level The level of the log line after an error. Default: `warn`.
 	 */
 	ended(
 		trace: TraceContext,

@@ -89,7 +89,7 @@ test('a double stands in for a service: the others call it, and it remembers wha
 	assert.deepEqual(products.calls.price, []);
 });
 
-test('a double throws the errors of its contract, and a repeated command gets its first answer', async () => {
+test('a double throws the errors of its contract, and a repeated command gets its first result', async () => {
 	let asked = 0;
 	const products = double(Products, {
 		reserve: ({ sku, quantity }, { errors }) => {
@@ -123,7 +123,7 @@ test('a missing operation of a double fails with its name, streaming results too
 	assert.deepEqual(products.calls.price, [{ sku: 'tea' }]);
 });
 
-test('inputs and answers of a double must match the contract', async () => {
+test('inputs and results of a double must match the contract', async () => {
 	const products = double(Products, { price: () => ({ minor: 0.5 }) });
 	await using fleet = await started(products);
 	const { price } = fleet.client(Products);
@@ -152,7 +152,7 @@ test('a double emits events and listens to those of others, as a service does', 
 	assert.deepEqual(seen, ['no more mugs', 'tea']);
 });
 
-test('a name that the contract does not know is refused at once', () => {
+test('a name that the contract does not know is rejected at once', () => {
 	assert.throws(() => double(Products, { prise: () => ({ minor: 1 }) } as never), {
 		name: 'TypeError',
 		message: /'products' has no operation 'prise'.*price, prices, reserve, restock/,
@@ -161,9 +161,9 @@ test('a name that the contract does not know is refused at once', () => {
 
 test('a double of wrong types does not compile', () => {
 	const never = () => {
-		// @ts-expect-error: the answer lacks the price
+		// @ts-expect-error: the result lacks the price
 		double(Products, { price: () => ({}) });
-		// @ts-expect-error: the answer is of another type
+		// @ts-expect-error: the result is of another type
 		double(Products, { price: () => ({ minor: 'much' }) });
 		// @ts-expect-error: there is no such operation
 		double(Products, { prise: () => ({ minor: 1 }) });

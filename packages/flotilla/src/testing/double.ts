@@ -47,8 +47,8 @@ type InputSeen<C, Name extends keyof OperationsOf<C>> = OperationsOf<C>[Name] ex
 
 /**
  * Creates a stand-in for a service, which the contract checks. Use it in an app in place of the real
- * service, embedded or simulated. It behaves like one: inputs and answers are validated, `errors`
- * creates declared errors, and a repeated command gets its first answer.
+ * service, embedded or simulated. It behaves like one: inputs and results are validated, `errors`
+ * creates declared errors, and a repeated command gets its first result.
  *
  * @param operations The queries and commands that the test needs; or a function that gets the environment
  *   of a service and returns them, for operations that emit events in a `tx`. A call of any other

@@ -21,7 +21,7 @@ test('a decision sees the given events, and the next one sees its events too', (
 	const full = given(Seats, taken(1)).when(take(2)).thenEvents(taken(2));
 	assert.equal(full.state, 0);
 	full.when(take(1)).thenThrows('soldOut');
-	full.when(take(1)).thenThrows(/answered soldOut/);
+	full.when(take(1)).thenThrows(/failed with soldOut/);
 });
 
 test('other events, another error, no error, an invalid event and an invalid state fail', () => {

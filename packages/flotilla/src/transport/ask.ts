@@ -15,9 +15,9 @@ interface Request {
 }
 
 /**
- * Sends a request that has one answer.
+ * Sends a request that has one response.
  *
- * @throws {FlotillaError} The error of the handler; `FLOTILLA_CONNECTION_LOST` without an answer.
+ * @throws {FlotillaError} The error of the handler; `FLOTILLA_CONNECTION_LOST` without a response.
  */
 export function ask(
 	connection: ClientConnection,
@@ -36,7 +36,7 @@ export function ask(
 				// The body is a view of a buffer that the stream may reuse.
 				if (kind === frameKind.reply) resolve(response.slice());
 				else if (kind === frameKind.error) reject(decodeError(response));
-				else throw malformed(`its kind ${kind} is not an answer to '${name}'`);
+				else throw malformed(`its kind ${kind} is not a response to '${name}'`);
 				timer.cancel();
 			},
 			lost,

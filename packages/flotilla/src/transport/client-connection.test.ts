@@ -54,28 +54,28 @@ const cases: readonly (readonly [string, string, ...RawSaid[]])[] = [
 	['a welcome without a greeting', 'FRAME_MALFORMED', [frameKind.welcome, 0, { serves: [] }]],
 	['two greetings', 'FRAME_MALFORMED', greeting(), greeting()],
 	['another version', 'CONNECTION_FAILED', greeting({ wire: 2 })],
-	['an answer before the welcome', 'FRAME_MALFORMED', greeting(), [frameKind.reply, 1, '1']],
+	['a response before the welcome', 'FRAME_MALFORMED', greeting(), [frameKind.reply, 1, '1']],
 	['a welcome without services', 'FRAME_MALFORMED', greeting(), [frameKind.welcome, 0, {}]],
 	[
-		'services that are no texts',
+		'services that are not strings',
 		'FRAME_MALFORMED',
 		greeting(),
 		[frameKind.welcome, 0, { serves: [1] }],
 	],
 	['a greeting that is too long', 'FRAME_MALFORMED', greeting({ more: 'x'.repeat(20_000) })],
 	[
-		'why it refuses',
+		'a reason for closing',
 		'OVERLOADED',
 		[frameKind.closing, 0, { code: 'FLOTILLA_OVERLOADED', message: 'Too many.', effect: 'none' }],
 	],
 	[
-		'a refusal without an effect',
+		'a rejection without an effect',
 		'FRAME_MALFORMED',
 		[frameKind.closing, 0, { code: 'x', message: 'y' }],
 	],
 ];
 for (const [name, code, ...said] of cases) {
-	test(`a listener that says ${name} is refused`, async () => {
+	test(`a listener that sends ${name} is rejected`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const listener = await listenRaw(opened);
 		const connecting = codeOf(ClientConnection.connect(partsFor(listener)));
@@ -100,7 +100,7 @@ test('the connection to a listener that never finishes the handshake is closed',
 	await peer.closed;
 });
 
-test('a listener that does not know the token is refused, also when it sends the proof back', async () => {
+test('a listener that does not know the token is rejected, also when it sends the proof back', async () => {
 	for (const kind of ['nothing', 'reflected', 'of another token', 'right'] as const) {
 		await using opened = new AsyncDisposableStack();
 		const listener = await listenRaw(opened);
@@ -129,7 +129,7 @@ test('a listener that does not know the token is refused, also when it sends the
 	}
 });
 
-test('an invalid answer ends the exchange and the connection, with the reason', async () => {
+test('an invalid response ends the exchange and the connection, with the reason', async () => {
 	await using opened = new AsyncDisposableStack();
 	const listener = await listenRaw(opened);
 	const parts = partsFor(listener);
@@ -150,7 +150,7 @@ test('an invalid answer ends the exchange and the connection, with the reason', 
 	assert.equal(parts.reasons.length, 1);
 });
 
-test('answers to unknown requests are ignored', async () => {
+test('responses to unknown requests are ignored', async () => {
 	await using opened = new AsyncDisposableStack();
 	const listener = await listenRaw(opened);
 	const connecting = ClientConnection.connect(partsFor(listener));
@@ -168,7 +168,7 @@ test('answers to unknown requests are ignored', async () => {
 	connection.close();
 });
 
-test('a closed connection refuses requests', async () => {
+test('a closed connection rejects requests', async () => {
 	await using opened = new AsyncDisposableStack();
 	const listener = await listenRaw(opened);
 	const connecting = ClientConnection.connect(partsFor(listener));

@@ -18,13 +18,13 @@ import { type CertifiedProcess, certifiedPeer, type Mesh } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
 import { checkTrust, type Trust } from './trust.ts';
 
-/** Receives the answers to one request. */
+/** Receives the responses to one request. */
 export interface Exchange {
 	/**
-	 * A frame of the answer. None follows after `reply`, `refusal`, `error` or `end`.
+	 * A frame of the response. None follows after `reply`, `rejection`, `error` or `end`.
 	 *
 	 * @param body A view: copy the parts that are needed after the call.
-	 * @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED`: the frame is not a valid answer. This ends the
+	 * @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED`: the frame is not a valid response. This ends the
 	 *   connection, and the exchange gets `lost`.
 	 */
 	frame(kind: FrameKind, body: Uint8Array): void;
@@ -153,7 +153,7 @@ export class ClientConnection {
 		return number;
 	}
 
-	/** Sends a message that gets no answer. Throws like `request`. */
+	/** Sends a message that gets no response. Throws like `request`. */
 	notify(handler: string, body: Body): void {
 		this.#checkRoom();
 		this.#outgoing.send(frameKind.message, 0, body, handler);
@@ -202,7 +202,7 @@ export class ClientConnection {
 		this.#outgoing.send(frameKind.ping, 0, '');
 	}
 
-	/** Refuses new requests, and ends once those in progress have ended. */
+	/** Rejects new requests, and ends once those in progress have ended. */
 	retire(): void {
 		this.#retired = true;
 		this.#endUse();
@@ -283,7 +283,7 @@ export class ClientConnection {
 
 	#hand(kind: FrameKind, number: number, body: Uint8Array): void {
 		const exchange = this.#exchanges.get(number);
-		// The request was cancelled while its answer was on its way.
+		// The request was cancelled while its response was in flight.
 		if (exchange === undefined) return;
 		exchange.frame(kind, body);
 		// Not earlier: if the frame is invalid, the exchange must get `lost`.

@@ -75,7 +75,7 @@ test('a stream may split and join frames anywhere', () => {
 	);
 });
 
-test('any bytes are decoded to frames or refused once', () => {
+test('any bytes are decoded to frames or rejected once', () => {
 	// Prefers short lengths, so that many streams get past the first frame.
 	const head = fc.tuple(fc.integer({ min: 0, max: 300 }), fc.integer({ min: 0, max: 40 }));
 	const begun = fc.tuple(head, number, fc.uint8Array({ maxLength: 30 })).map((parts) => {
@@ -102,7 +102,7 @@ test('any bytes are decoded to frames or refused once', () => {
 	);
 });
 
-test('a length out of range is refused by its four bytes alone', () => {
+test('a length out of range is rejected by its four bytes alone', () => {
 	for (const [length, maxBytes] of [
 		[0, 256],
 		[4, 256],
@@ -132,7 +132,7 @@ test('a frame that is announced costs no memory until it comes', () => {
 	assert.ok(grownBytes < readers.length * 8_192, `${grownBytes} bytes for 64,000`);
 });
 
-test('a body that is not UTF-8 is refused', () => {
+test('a body that is not UTF-8 is rejected', () => {
 	const bytes = written([{ kind: frameKind.reply, exchange: 1, body: 'ab' }]);
 	for (const wrong of [[0xff, 0x61], [0xc3], [0xed, 0xa0], [0xc0, 0x80]]) {
 		const broken = bytes.slice();
@@ -183,7 +183,7 @@ test('bytes travel as they are, behind the name of their handler', () => {
 	);
 });
 
-test('a body that is nested too deeply is refused before it is parsed', () => {
+test('a body that is nested too deeply is rejected before it is parsed', () => {
 	const nested = (depth: number): Uint8Array =>
 		new TextEncoder().encode(`${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`);
 	assert.ok(Array.isArray(parseBody(nested(formatLimits.frameDepth))));
@@ -194,7 +194,7 @@ test('a body that is nested too deeply is refused before it is parsed', () => {
 	assert.equal(parseBody(new TextEncoder().encode(text)), JSON.parse(text));
 });
 
-test('brackets in a text do not count, wherever its quotation marks and backslashes are', () => {
+test('brackets in a string do not count, wherever its quotation marks and backslashes are', () => {
 	const brackets = '['.repeat(formatLimits.frameDepth + 1);
 	const tooDeep = `${brackets}${']'.repeat(formatLimits.frameDepth + 1)}`;
 	for (const special of ['"', '\\', '\\"', '"\\', 'é']) {

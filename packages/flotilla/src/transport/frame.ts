@@ -218,7 +218,7 @@ function checkDepth(json: string): void {
 	}
 }
 
-/** Returns the place of the quotation mark that ends a text, which begins at `start`. */
+/** Returns the position of the quotation mark that ends the string starting at `start`. */
 function endOfText(json: string, start: number): number {
 	let end = json.indexOf('"', start);
 	while (end >= 0 && isEscaped(json, end)) end = json.indexOf('"', end + 1);

@@ -8,19 +8,19 @@ import type { Mesh } from './mesh.ts';
  * Handles requests and messages of other instances under one name.
  *
  * @param body A view: copy the parts that are needed after the first `await`.
- * @param request The request to answer. Answers to a message are dropped.
+ * @param request The request to respond to. Responses to a message are dropped.
  */
 export type RequestHandler = (body: Uint8Array, request: IncomingRequest) => void;
 
 /**
- * Handles a request: returns the body of the answer, which may be empty, or throws an error.
+ * Handles a request: returns the body of the response, which may be empty, or throws an error.
  *
  * @param body A view: copy the parts that are needed after the first `await`.
  */
 export type PeerHandler = (body: Uint8Array, peer: Peer) => Promise<Body> | Body;
 
 /**
- * Marks a handler that checks the rights of its peer itself. In a mesh, all other handlers answer only processes whose
+ * Marks a handler that checks the rights of its peer itself. In a mesh, all other handlers serve only processes whose
  * certificate names every service of this one.
  */
 export function checkingPeer<Handler extends PeerHandler | RequestHandler>(
@@ -30,9 +30,9 @@ export function checkingPeer<Handler extends PeerHandler | RequestHandler>(
 }
 
 /**
- * Creates a request handler that answers with the result or the error of `handle`.
+ * Creates a request handler that responds with the result or the error of `handle`.
  *
- * @param failed Called with an error that is not the platform's, which the answer does not explain.
+ * @param failed Called with an error that is not the platform's, which the response does not explain.
  */
 export function responding(handle: PeerHandler, failed: (error: unknown) => void): RequestHandler {
 	const handler: RequestHandler = async (body, request) => {
@@ -51,7 +51,7 @@ function platformError(error: unknown): FlotillaError {
 	return new FlotillaError('FLOTILLA_HANDLER_FAILED', String(error), { effect: 'unknown' });
 }
 
-/** Hands a request to the handler with that name. Answers with `FLOTILLA_UNAVAILABLE` when there is none. */
+/** Hands a request to the handler with that name. Responds with `FLOTILLA_UNAVAILABLE` when there is none. */
 export function handleRequest(
 	{ instance, handlers, mesh }: HandlersOfInstance,
 	name: string,
@@ -63,7 +63,7 @@ export function handleRequest(
 		if (mesh === undefined || 'checksPeer' in handler || isReplica(request.peer, mesh)) {
 			handler(body, request);
 		} else {
-			const message = `The handler '${name}' answers only processes that may run ${mesh.self.services.join(', ')}.`;
+			const message = `The handler '${name}' serves only processes that may run ${mesh.self.services.join(', ')}.`;
 			request.error(new FlotillaError('FLOTILLA_FORBIDDEN', message));
 		}
 		return;

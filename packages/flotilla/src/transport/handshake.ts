@@ -9,7 +9,7 @@ import { malformed } from './frame.ts';
 export interface WireVersions {
 	/** The highest version. */
 	readonly wire: number;
-	/** The lowest version; the same as `wire` when absent. */
+	/** The lowest version. Default: the same as `wire`. */
 	readonly wireMin?: number | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface Greeting extends WireVersions {
 	readonly nonce: string;
 }
 
-/** The connector's answer to a greeting. Its `wire` is the version that both will use. */
+/** The connector's response to a greeting. Its `wire` is the version that both will use. */
 export interface Hello {
 	readonly wire: number;
 	readonly instance: string;
@@ -34,7 +34,7 @@ export interface Hello {
 	readonly proof: string | undefined;
 }
 
-/** The listener's answer to a hello. Requests may begin after it. */
+/** The listener's response to a hello. Requests may begin after it. */
 export interface Welcome {
 	/** The services of the instance, by name and with their major versions: `orders`, `orders@1`. */
 	readonly serves: readonly string[];
@@ -103,7 +103,7 @@ export function proofOf(
 		client,
 		...bound.flatMap((end) => [end?.host, end?.port]),
 	];
-	// The prefix is part of the wire format.
+	// Wire spelling: the prefix is an input of the proof.
 	return hex(crypto.hmac(key, `flotilla fabric ${words.join(' ')}`));
 }
 

@@ -12,7 +12,7 @@ export interface Peer {
 	readonly certified?: CertifiedProcess | undefined;
 }
 
-/** Sends the answers of a request on its connection. */
+/** Sends the responses to a request on its connection. */
 export interface ResponseSink {
 	readonly peer: Peer;
 	readonly isHeld: boolean;
@@ -22,7 +22,7 @@ export interface ResponseSink {
 }
 
 /**
- * A request from another instance. Answer it once: with `reply`, `replay`, `refuse`, `error` or `end`.
+ * A request from another instance. Respond once, with `reply`, `replay`, `reject`, `error` or `end`.
  *
  * Give its listeners a name before you set them. V8 puts a function that is created in an assignment to a property into
  * the old generation, where it keeps all that it refers to until the next major collection.
@@ -52,7 +52,7 @@ export class IncomingRequest {
 		return this.#sink.isHeld;
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs an answer. */
+	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs a response. */
 	reply(body: Body): void {
 		this.#sink.respond(this, frameKind.reply, body);
 	}
@@ -63,9 +63,9 @@ export class IncomingRequest {
 	}
 
 	/**
-	 * Answers with a refusal that only the handler and its caller understand.
+	 * Responds with a rejection that only the handler and its caller understand.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs an answer.
+	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs a response.
 	 */
 	reject(body: Body): void {
 		this.#sink.respond(this, frameKind.rejection, body);
@@ -75,7 +75,7 @@ export class IncomingRequest {
 		this.#sink.respond(this, frameKind.error, encodeError(error));
 	}
 
-	/** Ends a streaming answer. */
+	/** Ends a streaming response. */
 	end(): void {
 		this.#sink.respond(this, frameKind.end, '');
 	}
@@ -85,7 +85,7 @@ export class IncomingRequest {
 		this.#sink.item(this, frameKind.item, body);
 	}
 
-	/** Returns the session that came with the request, before an answer or an item that has advanced it. */
+	/** Returns the session that came with the request, before a response or an item that has advanced it. */
 	seen(text: string): void {
 		this.#sink.item(this, frameKind.seen, text);
 	}

@@ -19,7 +19,7 @@ export interface Mesh {
 	 * @param operation Its name, or `:events`.
 	 */
 	denial(from: string | undefined, to: string, operation: string): FlotillaError | undefined;
-	/** Like `refusal`, for a stream that was allowed when it began. Counts only refusals. */
+	/** Like `denial`, for a stream that was allowed when it began. Counts only denials. */
 	withdrawal(from: string | undefined, operation: Operation): FlotillaError | undefined;
 	/** @throws {FlotillaError} `FLOTILLA_FORBIDDEN`: the sender cannot prove the caller or the principal. */
 	checkClaims(sender: CertifiedProcess, claims: CallClaims, operation: Operation): void;

@@ -30,7 +30,7 @@ export interface ServerParts extends HandlersOfInstance {
 	readonly entered: (connection: ServerConnection) => void;
 	/** Called once, after everything else. */
 	readonly ended: (connection: ServerConnection) => void;
-	/** Called with the reason when this side refuses or ends a connection. */
+	/** Called with the reason when this side rejects or ends a connection. */
 	readonly rejected: (error: FlotillaError, remote: string) => void;
 }
 
@@ -70,7 +70,7 @@ export class ServerConnection implements ResponseSink {
 		this.#outgoing.send(frameKind.greeting, 0, JSON.stringify(greeting));
 	}
 
-	/** Tells the other side to send no new requests; those in progress continue. */
+	/** Asks the other side to send no new requests; those in progress continue. */
 	drain(): void {
 		this.#draining = true;
 		if (this.#entering === undefined) this.#outgoing.send(frameKind.draining, 0, '');
@@ -81,7 +81,7 @@ export class ServerConnection implements ResponseSink {
 		if (this.#closed) return;
 		this.#outgoing.end();
 		this.#forget();
-		// Do not wait for ever for a peer that does not read.
+		// Do not wait forever for a peer that does not read.
 		const timer = this.#parts.host.clock.setTimer(transportLimits.connectTimeoutMs, () =>
 			this.#stream.destroy(),
 		);
@@ -109,7 +109,7 @@ export class ServerConnection implements ResponseSink {
 		return this.#stream.remote.host;
 	}
 
-	/** Whether the other side reads its answers too slowly. */
+	/** Whether the other side reads its responses too slowly. */
 	get isHeld(): boolean {
 		return this.#paused;
 	}
@@ -122,7 +122,7 @@ export class ServerConnection implements ResponseSink {
 			return;
 		}
 		this.#send(kind, request.number, body);
-		// Only now: a request whose answer was too long still needs one.
+		// Only now: a request whose response was too long still needs one.
 		this.#requests.delete(request.number);
 	}
 
@@ -130,17 +130,17 @@ export class ServerConnection implements ResponseSink {
 		if (this.#awaits(request)) this.#send(kind, request.number, body);
 	}
 
-	/** A cancel frees the number at once, and the next request must not get this one's answer. */
+	/** A cancel frees the number at once, and the next request must not get this one's response. */
 	#awaits(request: IncomingRequest): boolean {
 		return this.#requests.get(request.number) === request;
 	}
 
-	/** Stops reading from a peer that does not read its answers, and disconnects it past the limit. */
+	/** Stops reading from a peer that does not read its responses, and disconnects it past the limit. */
 	#send(kind: FrameKind, number: number, body: Body): void {
 		this.#outgoing.send(kind, number, body);
 		const { waitingBytes } = this.#outgoing;
 		if (waitingBytes > transportLimits.sendBufferBytes) {
-			this.#rejected(new FlotillaError('FLOTILLA_OVERLOADED', 'It does not read its answers.'));
+			this.#rejected(new FlotillaError('FLOTILLA_OVERLOADED', 'It does not read its responses.'));
 			this.#fail();
 		} else if (!this.#paused && waitingBytes > hostLimits.writeBufferBytes) {
 			this.#paused = true;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { ManualClock } from '../call/testing-manual-clock.ts';
 import { advancing } from '../call/testing-advancing.ts';
+import { ManualClock } from '../call/testing-manual-clock.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { hostLimits } from '../host/limits.ts';
 import { nodeHost } from '../node/node-host.ts';
@@ -28,7 +28,7 @@ interface Taken {
 	readonly request: IncomingRequest;
 }
 
-/** An instance that keeps its requests, so that the test can answer them. */
+/** An instance that keeps its requests, so that the test can respond to them. */
 async function openServer(
 	opened: AsyncDisposableStack,
 	parts: Partial<TransportServerParts> = {},
@@ -73,7 +73,7 @@ test('a peer that does not start with a hello gets the reason and is disconnecte
 		['a hello that is a list', [frameKind.hello, 0, '[]']],
 		['a hello that is null', [frameKind.hello, 0, 'null']],
 		['another version', [frameKind.hello, 0, { ...hello, wire: 2 }]],
-		['a version that is a text', [frameKind.hello, 0, { ...hello, wire: '1' }]],
+		['a version that is a string', [frameKind.hello, 0, { ...hello, wire: '1' }]],
 		['a nonce that is too short', [frameKind.hello, 0, { ...hello, nonce: 'ab' }]],
 		['a nonce in capitals', [frameKind.hello, 0, { ...hello, nonce: 'A'.repeat(64) }]],
 		['a proof that is no text', [frameKind.hello, 0, { ...hello, proof: [] }]],
@@ -91,10 +91,12 @@ test('a peer that does not start with a hello gets the reason and is disconnecte
 		assert.equal(await peer.next(), undefined, name);
 	}
 	assert.equal(rejections.length, cases.length);
-	assert.ok(rejections.every((code) => /^FLOTILLA_(FRAME_MALFORMED|CONNECTION_FAILED)$/.test(code)));
+	assert.ok(
+		rejections.every((code) => /^FLOTILLA_(FRAME_MALFORMED|CONNECTION_FAILED)$/.test(code)),
+	);
 });
 
-test('only a new proof proves the token; an old one is refused', async () => {
+test('only a new proof proves the token; an old one is rejected', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { server, rejections } = await openServer(opened, { token });
 	const { crypto } = nodeHost();
@@ -230,7 +232,7 @@ test('a number in use cannot be used again', async () => {
 	assert.equal((await peer.next())?.kind, frameKind.closing);
 });
 
-test('the answer to a cancelled call does not answer the next one of its number', async () => {
+test('the response to a cancelled call does not go to the next call with its number', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { server, taken } = await openServer(opened);
 	using peer = await enterRaw(server.address);
@@ -262,7 +264,7 @@ test('the requests of a broken connection are cancelled', async () => {
 	assert.deepEqual(await Promise.all(codes), ['FLOTILLA_CANCELLED', 'FLOTILLA_CANCELLED']);
 });
 
-test('no requests are read from a peer that does not read its answers', async () => {
+test('no requests are read from a peer that does not read its responses', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { server } = await openServer(opened);
 	using peer = await enterRaw(server.address);
@@ -273,11 +275,11 @@ test('no requests are read from a peer that does not read its answers', async ()
 	let sentBytes = 0;
 	while (peer.socket.write(pings) || (await drainedSoon(peer))) {
 		sentBytes += pings.length;
-		assert.ok(sentBytes < 200_000_000, 'the instance goes on reading');
+		assert.ok(sentBytes < 200_000_000, 'the instance keeps reading');
 	}
 });
 
-test('a peer that does not read its answers is disconnected before they fill the memory', async () => {
+test('a peer that does not read its responses is disconnected before they fill the memory', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { server, taken, rejections } = await openServer(opened);
 	using peer = await enterRaw(server.address);

@@ -52,7 +52,7 @@ export class TransportServer {
 		return (this.#listener as Listener).address;
 	}
 
-	/** Refuses new connections and asks peers to send no new requests; those in progress continue. */
+	/** Rejects new connections and asks peers to send no new requests; those in progress continue. */
 	async drain(): Promise<void> {
 		this.#closed = true;
 		await this.#listener?.close();
@@ -60,8 +60,8 @@ export class TransportServer {
 	}
 
 	/**
-	 * Resolves after `drain` when all callers have left, as they do after their last answer; at the latest after
-	 * `disconnectTimeoutMs`. Until then, requests that were on their way get an answer.
+	 * Resolves after `drain` when all callers have left, as they do after their last response; at the latest after
+	 * `disconnectTimeoutMs`. Until then, requests in flight get a response.
 	 */
 	empty(): Promise<void> {
 		if (this.#connections.size === 0) return Promise.resolve();

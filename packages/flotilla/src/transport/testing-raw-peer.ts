@@ -135,7 +135,7 @@ export interface RawListener {
 	admit(...serves: readonly string[]): Promise<RawPeer>;
 }
 
-/** Listens like an instance; the test sends all answers. */
+/** Listens like an instance; the test sends all responses. */
 export async function listenRaw(opened: AsyncDisposableStack): Promise<RawListener> {
 	const server = createServer();
 	const peers: RawPeer[] = [];

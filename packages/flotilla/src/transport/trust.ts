@@ -13,7 +13,7 @@ export interface Trust {
 const tokenLengthMin = 16;
 
 /**
- * Refuses connections that do not authenticate, also on one machine: its other users reach every port. Both
+ * Rejects connections that do not authenticate, also on one machine: its other users reach every port. Both
  * sides must prove a fleet token or show a certificate of the fleet's authority.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`

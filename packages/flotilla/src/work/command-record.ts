@@ -6,15 +6,15 @@ import { wireForm } from '../contract/wire-form.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
+import { compensated } from './deferred-results.ts';
 import {
 	type IdempotencyRecord,
 	ofUnknownTenant,
 	signedIn,
 	wasErased,
 } from './idempotency-store.ts';
-import { compensated } from './deferred-results.ts';
 
-/** The stored outcome of a command that returned a result. */
+/** The outcome of a command that returned a result. Stored spelling. */
 export const succeeded = 'answer';
 
 /** The record of a result, which must match the contract. */

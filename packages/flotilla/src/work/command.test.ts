@@ -48,11 +48,11 @@ const insert: Write = ({ id }, { tx }) =>
 
 const codeOf = (call: Promise<unknown>): Promise<string> =>
 	call.then(
-		() => 'answered',
+		() => 'succeeded',
 		({ code, effect }: FlotillaError) => `${code} ${effect}`,
 	);
 
-test('a repeated key gets the first answer, and its command runs once', async () => {
+test('a repeated key gets the first result, and its command runs once', async () => {
 	await using opened = new AsyncDisposableStack();
 	let runs = 0;
 	const book = await openBook(opened, (input, environment, call) => {
@@ -68,7 +68,7 @@ test('a repeated key gets the first answer, and its command runs once', async ()
 	assert.equal(await other, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED none');
 });
 
-test('a declared error is an answer too, and its transaction leaves nothing', async () => {
+test('a declared error is a result too, and its transaction leaves nothing', async () => {
 	await using opened = new AsyncDisposableStack();
 	let runs = 0;
 	const book = await openBook(opened, ({ id }, { tx }, { errors }) => {
@@ -126,12 +126,12 @@ test('a key belongs to the command that takes effect, not to the one that came f
 		const second = write('second');
 		resumed.resolve();
 		const reused = 'FLOTILLA_IDEMPOTENCY_KEY_REUSED none';
-		const expected = fails ? ['FLOTILLA_HANDLER_FAILED none', 'answered'] : ['answered', reused];
+		const expected = fails ? ['FLOTILLA_HANDLER_FAILED none', 'succeeded'] : ['succeeded', reused];
 		assert.deepEqual(await Promise.all([first, second]), expected);
 	}
 });
 
-test('a second transaction is refused, and so is an answer that differs from the first one', async () => {
+test('a second transaction is rejected, and so is a result that differs from the first one', async () => {
 	await using opened = new AsyncDisposableStack();
 	const twice = await openBook(opened, async (input, environment, call) => {
 		await insert(input, environment, call);
@@ -146,7 +146,7 @@ test('a second transaction is refused, and so is an answer that differs from the
 	assert.equal(await codeOf(other.write({ id: 'a' })), 'FLOTILLA_TX_RESULT_MISMATCH done');
 });
 
-test('a transaction that returns no answer is refused with the cure, and changes nothing', async () => {
+test('a transaction that returns no result is rejected with a remedy, and changes nothing', async () => {
 	await using opened = new AsyncDisposableStack();
 	const book = await openBook(opened, async ({ id }, { tx }) => {
 		await tx(async (t) => {

@@ -14,10 +14,10 @@ import {
 	unauthenticated,
 } from './command-record.ts';
 import { checkMayBegin, checkSameResult, type Handler, runHandler } from './command-rules.ts';
+import { DeferredResults, resultDeferred } from './deferred-results.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { ended, follow, type InFlightCommand, isCancelled } from './in-flight-command.ts';
-import { resultDeferred, DeferredResults } from './deferred-results.ts';
 import type { Ending, Idempotency, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
@@ -46,7 +46,9 @@ export class CommandRunner {
 	constructor(unit: UnitOfWork, host: Host) {
 		this.#unit = unit;
 		this.#host = host;
-		this.deferredResults = new DeferredResults(host.clock, unit.database.shared, (key) => unit.find(key));
+		this.deferredResults = new DeferredResults(host.clock, unit.database.shared, (key) =>
+			unit.find(key),
+		);
 	}
 
 	/** Wraps a handler so that it takes effect once for each idempotency key. */

@@ -5,13 +5,13 @@ import type { Clock } from '../host/clock.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
-/** The outcome of a command that a saga answers: its record gets another one when the saga has ended. */
+/** The outcome of a command whose result comes from a saga, until the saga ends. Stored spelling. */
 export const resultDeferred = 'answered-later';
 
 /** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */
 export const compensated = 'saga-undone';
 
-/** Lets commands wait for answers that sagas give, in this process or in another one. */
+/** Lets commands wait for the results of sagas, in this process or in another one. */
 export class DeferredResults {
 	readonly #clock: Clock;
 	readonly #everyMs: number;
@@ -19,7 +19,7 @@ export class DeferredResults {
 	/** Functions that end a wait, by the keys of the records. */
 	readonly #waiting = new Map<string, Set<(why: 'look' | 'leave') => void>>();
 
-	/** @param isShared Whether other processes may record answers, which nobody tells. */
+	/** @param isShared Whether other processes may record results without notifying this one. */
 	constructor(
 		clock: Clock,
 		isShared: boolean,
@@ -30,12 +30,12 @@ export class DeferredResults {
 		this.#find = find;
 	}
 
-	/** Wakes the commands that wait for an answer, which is now recorded. */
+	/** Wakes the commands that wait for a result, which is now recorded. */
 	recorded({ key }: RecordKey): void {
 		for (const wake of this.#waiting.get(key) ?? []) wake('look');
 	}
 
-	/** Lets all callers go: this process stops, and their sagas go on elsewhere or later. */
+	/** Releases all callers: this process is stopping, and their sagas resume elsewhere or later. */
 	leave(): void {
 		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('leave');
 	}
@@ -48,7 +48,7 @@ export class DeferredResults {
 			const record = reason === undefined ? await this.#find(key) : undefined;
 			const isLate = why === 'leave' && record?.outcome === resultDeferred;
 			if (record === undefined || isLate) {
-				const message = `${call.operation.address} goes on, but its caller has stopped waiting.`;
+				const message = `${call.operation.address} is still running, but its caller has stopped waiting.`;
 				const code = reason?.code ?? 'FLOTILLA_UNAVAILABLE';
 				throw new FlotillaError(code, message, { effect: 'unknown', cause: reason });
 			}

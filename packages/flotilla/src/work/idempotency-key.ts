@@ -10,9 +10,9 @@ import type { Limits } from '../limits.ts';
 import { ofSaga, type RecordKey } from './idempotency-store.ts';
 
 /**
- * Checks an idempotency key. Returns the time until which its answer is kept.
+ * Checks an idempotency key. Returns the time until which its result is kept.
  *
- * A key that the platform made contains its creation time. One older than the records is refused, because it
+ * A key that the platform made contains its creation time. One older than the records is rejected, because it
  * may have been used before. A caller's own key has no age, even if it is a UUIDv7: it may be the id of an
  * order from last year.
  */

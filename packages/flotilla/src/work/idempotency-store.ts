@@ -6,7 +6,7 @@ import { workLimits } from './limits.ts';
 
 /**
  * The idempotency table. A record commits together with the effect of its work, so work with the same
- * scope and key takes effect once. It serves commands, whose answers are returned again, and delivered
+ * scope and key takes effect once. It serves commands, whose results are returned again, and delivered
  * events.
  */
 const tableMigration: Migration = {
@@ -26,7 +26,7 @@ create index flotilla_once_by_expiry on flotilla_once (expires_at_ms);
 };
 
 /**
- * Tells records whose scope names the tenant of their caller, if it has one, from those of earlier releases, which
+ * Distinguishes records whose scope names the tenant of their caller, if it has one, from those of earlier releases, which
  * have no version.
  */
 const scopeVersion = sql`2`;
@@ -48,7 +48,7 @@ export interface RecordKey {
 	readonly key: string;
 	/**
 	 * Whether an expired record counts until it is swept: after a long stop, the platform repeats events and calls
-	 * that were under way.
+	 * that were in flight.
 	 */
 	readonly untilSwept?: boolean;
 	/**
@@ -75,18 +75,18 @@ interface OtherScope {
 /** The outcome of a record that does not say in which tenant its command ran. It is never stored. */
 export const ofUnknownTenant = 'of-unknown-tenant';
 
-/** The outcome in the scope of guests when the caller was signed in: only that caller gets the answer. */
+/** The outcome in the scope of guests when the caller was signed in: only that caller gets the result. */
 export const signedIn = 'signed-in';
 
-/** The outcome of a record whose answer was erased with a person. Its value is the effect of the command. */
+/** The outcome of a record whose result was erased with a person. Its value is the effect of the command. */
 export const wasErased = 'was-erased';
 
 export interface IdempotencyRecord {
 	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
 	readonly inputDigest: string;
-	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. */
+	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. Stored spelling. */
 	readonly outcome: string;
-	/** The answer, or the data of the error, in wire form. */
+	/** The result, or the data of the error, in wire form. */
 	readonly value: unknown;
 }
 
@@ -167,7 +167,7 @@ export function insertOnlyRecord(
 	record: IdempotencyRecord,
 	times: RecordTimes,
 ): void {
-	// The column refuses null.
+	// The column rejects null.
 	issue(
 		session,
 		sql`
@@ -221,13 +221,13 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
 }
 
 /**
- * Erases the answers of records. The records stay, so their commands do not run again.
+ * Erases the results of records. The records stay, so their commands do not run again.
  *
  * @param keys Selects their scopes and keys.
  */
 export async function eraseResults(session: SqlSession, keys: Sql): Promise<void> {
 	await session.query(sql`
 		update flotilla_once
-		set outcome = ${wasErased}, value = case when outcome = 'answer' then '"done"' else '"none"' end
+		set outcome = ${wasErased /* Stored spelling */}, value = case when outcome = 'answer' then '"done"' else '"none"' end
 		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`);
 }

@@ -5,7 +5,7 @@ import type { Host } from '../host/host.ts';
 
 /**
  * Lets a handler forget to await a member of its environment, such as `tx`: its failure does not end the process.
- * It is logged if the command had been answered before. A cancelled command is answered while its handler still runs
+ * It is logged if the command has already returned. A cancelled command returns while its handler still runs
  * and awaits the failure.
  */
 export function logLateFailure<T>(host: Host, result: Promise<T>): Promise<T> {
@@ -13,7 +13,7 @@ export function logLateFailure<T>(host: Host, result: Promise<T>): Promise<T> {
 	result.catch((error: unknown) => {
 		if (!(context instanceof CallContext) || context.command?.hasResponded !== true) return;
 		if (context.cancellation.reason !== undefined) return;
-		context.log.error('a transaction failed after its command had been answered', {
+		context.log.error('a transaction failed after its command had returned', {
 			operation: context.operation.address,
 			error: stringOf(error),
 		});

@@ -74,7 +74,7 @@ test('a command that is tried again charges once for each of its charges', async
 	assert.equal((await charges()).length, 4);
 });
 
-test('another input on a later try is refused, and the error names both operations and the cure', async () => {
+test('a different input on a retry is rejected, and the error names both operations and the remedy', async () => {
 	await using opened = new AsyncDisposableStack();
 	let amountMinor = 10;
 	const { buy, charges } = await openShop(opened, async ({ call }) => {

@@ -7,7 +7,7 @@ import type { Telemetry } from '../telemetry/telemetry.ts';
 
 type Handler = (input: never, call: never) => unknown;
 
-/** Reads a database that has a replica at the level of each call, and tells the session of the call what it has seen. */
+/** Reads a database that has a replica at the level of each call, and records in the session of the call what it has seen. */
 export class ReplicaReads {
 	readonly #database: Database;
 	readonly #replica: ReadReplica;
@@ -19,7 +19,7 @@ export class ReplicaReads {
 		const agesOf = (consistency: string): Histogram =>
 			metrics.histogram(
 				'flotilla.read.age',
-				'Time since the replica that answered a read was last known to be up to date.',
+				'Time since the replica that served a read was last known to be up to date.',
 				{ 'db.namespace': database.name, consistency },
 			);
 		this.#ages = { causal: agesOf('causal'), eventual: agesOf('eventual') };
@@ -44,7 +44,7 @@ export class ReplicaReads {
 		return this.#replica.snapshot(work, { atLeast, saw });
 	}
 
-	/** Wraps a whole command, because its answer may also come from an earlier try, a concurrent one, or a saga. */
+	/** Wraps a whole command, because its result may also come from an earlier attempt, a concurrent one, or a saga. */
 	command(run: Handler): Handler {
 		return (input, call: CallContext) =>
 			this.#observed(
@@ -54,7 +54,7 @@ export class ReplicaReads {
 			);
 	}
 
-	/** Advances the session after an answer. A declared error is an answer too. */
+	/** Advances the session after a result. A declared error is a result too. */
 	async #observed<T>(
 		{ seen }: Context,
 		work: () => Promise<T>,

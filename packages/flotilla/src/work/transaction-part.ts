@@ -19,7 +19,7 @@ export interface TransactionRun {
 	 * of them fails, the transaction fails, so only statements that depend on a response wait for it.
 	 */
 	write(session: SqlSession): void | Promise<void>;
-	/** Called after the transaction has recorded the answer of its command. */
+	/** Called after the transaction has recorded the result of its command. */
 	recorded?(key: RecordKey): Promise<void> | undefined;
 	/**
 	 * Called after the commit.

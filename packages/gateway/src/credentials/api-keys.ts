@@ -11,7 +11,7 @@ export interface ApiKeysOptions {
 }
 
 /**
- * Creates a verifier for API keys, which programs send as `X-API-Key`.
+ * Creates a verifier for API keys, which clients send as `X-API-Key`.
  *
  * @example
  * apiKeys({ find: (digest) => fleet.client(Keys).find({ digest }) })

@@ -9,7 +9,7 @@ export interface ClientCertificatesOptions {
 	readonly authority: string;
 	/**
 	 * The scopes of each client, by a name in its certificate (a DNS name, a URI or an address of mail):
-	 * `{ 'spiffe://shop/warehouse': ['stock'] }`. The gateway refuses other certificates of the authority.
+	 * `{ 'spiffe://shop/warehouse': ['stock'] }`. The gateway rejects other certificates of the authority.
 	 */
 	readonly scopes: Readonly<Record<string, readonly string[]>>;
 	/** The tenants of clients, by their names in `scopes`. A client that is not listed has no tenant. */

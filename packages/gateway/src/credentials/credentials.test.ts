@@ -118,7 +118,7 @@ test('without a verifier for them, API keys mean nothing', async () => {
 	assert.equal((await gateway.fetch('/v1/member', { headers })).status, 401);
 });
 
-test('each API key can have a rate of its own', async () => {
+test('each API key can have its own rate', async () => {
 	const rates = [{ by: 'apiKey', requests: 1, perSeconds: 60 }] as const;
 	await using gateway = await openTestGateway({ auth: both, rates });
 	const status = async (headers: Record<string, string>): Promise<number> =>

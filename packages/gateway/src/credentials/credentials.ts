@@ -46,7 +46,7 @@ export class Credentials {
 
 	/**
 	 * Returns the sender of the request; `undefined` for a guest. The sender of an expired token counts: it may
-	 * still get the answer of a command that it sent before.
+	 * still get the result of a command that it sent before.
 	 *
 	 * Credentials that cannot be verified never count as none, not even for a public operation: the sender may
 	 * repeat a command that it sent when they were valid, and as a guest it would take effect again.
@@ -58,7 +58,7 @@ export class Credentials {
 		return this.#sender;
 	}
 
-	/** Verifies the credentials again: whether they have lost their principal or one of its scopes. Not if nobody can tell. */
+	/** Verifies the credentials again. Returns whether they have lost their principal or one of its scopes; `false` if unknown. */
 	async haveLost(before: Principal, verify: Verifier | undefined): Promise<boolean> {
 		try {
 			const { principal } = (await this.#verified(verify)) ?? {};

@@ -233,7 +233,7 @@ test('a token that was good a moment ago is not good beyond its expiry', async (
 	assert.equal(await verify(signed), undefined);
 });
 
-test('an expired token still tells its holder; one with another fault tells nobody', async () => {
+test('an expired token still identifies its holder; one with another fault identifies nobody', async () => {
 	const { expired } = verifier();
 	const exp = nowSeconds - 6;
 	const expiresAtMs = (exp + 5) * 1_000;
@@ -321,7 +321,7 @@ test('a flood of invented keys makes one fetch in five seconds, and a new key is
 	await Promise.all(invented.map(verify));
 	await Promise.all(invented.map(verify));
 	assert.equal(fetches, 2);
-	assert.ok(await verify(await token()), 'known keys go on working');
+	assert.ok(await verify(await token()), 'known keys keep working');
 	current = () => keySet([['b', unrelated.publicKey]]);
 	const rotated = await token({}, { kid: 'b' }, unrelated.privateKey);
 	assert.equal(await verify(rotated), undefined);
@@ -374,7 +374,7 @@ test('without keys nothing is known about a token, and fetching is tried again a
 	await assert.rejects(verify(signed), { code: 'FLOTILLA_UNAVAILABLE' });
 });
 
-test('an issuer that does not answer locks nobody out', async () => {
+test('an issuer that does not respond locks nobody out', async () => {
 	const clock = new TestClock();
 	const never = new Promise<JSONWebKeySet>(() => {});
 	let current = standardKeys;

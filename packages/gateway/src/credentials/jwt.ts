@@ -10,25 +10,25 @@ export interface JwtOptions {
 	/** The required `iss` of tokens. */
 	readonly issuer: string;
 	/**
-	 * The required `aud` of tokens; when absent, tokens of this issuer for any audience are valid. Required without
+	 * The required `aud` of tokens. By default, tokens of this issuer are valid for any audience. Required without
 	 * `keys`, because a provider has tokens for other systems, too.
 	 */
 	readonly audience?: string;
 	/**
 	 * Fetches the issuer's public keys, which are cached for ten minutes. Rejects when that fails; after five
-	 * seconds without an answer, it counts as failed. When absent, `issuer` is the URL of an OpenID Connect provider, whose
+	 * seconds without a response, it counts as failed. If omitted, `issuer` is the URL of an OpenID Connect provider, whose
 	 * configuration says where its keys are.
 	 */
 	readonly keys?: () => Promise<JSONWebKeySet>;
 	/**
-	 * The allowed signature algorithms, which must be asymmetric. EdDSA and ES256 when absent, and RS256 for a provider
+	 * The allowed signature algorithms, which must be asymmetric. Default: EdDSA and ES256, and RS256 for a provider
 	 * without `keys`, because most providers use it.
 	 */
 	readonly algorithms?: readonly JwtAlgorithm[];
-	/** The claim with the scopes: a string of words, or a list of strings; `scope` when absent. */
+	/** The claim with the scopes: a string of words, or a list of strings. Default: `scope`. */
 	readonly scopesClaim?: string;
 	/**
-	 * The scopes that this issuer may grant; others in its tokens are dropped. All when absent. Set it so
+	 * The scopes that this issuer may grant; others in its tokens are dropped. Default: all. Set it so
 	 * that an issuer of customers cannot create operators.
 	 */
 	readonly scopes?: readonly string[];
@@ -42,7 +42,7 @@ export interface JwtOptions {
 	 * runs the issuer, which could otherwise sign tokens for every other tenant.
 	 */
 	readonly tenants?: readonly string[];
-	/** The tolerated difference to the issuer's clock in seconds, 0 to 300; 5 when absent. */
+	/** The tolerated difference from the issuer's clock in seconds, 0 to 300. Default: 5. */
 	readonly clockToleranceSeconds?: number;
 	/** Replaces the clock of the process, for tests. */
 	readonly clock?: { wallMs(): number; monotonicMs(): number };
@@ -64,9 +64,9 @@ export type JwtAlgorithm =
 
 /**
  * Creates a verifier for JSON Web Tokens, after RFC 8725. Algorithms come from an allow-list and keys only
- * from the issuer: tokens with `jwk`, `jku`, `x5u` or critical extensions are refused, and an expiry is
+ * from the issuer: tokens with `jwk`, `jku`, `x5u` or critical extensions are rejected, and an expiry is
  * required. Valid tokens are cached for a minute, so a key that its issuer withdraws stays valid for at
- * most eleven minutes. When the issuer does not answer, its keys are used for up to an hour.
+ * most eleven minutes. When the issuer does not respond, its keys are used for up to an hour.
  */
 export function jwt(options: JwtOptions): Verifier {
 	const {

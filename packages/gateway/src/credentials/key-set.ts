@@ -16,14 +16,14 @@ const usableMs = 3_600_000;
 const fetchMs = 5_000;
 /** How long tokens wait for newer keys while older ones are usable, from the start of the fetch. */
 const patienceMs = 1_000;
-/** Pause between fetches for unknown keys, so that invented keys cannot flood the issuer. */
+/** Delay between fetches for unknown keys, so that invented keys cannot flood the issuer. */
 const unknownKeyCooldownMs = 5_000;
-/** Pause between other fetches while they fail. */
+/** Delay between other fetches while they fail. */
 const failureBackoffMs = 1_000;
 
 /**
  * The keys of an issuer, fetched on demand and refreshed in the background. While the issuer does not
- * answer, tokens of known keys stay valid for an hour.
+ * respond, tokens of known keys stay valid for an hour.
  *
  * A token with an unknown key causes another fetch, because issuers rotate keys, but at most one in five
  * seconds: otherwise tokens with invented keys would flood the issuer.
@@ -92,7 +92,7 @@ export class KeySet {
 	async #load(): Promise<void> {
 		const late = Promise.withResolvers<never>();
 		const timer = setTimeout(
-			() => late.reject(new Error(`the issuer did not answer within ${fetchMs / 1_000} s`)),
+			() => late.reject(new Error(`the issuer did not respond within ${fetchMs / 1_000} s`)),
 			fetchMs,
 		);
 		try {

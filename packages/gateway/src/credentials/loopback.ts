@@ -10,7 +10,7 @@ const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host'
  * all users of the machine, and the clients of a local proxy that adds no header.
  *
  * A browser on this machine also runs the pages of strangers. Their requests stay those of guests, whether they name
- * this address (cross-site request forgery) or point a name of their own at it (DNS rebinding).
+ * this address (cross-site request forgery) or point their own domain at it (DNS rebinding).
  */
 export function loopback({ principal }: { readonly principal: Principal }): Verifier {
 	return Object.assign(async () => undefined, {

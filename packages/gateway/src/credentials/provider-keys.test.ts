@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { fixedLimits } from '../limits.ts';
 import { providerKeys } from './provider-keys.ts';
 
-test('an answer of a provider may be as large as the limit, and no larger', async () => {
+test('a response of a provider may be as large as the limit, and no larger', async () => {
 	let sizeBytes: number = fixedLimits.providerResponseBytes;
 	await using server = createServer((_, response) => {
 		response.setHeader('connection', 'close');
@@ -16,5 +16,5 @@ test('an answer of a provider may be as large as the limit, and no larger', asyn
 	const issuer: string = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 	assert.deepEqual((await providerKeys(issuer)).keys, []);
 	sizeBytes++;
-	await assert.rejects(providerKeys(issuer), /answered with more than 1048576 bytes/);
+	await assert.rejects(providerKeys(issuer), /responded with more than 1048576 bytes/);
 });

@@ -35,13 +35,13 @@ export async function providerKeys(issuer: string): Promise<JSONWebKeySet> {
 async function jsonAt(url: string): Promise<unknown> {
 	const signal = AbortSignal.timeout(fixedLimits.providerTimeoutMs);
 	const response = await fetch(url, { signal, redirect: 'error' });
-	if (!response.ok) throw new Error(`${url} answered with the status ${response.status}`);
+	if (!response.ok) throw new Error(`${url} responded with status ${response.status}`);
 	const chunks: Uint8Array[] = [];
 	let sizeBytes = 0;
 	for await (const chunk of response.body ?? []) {
 		sizeBytes += chunk.length;
 		if (sizeBytes > fixedLimits.providerResponseBytes) {
-			throw new Error(`${url} answered with more than ${fixedLimits.providerResponseBytes} bytes`);
+			throw new Error(`${url} responded with more than ${fixedLimits.providerResponseBytes} bytes`);
 		}
 		chunks.push(chunk);
 	}

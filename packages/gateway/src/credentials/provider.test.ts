@@ -11,7 +11,7 @@ import { jwt } from './jwt.ts';
 const audience = 'https://shop.example/api';
 const back = 'https://shop.example/back';
 
-/** Starts a server that may answer with its own URL. */
+/** Starts a server that may respond with its own URL. */
 async function serve(handlerOf: (url: string) => RequestListener) {
 	let handle: RequestListener = () => {};
 	const server = createServer((request, response) => handle(request, response));
@@ -118,17 +118,17 @@ test('users of an OpenID Connect provider call operations with its access tokens
 	const response = await ask(access);
 	assert.equal(response.status, 200);
 	assert.equal(((await response.json()) as { subject: string }).subject, 'ada');
-	// The identity token tells the page who its user is, and is for nobody else.
+	// The identity token identifies the user to the page, and is meant for nobody else.
 	assert.equal((await ask(identity)).status, 401);
 	const elsewhere = jwt({ issuer: provider.url, audience: 'https://other.example' });
 	assert.equal(await elsewhere(access), undefined);
 });
 
-test('a provider without an audience is refused at the start', () => {
+test('a provider without an audience is rejected at startup', () => {
 	assert.throws(() => jwt({ issuer: provider.url }), /needs your audience/);
 });
 
-test('a provider whose keys anybody on the way could replace is refused at the start', () => {
+test('a provider whose keys could be replaced in transit is rejected at startup', () => {
 	for (const issuer of ['http://login.example', 'http://localhost.example', 'login.example']) {
 		assert.throws(() => jwt({ issuer, audience }), /https:/);
 	}

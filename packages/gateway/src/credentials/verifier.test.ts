@@ -20,7 +20,7 @@ test('a token is known by itself or by its digest', async () => {
 	}
 });
 
-test('a token that can be guessed is refused, and so is a digest that is none', () => {
+test('a guessable token is rejected, and so is a malformed digest', () => {
 	const rejected = { code: 'FLOTILLA_CONFIGURATION' };
 	assert.throws(() => bearerToken({ token: 'short', principal: operator }), rejected);
 	assert.throws(() => bearerToken({ digest: 'abcd', principal: operator }), rejected);

@@ -6,8 +6,8 @@ import { FlotillaError } from 'flotilla';
 /** The principal of a token, an API key or a certificate. */
 export interface Verified extends Principal {
 	/**
-	 * When the credential expires, in milliseconds since 1970. Event streams that it has opened end then. When absent,
-	 * they go on as long as the client reads them.
+	 * When the credential expires, in milliseconds since 1970. Event streams that it has opened end then. If omitted,
+	 * they continue as long as the client reads them.
 	 */
 	readonly expiresAtMs?: number;
 }
@@ -21,7 +21,7 @@ export interface Verifier {
 	(token: string): Promise<Verified | undefined>;
 	/**
 	 * Returns the principal of a token that is genuine and has expired; `undefined` for any other. Its holder
-	 * may still get the answer of a command that it sent before; without this function, it may not.
+	 * may still get the result of a command that it sent before; without this function, it may not.
 	 */
 	readonly expired?: (token: string) => Promise<Verified | undefined>;
 	/**

@@ -4,7 +4,7 @@ import { buildSchema } from 'graphql';
 import { fixedLimits } from '../limits.ts';
 import { Documents } from './documents.ts';
 
-test('a document is validated once while it is in use, and not kept for ever', () => {
+test('a document is validated once while it is in use, and not kept forever', () => {
 	const documents = new Documents(buildSchema('type Query { a: Int }'));
 	const used = documents.prepare('{ a }');
 	const unused = documents.prepare('{ a a }');

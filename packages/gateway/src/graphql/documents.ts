@@ -9,7 +9,7 @@ export type Prepared =
 
 /**
  * Parses and validates documents. Keeps the latest valid ones: clients send the same few again and again, and the
- * validation costs more than most answers.
+ * validation costs more than executing most of them.
  */
 export class Documents {
 	readonly #schema: GraphQLSchema;

@@ -25,7 +25,6 @@ import { rateHeaders } from '../rates/rates.ts';
 import type { RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
 import { parseStrictJson } from '../strict-json.ts';
-import { countFields } from './response-size.ts';
 import { Documents } from './documents.ts';
 import {
 	type GraphqlRequest,
@@ -35,6 +34,7 @@ import {
 } from './graphql-request.ts';
 import { rejectCopies } from './query-size.ts';
 import { RequestCalls } from './request-calls.ts';
+import { countFields } from './response-size.ts';
 
 type Responses = AsyncGenerator<ExecutionResult>;
 
@@ -183,7 +183,7 @@ function isBrowser({ method, url, headers }: FastifyRequest): boolean {
 	return method === 'GET' && !url.includes('?') && /\btext\/html\b/.test(headers.accept ?? '');
 }
 
-/** Like `subscribe` of graphql, but each event asks its links anew. */
+/** Like `subscribe` of graphql, but each event resolves its links again. */
 async function subscribe(args: ExecutionArgs): Promise<ExecutionResult | Responses> {
 	const valid = validateSubscriptionArgs(args);
 	if (!('schema' in valid)) return { errors: valid };

@@ -22,7 +22,7 @@ export function requestOfBody(body: unknown): GraphqlRequest {
 	const { query, operationName, variables, extensions } = body;
 	if (typeof query !== 'string') malformed('The request has no text as `query`.');
 	if (!isAbsent(operationName) && typeof operationName !== 'string') {
-		malformed('The `operationName` must be a text.');
+		malformed('The `operationName` must be a string.');
 	}
 	if (!isAbsent(variables) && !isObject(variables)) malformed('The `variables` must be an object.');
 	if (!isAbsent(extensions) && !isObject(extensions))

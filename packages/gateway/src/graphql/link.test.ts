@@ -47,7 +47,7 @@ interface Library extends AsyncDisposable {
 	readonly levels: readonly (readonly number[])[];
 }
 
-/** Two services. The authors of one level get their answers when all of them have been asked for. */
+/** Two services. The queries for the authors of one level return once all of them have been sent. */
 async function openLibrary(): Promise<Library> {
 	await using opened = new AsyncDisposableStack();
 	const dataDir = await mkdtemp(join(tmpdir(), 'library-'));
@@ -150,7 +150,7 @@ test('a link needs the scope of its query, and leaves the rest without it', asyn
 	assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_UNAUTHENTICATED');
 });
 
-test('a request gets at most 200 answers for its links', async () => {
+test('a request makes at most 200 queries for its links', async () => {
 	await using library = await openLibrary();
 	const query = '{ booksList(count: 201) { items { writer { name } } } }';
 	const { errors } = await ask(library.gateway, query);
@@ -161,7 +161,7 @@ test('a request gets at most 200 answers for its links', async () => {
 	assert.equal(library.levels.flat().length, 200);
 });
 
-test('lists, aliases and links cannot multiply an answer beyond its limit', async () => {
+test('lists, aliases and links cannot multiply a response beyond its limit', async () => {
 	await using library = await openLibrary();
 	const aliases = (count: number, field: string): string =>
 		Array.from({ length: count }, (_, index) => `a${index}: ${field}`).join(' ');
@@ -181,7 +181,9 @@ test('lists, aliases and links cannot multiply an answer beyond its limit', asyn
 		],
 	] as const) {
 		const response = await ask(library.gateway, query);
-		const rejections = response.errors?.filter(({ message }) => /more than 5000 values/.test(message));
+		const rejections = response.errors?.filter(({ message }) =>
+			/more than 5000 values/.test(message),
+		);
 		assert.deepEqual(
 			rejections?.map(({ extensions }) => extensions),
 			[{ code: 'FLOTILLA_QUERY_TOO_LARGE', effect }],
@@ -191,7 +193,7 @@ test('lists, aliases and links cannot multiply an answer beyond its limit', asyn
 	}
 });
 
-test('links below a mutation see what it has changed, and those of each event are asked anew', async () => {
+test('links below a mutation see what it has changed, and those of each event are resolved again', async () => {
 	await using library = await openLibrary();
 	const rename = (name: string): string =>
 		`${name}: booksRename(id: 1, name: "${name}", rival: 0) { writer { name } }`;
@@ -212,7 +214,7 @@ test('a wrong link does not compile', () => {
 		link('LinkedBook.writer', Authors, 'get', ({ writer }: Book) => ({ id: writer })),
 		// @ts-expect-error: the query has another input.
 		link('LinkedBook.writer', Authors, 'get', ({ author }: Book) => ({ author })),
-		// @ts-expect-error: a stream has no single answer.
+		// @ts-expect-error: a stream has no single result.
 		link('LinkedBook.news', Books, 'news', () => ({})),
 		// @ts-expect-error: a command changes something.
 		link('LinkedBook.writer', Books, 'rename', same),

@@ -42,7 +42,7 @@ const documents: readonly (readonly [string, (count: number) => string, number])
 	['fields', (count) => `{ a { ${many(count - 1, (index) => `b${index}`)} } }`, 1_000],
 ];
 
-test('a document beyond a limit is refused, and one at the limit is not', async () => {
+test('a document beyond a limit is rejected, and one at the limit is not', async () => {
 	for (const [what, document, max] of documents) {
 		const fine = await ask(gateway, document(max));
 		assert.ok(

@@ -27,7 +27,7 @@ interface Size {
 const nothing: Size = { fields: 0, aliases: 0, levels: 0, selections: 0 };
 
 /**
- * Refuses a text that takes long to parse, or nests so deeply that the parser would run out of stack.
+ * Rejects a document that takes long to parse, or nests so deeply that the parser would run out of stack.
  *
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
  * @throws {GraphQLError} The text has a character that no document may have.
@@ -55,7 +55,7 @@ const nesting: ReadonlyMap<TokenKind, number> = new Map([
 ]);
 
 /**
- * Refuses a document that asks for more than its limits allow. Call it before the validation, whose time grows with the
+ * Rejects a document that asks for more than its limits allow. Call it before the validation, whose time grows with the
  * square of the number of fields.
  *
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
@@ -78,7 +78,7 @@ export function rejectLarge({ definitions }: DocumentNode): void {
 }
 
 /**
- * Refuses an operation that makes a large input of a small request, because it uses a variable many times.
+ * Rejects an operation that expands a small request into a large input by using a variable many times.
  *
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
  */
@@ -150,7 +150,7 @@ class Sizes {
 	#ofFragment(name: string): Size {
 		const known = this.#known.get(name);
 		if (known !== undefined) return known;
-		// A fragment that contains itself counts once; the validation refuses it.
+		// A fragment that contains itself counts once; the validation rejects it.
 		this.#known.set(name, nothing);
 		const fragment = this.#fragments.get(name);
 		const inner = fragment === undefined ? nothing : this.of(fragment.selectionSet);

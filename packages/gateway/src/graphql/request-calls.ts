@@ -14,7 +14,7 @@ export class RequestCalls {
 	readonly #valuesMax: number;
 	readonly #pipeline: OperationPipeline;
 	readonly #request: GatewayRequest;
-	/** The answers of queries, by address and input. */
+	/** The results of queries, by address and input. */
 	readonly #responses = new Map<string, Promise<unknown>>();
 	/** The permissions to ask the queries of links. */
 	readonly #admissions = new Map<Operation, Promise<Admission>>();
@@ -39,7 +39,7 @@ export class RequestCalls {
 	linked(operation: Operation, input: unknown): Promise<unknown> {
 		return this.#once(operation, input, async () => {
 			if (++this.#linked > fixedLimits.graphqlLinks) {
-				const message = `The request needs more than ${fixedLimits.graphqlLinks} answers for its links.`;
+				const message = `The request needs more than ${fixedLimits.graphqlLinks} queries for its links.`;
 				throw new FlotillaError('FLOTILLA_QUERY_TOO_LARGE', message);
 			}
 			let admission = this.#admissions.get(operation);
@@ -57,7 +57,7 @@ export class RequestCalls {
 	 * @param name The name of its field in the response. With the key of the request, it makes the key of the command.
 	 */
 	async command(operation: Operation, input: unknown, name: string): Promise<unknown> {
-		// Queries below its answer must see what it has changed.
+		// Queries below its result must see what it has changed.
 		this.#responses.clear();
 		const { idempotencyKey: key } = this.#request;
 		const request = { ...this.#request, idempotencyKey: key && `${key}/${name}` };
@@ -71,7 +71,7 @@ export class RequestCalls {
 		return this.#pipeline.stream(operation, input, admission);
 	}
 
-	/** The calls for the next event of a subscription, which asks everything anew. */
+	/** The calls for the next event of a subscription, which queries everything again. */
 	fresh(): RequestCalls {
 		return new RequestCalls(this.#pipeline, this.#request, this.#valuesMax);
 	}

@@ -17,7 +17,7 @@ const VALUE_LENGTH = 100;
 const CALL_VALUES = 5;
 const ERROR_VALUES = 100;
 
-/** Counts the values of one answer. Lists, aliases and links multiply, so the size of a document does not bound them. */
+/** Counts the values of one response. Lists, aliases and links multiply, so the size of a document does not bound them. */
 export class ResponseSize {
 	readonly #max: number;
 	#values = 0;
@@ -32,12 +32,12 @@ export class ResponseSize {
 		this.#values += CALL_VALUES;
 	}
 
-	/** @throws {GraphQLError} The answer is too large. All further fields get the same error: new ones cost much. */
+	/** @throws {GraphQLError} The response is too large. All further fields get the same error: new ones are expensive. */
 	add(values: number, { fieldNodes, path, operation }: GraphQLResolveInfo): void {
 		this.#values += values;
 		if (this.#values <= this.#max) return;
 		if (this.#rejection !== undefined) throw this.#rejection;
-		const message = `The answer has more than ${this.#max} values, so the rest of it is missing.`;
+		const message = `The response has more than ${this.#max} values, so the rest of it is missing.`;
 		const effect = operation.operation === OperationTypeNode.MUTATION ? 'unknown' : 'none';
 		const cause = new FlotillaError('FLOTILLA_QUERY_TOO_LARGE', message, { effect });
 		this.#rejection = locatedError(cause, fieldNodes, responsePathAsArray(path));

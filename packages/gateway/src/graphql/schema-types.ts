@@ -33,7 +33,7 @@ import { Json, SafeInt } from './scalars.ts';
 export interface TypedValue extends KnownField {
 	/** The schema that contains the definitions. */
 	readonly root: JsonSchema;
-	/** Made of the names around it: `OrdersList` for the answer of `list` of `orders`. */
+	/** Made of the names around it: `OrdersList` for the result of `list` of `orders`. */
 	readonly place: string;
 	/** The version of the contract. */
 	readonly version: number;
@@ -54,7 +54,7 @@ export class SchemaTypes {
 	/** The types by their schemas, which may contain themselves. */
 	readonly #known = new Map<JsonSchema, GraphQLNamedType>();
 
-	/** @param moreFields Called once for each object type of the answers. */
+	/** @param moreFields Called once for each object type of the results. */
 	constructor(moreFields: MoreFields) {
 		this.#moreFields = moreFields;
 		for (const type of [...specifiedScalarTypes, SafeInt, Json]) {
@@ -65,7 +65,7 @@ export class SchemaTypes {
 		}
 	}
 
-	/** The type of an answer or of a part of it. */
+	/** The type of a result or of a part of it. */
 	output(value: TypedValue): GraphQLOutputType {
 		const type = this.#nullableOutput(value);
 		return value.required && !mayBeNull(value) ? new GraphQLNonNull(type) : type;
@@ -240,7 +240,7 @@ function fieldsOf(value: TypedValue): readonly (readonly [string, TypedValue])[]
 	]);
 }
 
-/** Alternatives that a field tells apart, by its value. */
+/** Alternatives that are distinguished by the value of a field. */
 interface Alternatives {
 	readonly field: string;
 	readonly branches: ReadonlyMap<string, unknown>;
@@ -271,7 +271,7 @@ interface Bare {
 	readonly json: JsonSchema;
 }
 
-/** The name and the description of a type. An object without a name of its own has no description: its field has it. */
+/** The name and the description of a type. An anonymous object has no description: its field has it. */
 function typeOf(value: TypedValue): Bare & { readonly name: string } {
 	const { name, json } = bare(value);
 	const description = name === undefined ? undefined : (json.description as string | undefined);
@@ -315,7 +315,7 @@ function isEnumValue(value: unknown): value is string {
 	return typeof value === 'string' && isName(value) && !/^(?:true|false|null)$/.test(value);
 }
 
-/** A text as a part of a name: `OrderItems` for `order-items`. */
+/** Converts a string to a part of a name: `OrderItems` for `order-items`. */
 export function capitalised(text: string): string {
 	return text
 		.split(/[^A-Za-z0-9_]+/)

@@ -81,7 +81,7 @@ test('values have the closest type that GraphQL has, and else JSON', () => {
 	assert.equal(types.get('ThingsGetInnerDeep'), 'a: Int!');
 });
 
-test('alternatives that a field tells apart are a union in answers, and JSON in inputs', () => {
+test('alternatives that a field distinguishes are a union in results, and JSON in inputs', () => {
 	const Card = z.object({ kind: z.literal('card'), number: z.string() });
 	const Cash = z.object({ kind: z.literal('cash') }).meta({ id: 'GraphqlCash' });
 	const Payment = z.object({ by: z.discriminatedUnion('kind', [Card, Cash]) });
@@ -118,7 +118,7 @@ test('two schemas cannot share a name, but two versions of a contract can', () =
 	assert.equal(typesOf([first, second(2)]).get('GraphqlSameV2'), 'now: Int!');
 });
 
-test('a link adds a field, and one that leads nowhere is refused', () => {
+test('a link adds a field, and one that leads nowhere is rejected', () => {
 	const Line = z.object({ sku: z.string() }).meta({ id: 'GraphqlLine' });
 	const Goods = contract('goods', {
 		version: 1,
@@ -157,7 +157,7 @@ test('a deprecated operation says since when and until when', () => {
 	);
 });
 
-test('an argument whose name GraphQL does not allow is refused by name', () => {
+test('an argument whose name GraphQL does not allow is rejected by name', () => {
 	const input = z.object({ 'odd-name': z.string() });
 	const Odd = contract('odd', { version: 1, queries: { get: { input, auth } } });
 	assert.throws(() => typesOf([Odd]), {

@@ -103,7 +103,7 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 	};
 }
 
-/** The type of an answer. It may be `null`, so that the failure of one field leaves the others. */
+/** The type of a result. It may be `null`, so that the failure of one field does not affect the others. */
 function resultKindOf(operation: Operation, types: SchemaTypes): Field['type'] {
 	const { output } = operation;
 	return output === undefined
@@ -111,7 +111,7 @@ function resultKindOf(operation: Operation, types: SchemaTypes): Field['type'] {
 		: types.output(wholeOf(operation, output.json, false));
 }
 
-/** The input or the answer of an operation as a whole. */
+/** The input or the result of an operation as a whole. */
 function wholeOf(operation: Operation, root: TypedValue['root'], required: boolean): TypedValue {
 	const place = capitalised(nameOf(operation));
 	return { schemas: [root], root, required, place, version: operation.version };
@@ -134,7 +134,8 @@ class LinkFields {
 			const [owner, name = ''] = link.field.split('.');
 			if (owner !== type) continue;
 			this.#unused.delete(link);
-			if (name in own) throwInvalidOptions(`the type of the link ${link.field} has this field already`);
+			if (name in own)
+				throwInvalidOptions(`the type of the link ${link.field} has this field already`);
 			const operation = this.#operationOf(link);
 			fields[name] = {
 				description: operation.description,
@@ -151,7 +152,7 @@ class LinkFields {
 	rejectUnused(): void {
 		const [unused] = this.#unused;
 		if (unused === undefined) return;
-		throwInvalidOptions(`the link ${unused.field} names no object type of the answers`);
+		throwInvalidOptions(`the link ${unused.field} names no object type of the results`);
 	}
 
 	#operationOf({ field, contract: { name, version }, query }: Link): Operation {

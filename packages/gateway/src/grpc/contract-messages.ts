@@ -116,7 +116,7 @@ export class ContractMessages {
 	}
 }
 
-/** Tells how an object shows a required field that is absent in its message. */
+/** Returns how an object represents a required field that is absent in its message. */
 function absentOf(shape: Field['shape'], isNullable: boolean): Field['absent'] {
 	if (shape !== 'single') return 'empty';
 	return isNullable ? 'null' : 'nothing';

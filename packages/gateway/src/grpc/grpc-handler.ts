@@ -52,7 +52,7 @@ export class GrpcHandler {
 		return this.#services.methods.has(url) && /^application\/json(?:;|$)/.test(type);
 	}
 
-	/** Answers a request. Never rejects. */
+	/** Responds to a request. Never rejects. */
 	async serve(context: RequestContext): Promise<void> {
 		const { url: path = '', headers } = context.request;
 		const method = this.#services.methods.get(path);
@@ -81,7 +81,7 @@ export class GrpcHandler {
 		const type = isDeclaredError(error) ? method?.errors.get(error.code) : undefined;
 		const data = type && { type: type.type, value: wrapped(type, problem.data) };
 		const { retryAfterMs } = isFlotillaError(error) ? error.details : {};
-		// Clients tell by the status of 501 that a server lacks a method.
+		// Clients recognise a missing method by the status 501.
 		const shown = context.route === '' ? { ...problem, status: 501 } : problem;
 		return statusOf(shown, data, retryAfterMs as number | undefined);
 	}
@@ -139,7 +139,7 @@ export class GrpcHandler {
 		return this.#parts.bodies.receive(request, response, bytesMax);
 	}
 
-	/** Answers health checks and reflection. Returns false when the path is neither. */
+	/** Serves health checks and reflection. Returns false when the path is neither. */
 	async #serveOwn(path: string, context: RequestContext, call: GrpcCall): Promise<boolean> {
 		const isHealth = path === `/${healthService}/Check` || path === `/${healthService}/Watch`;
 		if (!isHealth && !reflectionPaths.includes(path)) return false;

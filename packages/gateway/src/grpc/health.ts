@@ -21,7 +21,7 @@ const statuses = { UNKNOWN: 0, SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } 
 const closing: Health = { ready: false, parts: [] };
 
 /**
- * Tells load balancers whether the gateway serves a service; whether it is ready when they name none.
+ * Reports to load balancers whether the gateway serves a service or, if they name none, whether it is ready.
  *
  * @see https://github.com/grpc/grpc/blob/master/doc/health-checking.md
  */

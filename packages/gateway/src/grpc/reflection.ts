@@ -50,7 +50,7 @@ export const reflectionPaths: readonly string[] = ['v1', 'v1alpha'].map(
 
 const REQUEST_SIZE = { entries: 10, depth: 2 };
 
-/** Tells clients which services there are and how their messages look, so that they need no files. */
+/** Describes the services and their messages to clients, so that they need no files. */
 export class Reflection {
 	readonly #services: readonly string[];
 	readonly #files = new Map<string, DescribedFile>();
@@ -65,7 +65,7 @@ export class Reflection {
 		}
 	}
 
-	/** Answers one message with another. */
+	/** Returns the response to one message. */
 	respond(message: Uint8Array): Uint8Array {
 		const asked = decodeMessage(request, message, REQUEST_SIZE) as Readonly<Record<string, string>>;
 		return encodeMessage(response, {

@@ -10,7 +10,7 @@ export function grpcCallOf(context: RequestContext): GrpcCall {
 	return new GrpcCall(response, { metadata: () => headersOf(context) });
 }
 
-/** Answers as Connect does. */
+/** Responds as Connect does. */
 export function endWithJson(context: RequestContext, body: unknown, httpStatus = 200): void {
 	const headers = [
 		'content-type',

@@ -30,7 +30,7 @@ async function resultKindOf(stream: ClientHttp2Stream): Promise<[number, { code?
 	return [headers[':status'], JSON.parse(text)];
 }
 
-test('a host that differs from that of the request is refused', async () => {
+test('a host that differs from that of the request is rejected', async () => {
 	const session = open();
 	const [status] = await resultKindOf(
 		session.request({ ':path': '/v1/probe/a', ':authority': 'gateway', host: 'other' }),
@@ -39,7 +39,7 @@ test('a host that differs from that of the request is refused', async () => {
 	session.close();
 });
 
-test('a body that arrives too slowly is refused, and others on its connection are served', async () => {
+test('a body that arrives too slowly is rejected, and others on its connection are served', async () => {
 	const session = open();
 	const slow = session.request({
 		':path': '/v1/things',
@@ -101,7 +101,7 @@ for (const [name, attack] of [
 			Buffer.concat(Array.from({ length: to - from }, (_, index) => attack(from + index)));
 		connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 		connection.write(Buffer.concat([settings, frames(0, 20), ping]));
-		// The answer to the ping: nothing before it has ended the connection.
+		// The response to the ping: nothing before it has ended the connection.
 		await connection.until(frame(6, 1, 0, [1, 2, 3, 4, 5, 6, 7, 8]).toString('latin1'));
 		connection.write(frames(20, 3_000));
 		const reason = frame(7, 0, 0, [0, 0, 0, 0, 0, 0, 0, constants.NGHTTP2_ENHANCE_YOUR_CALM]);
@@ -114,13 +114,13 @@ test('a client cannot keep an idle connection by leaving its own side open', asy
 	const socket = createConnection({ ...gateway.gateway.address, allowHalfOpen: true });
 	socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 	socket.resume().write(settings);
-	// Only a write tells that the other side is gone.
+	// Only a write reveals that the other side is gone.
 	const pings = setInterval(() => socket.write(ping), 50);
 	await once(socket, 'error');
 	clearInterval(pings);
 });
 
-test('a request that is cancelled before the gateway sees it gets no answer, not even 100 Continue', async () => {
+test('a request that is cancelled before the gateway sees it gets no response, not even 100 Continue', async () => {
 	using connection = await gateway.connect();
 	const expect = [0, 6, ...Buffer.from('expect'), 12, ...Buffer.from('100-continue')];
 	const headers = frame(1, 4, 1, [0x83, 0x86, 0x84, 1, 1, 0x61, ...expect]);
@@ -130,7 +130,7 @@ test('a request that is cancelled before the gateway sees it gets no answer, not
 	assert.equal((await gateway.fetch('/health/live')).status, 200);
 });
 
-test('a closing gateway answers what is in progress, and leaves no connection', async () => {
+test('a closing gateway completes requests in flight, and leaves no connection', async () => {
 	await using closing = await openTestGateway();
 	const session = open(closing.gateway.url);
 	const held = resultKindOf(session.request({ ':path': '/v1/held/last' }));
@@ -138,7 +138,7 @@ test('a closing gateway answers what is in progress, and leaves no connection', 
 	const left = once(session, 'close');
 	const closed = closing.gateway.close();
 	const [, lastStream] = await once(session, 'goaway');
-	assert.equal(lastStream, 1, 'it promises to answer requests that it will ignore');
+	assert.equal(lastStream, 1, 'it promises to serve requests that it will ignore');
 	closing.handlers.release('last');
 	assert.deepEqual(await held, [200, { name: 'last' }]);
 	await Promise.all([left, closed]);
@@ -146,7 +146,7 @@ test('a closing gateway answers what is in progress, and leaves no connection', 
 
 test('a ping after data is no flood: clients of gRPC measure the bandwidth so', async (t) => {
 	const target = new Server();
-	// The clock stands still, so that the allowance does not grow on a slow machine.
+	// The clock is frozen, so that the allowance does not grow on a slow machine.
 	const clock = Object.assign(nodeHost().clock, { monotonicMs: () => 0 });
 	const sessions = new Http2Sessions(target, clock, resolveGatewayLimits());
 	const server = createServer({ noDelay: true }, (socket) => sessions.accept(socket));
@@ -186,7 +186,9 @@ test('the 101st request at once on a connection is refused', async () => {
 test('an address has a limited number of requests on all its connections together', async () => {
 	await using own = await openTestGateway({ limits: { requestsPerAddress: 2 } });
 	const [first, second] = [open(own.gateway.url), open(own.gateway.url)];
-	const held = ['a', 'b'].map((name) => resultKindOf(first.request({ ':path': `/v1/held/${name}` })));
+	const held = ['a', 'b'].map((name) =>
+		resultKindOf(first.request({ ':path': `/v1/held/${name}` })),
+	);
 	await own.handlers.begun('b');
 	const find = () => resultKindOf(second.request({ ':path': '/v1/probe/a' }));
 	await assert.rejects(find(), /NGHTTP2_REFUSED_STREAM/);

@@ -17,7 +17,7 @@ import { RateLimiter } from 'flotilla/gateway';
 import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 
-/** A connection takes new requests for at most `connectionMs`, or for ever. */
+/** A connection takes new requests for at most `connectionMs`, or forever. */
 type SessionLimits = GatewayLimits & {
 	readonly connectionMs?: number | undefined;
 	readonly addressOf?: ClientAddresses['ofConnection'];
@@ -27,7 +27,7 @@ const PING_FRAME_BYTES = 17;
 
 /**
  * The HTTP/2 connections of a gateway. Their requests become requests of its HTTP/1.1 server, so that both have the
- * same routes, rules and answers.
+ * same routes, rules and responses.
  */
 export class Http2Sessions {
 	readonly #server: Http2Server;
@@ -52,7 +52,7 @@ export class Http2Sessions {
 			maxSessionInvalidFrames: fixedLimits.invalidFrames,
 			maxSessionRejectedStreams: fixedLimits.invalidFrames,
 		});
-		// A client that breaks the protocol loses its connection, which is all it can be told.
+		// A client that breaks the protocol loses its connection; there is no other way to notify it.
 		this.#server.on('sessionError', () => {});
 		for (const event of ['request', 'checkContinue', 'checkExpectation']) {
 			this.#server.on(event, (request: Http2ServerRequest, response: Http2ServerResponse) => {
@@ -79,7 +79,7 @@ export class Http2Sessions {
 		}
 	}
 
-	/** Refuses further requests, and closes each connection after its last response. */
+	/** Rejects further requests, and closes each connection after its last response. */
 	close(): void {
 		for (const session of this.#open.keys()) session.close();
 	}
@@ -88,7 +88,7 @@ export class Http2Sessions {
 		this.#open.set(session, this.#limits.addressOf?.(socket));
 		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => {
 			session.close();
-			// node:http2 would wait for ever until the client closes its side too.
+			// node:http2 would wait indefinitely for the client to close its side too.
 			const timer = this.#clock.setTimer(fixedLimits.rejectedBodyMs, () => socket.destroy());
 			socket.once('close', () => timer.cancel());
 		});
@@ -121,8 +121,8 @@ export class Http2Sessions {
 	}
 
 	/**
-	 * Ends an old connection, if possible together with an answer. The gRPC client in C reads GOAWAY late unless it
-	 * waits for one, and repeats a refused call only once. The jitter keeps its connections from ending together.
+	 * Ends an old connection, if possible together with a response. The gRPC client in C reads GOAWAY late unless it
+	 * waits for one, and retries a rejected call only once. The jitter keeps its connections from ending together.
 	 */
 	#limitAge(session: ServerHttp2Session): void {
 		const { connectionMs } = this.#limits;
@@ -135,7 +135,7 @@ export class Http2Sessions {
 		session.once('close', () => timer.cancel());
 	}
 
-	/** Refuses a request whose address has its share: each response that a client does not read stays in memory. */
+	/** Rejects a request whose address has used up its share: each response that a client does not read stays in memory. */
 	#admit({ stream }: Http2ServerRequest): boolean {
 		// Cancelled in the same packet. Writing to it would throw.
 		if (stream.closed || stream.destroyed) return false;
@@ -161,7 +161,7 @@ export class Http2Sessions {
 		});
 		request.on('end', () => timer.cancel());
 		response.on('close', () => timer.cancel());
-		// Drop the rest of a refused body for a while: closing at once could overtake the response.
+		// Drop the rest of a rejected body for a while: closing at once could overtake the response.
 		stream.on('finish', () => {
 			if (request.complete) return;
 			request.resume();

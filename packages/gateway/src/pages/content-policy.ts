@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 /**
- * The Content-Security-Policy of an HTML page: it may load only files of its own origin, run only inline
+ * The Content-Security-Policy of an HTML page: it may load only files from the same origin, run only inline
  * code that the file itself contains (named by its hash), and not be framed.
  *
  * @see https://www.w3.org/TR/CSP3/

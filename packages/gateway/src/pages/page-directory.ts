@@ -10,7 +10,7 @@ export interface Pages {
 	/** The path below which they are served: `/` or `/docs`. */
 	readonly at: string;
 	/**
-	 * The folder with the files, as a path or a `file:` URL. It is read once, when the gateway starts: at most
+	 * The directory with the files, as a path or a `file:` URL. It is read once, when the gateway starts: at most
 	 * 2,000 files and 64 MiB. Symbolic links and names that begin with a dot are ignored.
 	 */
 	readonly directory: string | URL;
@@ -32,7 +32,7 @@ export interface LoadedPages {
 /**
  * Reads pages into memory.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `at` is not a path, the folder or the fallback is missing,
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `at` is not a path, the directory or the fallback is missing,
  *   a name cannot be part of a path, or a limit is exceeded.
  */
 export async function loadPages({ at, directory, fallback }: Pages): Promise<LoadedPages> {
@@ -45,11 +45,13 @@ export async function loadPages({ at, directory, fallback }: Pages): Promise<Loa
 	let sizeBytes = 0;
 	for (const path of await list(root, at)) {
 		if (files.length === fixedLimits.pageFiles) {
-			throwInvalidOptions(`the folder ${root} has more than ${fixedLimits.pageFiles} files`);
+			throwInvalidOptions(`the directory ${root} has more than ${fixedLimits.pageFiles} files`);
 		}
 		sizeBytes += (await stat(join(root, path))).size;
 		if (sizeBytes > fixedLimits.pageBytes) {
-			throwInvalidOptions(`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`);
+			throwInvalidOptions(
+				`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`,
+			);
 		}
 		const body = await readFile(join(root, path));
 		files.push(new PageFile(path, path === fallback ? withAbsoluteReferences(body, prefix) : body));
@@ -67,8 +69,8 @@ async function list(root: string, at: string): Promise<string[]> {
 		const { code } = cause as { code?: string };
 		const reason =
 			code === 'ENOENT'
-				? `the folder ${root} does not exist; run the build that creates it (in the platform's own repository: npm run pages)`
-				: `the folder ${root} cannot be read (${code})`;
+				? `the directory ${root} does not exist; run the build that creates it (in the platform's own repository: npm run pages)`
+				: `the directory ${root} cannot be read (${code})`;
 		return throwInvalidOptions(`the pages at ${at} are missing: ${reason}`, cause);
 	});
 	const paths = entries
@@ -77,10 +79,12 @@ async function list(root: string, at: string): Promise<string[]> {
 		.filter((path) => !/(?:^|\/)\./.test(path))
 		.sort();
 	if (paths.length === 0)
-		throwInvalidOptions(`the pages at ${at} are missing: the folder ${root} is empty`);
+		throwInvalidOptions(`the pages at ${at} are missing: the directory ${root} is empty`);
 	const odd = paths.find((path) => !/^[\w.~/-]+$/.test(path));
 	if (odd !== undefined) {
-		throwInvalidOptions(`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`);
+		throwInvalidOptions(
+			`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`,
+		);
 	}
 	return paths;
 }

@@ -29,7 +29,7 @@ const BEST_BROTLI_BYTES = 262_144;
 
 /** A file of a page, kept in memory with its compressed forms. */
 export class PageFile {
-	/** The path relative to its folder, with forward slashes. */
+	/** The path relative to its directory, with forward slashes. */
 	readonly path: string;
 	readonly isHtml: boolean;
 	readonly #body: Buffer;

@@ -2,10 +2,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { throwInvalidOptions } from '../rejections.ts';
 import { contextOf, type RequestContext } from '../request-context.ts';
 import type { AllowedMethods } from '../routes.ts';
-import type { PageFile } from './page-file.ts';
 import type { LoadedPages } from './page-directory.ts';
+import type { PageFile } from './page-file.ts';
 
-/** The content of a path: a file, or a redirect into a folder. */
+/** The content of a path: a file, or a redirect into a directory. */
 type Place = Served | { readonly directory: string; readonly route: string };
 
 /** A file and its route for metrics, which all files share because there may be many. */
@@ -63,7 +63,7 @@ export class PageRoutes {
 	fallbackFor({ request }: RequestContext): Served | undefined {
 		const { method, url = '', headers } = request;
 		if (method !== 'GET' && method !== 'HEAD') return undefined;
-		// A client that accepts anything is a program, and needs the 404.
+		// A client that accepts anything is not a browser, and needs the 404.
 		if (!/(?:^|[,\s])text\/html\b/i.test(headers.accept ?? '')) return undefined;
 		const path = url.split('?', 1)[0] ?? '';
 		if (isOfTheInterface(path)) return undefined;
@@ -81,7 +81,7 @@ export class PageRoutes {
 
 const routeBelow = (at: string): string => `${at}*`;
 
-/** Whether the path belongs to the API, where programs need a 404 instead of a page: `/v1/orders`. */
+/** Whether the path belongs to the API, whose clients need a 404 instead of a page: `/v1/orders`. */
 function isOfTheInterface(path: string): boolean {
 	return /^\/(?:v\d+|health|metrics|openapi\.json)(?:\/|$)/.test(path);
 }

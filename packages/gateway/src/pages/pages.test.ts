@@ -89,7 +89,7 @@ test('files are served with their media type', async () => {
 	}
 });
 
-test('a file named by its hash is cached for ever, any other is revalidated', async () => {
+test('a file named by its hash is cached forever, any other is revalidated', async () => {
 	for (const [path, kept] of [
 		['/assets/index-DkS3aQz0.js', true],
 		['/assets/index-BcdEf_1-.css', true],
@@ -135,7 +135,7 @@ test('text is compressed as the client likes it, and small files are not', async
 	assert.equal((await ask(path)).body.toString(), SCRIPT);
 });
 
-test('HEAD answers as GET does, without the body', async () => {
+test('HEAD responds as GET does, without the body', async () => {
 	for (const encoding of ['br', 'identity']) {
 		const headers = { 'accept-encoding': encoding };
 		const head = await ask('/assets/index-DkS3aQz0.js', headers, 'HEAD');
@@ -147,7 +147,7 @@ test('HEAD answers as GET does, without the body', async () => {
 	}
 });
 
-test('other methods are refused with those that there are', async () => {
+test('other methods are rejected with the list of supported ones', async () => {
 	for (const path of ['/', '/icon.svg', '/help']) {
 		for (const method of ['POST', 'PUT', 'DELETE']) {
 			const { status, headers, body } = await ask(path, browser, method);
@@ -160,7 +160,7 @@ test('other methods are refused with those that there are', async () => {
 	}
 });
 
-test('a folder without its slash leads to where relative addresses are right', async () => {
+test('a directory without its slash redirects, so that relative addresses resolve', async () => {
 	for (const [path, location] of [
 		['/help', 'help/'],
 		['/guide?a=b', 'guide/?a=b'],
@@ -194,7 +194,7 @@ test('a document may run and load what is its own, and nothing else', async () =
 	assert.equal((await ask('/icon.svg')).headers['content-security-policy'], undefined);
 });
 
-test('no path leads out of the folder, and hidden files and links are not served', async () => {
+test('no path leads out of the directory, and hidden files and links are not served', async () => {
 	for (const path of [
 		'/.secret',
 		'/.git/config',
@@ -218,7 +218,7 @@ test('no path leads out of the folder, and hidden files and links are not served
 	}
 });
 
-test('for an unknown path, a browser gets the fallback and a program a problem', async () => {
+test('for an unknown path, a browser gets the fallback and an API client a problem', async () => {
 	const found = await ask('/orders/17?tab=lines', browser);
 	assert.equal(found.status, 200);
 	assert.equal(found.headers['content-type'], 'text/html; charset=utf-8');
@@ -292,7 +292,7 @@ test('pages that cannot be served keep the gateway from starting, and say what t
 	const attempts: readonly [GatewayOptions['pages'], RegExp][] = [
 		[
 			[{ at, directory: '/nowhere/dist' }],
-			/folder \/nowhere\/dist does not exist; .* npm run pages/,
+			/directory \/nowhere\/dist does not exist; .* npm run pages/,
 		],
 		[[{ at, directory: empty.path }], /is empty/],
 		[[{ at, directory: odd.path }], /'what is this\.txt'/],

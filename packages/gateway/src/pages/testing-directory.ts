@@ -6,8 +6,10 @@ export interface TestDirectory extends AsyncDisposable {
 	readonly path: string;
 }
 
-/** Creates a temporary folder with these files. */
-export async function testDirectory(files: Readonly<Record<string, string>>): Promise<TestDirectory> {
+/** Creates a temporary directory with these files. */
+export async function testDirectory(
+	files: Readonly<Record<string, string>>,
+): Promise<TestDirectory> {
 	const path = await mkdtemp(join(tmpdir(), 'pages-'));
 	for (const [name, text] of Object.entries(files)) {
 		await mkdir(dirname(join(path, name)), { recursive: true });

@@ -95,7 +95,7 @@ test('an account that is no text is invalid input', async () => {
 	assert.equal((await enter(server, { toString: 1 }, 'guess')).status, 422);
 });
 
-test('strangers at one address are refused, and others are not', async () => {
+test('strangers at one address are rejected, and others are not', async () => {
 	await using server = await openTestGateway({ limits, trustedProxies });
 	assert.equal((await enter(server, 'ada', 'right')).status, 204);
 	const strangers = Array.from({ length: 100 }, (_, index) => enter(server, `${index}`, 'guess'));
@@ -134,7 +134,7 @@ test('strangers take turns, and those who have signed in before need not wait', 
 	await Promise.all(many);
 });
 
-test('an address with many accounts of its own does not keep others from signing in', async () => {
+test('an address that owns many accounts does not keep others from signing in', async () => {
 	const attempts = new Attempts(
 		nodeHost().clock,
 		resolveGatewayLimits({ attemptsPerAddress: 1_000 }),
@@ -164,7 +164,7 @@ test('an address with many accounts of its own does not keep others from signing
 	assert.equal(rejected.length, accounts.length - 8 - 128);
 });
 
-test('the log tells the address and a digest of the account', async () => {
+test('the log contains the address and a digest of the account', async () => {
 	await using server = await openTestGateway({ limits, trustedProxies });
 	for (let guess = 1; guess <= 4; guess++) await enter(server, 'ada@example.com', 'guess');
 	const lines = server.logs.filter(({ fields }) => fields.http_route === '/v1/enter');

@@ -21,7 +21,7 @@ export interface Attempt {
  * Limits attempts to sign in and the like, by address and by account, before they cost anything. Otherwise
  * passwords could be guessed without end, and strangers would keep the hashing of passwords busy.
  *
- * A client that has succeeded is known: its address and account together have a rate of their own, and it
+ * A client that has succeeded is known: its address and account together have their own rate, and it
  * need not wait for strangers. So strangers can lock out neither the owner of an account nor others behind the
  * same address. Both kinds take turns, address by address: one address may have registered many accounts.
  */

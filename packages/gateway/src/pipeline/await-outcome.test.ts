@@ -26,7 +26,7 @@ async function start(id: string, headers: Record<string, string> = {}): Promise<
 	return { response, job: (await response.json()) as Started['job'] };
 }
 
-test('without a wait, a command returns its first answer immediately', async () => {
+test('without a wait, a command returns its first result immediately', async () => {
 	const { response, job } = await start('at-once');
 	assert.equal(response.status, 201);
 	assert.deepEqual(job, { id: 'at-once', status: 'pending', steps: 0 });
@@ -45,7 +45,7 @@ test('a client that waits gets the outcome as soon as it is known', async () => 
 	assert.equal(response.status, 201);
 });
 
-test('a client that waits in vain gets the newest answer', async () => {
+test('a client whose wait times out gets the newest result', async () => {
 	const started = start('slow', { prefer: 'wait=1' });
 	await jobExists('slow');
 	await gateway.advance('slow', false);
@@ -81,7 +81,7 @@ test('a repeated idempotency key gets the current state, and runs nothing again'
 	assert.deepEqual(gateway.handlers.ran, ['start']);
 });
 
-test('the same idempotency key with another input is refused', async () => {
+test('the same idempotency key with another input is rejected', async () => {
 	const key = { 'idempotency-key': 'once-2' };
 	await start('first', key);
 	const { response, job } = await start('second', key);

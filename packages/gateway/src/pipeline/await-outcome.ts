@@ -7,7 +7,7 @@ import { withTimeout } from '../with-timeout.ts';
 /** How the gateway waits for the outcome of a command, from its contract. */
 export interface OutcomeWait {
 	readonly condition: NonNullable<HttpOperation['awaitOutcome']>;
-	/** The streaming query that returns newer answers. */
+	/** The streaming query that returns newer results. */
 	readonly watch: Operation;
 }
 
@@ -27,10 +27,10 @@ export function outcomeWaitsOf(
 }
 
 /**
- * Follows the answer of a command until it is final, for at most `waitMs`. Returns the newest answer.
+ * Follows the result of a command until it is final, for at most `waitMs`. Returns the newest result.
  *
- * Reads the current state once even if `waitMs` is 0: the answer may come from an idempotency record,
- * and the state may have changed since. If the streaming query fails, the last known answer counts.
+ * Reads the current state once even if `waitMs` is 0: the result may come from an idempotency record,
+ * and the state may have changed since. If the streaming query fails, returns the last known result.
  *
  * @param waitMs 0 to 30_000.
  */
@@ -73,7 +73,7 @@ function isPending(response: unknown, pattern: OutcomeWait['condition']['while']
 	);
 }
 
-/** The fields of the answer that the streaming query has as input. */
+/** The fields of the result that the streaming query takes as input. */
 function inputOf(watch: Operation, response: unknown): unknown {
 	if (watch.input === undefined) return undefined;
 	const given = response as Record<string, unknown>;

@@ -71,7 +71,7 @@ export class OpenStreams {
 		};
 	}
 
-	/** Ends all streams and refuses new ones. */
+	/** Ends all streams and rejects new ones. */
 	end(): void {
 		this.#ending = true;
 		for (const stream of this.#open) stream.fail(closing());
@@ -135,7 +135,7 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 	async #next(): Promise<IteratorResult<unknown>> {
 		try {
 			const next = await this.#reader.next();
-			// A stream that was closed meanwhile has ended for its reader too.
+			// A stream that was closed in the meantime has ended for its reader too.
 			if (this.#failure !== undefined) throw this.#failure;
 			if (next.done) this.#close();
 			return next;
@@ -158,7 +158,7 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 			this.fail(expired());
 			return;
 		}
-		// The wall clock may jump meanwhile.
+		// The wall clock may jump in the meantime.
 		const waitMs = Math.min(validMs, fixedLimits.expiryCheckMs);
 		this.#expiry = this.#clock.setTimer(waitMs, async () => {
 			this.#watchExpiry();

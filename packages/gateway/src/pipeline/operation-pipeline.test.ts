@@ -68,7 +68,7 @@ test('a client can shorten the time of an operation, but not extend it', async (
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };
 for (const [change, find, ends] of [
 	['stays', async () => till, false],
-	['cannot be verified', () => Promise.reject(new Error('away')), false],
+	['cannot be verified', () => Promise.reject(new Error('unavailable')), false],
 	['is withdrawn', async () => undefined, true],
 	['loses a scope', async () => ({ ...till, scopes: [] }), true],
 	['moves to another tenant', async () => ({ ...till, tenant: 'acme' }), true],

@@ -19,11 +19,11 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 	readonly address: string;
 	/** The span of the gateway. */
 	readonly trace: TraceContext;
-	/** The key of a command whose answer is recorded; ignored for other operations. */
+	/** The key of a command whose result is recorded; ignored for other operations. */
 	readonly idempotencyKey?: string | undefined;
-	/** The time that the client allows, more than 0; that of the contract when absent or longer. */
+	/** The time that the client allows, more than 0. The timeout of the contract is the default and the maximum. */
 	readonly timeoutMs?: number | undefined;
-	/** How long to wait for the outcome of a command, 0 to 30_000; as its contract says when absent. */
+	/** How long to wait for the outcome of a command, 0 to 30_000. Default: as its contract says. */
 	readonly waitMs?: number | undefined;
 	/** Aborts when the client has left. */
 	readonly signal: AbortSignal;
@@ -35,7 +35,7 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 export interface RequestRecord extends RateRecord {
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined;
-	/** Whether the answer, or the declared error, was recorded for an earlier try. */
+	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface Admission {
 	readonly principal: Principal | undefined;
 	/** When the credentials of the caller expire, in milliseconds since 1970. */
 	readonly expiresAtMs: number;
-	/** Whether they have expired, so that the caller may only get the answer of an earlier try. */
+	/** Whether they have expired, so that the caller may only get the result of an earlier attempt. */
 	readonly hasExpired: boolean;
 }
 
@@ -58,7 +58,7 @@ interface PipelineParts {
 }
 
 /**
- * The way of every call from outside, whatever its protocol: REST, GraphQL and gRPC only translate. Call `admit`
+ * The path of every call from outside, whatever its protocol: REST, GraphQL and gRPC only translate. Call `admit`
  * before a body is read, then `invoke` or `stream`.
  */
 export class OperationPipeline {
@@ -93,14 +93,14 @@ export class OperationPipeline {
 	async admit(operation: Reachable, request: GatewayRequest): Promise<Admission> {
 		const { address, auth } = operation;
 		if (auth === undefined) throw new TypeError(`${address} is internal, because it has no auth.`);
-		// A request keeps its rules when they are replaced meanwhile.
+		// A request keeps its rules even if they are replaced while it runs.
 		const rates = this.#rates;
 		const verify = this.#verify;
 		await rates.countAddress(operation, request);
 		const sender = await request.credentials.sender(verify);
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
-		// Only a command with a key can have been answered before its token expired.
+		// Only a command with a key can have a result from before its token expired.
 		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
@@ -119,7 +119,7 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Calls an operation. Returns its answer in wire form, after waiting for its outcome if it has one.
+	 * Calls an operation. Returns its result in wire form, after waiting for its outcome if it has one.
 	 *
 	 * @throws {FlotillaError} What `Fleet.invoke` throws, declared errors too; `FLOTILLA_RATE_LIMITED` and
 	 *   `FLOTILLA_OVERLOADED`: there were too many attempts to sign in.
@@ -195,7 +195,7 @@ export class OperationPipeline {
 		return { principal, address, expiresAtMs, isWithdrawn };
 	}
 
-	/** Ends all streams and refuses new ones. */
+	/** Ends all streams and rejects new ones. */
 	endStreams(): void {
 		this.#streams.end();
 	}
@@ -206,12 +206,12 @@ export function reachableOperations({ operations }: Contract): readonly Operatio
 	return [...operations.values()].filter(({ auth }) => auth !== undefined);
 }
 
-/** Whether the answers of an operation are recorded under idempotency keys. */
+/** Whether the results of an operation are recorded under idempotency keys. */
 export function recordsResults({ kind, idempotent }: Reachable): boolean {
 	return kind === 'command' && !idempotent;
 }
 
-/** The account as the handler gets it. A schema may trim or normalise it, and each spelling would have guesses of its own. */
+/** The account as the handler gets it. A schema may trim or normalise it, and each spelling would get its own guesses. */
 async function accountIn(input: unknown, operation: Operation, field: string): Promise<unknown> {
 	const fieldOf = (value: unknown) =>
 		(value as Readonly<Record<string, unknown>> | undefined)?.[field];

@@ -12,7 +12,7 @@ function echo(): Promise<Upstream> {
 	return Upstream.open(async (request, response) => response.end(await text(request)));
 }
 
-/** A service that has stopped, so that its port refuses connections. */
+/** A service that has stopped, so that connections to its port fail. */
 async function stopped(): Promise<Upstream> {
 	const upstream = await echo();
 	await upstream[Symbol.asyncDispose]();

@@ -3,7 +3,7 @@ import { forwardableHeaders, type HeaderFields } from '@flotilla/http';
 import type { Principal } from 'flotilla';
 import type { ForwardedFrom } from '../client-address.ts';
 
-/** The facts about a request that the gateway tells the foreign service. */
+/** The facts about a request that the gateway sends to the external service. */
 export interface ForwardedClient {
 	readonly from: ForwardedFrom;
 	/** The names of the cookies of operations, such as that of a refresh token. */
@@ -14,7 +14,7 @@ export interface ForwardedClient {
 }
 
 /**
- * The headers of a request for a foreign service: those of the client, without those that only the gateway may set.
+ * The headers of a request to an external service: those of the client, without those that only the gateway may set.
  *
  * @param changes The headers that the route adds and drops.
  */
@@ -53,7 +53,7 @@ export function requestHeaders(
 	return headers;
 }
 
-/** Leaves out the cookies of operations, which a foreign service may neither read nor set. */
+/** Leaves out the cookies of operations, which an external service may neither read nor set. */
 export function otherCookies(cookies: readonly string[], own: ReadonlySet<string>): string[] {
 	return cookies.filter((cookie) => !own.has(cookie.split('=', 1)[0]?.trim() ?? ''));
 }

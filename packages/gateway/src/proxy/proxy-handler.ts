@@ -23,7 +23,7 @@ interface ProxyParts extends HandlerParts {
 	readonly forwarder: Forwarder;
 }
 
-/** Passes the requests of one route on to a foreign service. */
+/** Forwards the requests of one route to an external service. */
 export class ProxyHandler {
 	readonly #route: ProxyRoute;
 	readonly #parts: ProxyParts;

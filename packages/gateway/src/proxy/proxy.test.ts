@@ -349,7 +349,7 @@ test('a mirror gets copies, and callers do not notice how it fares', async () =>
 	assert.equal((await gateway.fetch('/m/c')).status, 200);
 });
 
-test('at most 100 copies are under way', async () => {
+test('at most 100 copies are in flight', async () => {
 	await using main = await Upstream.open((_request, response) => response.end());
 	const full = Promise.withResolvers<void>();
 	await using mirror = await Upstream.open(() => {
@@ -379,7 +379,7 @@ test('other routes and operations come before a proxy for everything', async () 
 	assert.equal(options.headers.get('allow'), 'DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT');
 });
 
-test('a route that cannot work is refused at the start', async () => {
+test('a route that cannot work is rejected at startup', async () => {
 	const to = 'http://127.0.0.1:1';
 	for (const make of [
 		() => proxy('/erp', { to, auth: 'public' }),
@@ -438,9 +438,9 @@ test('a redirect to a path of the service never becomes one to another host', as
 });
 
 test('requests that wait for a connection are bounded, and those that got none do not count', async () => {
-	await using stuck = await Upstream.open(() => {});
+	await using stalled = await Upstream.open(() => {});
 	await using gateway = await openTestGateway({
-		routes: [proxy('/*', { to: stuck.origin, auth: 'public', timeoutMs: 600_000 })],
+		routes: [proxy('/*', { to: stalled.origin, auth: 'public', timeoutMs: 600_000 })],
 		limits: { requestsPerAddress: 10_000 },
 	});
 	const { proxyConnections, proxyWaiting } = fixedLimits;
@@ -451,15 +451,15 @@ test('requests that wait for a connection are bounded, and those that got none d
 			const response = once(session.request({ ':path': '/a' }).resume(), 'response');
 			statuses.push(response.then(([headers]) => headers[':status']));
 		}
-		// Its answer tells that the others have arrived.
+		// Its response shows that the others have arrived.
 		await once(session.request({ ':path': '/v1/probe/a' }).resume(), 'response');
 		session.close();
 	};
 	while (statuses.length < proxyConnections) await send(64);
-	while (stuck.requests.length < proxyConnections) await once(stuck.server, 'request');
+	while (stalled.requests.length < proxyConnections) await once(stalled.server, 'request');
 	while (statuses.length < proxyConnections + proxyWaiting) await send(80);
 	assert.equal((await gateway.fetch('/a')).status, 503);
-	await stuck[Symbol.asyncDispose]();
+	await stalled[Symbol.asyncDispose]();
 	assert.deepEqual(new Set(await Promise.all(statuses)), new Set([502]));
 	assert.equal((await gateway.fetch('/a')).status, 502);
 });

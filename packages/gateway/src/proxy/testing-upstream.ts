@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A foreign service on a free port, and the requests that it got. */
+/** An external service on a free port, and the requests that it received. */
 export class Upstream implements AsyncDisposable {
 	readonly origin: string;
 	readonly requests: IncomingMessage[] = [];

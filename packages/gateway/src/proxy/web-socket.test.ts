@@ -27,7 +27,7 @@ async function openChat(options: GatewayOptions = {}) {
 	const sockets: Duplex[] = [];
 	service.server.on('upgrade', ({ url, headers }, socket) => {
 		sockets.push(socket.on('error', () => {}));
-		if (url === '/chat/refusing')
+		if (url === '/chat/rejecting')
 			return void socket.resume().end('HTTP/1.1 426 No\r\nContent-Length: 0\r\n\r\n');
 		const key = url === '/chat/pretending' ? '' : headers['sec-websocket-key'];
 		const proof = hash('sha1', `${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`, 'base64');
@@ -62,7 +62,7 @@ test('a WebSocket client reaches the service, and a closing gateway does not wai
 	assert.ok(chat.logs.some(({ fields }) => fields?.http_response_status_code === 101));
 });
 
-test('a WebSocket passes over targets that refuse connections', async () => {
+test('a WebSocket skips targets that do not accept connections', async () => {
 	await using chat = await openChat();
 	const to = { 'http://127.0.0.1:1': 9, 'http://127.0.0.1:2': 9, [chat.service.origin]: 1 };
 	await chat.gateway.reconfigure({
@@ -98,7 +98,7 @@ test('pages of other origins open no WebSocket, unless cors names them', async (
 test('no tunnel opens without a complete handshake, so no request gets past the gateway', async () => {
 	await using chat = await openChat();
 	for (const [path, wanted] of [
-		['/chat/refusing', 426],
+		['/chat/rejecting', 426],
 		['/chat/pretending', 502],
 		['/plain/a', 200],
 	] as const) {

@@ -28,7 +28,7 @@ test('exactly as many requests of an address are served as its rate allows', asy
 	assert.equal(gateway.handlers.ran.length, 48);
 });
 
-test('a refused request took no effect, and learns when to come again', async () => {
+test('a rejected request has no effect, and its response says when to retry', async () => {
 	const rates: RequestRate[] = [{ by: 'address', requests: 2, perSeconds: 60 }];
 	await using gateway = await openTestGateway({ rates });
 	const first = await gateway.fetch('/v1/probe/a');
@@ -50,7 +50,7 @@ test('a refused request took no effect, and learns when to come again', async ()
 	assert.ok(!gateway.logs.some(({ level }) => level === 'warn'));
 });
 
-test('principals have counts of their own, and each request has only one', async () => {
+test('principals have separate counts, and each request has only one', async () => {
 	const rates: RequestRate[] = [
 		{ by: 'address', requests: 8, perSeconds: 3_600 },
 		{ by: 'principal', requests: 3, perSeconds: 3_600 },
@@ -77,7 +77,7 @@ test('an operation may have a rate for all callers together', async () => {
 	assert.deepEqual(await statuses(gateway, 9), { 200: 9 });
 });
 
-test('a rate that cannot be meant is refused at the start', async () => {
+test('a nonsensical rate is rejected at startup', async () => {
 	for (const wrong of [
 		{ by: 'address', requests: 0, perSeconds: 60 },
 		{ by: 'address', requests: 1.5, perSeconds: 60 },

@@ -102,7 +102,7 @@ function clientOf(
 }
 
 /**
- * The headers that tell a client its rates.
+ * The headers that report its rates to a client.
  *
  * @see https://datatracker.ietf.org/doc/draft-ietf-httpapi-ratelimit-headers/12/
  */

@@ -6,7 +6,7 @@ import { throwInvalidOptions } from '../rejections.ts';
 /** How often operations may be called, by whatever protocol. */
 export interface RequestRate {
 	/**
-	 * Each address, each principal, each API key or each operation has a count of its own. Guests have no
+	 * Each address, each principal, each API key or each operation is counted separately. Guests have no
 	 * principal and no key: only the other two limit them.
 	 */
 	readonly by: 'address' | 'principal' | 'apiKey' | 'operation';
@@ -14,7 +14,7 @@ export interface RequestRate {
 	readonly requests: number;
 	/** The length of the period, 1 to 86_400. */
 	readonly perSeconds: number;
-	/** The operations and routes that count, such as `products.search` and `/erp/*`; all when absent. */
+	/** The operations and routes that count, such as `products.search` and `/erp/*`. Default: all. */
 	readonly operations?: readonly string[];
 }
 
@@ -68,7 +68,8 @@ function operationsNamed(
 	all: ReadonlyMap<string, readonly Reachable[]>,
 ): readonly Reachable[] {
 	return (
-		all.get(wanted) ?? throwInvalidOptions(`a rate names the operation '${wanted}', which does not exist`)
+		all.get(wanted) ??
+		throwInvalidOptions(`a rate names the operation '${wanted}', which does not exist`)
 	);
 }
 

@@ -9,7 +9,7 @@ import { PostgresRates } from './postgres-rates.ts';
 import { LocalRateCounter, type RateCounter, type RateUse } from './rate-counter.ts';
 import type { CountedRate } from './request-rate.ts';
 
-/** Requests of one client that wait for the same answer. */
+/** Requests of one client that wait for the same response from the server. */
 interface Waiting {
 	readonly rate: CountedRate;
 	readonly client: string;
@@ -19,7 +19,7 @@ interface Waiting {
 /**
  * Counts on a server, together with all gateways that use it. Requests that come during a round trip share the next one.
  *
- * While the server is away, this gateway counts alone, with the full rates. No request is refused because of it.
+ * While the server is unavailable, this gateway counts alone, with the full rates. No request is rejected because of it.
  */
 export class SharedRateCounter implements RateCounter {
 	readonly #fleet: Fleet;
@@ -33,7 +33,7 @@ export class SharedRateCounter implements RateCounter {
 	#waiting = new Map<string, Waiting>();
 	#isCounting = false;
 
-	/** Resolves when the server counts, when it is away, or after `rateStoreStartMs`. */
+	/** Resolves when the server counts, when it is unavailable, or after `rateStoreStartMs`. */
 	static async open(store: RateStore | Databases, fleet: Fleet): Promise<SharedRateCounter> {
 		const shared = 'openRates' in store ? store.openRates() : new PostgresRates(store);
 		const counter = new SharedRateCounter(shared, fleet);
@@ -86,7 +86,7 @@ export class SharedRateCounter implements RateCounter {
 			const batch = this.#waiting;
 			this.#waiting = new Map();
 			try {
-				if (this.#isUnavailable) throw new Error('the server is away');
+				if (this.#isUnavailable) throw new Error('the server is unavailable');
 				const claims = [...batch].map(([key, { rate, settle }]) => ({
 					key,
 					wanted: settle.length,
@@ -98,7 +98,7 @@ export class SharedRateCounter implements RateCounter {
 					fixedLimits.rateStoreMs,
 					this.#shared.take(claims),
 				);
-				if (grants === undefined) throw new Error('the server did not answer in time');
+				if (grants === undefined) throw new Error('the server did not respond in time');
 				for (const grant of grants) settle(batch.get(grant.key) as Waiting, grant);
 			} catch (error) {
 				this.#leave(error);
@@ -120,13 +120,17 @@ export class SharedRateCounter implements RateCounter {
 		this.#isUnavailable = true;
 		this.#maintenance.wakeIn(fixedLimits.rateStoreMs);
 		if (this.#isClosed || this.#warnings.take('', this.#clock.monotonicMs()) > 0) return;
-		this.#fleet.telemetry.log('warn', 'the rate store is away, so this gateway counts alone', {
-			error: error instanceof Error ? error.message : String(error),
-		});
+		this.#fleet.telemetry.log(
+			'warn',
+			'the rate store is unavailable, so this gateway counts alone',
+			{
+				error: error instanceof Error ? error.message : String(error),
+			},
+		);
 	}
 }
 
-/** Gives the answer of the server to the requests that wait for it: the first ones got what it granted. */
+/** Passes the response of the server to the requests that wait for it: the first ones get what it granted. */
 function settle({ rate, settle }: Waiting, { granted, usedUs }: RateGrant): void {
 	const usedMs = usedUs / 1_000;
 	const intervalMs = intervalUs(rate) / 1_000;

@@ -14,7 +14,7 @@ import { namesTag } from './entity-tag.ts';
 const LEVEL = 4;
 
 interface Version {
-	/** The entity tag of a resource with a version; a digest of the body when absent. */
+	/** The entity tag of a resource with a version. Default: a digest of the body. */
 	readonly tag: string | undefined;
 	/** Whether a client with this version may have another body. */
 	readonly mayDiffer: boolean;
@@ -58,7 +58,7 @@ export class JsonResponses {
 	}
 }
 
-/** Chooses the coding of a body, and tells caches if it depends on the request. */
+/** Chooses the coding of a body, and signals to caches whether it depends on the request. */
 function negotiateCoding(reply: FastifyReply, json: string): ContentCoding | undefined {
 	if (json.length < SMALLEST_COMPRESSED_BYTES) return undefined;
 	const vary = reply.getHeader('vary');

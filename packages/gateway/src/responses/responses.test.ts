@@ -45,7 +45,7 @@ async function openNotes(options: GatewayOptions = {}) {
 	return Object.assign(opened.move(), { ask, lines, port: address.port });
 }
 
-test('a client that has the answer gets 304, whether it got it compressed or not', async () => {
+test('a client that has cached the response gets 304, whether it got it compressed or not', async () => {
 	await using server = await openNotes();
 	for (const path of ['/v1/notes/1', '/v1/notes/5000', '/v1/versioned/5000', '/openapi.json']) {
 		const first = await server.ask(path);
@@ -63,14 +63,14 @@ test('a client that has the answer gets 304, whether it got it compressed or not
 	assert.equal((await server.ask('/v1/notes/x', { 'if-none-match': '*' })).status, 422);
 });
 
-test('a browser that has the answer for guests gets that for its user after signing in', async () => {
+test('a browser that has cached the response for guests gets that for its user after signing in', async () => {
 	await using server = await openNotes({ auth: testTokens });
 	const headers = { 'if-none-match': '"7"', authorization: 'Bearer user-token-ada' };
 	const response = await server.ask('/v1/versioned/1', headers);
 	assert.deepEqual([response.status, response.headers.get('etag')], [200, '"7"']);
 });
 
-test('large answers to queries of GraphQL are compressed, and those of mutations never', async () => {
+test('large responses to GraphQL queries are compressed, and those to mutations never', async () => {
 	await using server = await openNotes({ graphql: true });
 	for (const [query, coding] of [
 		['{ note: notesGet(size: 5000) { text version } }', 'gzip'],
@@ -86,7 +86,7 @@ test('large answers to queries of GraphQL are compressed, and those of mutations
 	}
 });
 
-test('large answers to GET are compressed as the client likes, and those of commands never', async () => {
+test('large responses to GET are compressed as the client prefers, and those to commands never', async () => {
 	await using server = await openNotes({ cors: { origins: [] } });
 	for (const [accepted, coding, tag] of [
 		['gzip, br', 'br', 'W/"7"'],
@@ -105,7 +105,7 @@ test('large answers to GET are compressed as the client likes, and those of comm
 	);
 });
 
-test('beyond the limit of compressions, answers are sent as they are', async () => {
+test('beyond the limit of compressions, responses are sent uncompressed', async () => {
 	await using server = await openNotes();
 	const connections: RawConnection[] = [];
 	while (connections.length <= fixedLimits.compressions) {
@@ -145,7 +145,7 @@ test('a transform renames, drops, adds and wraps, and OpenAPI describes the resu
 	});
 });
 
-test('a transform that fails gives 500, which tells whether the call took effect', async () => {
+test('a transform that fails gives 500, which says whether the call took effect', async () => {
 	await using server = await openNotes({
 		transforms: [
 			// @ts-expect-error The result does not match the output.
@@ -166,7 +166,7 @@ test('a transform that fails gives 500, which tells whether the call took effect
 	assert.match(server.lines.join(), /notes@1\/get does not match its output at '\/data'/);
 });
 
-test('a transform that cannot work is refused at the start', async () => {
+test('a transform that cannot work is rejected at startup', async () => {
 	const Other = contract('other', {
 		version: 1,
 		queries: {

@@ -1,7 +1,7 @@
 import { type Contract, FlotillaError, type InputOf, type Principal, type Schema } from 'flotilla';
 import { type Operation, wireForm, wireSchema } from 'flotilla/gateway';
 
-/** The request whose answer is transformed. */
+/** The request whose result is transformed. */
 export interface TransformCall {
 	/** The authenticated caller; `undefined` for a guest. */
 	readonly principal: Principal | undefined;
@@ -17,7 +17,7 @@ export interface Transform {
 	readonly map: (response: never, call: TransformCall) => unknown;
 }
 
-/** The answers of those operations that have a route and one answer, by name. */
+/** The results of those operations that have a route and a single result, by name. */
 type ResponsesOf<Operations> = {
 	[Name in keyof Operations as Operations[Name] extends {
 		readonly output: Schema;
@@ -37,7 +37,7 @@ type Responses<C extends Contract> = ResponsesOf<C['definition']['queries']> &
  * fields, or wraps them in an envelope. Errors, GraphQL and gRPC keep the form of the contract, so it hides no secret.
  *
  * @param form `output` describes the new form in OpenAPI, and drops the fields that it does not know. `map` makes the new
- *   form from the answer as JSON. If it throws or its result does not match, the client gets 500.
+ *   form from the operation's result as JSON. If it throws or returns a value that does not match, the client gets 500.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the operation has no route, no output, or a streaming result.
  * @example
  * transform(Orders, 'get', { output: z.object({ data: Order }), map: (order) => ({ data: order }) })
@@ -88,7 +88,7 @@ export function transformedContracts(
 	return all;
 }
 
-/** Returns the new form of an answer as JSON. Rejects if the function throws, or its result does not match. */
+/** Returns the new form of a result as JSON. Rejects if the function throws or returns a value that does not match. */
 export async function transformed(
 	{ address, output, map }: Transform,
 	response: unknown,

@@ -15,7 +15,7 @@ export interface ForwarderOptions extends UpstreamOptions {
 	readonly failoverConnectMs: number;
 	/** How long a connection may take in any case. 10 seconds by default. */
 	readonly connectMs?: number;
-	/** How long a server may pause within a response. */
+	/** How long a server may stall within a response. */
 	readonly responseIdleMs: number;
 	/** The client certificate, and the trusted authorities. The `host` header of a request names the expected server. */
 	readonly tls?: Tls;
@@ -36,7 +36,7 @@ export class Forwarder implements AsyncDisposable {
 	}
 
 	/**
-	 * Tries one origin after another until the request has arrived. Resolves when the response begins.
+	 * Sends the request to one origin after another until it has arrived. Resolves when the response begins.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UPSTREAM_FAILED`, `FLOTILLA_OVERLOADED`, `FLOTILLA_DEADLINE_EXCEEDED`,
 	 *   `FLOTILLA_BODY_TOO_LARGE`, `FLOTILLA_CANCELLED`. With the effect `none`, no server has seen the request. Nothing has

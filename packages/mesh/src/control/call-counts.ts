@@ -29,14 +29,15 @@ export class CallCounts {
 
 /** A count in a report. The wire keeps the first names of the decisions. */
 interface WireCallCount extends Pick<CallCount, 'from' | 'to' | 'allowed'> {
-	readonly refused: number;
-	readonly wouldRefuse: number;
+	readonly refused: number; // Wire spelling
+	readonly wouldRefuse: number; // Wire spelling
 }
 
 export function toWireCount({ denied, wouldDeny, ...rest }: CallCount): WireCallCount {
-	return { ...rest, refused: denied, wouldRefuse: wouldDeny };
+	return { ...rest, refused: denied, wouldRefuse: wouldDeny }; // Wire spelling
 }
 
-export function fromWireCount({ refused: rejected, wouldRefuse, ...rest }: WireCallCount): CallCount {
-	return { ...rest, denied: rejected, wouldDeny: wouldRefuse };
+// Wire spelling
+export function fromWireCount({ refused, wouldRefuse, ...rest }: WireCallCount): CallCount {
+	return { ...rest, denied: refused, wouldDeny: wouldRefuse }; // Wire spelling
 }

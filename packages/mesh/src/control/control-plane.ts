@@ -19,7 +19,7 @@ export interface ControlPlaneOptions
 	/** The contracts of all services, with which the names of each policy are compared. */
 	readonly contracts: readonly Contract[];
 	readonly listen: Address;
-	/** The life of certificates, 30 seconds to 24 hours; 24 hours when absent. */
+	/** The lifetime of certificates, 30 seconds to 24 hours. Default: 24 hours. */
 	readonly certificateMs?: number | undefined;
 	readonly kubernetes?: KubernetesOptions | undefined;
 }
@@ -40,9 +40,9 @@ export interface ControlPlane extends AsyncDisposable {
 }
 
 /**
- * Starts the authority and control plane of a mesh. The first start creates the authority in the data folder.
+ * Starts the authority and control plane of a mesh. The first start creates the authority in the data directory.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the policy has a mistake. Or an error of the address or the folder.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the policy is invalid. Or an error of the address or the directory.
  */
 export async function serveMesh(
 	policy: MeshPolicy,

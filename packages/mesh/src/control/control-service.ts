@@ -7,7 +7,7 @@ import { Control } from './contract.ts';
 import type { ControlStore } from './control-store.ts';
 import { accountOf, type KubernetesOptions } from './kubernetes.ts';
 
-/** Answers the processes of a mesh. The schemas of the contract check each answer. */
+/** Serves the processes of a mesh. The schemas of the contract check each result. */
 export function controlService(
 	store: ControlStore,
 	kubernetes: KubernetesOptions | undefined,
@@ -61,7 +61,7 @@ function processOf({ principal }: Pick<Call, 'principal'>): string {
 	return principal?.subject ?? '';
 }
 
-/** Gives a refusal the name of its operation. Without it, the caller would only learn that a handler failed. */
+/** Gives a rejection the name of its operation. Without it, the caller would only learn that a handler failed. */
 async function respond<T>(name: string, work: () => T | Promise<T>): Promise<T> {
 	try {
 		return await work();

@@ -31,7 +31,7 @@ import { type Authorities, nextStep, trusted } from './rotation.ts';
 interface Token {
 	readonly services: readonly string[];
 	readonly expiresAtMs: number;
-	/** A process that has lost the answer to its join gets it again. Only its key can use that certificate. */
+	/** A process that has lost the response to its join gets it again. Only its key can use that certificate. */
 	readonly used?: { readonly publicKey: string; readonly certificate: string };
 }
 
@@ -52,9 +52,9 @@ export interface ControlParts {
 	readonly certificateMs: number;
 }
 
-/** The decisions of a control plane, without I/O. Store `stored` before you send an answer or a snapshot. */
+/** The decisions of a control plane, without I/O. Store `stored` before you send a response or a snapshot. */
 export class ControlState {
-	/** The reason why the latest policy was refused. */
+	/** The reason why the latest policy was rejected. */
 	policyError: string | null = null;
 	readonly #parts: ControlParts;
 	readonly #roster = new Roster();
@@ -132,7 +132,7 @@ export class ControlState {
 		const { domain } = this.#policy;
 		if (policy.domain !== domain) {
 			throw policyError([
-				`domain: this authority signs for ${domain}. Another domain needs another data folder.`,
+				`domain: this authority signs for ${domain}. Another domain needs another data directory.`,
 			]);
 		}
 		if (!isDeepStrictEqual(policy, this.#policy)) this.#revision++;
@@ -189,7 +189,7 @@ export class ControlState {
 			issuedAtMs,
 			expiresAtMs: issuedAtMs + this.#parts.certificateMs,
 		};
-		// It stores the snapshot of the answer together with its certificate.
+		// It stores the snapshot from the response together with its certificate.
 		const trusts = this.snapshot.authorities.map(authorityId);
 		this.#roster.heard(
 			{ ...process, ...leaf, trusts, revision: 0, instance: null, nack: null },

@@ -7,9 +7,9 @@ import { meshLimits } from '../limits.ts';
 export interface KubernetesOptions {
 	/** The namespace of the pods. A pod may run the service that has the name of its account. */
 	readonly namespace: string;
-	/** The API server; that of the own cluster when absent. */
+	/** The API server. Default: that of the cluster in which the control plane runs. */
 	readonly url?: string;
-	/** The folder with `token` and `ca.crt` of the control plane; that of its pod when absent. */
+	/** The directory with `token` and `ca.crt` of the control plane. Default: that of its pod. */
 	readonly directory?: string;
 }
 
@@ -21,7 +21,7 @@ interface Review {
 }
 
 /**
- * Asks the API server for the account of a token. It also refuses tokens of pods that are gone.
+ * Asks the API server for the account of a token. It also rejects tokens of pods that are gone.
  *
  * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`; `FLOTILLA_UNAVAILABLE`: the API server gave no review.
  */
@@ -77,7 +77,7 @@ async function reviewOf(spec: object, cluster: KubernetesOptions): Promise<Revie
 		const text = await body.text();
 		if (statusCode === 201) return JSON.parse(text).status;
 		throw new Error(
-			`it answered ${statusCode}. The control plane needs the role system:auth-delegator`,
+			`it responded with ${statusCode}. The control plane needs the role system:auth-delegator`,
 		);
 	} finally {
 		await dispatcher.destroy();

@@ -47,7 +47,7 @@ export interface Report {
 	readonly meshTimeMs: number;
 	/** Since its last report. */
 	readonly calls: readonly CallCount[];
-	/** The reason of an xDS client that refuses its resources. */
+	/** The reason why an xDS client rejects its resources. */
 	readonly nack: string | null;
 }
 
@@ -65,7 +65,7 @@ export interface MeshStatus {
 	readonly domain: string;
 	readonly revision: number;
 	readonly enforce: boolean;
-	/** The reason why the latest policy was refused. */
+	/** The reason why the latest policy was rejected. */
 	readonly policyError: string | null;
 	readonly services: readonly string[];
 	readonly allow: readonly MeshRule[];

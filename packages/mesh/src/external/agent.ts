@@ -11,16 +11,16 @@ import { XdsServer } from '../xds/xds-server.ts';
 
 /** The options of an agent. */
 export interface AgentOptions extends JoinOptions {
-	/** The folder for the certificates and the socket. Only its owner can read it. */
+	/** The directory for the certificates and the socket. Only its owner can read it. */
 	readonly directory: string;
-	/** Where the program serves the protocol of the transport; absent if it only calls. */
+	/** Where the app serves the protocol of the transport; absent if it only calls. */
 	readonly listen?: Address | undefined;
 	readonly release?: string | undefined;
 }
 
 /** A running agent. */
 export interface MeshAgent extends AsyncDisposable {
-	/** The variables for its program: `GRPC_XDS_BOOTSTRAP` and `FLOTILLA_MESH_DIR`. */
+	/** The environment variables for its app: `GRPC_XDS_BOOTSTRAP` and `FLOTILLA_MESH_DIR`. */
 	readonly environment: Readonly<Record<string, string>>;
 }
 
@@ -28,7 +28,7 @@ export interface MeshAgent extends AsyncDisposable {
 const SOCKET_PATH_BYTES = 103;
 
 /**
- * Joins a mesh for a program in another language: keeps its certificates fresh in a folder, and serves xDS there. No call
+ * Joins a mesh for an app in another language: keeps its certificates fresh in a directory, and serves xDS there. No call
  * passes through the agent. Throws like `runInMesh`.
  */
 export async function meshAgent(service: string, options: AgentOptions): Promise<MeshAgent> {
@@ -38,7 +38,7 @@ export async function meshAgent(service: string, options: AgentOptions): Promise
 	if (Buffer.byteLength(socket) > SOCKET_PATH_BYTES) {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
-			`The path ${socket} is too long for a socket. Choose a shorter folder.`,
+			`The path ${socket} is too long for a socket. Choose a directory with a shorter path.`,
 		);
 	}
 	checkListed(listen?.host, release);

@@ -20,13 +20,13 @@ import { forwarderOptions, peerHeader, relay, unreachableHeader, withoutMark } f
 
 /** The options of a proxy. */
 export interface MeshProxyOptions extends JoinOptions {
-	/** The folder for its certificate. */
+	/** The directory for its certificate. */
 	readonly directory: string;
-	/** Where the program serves plain HTTP; absent if it only calls. */
+	/** Where the app serves plain HTTP; absent if it only calls. */
 	readonly to?: Address | undefined;
 	/** Where the mesh reaches the proxy. */
 	readonly listen: Address;
-	/** The port of 127.0.0.1 for the calls of the program; 0 for a free one. Every local user can call in its name there. */
+	/** The port of 127.0.0.1 for the calls of the app; 0 for a free one. Every local user can call in its name there. */
 	readonly localPort: number;
 	readonly release?: string | undefined;
 }
@@ -37,7 +37,7 @@ export interface MeshProxy extends AsyncDisposable {
 	readonly localUrl: string;
 }
 
-/** Speaks mutual TLS for a program that speaks plain HTTP/1.1, and applies the rules. Throws like `runInMesh`. */
+/** Speaks mutual TLS for an app that speaks plain HTTP/1.1, and applies the rules. Throws like `runInMesh`. */
 export async function meshProxy(service: string, options: MeshProxyOptions): Promise<MeshProxy> {
 	const { to, listen, release } = options;
 	checkListed(listen.host, release);
@@ -182,7 +182,7 @@ function originOf(scheme: 'http' | 'https', { host, port }: Address): string {
 	return `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
-/** A page in a browser on this machine must not call in the name of the program. */
+/** A page in a browser on this machine must not call in the name of the app. */
 function rejectionOfPages({ headers }: http.IncomingMessage): FlotillaError | undefined {
 	const isLocal = /^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? '');
 	if (isLocal && (headers.origin ?? headers['sec-fetch-site']) === undefined) return undefined;

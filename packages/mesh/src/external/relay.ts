@@ -5,10 +5,10 @@ import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
 import { type Clock, transportLimits } from 'flotilla/engine';
 import { meshLimits } from '../limits.ts';
 
-/** The header in which a program learns the calling service. */
+/** The header that identifies the calling service to an app. */
 export const peerHeader = 'flotilla-peer';
 
-/** Marks the response of a proxy that could not reach its program, so that the program has seen nothing. */
+/** Marks the response of a proxy that could not reach its app, which has therefore seen nothing. */
 export const unreachableHeader = 'flotilla-unreachable';
 
 /** Removes the mark, which only a proxy may set and only the next proxy needs. */

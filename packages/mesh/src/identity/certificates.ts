@@ -124,7 +124,7 @@ function checkedKey(pem: string): Uint8Array {
 		const key = createPublicKey(pem);
 		if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return derOf(key);
 	} catch {
-		// It gets the same answer as a key of another kind.
+		// It is treated like a key of another kind.
 	}
 	throw new FlotillaError('FLOTILLA_INPUT_INVALID', 'The public key must be of P-256, as PEM.');
 }

@@ -1,7 +1,7 @@
 import type { TlsOptions } from 'flotilla/run';
 import type { Identity } from './certificates.ts';
 
-/** The TLS options of this process, which tell their users of each renewal. */
+/** The TLS options of this process, which notify their users of each renewal. */
 export class OwnTls {
 	readonly #listeners = new Set<(renewed: TlsOptions) => void>();
 	#current: TlsOptions;
@@ -16,7 +16,7 @@ export class OwnTls {
 		};
 	}
 
-	/** The same object until a text changes. */
+	/** The same object until one of its PEM strings changes. */
 	get current(): TlsOptions {
 		return this.#current;
 	}

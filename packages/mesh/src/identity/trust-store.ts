@@ -94,5 +94,5 @@ function namesOf(
 }
 
 function rejected(reason: string): FlotillaError {
-	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', `A certificate is refused: ${reason}.`);
+	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', `A certificate was rejected: ${reason}.`);
 }

@@ -8,12 +8,12 @@ import type { DataPlane } from './data-plane.ts';
 
 interface GrpcParts extends Address {
 	readonly plane: DataPlane;
-	/** The contracts that run in this process. Others are not served, so that it relays no call. */
+	/** The contracts that run in this process. Others are not served, so that it forwards no call. */
 	readonly contracts: readonly Contract[];
 	readonly grpc: NonNullable<GatewayOptions['grpc']>;
 }
 
-/** Serves operations to programs in the mesh, over gRPC and as JSON. A rule opens an operation; no scope does. */
+/** Serves operations to external apps in the mesh, over gRPC and as JSON. A rule opens an operation; no scope does. */
 export function serveGrpc(
 	fleet: Fleet,
 	{ plane, contracts, grpc, host, port }: GrpcParts,

@@ -10,7 +10,7 @@ import { StateFile } from '../state-file.ts';
 import { DataPlane } from './data-plane.ts';
 import { Member, type StoredMember } from './member.ts';
 
-/** The way of a process into a mesh. */
+/** How a process joins a mesh. */
 export interface JoinOptions {
 	/** The control plane: `https://10.0.0.3:7401`. */
 	readonly url: string;
@@ -90,7 +90,7 @@ async function openPlane(
 	return planeOf(joined);
 }
 
-/** Whether a request with the stored certificate fails, as after a removal or under another authority. Silence is no refusal. */
+/** Whether the stored certificate is rejected, as after a removal or under another authority. A missing response does not count. */
 async function isRejected(url: string, { tls }: DataPlane): Promise<boolean> {
 	const client = controlClient(url, tls);
 	const rejected = client.status().then(
@@ -101,15 +101,15 @@ async function isRejected(url: string, { tls }: DataPlane): Promise<boolean> {
 }
 
 /**
- * Reads the identity of a process from its data folder, for a tool that acts in its name. It is not renewed.
+ * Reads the identity of a process from its data directory, for a tool that acts in its name. It is not renewed.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the folder has none. `FLOTILLA_IDENTITY_EXPIRED`
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the directory has none. `FLOTILLA_IDENTITY_EXPIRED`
  */
 export async function storedIdentity(dataDir: string): Promise<Mesh> {
 	const { disk, clock } = nodeHost();
 	const stored = await new StateFile<StoredMember>(disk, `${dataDir}/mesh`, 'member.json').read();
 	if (stored === undefined)
-		misconfigured(`${dataDir} is not the data folder of a process in a mesh.`);
+		misconfigured(`${dataDir} is not the data directory of a process in a mesh.`);
 	return new DataPlane(stored.identity, stored.snapshot, clock);
 }
 

@@ -37,7 +37,7 @@ export interface MemberParts {
 
 /** A warning is repeated after so long. */
 const WARNING_MS = 600_000;
-/** A start and a stop wait so long for the control plane. A slower answer does not set the time either. */
+/** How long a start or a stop waits for the control plane. A slower response does not set the time either. */
 export const patienceMs = 3_000;
 
 /** Keeps a data plane up to date: follows the control plane, reports to it, and renews the certificate. */
@@ -65,25 +65,25 @@ export class Member implements AsyncDisposable {
 		this.#sync.start(Infinity);
 	}
 
-	/** Resolves with a fresh snapshot, or with the stored one while the control plane is away. */
+	/** Resolves with a fresh snapshot, or with the stored one while the control plane is unavailable. */
 	start(): Promise<void> {
 		return this.#briefly(this.#sync.runNow().then(() => this.#firstSnapshot));
 	}
 
-	/** Enters the registry, or leaves it. While the control plane is away, that happens later. */
+	/** Enters the registry, or leaves it. While the control plane is unavailable, that happens later. */
 	register(instance: MeshInstance | null): Promise<void> {
 		this.#instance = instance;
 		return this.#briefly(this.#sync.runNow());
 	}
 
-	/** Logs and reports the reason of an xDS client; `null` when no client refuses anything. */
+	/** Logs and reports the reason of an xDS client; `null` when no client rejects anything. */
 	nack(text: string | null): void {
-		// The control plane refuses a report with half of a character.
+		// The control plane rejects a report with half of a character.
 		const reason = text?.replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ') ?? null;
 		if (reason === this.#nack) return;
 		this.#nack = reason;
 		if (reason !== null)
-			this.warn('an xDS client refuses its resources and keeps its last ones', reason);
+			this.warn('an xDS client rejects its resources and keeps its last ones', reason);
 	}
 
 	/** Adds files that must be up to date before each report. */
@@ -121,7 +121,7 @@ export class Member implements AsyncDisposable {
 	async #step(): Promise<void> {
 		const { clock, random } = this.#parts.host;
 		try {
-			// The own clock counts too, because a full registry refuses the report.
+			// The local clock counts too, because a full registry rejects the report.
 			if (isDue(this.plane.self, clock.wallMs()) || (await this.#report()).mustRenew) {
 				await this.#renew().catch((error: Error) => this.#failed(error));
 				await this.#report();

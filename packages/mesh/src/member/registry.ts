@@ -94,10 +94,10 @@ export function isReachable(host: string): boolean {
 	return isIP(host) !== 0 && host !== '0.0.0.0' && host !== '::';
 }
 
-/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the control plane would refuse to list the instance. */
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the control plane would not list the instance. */
 export function checkListed(host: string | undefined, release: string | undefined): void {
 	if (host !== undefined && !isReachable(host)) {
-		const message = `The mesh cannot tell ${host} to other processes. Listen on the IP address of this machine.`;
+		const message = `The mesh cannot advertise ${host} to other processes. Listen on the IP address of this machine.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	if (ReleaseName.optional().safeParse(release).success) return;

@@ -12,7 +12,7 @@ import { checkListed, isReachable, meshRegistry } from './registry.ts';
 /** The options of a process in a mesh. */
 export interface MeshRunOptions extends RunOptions {
 	readonly mesh: JoinOptions & {
-		/** The port for gRPC and proxies, beside `transport.listen`; a free one when absent. */
+		/** The port for gRPC and proxies, beside `transport.listen`. Default: a free one. */
 		readonly grpcPort?: number | undefined;
 		/** The content of `contracts.lock.json`, which keeps the numbers of fields in gRPC. */
 		readonly lock?: ContractsLock | undefined;
@@ -20,7 +20,7 @@ export interface MeshRunOptions extends RunOptions {
 }
 
 /**
- * Like `run`, with the certificates, the rules and the registry of a mesh. Calls of the program itself count as calls of
+ * Like `run`, with the certificates, the rules and the registry of a mesh. Calls of the process itself count as calls of
  * `gateway`. A process with all services or with none needs that name in its certificate.
  *
  * @throws {FlotillaError} Like `run`. `FLOTILLA_UNAUTHENTICATED`: the join token is rejected; `FLOTILLA_UNAVAILABLE`: a first

@@ -12,7 +12,7 @@ import {
 /**
  * Compares a policy with the contracts of its app.
  *
- * @returns The names of all services of the mesh, with the gateway and the foreign programs.
+ * @returns The names of all services of the mesh, including the gateway and external apps.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists the unknown names, each with the nearest known one.
  */
 export function checkedServices(policy: MeshPolicy, contracts: readonly Contract[]): string[] {

@@ -45,7 +45,7 @@ test('connections go both ways of a rule, but never to the gateway', () => {
 	assert.ok(!mayConnect(policy, 'users', 'products') && !mayConnect(policy, 'users', 'gateway'));
 });
 
-test('a policy with a mistake is refused with the nearest name', () => {
+test('a policy with a mistake is rejected with the nearest name', () => {
 	const contracts = [contract('products', { version: 1, queries: { quote: { output: z.int() } } })];
 	const check = (change: object) => checkedServices({ domain, allow: [], ...change }, contracts);
 	const rule = { from: 'gateway', to: 'products' };

@@ -27,9 +27,9 @@ export interface MeshPolicy {
 	readonly allow: readonly MeshRule[];
 	/** Whole percentages of calls by service and release: `{ products: { stable: 95, next: 5 } }`. */
 	readonly split?: Readonly<Record<string, Readonly<Record<string, number>>>>;
-	/** The names of programs that have no contract. */
+	/** The names of apps that have no contract. */
 	readonly external?: readonly string[];
-	/** With `false`, a call without a rule passes and is counted. `true` when absent. */
+	/** With `false`, a call without a rule passes and is counted. Default: `true`. */
 	readonly enforce?: boolean;
 }
 
@@ -67,6 +67,6 @@ export const mistakesReported = 10;
 
 export function policyError(mistakes: readonly string[]): FlotillaError {
 	const list = mistakes.slice(0, mistakesReported).join('\n  ');
-	const message = `The policy of the mesh is refused as a whole:\n  ${list}`;
+	const message = `The policy of the mesh is rejected as a whole:\n  ${list}`;
 	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }

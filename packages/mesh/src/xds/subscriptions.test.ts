@@ -5,7 +5,7 @@ import { Subscriptions } from './subscriptions.ts';
 
 const request = { typeUrl: typeUrlOf(assignment), names: ['products'] };
 
-/** A client that has accepted port 1 and refused port 2. */
+/** A client that has accepted port 1 and rejected port 2. */
 function rejecting() {
 	const client = new Subscriptions();
 	const send = (port: number): string | undefined => {
@@ -19,7 +19,7 @@ function rejecting() {
 	return { client, send, version };
 }
 
-test('a refused resource is not sent again, and the reason stays until the client accepts another', () => {
+test('a rejected resource is not sent again, and the reason stays until the client accepts another', () => {
 	const { client, send, version } = rejecting();
 	assert.equal(send(2), undefined);
 	client.take({ ...request, version });

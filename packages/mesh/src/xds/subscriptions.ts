@@ -26,7 +26,7 @@ export class Subscriptions {
 	readonly #nacks = new Map<string, string>();
 	#lastNonce = 0;
 
-	/** The reason for which the client refuses a resource. */
+	/** The reason why the client rejects a resource. */
 	get nack(): string | undefined {
 		return this.#nacks.values().next().value;
 	}
@@ -44,7 +44,7 @@ export class Subscriptions {
 			this.#nacks.delete(typeUrl);
 	}
 
-	/** The types whose content has changed. Refused content is not sent again, because the client would refuse it again. */
+	/** The types whose content has changed. Rejected content is not resent, because the client would reject it again. */
 	*responses(world: World): Generator<DiscoveryResponse> {
 		for (const [typeUrl, make] of resourceMakers) {
 			const resources = this.#names.get(typeUrl)?.map((name) => make(name, world)) ?? [];

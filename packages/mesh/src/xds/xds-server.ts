@@ -16,7 +16,7 @@ const REQUEST_SIZE = { entries: 4 * meshLimits.services, depth: 3 };
 
 /**
  * Serves the snapshot of a member as xDS v3, on a Unix socket. Many gRPC clients speak xDS only in clear text, so it must
- * not cross the network. It also goes on while the control plane is away.
+ * not cross the network. It keeps serving while the control plane is unavailable.
  */
 export class XdsServer implements Disposable {
 	readonly #member: Member;

@@ -16,13 +16,13 @@ import { StoreThread } from './store-thread.ts';
 export interface CollectorOptions extends RunIdentity {
 	/** It is created if necessary, and locked. While the collector runs, `collector.json` in it has its `url`. */
 	readonly directory: string;
-	/** The address to bind; `127.0.0.1` when absent. */
+	/** The address to bind. Default: `127.0.0.1`. */
 	readonly host?: string | undefined;
-	/** 0 to 65_535; 4318, the standard of OTLP, when absent. */
+	/** 0 to 65_535. Default: 4318, the standard port of OTLP. */
 	readonly port?: number | undefined;
 	/** Whether it takes a free port when this one is in use. */
 	readonly orFreePort?: boolean;
-	/** The bearer token that senders need; none when absent. */
+	/** The bearer token that senders need. Default: none. */
 	readonly token?: string | undefined;
 	/** A URL that gets each alert as JSON when it begins and when it ends, at least once. */
 	readonly webhook?: string | undefined;
@@ -46,10 +46,10 @@ export interface Collector extends AsyncDisposable {
 }
 
 /**
- * Opens a collector. If its folder cannot be written, it warns and keeps telemetry in memory.
+ * Opens a collector. If its directory cannot be written, it warns and keeps telemetry in memory.
  *
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE`, `FLOTILLA_LOCKED`,
- *   `FLOTILLA_CONFIGURATION`; `FLOTILLA_DISK_DENIED` if other users share the folder. Nothing stays open.
+ *   `FLOTILLA_CONFIGURATION`; `FLOTILLA_DISK_DENIED` if other users share the directory. Nothing stays open.
  */
 export async function openCollector(options: CollectorOptions): Promise<Collector> {
 	if (options.webhook !== undefined) webUrl('the webhook', options.webhook);

@@ -11,7 +11,7 @@ export interface EmbeddedCollector {
 
 /**
  * Keeps the telemetry of an app in its own process. The collector opens after the app has locked and checked its
- * data folder, so an app that is refused leaves nothing behind. If the port is in use, it takes a free one.
+ * data directory, so an app that fails this check leaves nothing behind. If the port is in use, it takes a free one.
  *
  * @example
  * const { feature } = embeddedCollector({ directory: `${dataDir}/telemetry` });

@@ -33,7 +33,7 @@ export class Intake {
 		this.#token = token;
 	}
 
-	/** Resolves after the commit; with the refusal if nothing was kept. */
+	/** Resolves after the commit; with the rejection if nothing was kept. */
 	async take(incoming: Incoming): Promise<FlotillaError | undefined> {
 		const { signal, format, request } = incoming;
 		const address = request.socket.remoteAddress ?? '';

@@ -3,7 +3,7 @@ import { StoreThread } from './store-thread.ts';
 
 /** The store of a collector. */
 export interface StoreOptions {
-	/** The folder of the collector: `telemetry` in a data folder. */
+	/** The directory of the collector: `telemetry` in a data directory. */
 	readonly directory: string;
 	/** Whether it only reads, which works while the collector runs. */
 	readonly readOnly?: boolean;

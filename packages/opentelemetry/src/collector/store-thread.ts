@@ -59,7 +59,7 @@ export class StoreThread implements AsyncDisposable {
 			if (existsSync(file.path)) return new StoreThread(file, warn);
 			throw new FlotillaError(
 				'FLOTILLA_CONFIGURATION',
-				`The folder ${directory} has no telemetry.`,
+				`The directory ${directory} has no telemetry.`,
 			);
 		}
 		const { disk } = nodeHost();
@@ -68,7 +68,7 @@ export class StoreThread implements AsyncDisposable {
 			await disk.protectDirectory(directory, 'lock');
 			return new StoreThread(file, warn, await disk.lock(join(directory, 'lock')));
 		} catch (error) {
-			// A failure of the disk has a cause. A shared folder has none, and the console would trust a token in it.
+			// A failure of the disk has a cause. A shared directory has none, and the console would trust a token in it.
 			const isShared = isFlotillaError(error, 'FLOTILLA_DISK_DENIED') && error.cause === undefined;
 			if (isShared || isFlotillaError(error, 'FLOTILLA_LOCKED')) throw error;
 			return new StoreThread({ ...file, unusable: (error as Error).message }, warn);
@@ -143,7 +143,7 @@ export class StoreThread implements AsyncDisposable {
 	#unavailable(reason: string): FlotillaError {
 		return new FlotillaError(
 			'FLOTILLA_UNAVAILABLE',
-			`The store ${this.#file.path} does not answer: ${reason}.`,
+			`The store ${this.#file.path} does not respond: ${reason}.`,
 		);
 	}
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { times } from '../store/testing-store.ts';
 import { ExportQueue } from './export-queue.ts';
 
-test('while the collector is away, the newest 32 MiB wait, the rest is counted, and it warns once', async () => {
+test('while the collector is unavailable, the newest 32 MiB wait, the rest is counted, and it warns once', async () => {
 	const seen = { nowMs: 0, isUnavailable: true, dropped: 0, warnings: 0, sent: [] as number[][] };
 	const queue = new ExportQueue({
 		clock: { monotonicMs: () => seen.nowMs },
@@ -14,7 +14,7 @@ test('while the collector is away, the newest 32 MiB wait, the rest is counted, 
 	});
 	for (const number of times(40, Number)) {
 		const send = async (waitedMs: number): Promise<undefined> => {
-			if (seen.isUnavailable) throw new Error('away');
+			if (seen.isUnavailable) throw new Error('unavailable');
 			seen.sent.push([number, waitedMs]);
 		};
 		queue.add({ sizeBytes: 1024 * 1024, count: 10, send });
@@ -30,7 +30,7 @@ test('while the collector is away, the newest 32 MiB wait, the rest is counted, 
 	assert.deepEqual([seen.dropped, seen.warnings], [80, 1]);
 });
 
-test('the limit holds although a slow collector accepts parcels that were dropped meanwhile', async () => {
+test('the limit holds although a slow collector accepts batches that were dropped in the meantime', async () => {
 	const clock = { monotonicMs: () => 0 };
 	const queue = new ExportQueue({ clock, dropped: () => {}, warn: () => {} });
 	const sizeBytes = 1024 * 1024;

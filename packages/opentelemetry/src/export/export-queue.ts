@@ -7,7 +7,7 @@ export interface ExportBatch {
 	readonly sizeBytes: number;
 	/** The number of its spans, lines and metrics. */
 	readonly count: number;
-	/** Resolves with the reason if the collector refuses it for good. Rejects if another attempt may succeed. */
+	/** Resolves with the reason if the collector rejects it permanently. Throws if another attempt may succeed. */
 	send(waitedMs: number, signal: AbortSignal): Promise<string | undefined>;
 }
 
@@ -21,7 +21,7 @@ interface QueueParts {
 const backoffMaxMs = 5_000;
 const warnEveryMs = 60_000;
 
-/** Sends parcels in order, and keeps the newest ones while the collector is away. */
+/** Sends batches in order, and keeps the newest ones while the collector is unavailable. */
 export class ExportQueue {
 	readonly #parts: QueueParts;
 	readonly #waiting = new Map<ExportBatch, number>();
@@ -42,11 +42,11 @@ export class ExportQueue {
 		for (const oldest of this.#waiting.keys()) {
 			if (this.#sizeBytes <= limits.exportQueueBytes) break;
 			this.#remove(oldest);
-			this.#parts.dropped('collector away', oldest.count);
+			this.#parts.dropped('collector unavailable', oldest.count);
 		}
 	}
 
-	/** Sends until nothing waits or an attempt fails, unless a failure has paused it. Never rejects. */
+	/** Sends until nothing waits or an attempt fails. Does nothing during the backoff after a failure. Never rejects. */
 	async send(): Promise<void> {
 		if (this.#parts.clock.monotonicMs() < this.#backoffUntilMs) return;
 		this.#sending ??= this.#sendAll().finally(() => {
@@ -71,7 +71,7 @@ export class ExportQueue {
 				this.#remove(parcel);
 				if (rejection === undefined) this.#failures = 0;
 				else {
-					dropped('refused', parcel.count);
+					dropped('rejected', parcel.count);
 					this.#failed(rejection);
 				}
 			}

@@ -13,7 +13,7 @@ import type { RunIdentity } from './recording.ts';
 export interface OpenTelemetryOptions extends RunIdentity {
 	/** Any receiver of OTLP over HTTP, without `/v1/traces`: `http://10.0.0.2:4318`. */
 	readonly url: string;
-	/** Headers of each request; those of `OTEL_EXPORTER_OTLP_HEADERS` when absent. */
+	/** Headers of each request. Default: those of `OTEL_EXPORTER_OTLP_HEADERS`. */
 	readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -21,7 +21,7 @@ export interface OpenTelemetryOptions extends RunIdentity {
 const retryable = [429, 502, 503, 504];
 
 /**
- * Sends the spans, log lines and metrics of a process by OTLP over HTTP. While the collector is away, 32 MiB wait in
+ * Sends the spans, log lines and metrics of a process by OTLP over HTTP. While the collector is unavailable, 32 MiB wait in
  * memory; then the oldest go, and `flotilla.telemetry.dropped` counts them.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION` for a malformed URL or header.
@@ -52,7 +52,7 @@ export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
 			);
 			await response.body?.cancel();
 			if (response.ok) return undefined;
-			const rejection = `${origin} answered ${signal} with ${response.status}.`;
+			const rejection = `${origin} responded to ${signal} with ${response.status}.`;
 			if (retryable.includes(response.status)) throw new Error(rejection);
 			return rejection;
 		},

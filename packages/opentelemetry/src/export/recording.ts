@@ -17,9 +17,9 @@ import { limits } from '../limits.ts';
 
 /** Describes a start of an app. */
 export interface RunIdentity {
-	/** The same for all processes that start together; a new one when absent. */
+	/** The same for all processes that start together. Default: a new one. */
 	readonly run?: string | undefined;
-	/** The version of the program, which alerts name. */
+	/** The version of the app, which alerts name. */
 	readonly release?: string | undefined;
 }
 
@@ -150,11 +150,11 @@ export class Recording {
 	}
 }
 
-/** Tells failures from refusals, such as a declared error or invalid input, which are correct answers. */
+/** Distinguishes failures from rejections, such as a declared error or invalid input, which are correct responses. */
 function hasFailed({ outcome, attributes }: SpanShape): boolean {
 	if (Number(attributes['http.response.status_code']) >= 500) return true;
 	if (outcome === 'ok') return false;
-	// A delivery has no caller to refuse.
+	// A delivery has no caller to reject.
 	if (outcome === 'exception' || 'messaging.destination.name' in attributes) return true;
 	return isErrorCode(outcome) && errorTable[outcome].status >= 500;
 }

@@ -30,7 +30,7 @@ export const messages = {
 		status: [15, 'Status'],
 	},
 	Event: { name: [2, 'string'], attributes: [3, keyValues] },
-	/** The `Status` of google.rpc, which is the body of a refusal, has its message in the same place. */
+	/** The `Status` of google.rpc, which is the body of an error response, has its message in the same place. */
 	Status: { message: [2, 'string'], code: [3, 'int64'] },
 
 	logs: { resourceLogs: [1, 'ResourceLogs[]'] },
@@ -129,5 +129,5 @@ export const statusError = 2;
 export const temporality = { delta: 1, cumulative: 2 } as const;
 /** The lowest severity number of each level. */
 export const severities = { debug: 5, info: 9, warn: 13, error: 17 } as const;
-/** Tells how long a request has waited for its collector, which so needs no sender's clock. */
+/** Carries how long a request has waited for its collector, so that the collector needs no sender's clock. */
 export const waitedHeader = 'flotilla-waited-ms';

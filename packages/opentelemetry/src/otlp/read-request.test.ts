@@ -50,7 +50,7 @@ test('each service is a resource, and a large batch becomes requests that a coll
 	assert.equal(new Set(batches.map(({ resource }) => resource['service.name'])).size, 4);
 });
 
-test('a damaged request is refused, or kept so that every query still answers', async () => {
+test('a damaged request is rejected, or kept so that every query still works', async () => {
 	using kept = new TestStore();
 	const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
 	await fc.assert(
@@ -70,7 +70,7 @@ test('a damaged request is refused, or kept so that every query still answers', 
 	assert.deepEqual(kept.warnings, []);
 });
 
-test('a request with wrong types, too many messages or too many levels is refused', () => {
+test('a request with wrong types, too many messages or too many levels is rejected', () => {
 	const json = (text: string) => () =>
 		readRequest({ signal: 'traces', body: Buffer.from(text), isJson: true });
 	const span = (text: string) => json(`{"resourceSpans":[{"scopeSpans":[{"spans":[${text}]}]}]}`);

@@ -35,7 +35,7 @@ test('calls at the very bounds of an SLO raise no alert, nor do a few bad ones',
 	assert.deepEqual((await kept.ask('alerts')).rows, []);
 });
 
-test('an alert tells when the miss began, the deploy before it, and a trace', async () => {
+test('an alert reports when the miss began, the deploy before it, and a trace', async () => {
 	using kept = new TestStore();
 	await serve(kept, 30, slow(1));
 	const sinceMs = kept.nowMs;

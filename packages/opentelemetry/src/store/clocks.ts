@@ -5,7 +5,7 @@ const noticeMs = 25;
 /** Telemetry reaches the collector within this time. A later date comes from a clock that is ahead. */
 export const transitMs = 5_000;
 
-/** A span in the store, with the times of its own clock. */
+/** A span in the store, with the times that its sender's clock gave it. */
 export interface StoredSpan extends Span {
 	/** Set when the span seemed to end after it arrived. */
 	readonly aheadMs?: number;

@@ -21,7 +21,7 @@ export function edgeOf(shape: Shape): Edge | undefined {
 	return isIncoming(shape) ? { from: peer, to: service, kind } : { from: service, to: peer, kind };
 }
 
-/** Whether only its parent can tell the caller of a span, as for most foreign ones. */
+/** Whether only its parent identifies the caller of a span, as for most external ones. */
 export function needsParent(shape: Shape): boolean {
 	return isIncoming(shape) && shape.peer === undefined;
 }

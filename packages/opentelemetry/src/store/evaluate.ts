@@ -19,7 +19,7 @@ export type Verdict =
 	| { readonly is: 'missed'; readonly sinceMs: number; readonly reached: number };
 
 /**
- * Judges an SLO. It is missed if the long and the short window both miss it, and met again when the short one
+ * Evaluates an SLO. It is missed if the long and the short window both miss it, and met again when the short one
  * meets it. The miss began where the excess of bad calls up to now is largest.
  *
  * @param slots Those of the long window, oldest first.

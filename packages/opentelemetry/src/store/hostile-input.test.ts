@@ -5,7 +5,7 @@ import { readRequest } from '../otlp/read-request.ts';
 import { Tables } from './tables.ts';
 import { batchOf, from, metricOf, startMs, TestStore, times, traceIdOf } from './testing-store.ts';
 
-test('a small request of any signal is refused if its rows would be large', () => {
+test('a small request of any signal is rejected if its rows would be large', () => {
 	const span = { traceId: traceIdOf(1), spanId: '1'.repeat(16) };
 	for (const signal of ['traces', 'logs', 'metrics'] as const) {
 		const read = (name: string, count: number) => () => {
@@ -50,7 +50,7 @@ test('a histogram with an impossible count does not break the query for its metr
 	assert.deepEqual((await kept.ask('metric', { name: 'size' })).rows, []);
 });
 
-test('a sender cannot fill answers with warnings or services', async () => {
+test('a sender cannot fill results with warnings or services', async () => {
 	using kept = new TestStore();
 	const points = times(300, (reason) => ({ labels: { reason } }));
 	kept.write([], {

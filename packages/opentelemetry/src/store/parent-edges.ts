@@ -9,7 +9,7 @@ interface Child {
 	readonly durationMs: number;
 }
 
-/** Finds the edges that only parent and child tell together. Either may arrive first. */
+/** Finds the edges that only parent and child together reveal. Either may arrive first. */
 export class ParentEdges {
 	readonly #held: HeldSpans;
 	/** Children by the key of their parent, oldest first. */

@@ -84,7 +84,7 @@ export class Period {
 	/**
 	 * Visits the points of a metric, oldest first. The points of a series share one object of labels.
 	 *
-	 * @throws {Error} With the code `FLOTILLA_DEADLINE_EXCEEDED`: figures of a part of the period would mislead.
+	 * @throws {Error} With the code `FLOTILLA_DEADLINE_EXCEEDED`: metrics for a part of the period would mislead.
 	 */
 	async read(
 		{ name, kind }: Readonly<Record<'name' | 'kind', string>>,

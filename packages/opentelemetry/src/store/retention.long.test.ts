@@ -67,7 +67,7 @@ test('after 30 days the store stops growing, and each kind of row has its age', 
 	);
 });
 
-test('a storm of failures stays within the size, at the cost of the oldest traces and of no figure', async () => {
+test('a storm of failures stays within the size, at the cost of the oldest traces but of no metrics', async () => {
 	const sizeBytes = 2_000_000;
 	using kept = new TestStore({ sizeBytes });
 	for (let second = 0; second < 300; second++) {

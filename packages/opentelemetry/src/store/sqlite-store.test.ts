@@ -26,7 +26,7 @@ for (const [where, damage] of Object.entries(damages)) {
 	});
 }
 
-test('the file of a newer version stays as it is, and telemetry goes on in memory', async () => {
+test('the file of a newer version stays as it is, and telemetry continues in memory', async () => {
 	using kept = new TestStore();
 	kept.restart(() => {
 		using database = new DatabaseSync(kept.path);

@@ -4,11 +4,11 @@ import { limits } from '../limits.ts';
 import type { Input, Mark, Output, QueryName } from '../queries.ts';
 import { repairedResult } from '../repair.ts';
 import { alerts, postAlerts, reviewAlerts, slos } from './alerts.ts';
-import { gaps, history, map, metric, metrics, operations } from './stats.ts';
 import { logs } from './logs.ts';
 import { marks, processes, runs, writeMark } from './processes.ts';
 import { expire, makeRoom, shareOfDisk } from './retention.ts';
 import { Search } from './search.ts';
+import { gaps, history, map, metric, metrics, operations } from './stats.ts';
 import { Tables } from './tables.ts';
 import { traces } from './trace-search.ts';
 import { settleTraces, trace } from './traces.ts';
@@ -18,7 +18,7 @@ export interface StoreFile {
 	readonly path: string;
 	readonly readOnly?: boolean | undefined;
 	readonly webhook?: string | undefined;
-	/** Why the folder of the file cannot be used. */
+	/** Why the directory of the file cannot be used. */
 	readonly unusable?: string | undefined;
 }
 
@@ -105,7 +105,7 @@ export class SqliteStore {
 		}
 	}
 
-	/** Removes old rows, judges SLOs and calls the webhook. Call it every few seconds. */
+	/** Removes old rows, evaluates SLOs and calls the webhook. Call it every few seconds. */
 	async tend(): Promise<void> {
 		const { webhook, warn } = this.#parts;
 		this.#change(({ spans }, nowMs) => {

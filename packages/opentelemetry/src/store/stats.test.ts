@@ -66,7 +66,7 @@ test('each call counts once on its edge, whichever side arrives first or names t
 	assert.equal((await kept.found({ from: 'python', to: 'orders' })).length, 2);
 });
 
-test('two runs in the same step have their own figures', async () => {
+test('two runs in the same step have their own metrics', async () => {
 	using kept = new TestStore();
 	kept.write([
 		{ trace: 1, durationMs: 10 },

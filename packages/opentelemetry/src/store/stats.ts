@@ -139,7 +139,7 @@ export async function metric(search: Search, input: Input<'metric'>): Promise<Ou
 /** The most warnings of one kind. */
 const warningsMax = 20;
 
-/** Tells where the figures of the last hour are incomplete. */
+/** Reports where the metrics of the last hour are incomplete. */
 export async function gaps(search: Search): Promise<string[]> {
 	const { tables } = search;
 	const fromMs = search.nowMs - hourMs;

@@ -48,7 +48,7 @@ export function batchOf(
 	return { ...from('one', 'first'), spans: spansOf(rows), lines: [], metrics: [], ...more };
 }
 
-/** The resource of a process; of a foreign one without a run. */
+/** The resource of a process; without a run, of an external one. */
 export function from(instance: string, run?: string): Pick<Batch, 'resource'> {
 	return {
 		resource: {
@@ -104,7 +104,7 @@ export class TestStore implements Disposable {
 		this.store.write([batchOf(spans, more, this.nowMs)]);
 	}
 
-	/** Checks input and answer by their schemas. */
+	/** Checks input and result against their schemas. */
 	async ask<Name extends QueryName>(name: Name, input = {} as Input<Name>): Promise<Output<Name>> {
 		queries[name].input.parse(input);
 		return queries[name].output.parse(await this.store.ask(name, input)) as Output<Name>;

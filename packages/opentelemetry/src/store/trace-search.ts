@@ -31,7 +31,7 @@ function matches(digests: readonly Digest[], wanted: Input<'traces'>): boolean {
 	if (wanted.failed === false && digests.some((digest) => digest[5])) return false;
 	return digests.some(
 		([service, name, from, to, outcome, failed, durationMs]) =>
-			// A database, or a service that is down, has no spans of its own.
+			// A database, or a service that is down, records no spans itself.
 			[service, to].includes(wanted.service ?? service) &&
 			name === (wanted.operation ?? name) &&
 			from === (wanted.from ?? from) &&

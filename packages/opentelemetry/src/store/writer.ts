@@ -27,7 +27,7 @@ export class Writer {
 		this.spans = new SpanCounter(this.#series, kept.map(({ key }) => key).reverse());
 	}
 
-	/** @param atMs When the batches left their recorder. All figures count there, so no sender's clock matters. */
+	/** @param atMs When the batches left their recorder. All metrics count at that time, so no sender's clock matters. */
 	write(batches: readonly Batch[], atMs: number, nowMs: number): void {
 		// Many batches may add to one trace, and each write copies all of it.
 		const chosen = batches.flatMap((batch) => this.#add(batch, atMs, nowMs));

@@ -50,7 +50,7 @@ const STALE_MS = 30_000;
 export class Autoscaler {
 	readonly #policy: ScalingPolicy;
 	#instances: number;
-	/** The work under way in the window. Its unit is one instance that is always busy. */
+	/** The work in progress during the window. Its unit is one instance that is always busy. */
 	#recent: readonly { readonly atMs: number; readonly work: number }[] = [];
 	#grownAtMs = Number.NEGATIVE_INFINITY;
 	#shrunkAtMs = Number.NEGATIVE_INFINITY;
@@ -102,7 +102,8 @@ export class Autoscaler {
 
 	#growForEvents(nowMs: number, { atMs, busy, waitingMs = 0 }: Load): ScalingDecision | undefined {
 		if (waitingMs <= this.#policy.waitingMs) return undefined;
-		if (busy.length < this.#instances || atMs - this.#grownAtMs < GROWTH_COOLDOWN_MS) return undefined;
+		if (busy.length < this.#instances || atMs - this.#grownAtMs < GROWTH_COOLDOWN_MS)
+			return undefined;
 		const why = `an event has waited for ${Math.round(waitingMs / 1_000)} s`;
 		return this.#grow(nowMs, this.#instances + 1, why);
 	}

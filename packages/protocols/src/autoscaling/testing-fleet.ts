@@ -9,9 +9,9 @@ interface Traffic {
 	readonly forMs: number;
 	/** Calls a second at a time. */
 	readonly rate: (atMs: number) => number;
-	/** A fixed number of instances; 2 to 40 when absent. */
+	/** A fixed number of instances. Default: 2 to 40. */
 	readonly instances?: number;
-	/** Chooses the measurement that reaches the autoscaler, of all so far; the last one when absent. */
+	/** Chooses the measurement that reaches the autoscaler, of all so far. Default: the last one. */
 	readonly delivered?: (loads: readonly Load[], nowMs: number) => Load | undefined;
 }
 

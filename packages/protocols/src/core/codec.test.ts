@@ -28,7 +28,7 @@ test('a value comes back from its bytes, and no beginning of them is a value', (
 	);
 });
 
-test('damaged bytes are refused, or are the only encoding of another value', () => {
+test('damaged bytes are rejected, or are the only encoding of another value', () => {
 	const property = fc.property(samples, fc.nat(), fc.nat(255), (sample, at, byte) => {
 		const damaged = codec.encode(sample);
 		damaged[at % damaged.length] = byte;
@@ -41,7 +41,7 @@ test('damaged bytes are refused, or are the only encoding of another value', () 
 	fc.assert(property, { numRuns: 1_000 });
 });
 
-test('the bytes begin with a version, and a newer one is refused', () => {
+test('the bytes begin with a version, and a newer one is rejected', () => {
 	const data = Uint8Array.of(7);
 	const encoded = codec.encode({ kind: 'all', count: 300, isSet: true, names: ['a'], data });
 	assert.deepEqual([...encoded], [1, 1, 172, 2, 1, 1, 1, 97, 1, 7]);

@@ -7,7 +7,7 @@ declare const TextDecoder: new (
 
 /** Turns values into bytes and back. A value has exactly one encoding, so it can be signed. */
 export interface Codec<T> {
-	/** @throws {RangeError} A number is negative or not whole, or a text has a lone surrogate. */
+	/** @throws {RangeError} A number is negative or not whole, or a string has a lone surrogate. */
 	encode(value: T): Uint8Array;
 	/**
 	 * The result shares its byte arrays with `bytes`.
@@ -116,7 +116,7 @@ export const text: Layout<string> = {
 		try {
 			return decoder.decode(encoded);
 		} catch {
-			return malformed('a text is not UTF-8');
+			return malformed('a string is not UTF-8');
 		}
 	},
 };
@@ -135,7 +135,7 @@ export function list<T>(item: Layout<T>): Layout<readonly T[]> {
 	};
 }
 
-/** Refuses a longer list, text or array of bytes before it reads any of it. */
+/** Rejects a longer list, string or byte array before reading any of it. */
 export function atMost<T>(length: number, { write, read }: Layout<T>): Layout<T> {
 	return {
 		write,

@@ -30,7 +30,7 @@ export type Input<M> =
 
 /**
  * A message to send. The network may lose, double and reorder messages to others. The runtime
- * delivers those of a member to itself, which tell a core that its records are durable.
+ * delivers those of a member to itself, which notify a core that its records are durable.
  */
 export interface Envelope<M> {
 	readonly to: Member;

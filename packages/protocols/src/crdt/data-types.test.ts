@@ -33,7 +33,7 @@ test('a counter counts each change once, also when a difference is lost or repea
 	}
 });
 
-test('a set keeps a removal, unless the element was added again meanwhile', async () => {
+test('a set keeps a removal, unless the element was added again concurrently', async () => {
 	const { a, b, exchange } = pairOf(set);
 	await Promise.all([a.add('tea'), a.add('jam')]);
 	exchange();
@@ -61,7 +61,7 @@ test('a map removes only the writes that it has seen', async () => {
 	assert.deepEqual([a.at('ann').keys(), b.at('ann').at('jam').get()], [['jam'], 3]);
 });
 
-test('a value that does not fit its type is refused', async () => {
+test('a value that does not fit its type is rejected', async () => {
 	const { a } = pairOf(counter);
 	await a.add(1);
 	for (const amount of [0.5, Number.NaN, Number.MAX_SAFE_INTEGER])

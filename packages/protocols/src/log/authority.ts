@@ -74,14 +74,14 @@ export class Authority {
 		if (beat > this.#beatOf(from)) this.#replies.set(from, { beat, atMs: this.#local.nowMs });
 	}
 
-	/** Drops reads beyond the limit. Their member refuses them at their deadline. */
+	/** Drops reads beyond the limit. Their member rejects them at their deadline. */
 	read(from: Member, ids: readonly string[]): void {
 		if (this.#readCount >= limits.waitingReads) return;
 		this.#readCount += ids.length;
 		this.#reads.push({ from, ids, beat: this.#beat + 1 });
 	}
 
-	/** Answers the confirmed reads. The leader must have decided all entries of earlier leaders. */
+	/** Responds to the confirmed reads. The leader must have decided all entries of earlier leaders. */
 	resolveReads(): void {
 		if (this.#reads.length === 0) return;
 		const { membership, decided } = this.#local.log;

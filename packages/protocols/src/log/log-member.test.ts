@@ -73,7 +73,7 @@ for (const protocol of protocols) {
 		for (const name of 'abc') assert.deepEqual(group.readable(name), [{ id: name, index: 1 }]);
 	});
 
-	it('a leader without a majority refuses its reads and steps down', () => {
+	it('a leader without a majority rejects its reads and steps down', () => {
 		const group = ledByA();
 		group.step('a', { kind: 'read', id: 'r' });
 		group.deliver(among('a'));
@@ -118,7 +118,7 @@ for (const protocol of protocols) {
 		assert.deepEqual(group.applied('b'), ['x']);
 	});
 
-	it('a leader goes on if its successor is dead', () => {
+	it('a leader keeps leading if its successor is dead', () => {
 		const group = ledByA();
 		group.step('a', { kind: 'hand-over' });
 		for (let rounds = 0; rounds < 3; rounds++) group.beat('a', among('ac'));
@@ -203,14 +203,16 @@ for (const protocol of protocols) {
 
 	it('bytes in flight and undecided bytes are bounded', () => {
 		const group = ledByA('abc', { inFlightBytes: 3_000, undecidedBytes: 10_000 });
-		const rejections = [...'0123456789X'].map((id) => group.rejection('a', proposal(id, '', 1_000)));
+		const rejections = [...'0123456789X'].map((id) =>
+			group.rejection('a', proposal(id, '', 1_000)),
+		);
 		assert.equal(rejections.indexOf('busy'), 10);
 		assert.equal(group.inFlight.filter(({ to }) => to === 'b').length, 3);
 		group.deliver();
 		assert.equal(group.status('b').decided.index, 11);
 	});
 
-	it('proposals, reads and members are refused beyond their limits', () => {
+	it('proposals, reads and members are rejected beyond their limits', () => {
 		const group = ledByA('a');
 		assert.equal(group.rejection('a', { kind: 'remove', id: 'r', member: 'a' }), 'invalid-change');
 		const additions = [...'bcdefghi'].map((member) => {

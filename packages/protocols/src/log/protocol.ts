@@ -30,7 +30,7 @@ export interface Tuning {
 	readonly messageBytes: number;
 	/** The leader stops sending entries when so much is not acknowledged. Default: 8 MiB. */
 	readonly inFlightBytes: number;
-	/** The leader refuses proposals when so much is not decided. Default: 32 MiB. */
+	/** The leader rejects proposals while this much is undecided. Default: 32 MiB. */
 	readonly undecidedBytes: number;
 	/** Entries that stay in memory behind a snapshot, for members that lag. Default: 8 MiB. */
 	readonly keptBytes: number;
@@ -44,9 +44,9 @@ export interface LogCore<M, R> extends Core<LogInput<M>, LogEffects<M, R>> {
 /** Every `id` is not empty, and unique in the group, also over restarts. */
 export type LogInput<M> =
 	| Input<M>
-	/** Ends in `decided` or `refused`, or in silence if the leader falls: then propose it again. */
+	/** Ends in `decided` or `rejected`, or in silence if the leader falls: then propose it again. */
 	| Proposal
-	/** Begins a linearizable read, at any member. Ends in `readable` or `refused`. */
+	/** Begins a linearizable read, at any member. Ends in `readable` or `rejected`. */
 	| { readonly kind: 'read'; readonly id: string }
 	| Change
 	/** Makes a leader pass its role to another voter. It gives up after `electionMs`. */
@@ -56,9 +56,9 @@ export type LogInput<M> =
 	 * older snapshots until the records of the next drain are durable; then only `Status.snapshot`.
 	 */
 	| { readonly kind: 'snapshot'; readonly snapshot: Snapshot }
-	/** Answers one of `piecesToLoad`. */
+	/** The response to one of `piecesToLoad`. */
 	| { readonly kind: 'loaded'; readonly request: PieceRequest; readonly bytes: Uint8Array }
-	/** Answers one of `piecesToStore`. */
+	/** The response to one of `piecesToStore`. */
 	| { readonly kind: 'stored' };
 
 /** A change of the replicated state. It takes effect at most once, however often it is proposed. */
@@ -125,7 +125,7 @@ export interface PieceRequest {
 	readonly sizeBytes: number;
 }
 
-/** A range of a snapshot of another member. Pieces come in order; offset 0 begins anew. */
+/** A range of a snapshot of another member. Pieces come in order; offset 0 starts over. */
 export interface Piece {
 	readonly snapshot: Snapshot;
 	readonly offset: number;
@@ -145,14 +145,14 @@ export interface LogEffects<M, R> extends Effects<M, R> {
 	readonly restore: Snapshot | undefined;
 	/** In order, without gaps. A restart repeats those behind the snapshot: skip applied ones. */
 	readonly decided: readonly Decided[];
-	/** Answer each read once the entry `index` is applied. */
+	/** Serve each read once the entry `index` is applied. */
 	readonly readable: readonly { readonly id: string; readonly index: number }[];
 	readonly rejected: readonly Rejection[];
-	/** Read each range and answer `loaded`. No answer is needed if the snapshot is gone. */
+	/** Read each range and respond with `loaded`. No response is needed if the snapshot is gone. */
 	readonly piecesToLoad: readonly PieceRequest[];
 	/**
-	 * Write each piece and answer `stored`. If it completes a snapshot with the right digest, sync
-	 * and answer `snapshot` first.
+	 * Write each piece and respond with `stored`. If it completes a snapshot with the right digest, sync
+	 * and respond with `snapshot` first.
 	 */
 	readonly piecesToStore: readonly Piece[];
 }

@@ -21,7 +21,7 @@ test('a new leader proposes the vote of the highest ballot, in any order of prom
 		const group = groupOf(paxos, 'abc');
 		group.elect(older);
 		group.step(older, proposal('lost'));
-		// b decides a no-op in that slot, and tells nobody.
+		// b decides a no-op in that slot, and notifies nobody.
 		group.elect('b', (sent) => among(`b${newer}`)(sent) && sent.message.kind !== 'commit');
 		group.restart(older);
 		group.elect(newer, among('ac'));

@@ -144,7 +144,7 @@ class Paxos implements Rules<BallotMessage> {
 		this.#ledger.startOver(snapshot);
 	}
 
-	/** Refuses a ballot below the promise, and raises the promise to one above it. */
+	/** Rejects a ballot below the promise, and raises the promise to one above it. */
 	#admit(from: Member, { kind, ballot }: { kind: BallotMessage['kind']; ballot: Ballot }): boolean {
 		const { promised } = this.#ledger;
 		const order = compare(ballot, promised);

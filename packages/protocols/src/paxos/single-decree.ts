@@ -5,7 +5,7 @@
  * A value is *chosen* once a majority has accepted it in one ballot. The invariant (P2b): every
  * higher ballot then proposes the same value. It holds because a proposer first asks a majority,
  * which shares an acceptor with the majority that chose. That acceptor accepted before it promised,
- * or it would have refused. So it reports the value, and by induction so does any higher vote.
+ * or it would have rejected the vote. So it reports the value, and by induction so does any higher vote.
  *
  * @module
  */
@@ -40,7 +40,7 @@ export function higher<V>(known: Vote<V> | undefined, vote: Vote<V>): Vote<V> {
 	return known !== undefined && compare(known.ballot, vote.ballot) > 0 ? known : vote;
 }
 
-/** Phase 1b: promises to accept nothing below `ballot`. Returns `undefined` to refuse. */
+/** Phase 1b: promises to accept nothing below `ballot`. Returns `undefined` to reject it. */
 export function promise<V>(acceptor: Acceptor<V>, ballot: Ballot): Acceptor<V> | undefined {
 	if (acceptor.promised && compare(ballot, acceptor.promised) < 0) return undefined;
 	return { ...acceptor, promised: ballot };
@@ -55,7 +55,7 @@ export function pick<V>(promises: readonly Acceptor<V>[], own: V): V {
 	return votes.length === 0 ? own : votes.reduce(higher).value;
 }
 
-/** Phase 2b: accepts a vote, which is a promise too. Returns `undefined` to refuse. */
+/** Phase 2b: accepts a vote, which is a promise too. Returns `undefined` to reject it. */
 export function accept<V>(acceptor: Acceptor<V>, vote: Vote<V>): Acceptor<V> | undefined {
 	const promised = promise(acceptor, vote.ballot);
 	return promised && { ...promised, accepted: vote };

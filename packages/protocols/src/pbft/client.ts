@@ -6,7 +6,7 @@ import type { PbftMessage, PbftRecord, Reply } from './messages.ts';
 import type { PbftCall, PbftClientEffects, PbftParty } from './protocol.ts';
 import { Tally } from './tally.ts';
 
-/** Repeats a signed request to all members until f + 1 give the same answer (section 4.1). */
+/** Repeats a signed request to all members until f + 1 send the same reply (section 4.1). */
 export class Client implements Core<Input<PbftMessage> | PbftCall, PbftClientEffects> {
 	readonly #group: Group;
 	readonly #outbox = new Outbox<PbftMessage, PbftRecord>();
@@ -30,7 +30,9 @@ export class Client implements Core<Input<PbftMessage> | PbftCall, PbftClientEff
 
 	drain(): PbftClientEffects {
 		const responses = this.#responses.splice(0);
-		return Object.assign(this.#outbox.drain(this.#call?.sendAtMs ?? Infinity), { replies: responses });
+		return Object.assign(this.#outbox.drain(this.#call?.sendAtMs ?? Infinity), {
+			replies: responses,
+		});
 	}
 
 	#begin({ number, operation }: PbftCall): void {

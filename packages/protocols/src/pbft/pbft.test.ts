@@ -53,7 +53,7 @@ const changeOf = (member: string, view: number, more: Partial<ViewChange> = {}) 
 
 type Out = PbftEffects | PbftClientEffects;
 
-/** Four members of a machine that appends to a text, and two clients. */
+/** Four members of a replicated state machine that appends to a string, and two clients. */
 function groupOf() {
 	const texts: Record<string, string> = {};
 	const stage = new Stage<
@@ -107,7 +107,7 @@ function groupOf() {
 	});
 }
 
-test('three of four members answer, and keep their state over a restart of all', () => {
+test('three of four members reply, and keep their state over a restart of all', () => {
 	const group = groupOf();
 	for (const text of '123') group.call('x', text, among('abcx'));
 	for (const name of 'abc') group.restart(name);
@@ -126,7 +126,7 @@ test('the requests of one turn share a batch', () => {
 	assert.equal(group.of('d').disk.filter(({ kind }) => kind === 'executed').length, 1);
 });
 
-test('a client counts neither a repeated answer nor one of a stranger', () => {
+test('a client counts neither a duplicate reply nor one from a non-member', () => {
 	const group = groupOf();
 	group.call('x', '1', among('x'));
 	const reply = { kind: 'reply', client: 'x', number: 1, result: Buffer.from('lie') } as const;
@@ -217,7 +217,7 @@ test('a new view inherits the batch of the latest view', () => {
 	assert.equal(group.texts.d, 'view 1');
 });
 
-test('a new view with any false proof is refused', () => {
+test('a new view with any false proof is rejected', () => {
 	const batch = [requestOf('x', '1')];
 	const proof = proofOf('abc', 0, batch);
 	const isTaken = (third: readonly ViewChange[], primary = 'b'): boolean => {

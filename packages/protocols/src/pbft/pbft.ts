@@ -55,7 +55,7 @@ class Replica implements Core<Input<PbftMessage>, PbftEffects> {
 	readonly #changes = new Map<Member, Of<PbftMessage, 'view-change'>>();
 	/** One request of each client that is not executed, oldest first. */
 	readonly #waiting = new Map<Member, Of<PbftMessage, 'request'>>();
-	/** The members whose status was answered in this interval. A liar gets no more by asking more. */
+	/** The members whose status got a reply in this interval. A liar gets no more by asking more. */
 	readonly #helped = new Set<Member>();
 	#nowMs: number;
 	#repeatAtMs: number;
@@ -174,7 +174,7 @@ class Replica implements Core<Input<PbftMessage>, PbftEffects> {
 			committed: this.#active?.committed ?? 0,
 			executed: this.#execution.sequence,
 		});
-		// A faulty client may have told only this member, which would then suspect the primary alone.
+		// A faulty client may have contacted only this member, which would then suspect the primary alone.
 		const [oldest] = this.#waiting.values();
 		if (oldest !== undefined) this.#broadcast(oldest);
 	}

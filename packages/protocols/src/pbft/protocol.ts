@@ -69,7 +69,7 @@ export interface PbftEffects extends Effects<PbftMessage, PbftRecord> {
 	readonly executed: readonly { readonly sequence: number; readonly digest: string }[];
 }
 
-/** A client's call. It replaces an unanswered one, whose outcome then stays unknown. */
+/** A client's call. It replaces a pending one, whose outcome then stays unknown. */
 export interface PbftCall {
 	readonly kind: 'call';
 	/** From 1, and higher than that of every earlier call of this client, also over restarts. */

@@ -3,7 +3,7 @@
  *
  * In the state `probe` the leader looks for the place where the logs match, with one empty append
  * at a time. In `replicate` it streams entries without waiting. Without the first state, rejections
- * and optimistic appends can undo each other for ever.
+ * and optimistic appends can undo each other forever.
  */
 export class Progress {
 	state: 'probe' | 'replicate' = 'probe';
@@ -64,7 +64,7 @@ export class Progress {
 		this.#matchIndexAtTick = this.matchIndex;
 	}
 
-	/** The follower has answered a heartbeat. If it is stalled, a message may be lost. */
+	/** The follower has acknowledged a heartbeat. If it is stalled, a message may be lost. */
 	heard(): void {
 		this.isProbeDue ||= this.#isStalled;
 		this.#isStalled = false;

@@ -18,7 +18,7 @@
  * - Nothing waits for the disk. Messages do, and a member sends its own vote and acknowledgement
  *   to itself. So a leader may commit an entry that only its followers have synced.
  * - Heartbeats are no appends, and their replies wait for no sync: slow disks delay no read.
- * - A refused vote has no reply, and a message of an older term gets only `newer-term`.
+ * - A rejected vote request gets no reply, and a message of an older term gets only `newer-term`.
  * - The follower fetches a snapshot; the leader only offers it.
  * - There are no client sessions. A proposal names its base, and counts only directly behind it.
  *

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { findOperationsPorts } from './operations-port.ts';
 
-test('the data folder of a fleet leads to all its processes', async () => {
+test('the data directory of a fleet leads to all its processes', async () => {
 	const fleet = await mkdtemp(join(tmpdir(), 'ports-'));
 	try {
 		for (const name of ['orders-1', 'orders-2']) {

@@ -72,10 +72,10 @@ export async function statusOf(
 }
 
 /**
- * Finds the operations ports of all running processes whose data folder is below `.flotilla`, in
- * this folder or the nearest one above that has one.
+ * Finds the operations ports of all running processes whose data directory is below `.flotilla`, in
+ * this directory or the nearest one above that has one.
  *
- * @param data Only the process with this data folder, or those of a fleet: `flotilla up` gives each a folder in its own.
+ * @param data Only the process with this data directory, or those of a fleet: `flotilla up` gives each a subdirectory.
  * @throws {UsageError} No process runs there.
  */
 export function findOperationsPorts(data: string | undefined): readonly OperationsPort[] {

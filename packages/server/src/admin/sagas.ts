@@ -44,7 +44,7 @@ export async function show(id: string, options: TargetArguments): Promise<void> 
 export async function retry(id: string, options: TargetArguments): Promise<void> {
 	const sagas = found(await sagasOf(options).retry({ id }), missing(id, ' that has failed'));
 	printRows(sagas, options.json, () =>
-		sagas.map(({ command }) => `${command} goes on.`).join('\n'),
+		sagas.map(({ command }) => `${command} resumes.`).join('\n'),
 	);
 }
 

@@ -46,5 +46,5 @@ function decisionText({
 		return `${id} is still in progress at ${coordinator}; ${service} keeps waiting.`;
 	const done = outcome === 'commit' ? 'committed' : 'aborted';
 	if (!isForced) return `${service} has ${done} ${id}, as ${coordinator} has decided.`;
-	return `${service} has ${done} ${id}. No instance of ${coordinator} answered, so compare the data of all its participants.`;
+	return `${service} has ${done} ${id}. No instance of ${coordinator} responded, so compare the data of all its participants.`;
 }

@@ -18,7 +18,7 @@ export function createCli(): Command {
 			.version(version(), '-v, --version', 'print the version')
 			.helpOption('-h, --help', 'show help and examples')
 			.helpCommand(false)
-			// Lets commands have options with the same names as those of the program, such as --version.
+			// Lets commands have options with the same names as those of the root command, such as --version.
 			.enablePositionalOptions()
 			// Commander removes the colours where there is no terminal.
 			.configureHelp({
@@ -39,7 +39,7 @@ export function createCli(): Command {
 /**
  * Runs one command in this process and sets its exit code.
  *
- * @param commands Builds the program. It gets the arguments after `--`.
+ * @param commands Builds the root command. It gets the arguments after `--`.
  */
 export async function runCommand(
 	args: readonly string[],
@@ -73,7 +73,7 @@ function reportUnfinished(code: number): void {
 	process.exitCode = exitCodes.unusable;
 }
 
-/** Splits off the arguments after `--`, which go to the program that `run` or `dev` starts. */
+/** Splits off the arguments after `--`, which go to the app that `run` or `dev` starts. */
 function splitArguments(args: readonly string[]): readonly [readonly string[], readonly string[]] {
 	const at = args[0] === 'run' || args[0] === 'dev' ? args.indexOf('--') : -1;
 	return at === -1 ? [args, []] : [args.slice(0, at), args.slice(at + 1)];

@@ -1,6 +1,6 @@
+import { createCli, runCommand } from './cli.ts';
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
-import { createCli, runCommand } from './cli.ts';
 import { addRun } from './run.ts';
 import { addUp } from './up.ts';
 

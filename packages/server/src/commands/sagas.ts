@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
-/** `flotilla sagas`: shows how far sagas are, and decides about those that cannot go on. */
+/** `flotilla sagas`: shows how far sagas are, and decides about those that have failed. */
 export function addSagas(cli: Command): void {
 	const about = 'List, retry or compensate sagas (multi-step workflows)';
 	const add = operatorCommand(cli, 'sagas', about, () => import('../admin/sagas.ts'));

@@ -4,12 +4,7 @@ import { addPaging, operatorCommand } from './operator-command.ts';
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
 export function addTransactions(cli: Command): void {
 	const about = 'List or resolve two-phase commits that are in doubt';
-	const add = operatorCommand(
-		cli,
-		'transactions',
-		about,
-		() => import('../admin/transactions.ts'),
-	);
+	const add = operatorCommand(cli, 'transactions', about, () => import('../admin/transactions.ts'));
 	const outcome = new Argument('<OUTCOME>', 'the outcome to force if no coordinator responds');
 	addPaging(add('list', 'List prepared transactions that are waiting for their coordinator'));
 	add(

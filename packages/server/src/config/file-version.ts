@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 
-/** Returns a text that changes with each write to the file; empty if there is no file. */
+/** Returns a string that changes with each write to the file; empty if there is no file. */
 export function fileVersion(path: string): string {
 	const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
 	return stats === undefined ? '' : `${stats.mtimeNs}-${stats.size}-${stats.ino}`;

@@ -59,7 +59,7 @@ test('several files that are saved together are one change', async () => {
 	});
 });
 
-test('a file that is not there yet is waited for, also in a folder that is not there', async () => {
+test('a file that is not there yet is waited for, also in a directory that is not there', async () => {
 	await inDirectory(async (directory, files) => {
 		const path = join(directory, 'new/deep/a.ts');
 		files.use(path, fileVersion(path));
@@ -67,7 +67,7 @@ test('a file that is not there yet is waited for, also in a folder that is not t
 		files.use(last, fileVersion(last));
 		mkdirSync(join(directory, 'new'));
 		writeFileSync(last, '1');
-		assert.deepEqual(await files.changes(), [last], 'it has seen the new folder');
+		assert.deepEqual(await files.changes(), [last], 'it has seen the new directory');
 		mkdirSync(join(directory, 'new/deep'));
 		writeFileSync(path, '1');
 		assert.deepEqual(await files.changes(), [path]);

@@ -9,7 +9,7 @@ const QUIET_MS = 60;
 
 /**
  * Watches the files that a process has loaded, and those that it could not find. Polls file
- * versions instead of subscribing to events of the operating system: polling also works for folders
+ * versions instead of subscribing to events of the operating system: polling also works for directories
  * that do not exist yet, files that an editor replaces, network drives and container mounts.
  */
 export class WatchedFiles implements Disposable {

@@ -7,17 +7,17 @@ import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
 export interface LoadOptions {
-	/** `process.argv` for a module that is a program. */
+	/** `process.argv` for a module that starts the app itself. */
 	readonly arguments: readonly string[];
-	/** Called if the module is a program, before the program starts. May end the process. */
+	/** Called if the module starts the app itself, before the app starts. May end the process. */
 	readonly onScript: () => void;
 }
 
 /**
- * Imports a module that exports an app by default, or that starts a program with `main()` of
+ * Imports a module that exports an app by default, or that starts one with `main()` of
  * `flotilla/run`. An app in place of the path is returned as it is.
  *
- * @returns The app; `undefined` for a program, which is then running.
+ * @returns The app; `undefined` if the module has started it.
  * @throws {UsageError} The module does neither. Errors of the module itself pass through.
  */
 export async function loadApp(path: string | App, options: LoadOptions): Promise<App | undefined> {
@@ -33,7 +33,7 @@ export async function loadApp(path: string | App, options: LoadOptions): Promise
 	subscribe(processChannel, onStart);
 	try {
 		const importing: Promise<Readonly<Record<string, unknown>>> = import(pathToFileURL(path).href);
-		// If a module awaits its own program, the import lasts as long as the program.
+		// If a module awaits `main()`, the import lasts as long as the app runs.
 		const exported = await Promise.race([importing, started.promise]);
 		return exported === undefined ? undefined : appOf(exported, path);
 	} finally {
@@ -61,7 +61,7 @@ function appOf(exported: Readonly<Record<string, unknown>>, path: string): App {
 			? 'Write `export default app(...)` in it, or name another module.'
 			: `It exports one as \`${name}\`: add \`export default ${name};\`.`;
 	throw new UsageError(
-		`${shownPath(path)} exports no app by default, and starts no program by main(). ${hint}`,
+		`${shownPath(path)} exports no app by default, and does not call main(). ${hint}`,
 	);
 }
 

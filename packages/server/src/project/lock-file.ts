@@ -59,7 +59,7 @@ export function parseLock(text: string, name: string): ContractsLock {
 }
 
 /**
- * Refuses an app with fields that its lock does not number: clients of the next release would know them by other
+ * Rejects an app with fields that its lock does not number: clients of the next release would know them by other
  * numbers. An app without a lock may have any.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`

@@ -38,7 +38,7 @@ export async function openProject(path: string | undefined, flags: Flags): Promi
 
 function onScript(): never {
 	throw new UsageError(
-		'The module starts a program of its own. This command needs one that exports the app by default.',
+		'The module starts the app itself. This command needs one that exports the app by default.',
 	);
 }
 

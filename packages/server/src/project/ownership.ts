@@ -8,7 +8,7 @@ const groupMayWrite = 0o020;
 const othersMayWrite = 0o002;
 
 /**
- * Whether only this user and the administrator can write to a file or folder. `false` if it cannot
+ * Whether only this user and the administrator can write to a file or directory. `false` if it cannot
  * be read.
  */
 export function isOwn(path: string): boolean {
@@ -19,7 +19,7 @@ export function isOwn(path: string): boolean {
 }
 
 /**
- * Refuses a file that another user may have written or could replace. For files that a command
+ * Rejects a file that another user may have written or could replace. For files that a command
  * finds by itself.
  *
  * @param cure The arguments with which the user can choose the file explicitly, if there are any.
@@ -30,13 +30,13 @@ export function requireOwn(file: string, cure?: string): void {
 	if (notOwned === undefined) return;
 	throw new UsageError(
 		`${shownPath(notOwned)} belongs to another user, or others may write to it, so ${shownPath(file)} was not run. ` +
-			(cure ? `If you trust it, name it: ${cure}.` : 'Keep it in a folder of your own.'),
+			(cure ? `If you trust it, name it: ${cure}.` : 'Keep it in a directory that you own.'),
 	);
 }
 
 function isOwned({ uid, gid, mode }: Stats): boolean {
 	if (uid !== 0 && uid !== process.getuid?.()) return false;
-	// Many systems give each user a group of their own, which may write.
+	// Many systems give each user a private group, which may write.
 	const isOwnGroup = gid === 0 || gid === process.getgid?.();
 	return (mode & (isOwnGroup ? othersMayWrite : othersMayWrite | groupMayWrite)) === 0;
 }

@@ -8,7 +8,7 @@ export interface ProcessGroup {
 	readonly services: readonly string[];
 	/** Its services that have a database. */
 	readonly databases: readonly string[];
-	/** CRDTs stay in the data folder, also beside a database server. */
+	/** CRDTs stay in the data directory, also beside a database server. */
 	readonly crdts: boolean;
 	/** A gateway with services is the whole app. */
 	readonly hasGateway: boolean;
@@ -81,7 +81,7 @@ export function groupsOf(
 	return [...groups.filter((group) => group !== gateway), gateway];
 }
 
-/** Refuses a group whose instances would each have a database of their own. */
+/** Rejects a group whose instances would each have a separate database. */
 export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, reject: Reject): void {
 	if (databases.length === 0 || max * cpus === 1) return;
 	reject(

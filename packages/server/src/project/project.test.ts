@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { appSourceOf, findProject, type Project } from './project.ts';
 
-/** A folder with empty files. */
+/** A directory with empty files. */
 function inDirectory(files: readonly string[], use: (directory: string) => void): void {
 	const directory = realpathSync(mkdtempSync(join(tmpdir(), 'project-')));
 	try {
@@ -19,7 +19,7 @@ function inDirectory(files: readonly string[], use: (directory: string) => void)
 	}
 }
 
-/** Returns the paths of a project relative to its folder. */
+/** Returns the paths of a project relative to its directory. */
 function shown(project: Project, directory: string): Readonly<Record<string, string | undefined>> {
 	const short = (path: string | undefined) => path?.slice(directory.length + 1);
 	return {
@@ -30,7 +30,7 @@ function shown(project: Project, directory: string): Readonly<Record<string, str
 	};
 }
 
-test('a folder has its configuration, else app.ts, else src/app.ts', () => {
+test('a directory has its configuration, else app.ts, else src/app.ts', () => {
 	inDirectory(
 		['one/flotilla.config.ts', 'one/src/app.ts', 'two/app.js', 'two/src/app.ts'],
 		(directory) => {
@@ -45,12 +45,12 @@ test('a folder has its configuration, else app.ts, else src/app.ts', () => {
 				() => findProject('.', directory),
 				/no flotilla\.config\.ts, app\.ts or src\/app\.ts/,
 			);
-			assert.throws(() => findProject('three', directory), /no file or folder three/);
+			assert.throws(() => findProject('three', directory), /no file or directory three/);
 		},
 	);
 });
 
-test('without a path it is the current folder, or that of its package', () => {
+test('without a path it is the current directory, or that of its package', () => {
 	inDirectory(['package.json', 'src/app.ts', 'src/orders/place.ts'], (directory) => {
 		const found = shown(findProject(undefined, join(directory, 'src/orders')), directory);
 		assert.equal(found.usualModule, 'src/app.ts');

@@ -7,10 +7,10 @@ import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { isOwn, requireOwn } from './ownership.ts';
 
-/** The files and folders of an app. */
+/** The files and directories of an app. */
 export interface Project {
 	/**
-	 * The folder below which the data is kept: that of the configuration file, or else of the
+	 * The directory below which the data is kept: that of the configuration file, or else of the
 	 * package.
 	 */
 	readonly directory: string;
@@ -31,13 +31,13 @@ const MODULES = ['app', 'src/app'].flatMap((name) =>
 /**
  * Finds the app that a command names.
  *
- * @param path A module, a configuration file, or a folder. Absent: the current folder, or that of
+ * @param path A module, a configuration file, or a directory. Default: the current directory, or that of
  *   the package around it.
  * @throws {UsageError} No app was found. The message names the places that were searched.
  */
 export function findProject(path: string | undefined, directory: string = process.cwd()): Project {
 	const whole = resolve(directory, path ?? '.');
-	if (!existsSync(whole)) throw new UsageError(`There is no file or folder ${path}.`);
+	if (!existsSync(whole)) throw new UsageError(`There is no file or directory ${path}.`);
 	if (!statSync(whole).isDirectory()) return projectOfFile(whole);
 	const found = projectOfDirectory(whole);
 	if (found !== undefined) return found;
@@ -112,7 +112,7 @@ function projectOfDirectory(directory: string): Project | undefined {
 }
 
 /**
- * Returns the nearest folder with a configuration file or a package; else the folder of the module.
+ * Returns the nearest directory with a configuration file or a package; else the directory of the module.
  */
 function homeOf(directory: string): string {
 	const isHome = (one: string): boolean =>
@@ -120,12 +120,12 @@ function homeOf(directory: string): string {
 	return upwards(directory).find(isHome) ?? directory;
 }
 
-/** Returns the nearest folder with a `package.json`. */
+/** Returns the nearest directory with a `package.json`. */
 export function packageDirectoryOf(directory: string): string | undefined {
 	return upwards(directory).find((one) => existsSync(join(one, 'package.json')));
 }
 
-/** The folder and all above it that no other user may write to, the nearest first. */
+/** The directory and all above it that no other user may write to, the nearest first. */
 export function upwards(directory: string): readonly string[] {
 	const parent = dirname(directory);
 	const above = parent === directory ? [] : upwards(parent);

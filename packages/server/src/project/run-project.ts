@@ -82,7 +82,7 @@ function rejectFlagsOfScript(flags: Flags): void {
 	const [name] = Object.keys(flags);
 	if (name === undefined) return;
 	process.stderr.write(
-		`error: The module starts a program of its own, which does not know --${name}. ` +
+		`error: The module starts the app itself, and does not know --${name}. ` +
 			'Put its arguments behind --, such as: -- --port 0.\n',
 	);
 	process.exit(2);

@@ -33,7 +33,7 @@ export function followConfiguration(
 			await watched.changes();
 			await reload().catch((cause: unknown) => {
 				const error = cause instanceof Error ? cause.message : String(cause);
-				telemetry.log('error', 'the changed configuration is refused, so the old one stays', {
+				telemetry.log('error', 'the changed configuration is rejected, so the old one stays', {
 					error,
 				});
 			});

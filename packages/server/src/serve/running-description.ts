@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { isOwn } from '../project/ownership.ts';
 import { upwards } from '../project/project.ts';
 
-/** Exists in the data folder while a process uses it. */
+/** Exists in the data directory while a process uses it. */
 export const RUNNING_FILE = 'running.json';
 
-/** The developer token of `flotilla dev`, in the data folder. Only its owner can read it. */
+/** The developer token of `flotilla dev`, in the data directory. Only its owner can read it. */
 export const DEVELOPER_TOKEN_FILE = 'developer-token';
 
 /** Describes a process of `flotilla run` or `flotilla dev` for other commands. */
@@ -16,11 +16,11 @@ export interface RunningDescription {
 	/** The address of its gateway, without a slash at the end. */
 	readonly url: string;
 	readonly processId: number;
-	/** Whether the process accepts the developer token in its data folder. */
+	/** Whether the process accepts the developer token in its data directory. */
 	readonly hasDeveloper: boolean;
 }
 
-/** A running process of this user, and its data folder. */
+/** A running process of this user, and its data directory. */
 export interface RunningProcess extends RunningDescription {
 	readonly data: string;
 }
@@ -30,7 +30,7 @@ export function describeRunning(description: RunningDescription): string {
 }
 
 /**
- * Finds all running processes whose data folder is below `.flotilla`, in this folder or the nearest
+ * Finds all running processes whose data directory is below `.flotilla`, in this directory or the nearest
  * one above that has one.
  */
 export function findRunning(directory: string): readonly RunningProcess[] {
@@ -43,8 +43,8 @@ export function findRunning(directory: string): readonly RunningProcess[] {
 }
 
 /**
- * Finds the data folder of an app that was killed or whose description cannot be read, in this
- * folder or the nearest one above with data; `undefined` if all apps stopped normally.
+ * Finds the data directory of an app that was killed or whose description cannot be read, in this
+ * directory or the nearest one above with data; `undefined` if all apps stopped normally.
  */
 export function findGone(directory: string): string | undefined {
 	for (const one of upwards(directory)) {
@@ -58,7 +58,7 @@ export function findGone(directory: string): string | undefined {
 }
 
 /**
- * Returns the process of this user that uses a data folder; `undefined` if there is none, or if
+ * Returns the process of this user that uses a data directory; `undefined` if there is none, or if
  * another user may have written its description: that user could receive the tokens of callers.
  */
 export function readRunning(data: string): RunningProcess | undefined {
@@ -86,14 +86,14 @@ export function developerTokenOf({ hasDeveloper, data }: RunningProcess): string
 	}
 }
 
-/** Reads a file of a data folder. Throws if another user may have written it. */
+/** Reads a file of a data directory. Throws if another user may have written it. */
 export function readOwn(data: string, name: string): string {
 	const file = join(data, name);
 	if (!isOwn(data) || !isOwn(file)) throw new Error(`${file} may belong to another user.`);
 	return readFileSync(file, 'utf8');
 }
 
-/** Returns the data folders that belong to this user. */
+/** Returns the data directories that belong to this user. */
 export function directoriesIn(root: string): readonly string[] {
 	try {
 		if (!isOwn(root)) return [];

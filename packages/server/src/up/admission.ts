@@ -9,8 +9,8 @@ import { isReplicated } from '../serve/part.ts';
 import { adviseOn } from '../serve/port-in-use.ts';
 
 /**
- * Refuses what would end every process again and again, before the first one starts. Then keeps other fleets of the
- * app out of the folder until this process ends, because both would write the same registry file.
+ * Rejects what would end every process again and again, before the first one starts. Then keeps other fleets of the
+ * app out of the directory until this process ends, because both would write the same registry file.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_LOCKED`
  */
@@ -34,7 +34,7 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 	});
 	mkdirSync(directory, { recursive: true, mode: 0o700 });
 	if (!isOwn(directory)) {
-		const message = `${directory} belongs to another user, or others may write to it. Nothing was started: choose another folder with --data.`;
+		const message = `${directory} belongs to another user, or others may write to it. Nothing was started: choose another directory with --data.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	try {

@@ -9,7 +9,7 @@ import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
 
 const LOOK_EVERY_MS = 2_000;
-/** A process that runs and answers later than this counts as always busy. */
+/** A process that runs and responds later than this counts as always busy. */
 const LATE_MS = 4_000;
 const WAITING_SECONDS = 5;
 
@@ -51,7 +51,7 @@ export class Autoscaling implements Disposable {
 
 	[Symbol.dispose](): void {
 		this.#task.stop();
-		// A look that is under way must start no process.
+		// A poll in progress must not start a process.
 		this.#scalers.clear();
 	}
 

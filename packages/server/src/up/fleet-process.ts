@@ -11,11 +11,11 @@ const LATE_MS = 60_000;
 const WHEN_DOWN =
 	'The log of `flotilla up` says why a process is down. If it stays down, start `flotilla up` again.';
 
-/** A process that runs here, and its data folder. */
+/** A process that runs here, and its data directory. */
 export interface FleetProcess {
 	readonly processId: number;
 	readonly data: string;
-	/** The data folder of its fleet; `undefined` for the usual one. */
+	/** The data directory of its fleet; `undefined` for the usual one. */
 	readonly fleet: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface FleetProcess {
  * Finds the processes that run a service.
  *
  * @param service `gateway` means the processes without a service.
- * @param fleet The data folder of the fleet; when absent, that of `flotilla up` in this folder.
+ * @param fleet The data directory of the fleet. Default: that of `flotilla up` in this directory.
  * @throws {UsageError} No process runs it here.
  */
 export async function processesOf(

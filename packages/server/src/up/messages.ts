@@ -13,7 +13,7 @@ export interface MemberRequest {
 	readonly stopMs: number;
 }
 
-/** Tells that a process runs. */
+/** Reports that a process is running. */
 export interface MemberMessage {
 	/** The address of each of its instances for other processes; none for the gateway. */
 	readonly addresses: readonly Address[];

@@ -22,7 +22,7 @@ test('each instance is a process, and the gateway is one', () => {
 	);
 });
 
-test('impossible instances are refused before anything starts', () => {
+test('impossible instances are rejected before anything starts', () => {
 	assert.throws(() => planOf(shop, 'price=2', true), /no service 'price'. Did you mean 'prices'/);
 	for (const wrong of ['orders', 'orders=0', 'orders=x', 'orders=101', 'orders=3..2']) {
 		assert.throws(() => planOf(shop, wrong, true), /expected SERVICE=NUMBER/);

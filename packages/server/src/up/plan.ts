@@ -7,7 +7,7 @@ import { UsageError } from '../usage-error.ts';
 
 /** A process of `flotilla up`. */
 export interface Planned {
-	/** The name in logs and of its data folder: `orders-1`, or `gateway` if there is only one. */
+	/** The name in logs and of its data directory: `orders-1`, or `gateway` if there is only one. */
 	readonly name: string;
 	readonly group: ProcessGroup;
 	/** Whether it only runs while the load needs it. */

@@ -18,7 +18,7 @@ export class RegistryFile implements Disposable {
 	readonly #unwarn: (() => void) | undefined;
 	readonly #unfollow: (() => void) | undefined;
 
-	/** @param elsewhere The services that other programs run, and the registry that lists them. */
+	/** @param elsewhere The services that run externally, and the registry that lists them. */
 	constructor(path: string, elsewhere: Elsewhere) {
 		this.path = path;
 		this.#elsewhere = elsewhere.services;

@@ -8,7 +8,7 @@ import type { MemberRequest } from './messages.ts';
  * Restarts the processes of a service one after another. The next one ends only when the successor
  * of the last one is ready.
  *
- * @param fleet The arguments of the `flotilla up` that runs them, as far as they name its data folder.
+ * @param fleet The arguments of the `flotilla up` that runs them, as far as they name its data directory.
  * @throws {UsageError} The service does not run here, or a successor is not ready in time.
  */
 export async function restart(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Restarts } from './restarts.ts';
 
-test('pauses grow, and the tenth end within a minute is the last', () => {
+test('delays grow, and the tenth exit within a minute is the last', () => {
 	const restarts = new Restarts();
 	let nowMs = 0;
 	const delays: (number | undefined)[] = [];

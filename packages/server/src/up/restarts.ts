@@ -12,7 +12,7 @@ export class Restarts {
 	/**
 	 * Records an unexpected end.
 	 *
-	 * @returns The pause before the next start: 0.1 s after the first end within a minute, and twice as long
+	 * @returns The delay before the next start: 0.1 s after the first end within a minute, and twice as long
 	 *   each time, up to 10 s. `undefined` after the tenth end: it will not get better by itself.
 	 */
 	ended(nowMs: number): number | undefined {

@@ -60,13 +60,13 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	const plan = planOf(opened, instances, settings.databases !== undefined);
 	const root = join(project.directory, '.flotilla');
 	const appDir = appDirOf(app, settings);
-	// Refuses a malformed URL, and connects to nothing.
+	// Rejects a malformed URL, and connects to nothing.
 	const databases = await databasesOf(app, settings);
 	await admitFleet(app, settings, settings.dataDir ?? root);
 	await admitData(app, appDir, databases);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services
-	// of other programs, if there are any.
+	// of external processes, if there are any.
 	const hasRegistry =
 		settings.databases !== undefined &&
 		(settings.transport?.registry === undefined || app.external.length > 0);

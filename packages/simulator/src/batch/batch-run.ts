@@ -201,7 +201,7 @@ export class Batch {
 			const request = { kind: 'run', file, name, options: { ...options, ...more } } as const;
 			const result = await this.#pool.ask(request);
 			if (result.kind === 'ran') return result.report;
-			if (result.kind === 'listed') throw new TypeError('a run was not answered by a report');
+			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
 			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
 		const second = await rerun({});

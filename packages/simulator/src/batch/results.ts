@@ -50,12 +50,12 @@ export interface NeverHappened {
 export interface BatchOptions {
 	/** `file:` URLs of modules that export simulations. */
 	readonly files: readonly string[];
-	/** The names of the simulations to run; all when absent. */
+	/** The names of the simulations to run. Default: all. */
 	readonly simulations?: readonly string[];
 	/** The seeds for each simulation, in this order. */
 	readonly seeds: readonly number[];
 	/**
-	 * Whether to replay the findings in `regressions/` beside each file first; `false` when absent.
+	 * Whether to replay the findings in `regressions/` beside each file first. Default: `false`.
 	 */
 	readonly regressions?: boolean;
 	/** The options for each seed. */
@@ -66,11 +66,11 @@ export interface BatchOptions {
 	 */
 	readonly jobs?: number;
 	/**
-	 * The maximum number of runs to shrink a finding; 150 when absent. With 0, findings are not
+	 * The maximum number of runs to shrink a finding. Default: 150. With 0, findings are not
 	 * shrunk.
 	 */
 	readonly shrinkAttemptsMax?: number;
-	/** Ends the batch after this many findings; when absent, all seeds run. */
+	/** Ends the batch after this many findings. By default, all seeds run. */
 	readonly findingsMax?: number;
 	/** Ends the batch early. Its result then has the findings so far. */
 	readonly signal?: AbortSignal;

@@ -85,7 +85,7 @@ export class SeedWorker {
 				settle({ kind: 'lost', how: 'ended', message });
 			};
 			const hung = (): void => {
-				const message = `the worker thread gave no answer in ${hangAfterMs} ms of computing or waiting`;
+				const message = `the worker thread did not respond in ${hangAfterMs} ms of computing or waiting`;
 				settle({ kind: 'lost', how: 'hung', message });
 			};
 			const unwatch = isDebugged() ? undefined : watchWorker(worker, hangAfterMs, hung);

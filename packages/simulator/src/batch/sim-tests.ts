@@ -8,14 +8,14 @@ import type { BatchFinding, BatchOptions, BatchResult } from './results.ts';
 
 /** The seeds and the concurrency for testing the simulations of a file. */
 export interface SimTestsOptions {
-	/** The number of seeds for each simulation, from 1 on, or a list of seeds; 10 when absent. */
+	/** The number of seeds for each simulation, from 1 on, or a list of seeds. Default: 10. */
 	readonly seeds?: number | readonly number[];
 	/**
 	 * The number of concurrent runs, each in a worker thread; one for each core, at most 8, when
 	 * absent.
 	 */
 	readonly jobs?: number;
-	/** The duration of the faults in virtual milliseconds; that of each simulation when absent. */
+	/** The duration of the faults in virtual milliseconds. Default: each simulation's own. */
 	readonly forMs?: number;
 }
 

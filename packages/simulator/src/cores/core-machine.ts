@@ -4,7 +4,7 @@ import type { Endpoint } from './datagrams.ts';
 import type { Weather } from './weather.ts';
 import type { CoreWorld } from './world.ts';
 
-/** The program of a machine, around a core with further inputs `In` and the effects `Out`. */
+/** The runtime of a machine, around a core with further inputs `In` and the effects `Out`. */
 export interface CoreDriver<M, R, In, Out> {
 	readonly name: string;
 	readonly member?: string;
@@ -108,7 +108,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 		this.step({ kind: 'message', from, message });
 	}
 
-	/** Gives the core an input in an event of its own. */
+	/** Gives the core an input in a separate event. */
 	notify(input: In): void {
 		this.after(0, () => this.step(input));
 	}

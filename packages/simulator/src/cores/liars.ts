@@ -1,7 +1,7 @@
 import type { PbftMessage } from '@flotilla/protocols';
 import type { CoreWorld } from './world.ts';
 
-/** All liars tell the same lie, so that their answers add up. */
+/** All liars send the same lie, so that their replies add up. */
 const LIE = Buffer.from('a lie');
 
 /** Marks the second machine of a liar. */

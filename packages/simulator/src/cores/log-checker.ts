@@ -7,7 +7,7 @@ export class LogChecker {
 	latest: Position;
 	readonly #world: CoreWorld;
 	readonly #decided: Decided[] = [];
-	/** `copies` counts the inputs with this id that were neither refused nor decided. */
+	/** `copies` counts the inputs with this id that were neither rejected nor decided. */
 	readonly #proposals = new Map<string, { readonly base: string; copies: number }>();
 	readonly #effective = new Set<string>();
 	readonly #leaders = new Map<string, string>();
@@ -25,11 +25,11 @@ export class LogChecker {
 		this.#proposals.set(id, { base, copies: (this.#proposals.get(id)?.copies ?? 0) + 1 });
 	}
 
-	/** One input with this id was refused or decided. */
+	/** One input with this id was rejected or decided. */
 	ended(id: string): void {
 		const proposal = this.#proposals.get(id);
 		if (proposal === undefined || --proposal.copies >= 0) return;
-		this.#world.fail('a refused proposal is never decided', `${id} ended once too often`);
+		this.#world.fail('a rejected proposal is never decided', `${id} ended once too often`);
 	}
 
 	/** @param reign Raft's term, or Paxos's ballot. @param process A member between two restarts. */

@@ -53,7 +53,7 @@ class Memory {
 	ledTerm = 0;
 }
 
-/** A runtime that keeps one register on a replicated log, and reports to the judge. */
+/** A runtime that keeps one register on a replicated log, and reports to the checker. */
 export class LogReplica {
 	readonly machine: CoreMachine<unknown, unknown, LogInput<unknown>, Effects>;
 	/** The index of the state that the last read has seen. */
@@ -157,7 +157,7 @@ export class LogReplica {
 		if (data === undefined) return;
 		memory.value = String.fromCharCode(...data);
 		if (world.steps) world.remark(this.#name, `applies ${id} at index ${position.index}`);
-		// The earliest possible answer, from any member, leaves the least room for stale reads.
+		// The earliest possible response, from any member, leaves the least room for stale reads.
 		history.responded(id, null);
 	}
 

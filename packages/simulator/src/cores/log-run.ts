@@ -117,7 +117,7 @@ function changeMembers(group: LogGroup): void {
 	if (!replicas.has(member)) replicas.set(member, new LogReplica(member, group));
 	const isVoter = checker.latest.membership.voters.includes(member);
 	const kind = world.happens(isVoter ? 0.6 : 0.1) ? 'remove' : 'add';
-	world.remark(leader.machine.name, `is told to ${kind} ${member}`);
+	world.remark(leader.machine.name, `is asked to ${kind} ${member}`);
 	leader.machine.notify({ kind, id: leader.newId(), member });
 }
 

@@ -38,7 +38,7 @@ export class PbftGroup {
 	readonly network: Datagrams<PbftMessage>;
 	readonly history: RegisterHistory;
 	readonly replicas: Machine<never, PbftEffects>[] = [];
-	/** The clients that wait for an answer. */
+	/** The clients that are waiting for a response. */
 	readonly calling: Set<string> = new Set();
 	/** The highest view of a correct member. */
 	view = 0;
@@ -62,7 +62,7 @@ export class PbftGroup {
 		for (const name of members) this.addReplica(name);
 	}
 
-	/** Whether every call is answered, and every correct member has executed it. */
+	/** Whether every call has returned, and every correct member has executed it. */
 	get isSettled(): boolean {
 		const { size } = this.#places;
 		return this.calling.size === 0 && this.#counts.values().every((count) => count === size);
@@ -110,7 +110,7 @@ export class PbftGroup {
 					const text = String.fromCharCode(...result);
 					this.calling.delete(name);
 					this.history.responded(`${name}${number}`, text);
-					this.#world.count('answers');
+					this.#world.count('responses');
 					this.#world.remark(name, `accepts "${text}"`);
 				}
 			},

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 120;
 const STORM = 30;
 const RECOVERY = 200;
 
-/** Runs clients against f liars, or one more, under faults; then demands answers despite the liars. */
+/** Runs clients against f liars, or one more, under faults; then requires responses despite the liars. */
 export function runPbft(
 	world: CoreWorld,
 	{
@@ -52,7 +52,7 @@ export function runPbft(
 	});
 	for (const client of clients) group.call(client, 'read');
 	const patience = { everyMs: TIMEOUT_MS, timeoutMs: RECOVERY * TIMEOUT_MS };
-	world.eventually('every call is answered', patience, () => group.calling.size === 0);
+	world.eventually('every call returns', patience, () => group.calling.size === 0);
 	world.eventually('every correct member catches up', patience, () => group.isSettled);
 	group.history.check();
 }
@@ -74,5 +74,5 @@ export function tourPbft(world: CoreWorld, protocol: PbftProtocol): void {
 	world.fault(['d'], 'withholds its votes, and lies');
 	world.run(1);
 	group.call('x', 'write');
-	world.eventually('the call is answered', { everyMs: 50, timeoutMs: 50 }, () => group.isSettled);
+	world.eventually('the call returns', { everyMs: 50, timeoutMs: 50 }, () => group.isSettled);
 }

@@ -22,7 +22,7 @@ export class RegisterHistory {
 		this.#open.set(id, { input, calledAt: this.#world.nowMs });
 	}
 
-	/** Only the first answer counts. A call without one must have had no effect. */
+	/** Only the first response counts. A call without one must have had no effect. */
 	responded(id: string, output: RegisterOutput): void {
 		const call = this.#open.get(id);
 		if (call === undefined) return;

@@ -4,7 +4,7 @@ import { paxos, pbft, raft } from '@flotilla/protocols';
 import { simulateCores } from './simulate-cores.ts';
 
 for (const protocol of [raft, paxos, pbft]) {
-	test(`${protocol.name}: a seed gives the same run, told or not, and another seed another`, () => {
+	test(`${protocol.name}: a seed gives the same run, recorded or not, and another seed another`, () => {
 		const hashes = [1, 2, 3].map((seed) => {
 			const { failure, traceHash } = simulateCores(protocol, { seed });
 			assert.equal(failure, undefined);

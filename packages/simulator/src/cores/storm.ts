@@ -60,7 +60,7 @@ function faultsOf(world: CoreWorld, { network, machines }: StormOptions): readon
 			for (const machine of machines()) if (world.happens(0.8)) machine.crash();
 		},
 		(victim, forMs) => {
-			world.fault([victim.name], `stands still for ${forMs} ms`);
+			world.fault([victim.name], `stalls for ${forMs} ms`);
 			victim.pause(forMs);
 		},
 		(victim, forMs) => {

@@ -12,7 +12,7 @@ export class CoreWorld {
 	readonly trace: Trace = new Trace({ entries: 0 });
 	readonly machines: string[] = [];
 	readonly counts: Record<string, number> = {};
-	/** Everything that happened, if the run is told. */
+	/** Everything that happened, if the run records its steps. */
 	readonly steps: SequenceStep[] | undefined;
 	failure: Failure | undefined;
 	events = 0;

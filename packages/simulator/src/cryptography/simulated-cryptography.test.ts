@@ -83,10 +83,10 @@ test('a password is verified by its hash, which real hosts understand too', asyn
 	await assert.rejects(crypto.hashPassword('x'.repeat(1_025)), TypeError);
 	const other = crypto.hashPassword('secret');
 	await run(kernel);
-	assert.notEqual(await other, hash, 'every hash has a salt of its own');
+	assert.notEqual(await other, hash, 'every hash has its own salt');
 });
 
-test('two are hashed at once, some wait, and more are refused', async () => {
+test('two are hashed at once, some wait, and more are rejected', async () => {
 	const { crypto, kernel } = seeded();
 	const doneAtMs: number[] = [];
 	const queuedPasswords = 64;

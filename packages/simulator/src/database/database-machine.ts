@@ -60,7 +60,7 @@ const unknownSalt = hashOf('unknown commit');
 /**
  * The machine with the database of one service. Transactions run concurrently and are serializable
  * in the order of their commits. If another transaction has committed in the meantime, the machine
- * repeats all statements of a transaction before its next one, and refuses the transaction if a
+ * repeats all statements of a transaction before its next one, and rejects the transaction if a
  * result has changed. So it needs only one copy of the data, and an undisturbed transaction costs
  * nothing extra. Lost connections, slow statements and restarts are faults.
  */
@@ -79,7 +79,7 @@ export class DatabaseMachine {
 	readonly #queue: Session[] = [];
 	/** The transactions that wait for `decide`, also after a crash. */
 	readonly #prepared = new Map<string, Prepared>();
-	/** Answers the transactions that wait for a lock of a prepared one. */
+	/** Responds to the transactions that wait for a lock held by a prepared one. */
 	readonly #locked = new Set<() => void>();
 	/** The number of committed transactions with writes. */
 	#commits = 0;
@@ -456,7 +456,7 @@ export class DatabaseMachine {
 		});
 	}
 
-	/** Refuses a transaction after the next decision about a prepared one: until then it waits for its locks. */
+	/** Rejects a transaction after the next decision about a prepared one: until then it waits for its locks. */
 	#respondWhenDecided(session: Session): void {
 		const respond = (): void => {
 			session.busy?.cancel();
@@ -571,7 +571,7 @@ interface Step {
 	readonly ids: TakenIds | undefined;
 }
 
-/** A transaction that has promised to commit whenever it is told to. */
+/** A transaction that has promised to commit on request. */
 interface Prepared {
 	readonly steps: readonly Step[];
 	readonly atMs: number;
@@ -587,7 +587,7 @@ class Session {
 	readonly #channel: Channel;
 	readonly #handle: (request: Request) => void;
 	#open = true;
-	/** Requests that wait until an earlier one is answered. */
+	/** Requests that wait until an earlier one has completed. */
 	readonly #behind: Request[] = [];
 	#isResponding = false;
 	listens = false;
@@ -684,7 +684,7 @@ const lockedOut = { type: 'rejected', error: contention('lost against a prepared
 const WORDS_LENGTH = 200;
 
 function describeResult(result: DatabaseReply): string {
-	if (result.type === 'rejected') return `refused: ${messageOf(result.error)}`;
+	if (result.type === 'rejected') return `rejected: ${messageOf(result.error)}`;
 	if (result.type !== 'result') return result.type;
 	const { rows } = result.result;
 	return rows.length === 0 ? 'rows' : `rows ${JSON.stringify(rows).slice(0, WORDS_LENGTH)}`;

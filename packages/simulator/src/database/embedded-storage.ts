@@ -83,7 +83,7 @@ export class EmbeddedStorage {
 	 * lost.
 	 */
 	died(process: SimulatedProcess | undefined, how: 'crash' | 'power-loss'): void {
-		// The lock of the data folder may have kept this process out, while its twin goes on.
+		// The lock on the data directory may have kept this process out, while its twin keeps running.
 		if (how === 'crash' && process !== this.#user) return;
 		for (const file of this.#files.values()) {
 			if (how === 'crash') file.disconnect();

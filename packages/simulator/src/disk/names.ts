@@ -8,7 +8,7 @@ interface NameChange {
 }
 
 /**
- * The folders of a disk and the names in them. Folders are durable immediately, names after a sync.
+ * The directories of a disk and the names in them. Directories are durable immediately, names after a sync.
  */
 export class Names {
 	readonly #directories = new Set<string>(['/']);
@@ -59,7 +59,7 @@ export class Names {
 		this.#change([[path, undefined]]);
 	}
 
-	/** Makes the changes of names in a folder durable. */
+	/** Makes the changes to names in a directory durable. */
 	sync(directory: string): void {
 		const left: NameChange[] = [];
 		for (const change of this.#changes) {

@@ -24,7 +24,7 @@ export interface OperationRequest<T> {
  * The probability of each fault at full weight for one operation, and the description with a path.
  */
 const faults = {
-	'disk.slow': [0.002, 'the disk stands still, asked for'],
+	'disk.slow': [0.002, 'the disk stalls on a request for'],
 	'disk.read-error': [0.01, 'a read fails of'],
 	'disk.bit-rot': [0.01, 'a read gives a flipped bit of'],
 	'disk.full': [0.01, 'there is no room for'],
@@ -37,7 +37,7 @@ export type DiskFault = keyof typeof faults;
 const slowMsMax = 5_000;
 const slowSalt = hashOf('slow disk');
 const jitterSalt = hashOf('jitter of a disk');
-const deathSalt = hashOf('under way at death');
+const deathSalt = hashOf('under way at death'); // Stored spelling: saved seeds depend on it.
 
 /** The pending operations of a disk, and the faults that strike them. */
 export class Operations {

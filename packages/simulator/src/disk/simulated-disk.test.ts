@@ -188,7 +188,7 @@ const nameStep: fc.Arbitrary<NameStep> = fc.record({
 	to: nameOf,
 });
 
-test('a power cut leaves names as they were at some moment since the folder was synced', async () => {
+test('a power cut leaves names as they were at some moment since the directory was synced', async () => {
 	await fc.assert(
 		fc.asyncProperty(fc.nat(), fc.array(nameStep, { maxLength: 30 }), async (seed, steps) => {
 			const world = new TestingDisk(seed);
@@ -322,7 +322,7 @@ test('a process whose disk a successor has taken reads and writes nothing, and a
 	assert.equal((await world.content('/data/log'))?.toString(), 'synced');
 });
 
-test('a full disk leaves a torn piece, and refuses more', async () => {
+test('a full disk leaves a torn piece, and rejects further writes', async () => {
 	const sizes = new Set<number>();
 	for (let seed = 0; seed < 10; seed++) {
 		const world = new TestingDisk(seed, [['disk.full', 100]]);
@@ -352,7 +352,7 @@ test('reading fails now and then, without an effect', async () => {
 	assert.equal(world.kernel.faults.records[0]?.fault, 'disk.read-error');
 });
 
-test('what is not there, or is something else, is refused as by the real one', async () => {
+test('a missing path, or one of the wrong type, is rejected as on a real disk', async () => {
 	const world = new TestingDisk();
 	const file = await directoryWith(world, '/data/file');
 	const rejected = async (
@@ -405,7 +405,7 @@ test('a lock belongs to one process and ends with it', async () => {
 	);
 });
 
-test('what was under way when the process died happens or not, and is answered never', async () => {
+test('an operation in flight when the process dies may take effect, but never returns', async () => {
 	let happened = 0;
 	for (let seed = 0; seed < 60; seed++) {
 		const world = new TestingDisk(seed);

@@ -153,8 +153,8 @@ class ProcessDisk implements Disk {
 
 	makeDirectory(path: string): Promise<void> {
 		const { names } = this.#options;
-		const attempt = { action: 'make the folder', path, effect: 'none' } as const;
-		return this.#run('make folder', path, syncMs, () => {
+		const attempt = { action: 'create the directory', path, effect: 'none' } as const;
+		return this.#run('make directory', path, syncMs, () => {
 			for (const directory of upwards(resolve(path))) {
 				if (names.file(directory) !== undefined) throw diskError('ENOTDIR', attempt);
 			}
@@ -179,7 +179,7 @@ class ProcessDisk implements Disk {
 	syncDirectory(path: string): Promise<void> {
 		const { names, operations, process } = this.#options;
 		const name = resolve(path);
-		return this.#run('sync folder', name, syncMs, ({ number }) => {
+		return this.#run('sync directory', name, syncMs, ({ number }) => {
 			const attempt = { action: 'sync', path };
 			if (names.file(name) !== undefined) throw diskError('ENOTDIR', attempt);
 			if (!names.isDirectory(name)) throw diskError('ENOENT', attempt);
@@ -227,7 +227,7 @@ class ProcessDisk implements Disk {
 	}
 }
 
-/** Returns a folder and all folders above it. */
+/** Returns a directory and all its ancestors. */
 function upwards(path: string): string[] {
 	const above = dirname(path);
 	return above === path ? [path] : [path, ...upwards(above)];

@@ -16,7 +16,7 @@ interface Change {
 /** The result of a change after a power loss: complete, lost or partial. */
 export type Fate = 'whole' | 'lost' | { readonly share: number };
 
-/** A file without its names: the content for programs, and the content after a power loss. */
+/** A file without its names: the content that processes see, and the content after a power loss. */
 export class StoredFile {
 	/** Identifies the file on its disk, the same in every run of the seed. */
 	readonly id: number;

@@ -11,7 +11,7 @@ export function isDebugged(): boolean {
 	return url() !== undefined || getEnvironmentData(DEBUGGED) === true;
 }
 
-/** Passes this on to threads that start later, because Node tells only the main thread. */
+/** Passes this on to threads that start later, because Node notifies only the main thread. */
 export function notifyWorkersOfDebugger(): void {
 	setEnvironmentData(DEBUGGED, isDebugged());
 }

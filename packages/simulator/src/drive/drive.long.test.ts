@@ -190,7 +190,7 @@ test('an endless loop of turns is stopped although each turn takes a moment', as
 	assert.equal(await virtually(patient, { eventsInOneSecond: 18 }), 'fine');
 });
 
-test('an endless loop is stopped, whatever it is made of, and the thread goes on', async () => {
+test('an endless loop is stopped, whatever it is made of, and the thread continues', async () => {
 	const tick = (): void => process.nextTick(tick);
 	const microtask = (): void => queueMicrotask(microtask);
 	const ways: Record<string, () => unknown> = {
@@ -331,7 +331,7 @@ test('a failure of the world itself names the world', async () => {
 	assert.deepEqual([end.failure.kind, end.failure.machine], ['uncaught', 'world']);
 });
 
-test('the first failure is told', async () => {
+test('the first failure is reported', async () => {
 	const failure = await failureOf(() => {
 		process.nextTick(() => {
 			throw new Error('first');

@@ -33,7 +33,7 @@ export interface DriveOptions {
 	 */
 	readonly drain?: 'tick' | 'macrotask';
 	/**
-	 * Real milliseconds after which other code of the thread gets a turn; 200 when absent. Each slice
+	 * Real milliseconds after which other code of the thread gets a turn. Default: 200. Each slice
 	 * starts a thread for its timeout and waits for its end, which is slow when all cores are busy.
 	 */
 	readonly sliceMs?: number;
@@ -44,16 +44,16 @@ export interface DriveOptions {
 	readonly stuckAfterMs?: number;
 	/** The wall time after which an event is stopped, as a multiple of `stuckAfterMs`: see `uninterrupted`. */
 	readonly patience?: number;
-	/** The maximum number of events at one virtual time; 100_000 when absent. */
+	/** The maximum number of events at one virtual time. Default: 100_000. */
 	readonly eventsAtOneTime?: number;
 	/**
-	 * The maximum number of events within one virtual second, which ends loops of `setImmediate`;
-	 * 1_000_000 when absent.
+	 * The maximum number of events within one virtual second, which ends loops of `setImmediate`.
+	 * Default: 1_000_000.
 	 */
 	readonly eventsInOneSecond?: number;
-	/** Receives the console output of processes; dropped when absent. */
+	/** Receives the console output of processes. By default, it is dropped. */
 	readonly onConsole?: (line: ConsoleLine) => void;
-	/** Implements `fetch` for processes; an escape when absent. */
+	/** Implements `fetch` for processes. By default, calling `fetch` is an escape. */
 	readonly fetch?: FetchAs;
 }
 

@@ -24,7 +24,7 @@ export interface Finding {
 
 /** The limits of shrinking. */
 export interface InvestigateOptions {
-	/** The maximum number of runs; 150 when absent. */
+	/** The maximum number of runs. Default: 150. */
 	readonly attemptsMax?: number;
 	/** Called before each run. Returning `false` ends the shrinking early. */
 	readonly shouldContinue?: () => boolean;

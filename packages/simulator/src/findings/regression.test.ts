@@ -46,7 +46,7 @@ test('a saved finding keeps how long faults struck, where that was asked for', (
 	});
 });
 
-test('no folder means no regressions; a broken or newer file is refused by name', () => {
+test('no directory means no regressions; a broken or newer file is rejected by name', () => {
 	inDirectory((directory) => {
 		assert.deepEqual(readRegressions(join(directory, 'none'), 'the shop'), []);
 		writeFileSync(join(directory, 'a.json'), '{');

@@ -10,7 +10,7 @@ export interface Regression {
 	/** The name of the simulation. */
 	readonly simulation: string;
 	readonly seed: number;
-	/** The ids of the necessary faults; all faults of the seed when absent. */
+	/** The ids of the necessary faults. Default: all faults of the seed. */
 	readonly only?: readonly string[];
 	/**
 	 * The duration of the faults in virtual milliseconds, if it differs from that of the simulation.
@@ -22,7 +22,7 @@ export interface Regression {
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
 }
 
-/** A regression that was read from a folder. */
+/** A regression that was read from a directory. */
 export interface SavedRegression extends Regression {
 	/** The path of the file. */
 	readonly path: string;
@@ -65,7 +65,7 @@ export function saveRegression(
 }
 
 /**
- * Reads the regressions of a simulation from a folder, sorted by name; none if the folder does not
+ * Reads the regressions of a simulation from a directory, sorted by name; none if the directory does not
  * exist.
  *
  * @throws {TypeError} A file cannot be read as a regression, or was written by a newer version.

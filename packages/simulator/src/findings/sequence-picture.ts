@@ -54,7 +54,7 @@ text{font:12px ui-sans-serif,system-ui,sans-serif;fill:#1c2330}
 .paper{fill:#fff}.title{font-size:15px;font-weight:600}.life{stroke:#c3cad6;stroke-dasharray:3 4}
 .head{fill:#eef2fa;stroke:#b7c2d6}.name{font-weight:600;text-anchor:middle}
 .time{fill:#66707f;text-anchor:end;font-variant-numeric:tabular-nums}
-.arrow{stroke:#2f5fd0;stroke-width:1.4;fill:none}.tip{fill:#2f5fd0}.answer{stroke-dasharray:5 4}
+.arrow{stroke:#2f5fd0;stroke-width:1.4;fill:none}.tip{fill:#2f5fd0}.response{stroke-dasharray:5 4}
 .label{text-anchor:middle;paint-order:stroke;stroke:#fff;stroke-width:5px;stroke-linejoin:round}
 .note{white-space:pre}.remark{fill:#f2f4f7;stroke:#c3cad6}.fault{fill:#fff1d6;stroke:#d99a1c}.failure{fill:#fde7e5;stroke:#b3261e}
 @media (prefers-color-scheme:dark){text{fill:#e4e8f0}.paper{fill:#14181f}.life{stroke:#3a4352}.head{fill:#1f2733;stroke:#46546b}
@@ -77,7 +77,7 @@ function arrow(step: Message, { width, xOf }: Layout, y: number): string {
 	const back = start < end ? -7 : 7;
 	const line = y + 22;
 	const tip = `${end},${line} ${end + back},${line - 4} ${end + back},${line + 4}`;
-	const path = `<path class="arrow${step.isResponse ? ' answer' : ''}" d="M${start} ${line}H${end + back}"/>`;
+	const path = `<path class="arrow${step.isResponse ? ' response' : ''}" d="M${start} ${line}H${end + back}"/>`;
 	return `${path}<polygon class="tip" points="${tip}"/>${label}`;
 }
 

@@ -6,7 +6,7 @@ export type SequenceStep =
 			readonly from: string;
 			readonly to: string;
 			readonly text: string;
-			/** Whether the message is a reply, which has a dashed arrow; `false` when absent. */
+			/** Whether the message is a reply, which has a dashed arrow. Default: `false`. */
 			readonly isResponse?: boolean;
 	  }
 	| {

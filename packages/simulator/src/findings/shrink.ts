@@ -35,7 +35,7 @@ export async function shrink<T>(
 	return left;
 }
 
-/** Tries each part alone, and everything without each part. Returns the first that fails. */
+/** Runs each part alone, and everything without each part. Returns the first that fails. */
 async function reduce<T>(
 	items: readonly T[],
 	parts: number,

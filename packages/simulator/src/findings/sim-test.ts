@@ -10,11 +10,11 @@ import { findingText } from './text.ts';
 
 /** The runs of a test. */
 export interface SimTestRuns {
-	/** The number of seeds, from 1 on, or a list of seeds; 10 when absent. */
+	/** The number of seeds, from 1 on, or a list of seeds. Default: 10. */
 	readonly seeds?: number | readonly number[];
 	/**
-	 * `import.meta.resolve('./regressions/')`: the folder with saved findings, which are replayed
-	 * first; none when absent.
+	 * `import.meta.resolve('./regressions/')`: the directory with saved findings, which are replayed
+	 * first. Default: none.
 	 */
 	readonly regressions?: string;
 }

@@ -73,14 +73,14 @@ test('a story is about what the failure names: its transactions, calls and event
 	);
 });
 
-test('a failure that names nothing is told by everything but upkeep', () => {
+test('a failure that names nothing shows all messages except upkeep', () => {
 	const { about, parts, leftOut } = storyOf(findingOf('3 !== 4', messages), 60);
 	assert.deepEqual(about, []);
 	assert.equal(parts.flat().length, 8);
 	assert.equal(leftOut, 0);
 });
 
-test('of many messages those that are nearest to a fault and to the failure are told', () => {
+test('of many messages, those nearest to a fault and to the failure are shown', () => {
 	const { parts, leftOut } = storyOf(findingOf('3 !== 4', messages), 4);
 	assert.equal(leftOut, 4);
 	assert.deepEqual(
@@ -98,7 +98,7 @@ test('of many messages those that are nearest to a fault and to the failure are 
 	);
 });
 
-test('the last writes to what the failure names are told, however far from any fault', () => {
+test('the last writes to what the failure names are shown, however far from any fault', () => {
 	const reads = Array.from({ length: 30 }, () => `3 orders-1>client-1 reply #1 {"id":"${ORDER}"}`);
 	const write = [
 		`2 orders-1>db-orders update orders set status = "lost" where id = "${ORDER}"`,
@@ -114,7 +114,7 @@ test('the last writes to what the failure names are told, however far from any f
 	);
 });
 
-test('where no message tells anything, the text says why a process did not start', () => {
+test('if no message is relevant, the text says why a process did not start', () => {
 	const finding = findingOf('bank-1 did not start', []);
 	const failed = { kind: 'start failed', machine: 'bank-1', text: 'Error: no settings' };
 	const entries = [1, 2, 3].map((atMs) => ({ ...failed, atMs }));
@@ -123,7 +123,7 @@ test('where no message tells anything, the text says why a process did not start
 	assert.match(text, /What happened:\n +3\.0 ms +bank-1 +did not start: Error: no settings$/);
 });
 
-test('long ids are told by their beginnings and ends, words and numbers whole', () => {
+test('long ids are shortened to their beginnings and ends; words and numbers stay whole', () => {
 	assert.equal(
 		withShortIds(
 			`${ORDER} 09167ef65b96f243abff5a4cc5073cc0-6c604666d8ef7d56 effaced 12345678 2026-01-02`,
@@ -146,7 +146,7 @@ test('a diagram has faults at their machines, and databases beside the services 
 	);
 });
 
-test('a text says what was wrong, what it takes, and what happened, faults in their places', () => {
+test('the text says what was wrong, what it takes, and what happened, faults in their places', () => {
 	const text = findingText('shop', findingOf(`${ORDER} is lost`, messages));
 	const lines = text.split('\n').map((line) => line.trim().replaceAll(/ {2,}/g, ' '));
 	assert.deepEqual(lines.slice(0, 8), [

@@ -139,7 +139,7 @@ function addOfDatabase(unit: Unit, message: MessageRecord): void {
 		if (text === 'commit') unit.messages.push(message);
 		else if (!unit.isUpkeep) add(unit, message);
 	} else if (text === 'done' && unit.commits) unit.messages.push({ ...message, text: 'committed' });
-	else if (text.startsWith('refused')) {
+	else if (text.startsWith('rejected')) {
 		if (unit.isRelevant || !unit.isUpkeep) add(unit, message);
 	} else if (text.startsWith('rows ') && !unit.isUpkeep) add(unit, message);
 }
@@ -153,7 +153,7 @@ function add(unit: Unit, message: MessageRecord): void {
 function isLast({ commits }: Unit, { to, text }: MessageRecord): boolean {
 	return isDatabase(to)
 		? text === 'end'
-		: text.startsWith('refused') || (commits && text === 'done');
+		: text.startsWith('rejected') || (commits && text === 'done');
 }
 
 export function isDatabase(machine: string): boolean {
@@ -162,7 +162,7 @@ export function isDatabase(machine: string): boolean {
 
 /** Whether a message is a reply. */
 export function isResponse(text: string): boolean {
-	return /^(reply|rejection|error|item|rows|refused|committed)\b/.test(text);
+	return /^(reply|rejection|error|item|rows|rejected|committed)\b/.test(text);
 }
 
 /** UUIDs, ids of calls, and digests. */

@@ -1,13 +1,13 @@
 import type { Finding } from './investigate.ts';
 import { faultText, type Story, storyOf, withShortIds } from './story.ts';
 
-/** The maximum number of messages in a text. */
+/** The maximum number of messages in the text of a finding. */
 const LINES = 40;
 
 /**
  * Formats a finding for a terminal: the failure, the necessary faults, and the events.
  *
- * @param lineLength The maximum length of a line about one event; 150 when absent.
+ * @param lineLength The maximum length of a line about one event. Default: 150.
  */
 export function findingText(name: string, finding: Finding, lineLength = 150): string {
 	const { seed, failure, faults } = finding;

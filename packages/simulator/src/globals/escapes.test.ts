@@ -324,7 +324,7 @@ test('everything forbidden is there, or its module is not', () => {
 	}
 });
 
-test('the real world goes on as if nothing were', async () => {
+test('code outside the simulation is unaffected', async () => {
 	const { end } = await driveWork(async () => {
 		await new Promise((resolve) => setTimeout(resolve, 1));
 	});

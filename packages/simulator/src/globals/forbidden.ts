@@ -12,7 +12,7 @@ import type { Patches } from './patch.ts';
 export interface Forbidden {
 	/** A module of Node, or `globalThis`. */
 	readonly from: string;
-	/** The forbidden functions and classes; all when absent. */
+	/** The forbidden functions and classes. Default: all. */
 	readonly names?: readonly string[];
 	/** Exceptions that do not touch the real world. */
 	readonly except?: readonly string[];
@@ -27,7 +27,7 @@ const ZLIB = 'Use the function that ends in Sync.';
 const COMPILE = 'Use new WebAssembly.Module() and new WebAssembly.Instance().';
 const STORAGE = 'Use the database of the service.';
 const CONTEXTS =
-	'A context of its own has the real clock and real chance: run the code in this one.';
+	'A separate context has the real clock and real randomness: run the code in this one.';
 const ENGINE = 'What the thread does is not part of a simulation: measure in a benchmark.';
 const COUNTERS = 'Use AsyncLocalStorage.';
 const LOADING = 'Modules are loaded by the simulation: import them.';

@@ -28,7 +28,7 @@ const iso = '2026-01-02T03:04:05.683Z';
 const clocks: Readonly<Record<string, readonly [virtual: unknown, read: () => unknown]>> = {
 	'Date.now': [wallMs, () => Date.now()],
 	'new Date': [iso, () => new Date().toISOString()],
-	'new Date of its own constructor': [
+	'new Date through its constructor property': [
 		wallMs,
 		() => new (new Date(0).constructor as DateConstructor)().getTime(),
 	],
@@ -364,7 +364,7 @@ test('what travels with code travels through timers and ticks', async () => {
 	assert.deepEqual(seen, ['call', 'call', 'call', undefined]);
 });
 
-test('a callback that is no function is refused as ever', async () => {
+test('a callback that is not a function is rejected as usual', async () => {
 	const code = 'ERR_INVALID_ARG_TYPE';
 	for (const wrong of [setTimeout, setInterval, setImmediate, process.nextTick]) {
 		await assert.rejects(
@@ -466,7 +466,7 @@ test('a database in memory has the time and chance of the process', async () => 
 	assert.doesNotMatch(read(), /2026-01-02/);
 });
 
-test('a stack tells what code of the process did, and nothing of how it is simulated', async () => {
+test('a stack shows the code of the process, and no frames of the simulator', async () => {
 	function thrown(): string {
 		return new RangeError('here').stack ?? '';
 	}
@@ -483,7 +483,7 @@ test('a stack tells what code of the process did, and nothing of how it is simul
 	}
 	assert.equal(stacks[0], stacks[2]);
 	assert.equal(stacks[1], stacks[3]);
-	assert.match(stacks[0] ?? '', /at async /, 'who awaited is told too');
+	assert.match(stacks[0] ?? '', /at async /, 'the awaiting caller is shown too');
 	for (const stack of stacks) {
 		assert.match(stack, /^RangeError: here\n {4}at thrown \(.*globals\.test\.ts:\d+:\d+\)\n/);
 		assert.doesNotMatch(stack, /node:|kernel|\/drive\.ts|evalmachine|incarnation/);

@@ -21,7 +21,7 @@ let installed: (() => void) | undefined;
 
 /**
  * Patches the globals of this thread: code of simulated processes gets virtual time, seeded
- * randomness and refusals, all other code gets the originals. Calling it again does nothing.
+ * randomness and errors for forbidden calls, all other code gets the originals. Calling it again does nothing.
  *
  * Some code stays unpatched: functions that were copied before (`const wait = setTimeout`), which
  * `detectLeaks` reports; values that Node's modules export by name (`import { pid } from

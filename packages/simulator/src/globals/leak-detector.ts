@@ -6,7 +6,7 @@ import { inside } from './run.ts';
 const REAL = /^(?:[A-Z0-9_]+|Timeout|Immediate)$/;
 
 /**
- * Kinds that synchronous calls have, too, so they are not reported. The patches refuse most of
+ * Kinds that synchronous calls have, too, so they are not reported. The patches reject most of
  * them.
  */
 const OFTEN_SYNCHRONOUS = /REQUEST$|^ZLIB$/;

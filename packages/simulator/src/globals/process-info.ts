@@ -122,7 +122,7 @@ export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, u
 }
 
 /**
- * Refuses `process.setUncaughtExceptionCaptureCallback`, with which a service could hide uncaught
+ * Rejects `process.setUncaughtExceptionCaptureCallback`, with which a service could hide uncaught
  * errors. Node itself calls it for domains.
  */
 function rejectCapture(patches: Patches): void {

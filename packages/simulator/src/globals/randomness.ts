@@ -59,7 +59,9 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		return respond(rest.at(-1), array);
 	});
 	for (const name of ['randomBytes', 'pseudoRandomBytes', 'prng', 'rng']) {
-		draw(crypto, name, (random, size, callback) => respond(callback, bytes(random, size as number)));
+		draw(crypto, name, (random, size, callback) =>
+			respond(callback, bytes(random, size as number)),
+		);
 	}
 	draw(crypto, 'randomInt', (random, ...args) => {
 		const numbers = args.filter((one) => typeof one === 'number');
@@ -81,7 +83,7 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 	}
 }
 
-/** Refuses signatures that contain random bits, which most kinds do. */
+/** Rejects signatures that contain random bits, which most kinds do. */
 function patchSigning(patches: Patches, crypto: Readonly<Record<string, unknown>>): void {
 	const { Sign } = crypto as { readonly Sign: { readonly prototype: object } };
 	for (const [target, keyAt] of [

@@ -27,7 +27,7 @@ export interface FaultDecisionsOptions {
 	readonly chance: Chance;
 	/** The enabled faults, each with a weight of 0 to 1 that multiplies its probability. */
 	readonly weights: ReadonlyMap<FaultName, number>;
-	/** The ids of the only faults that may strike; all when absent. */
+	/** The ids of the only faults that may strike. Default: all. */
 	readonly only?: ReadonlySet<string> | undefined;
 	readonly nowMs: () => number;
 	/** Called for each fault that strikes. */

@@ -57,7 +57,7 @@ test('what was cancelled, or belongs to the dead, does not happen', () => {
 	assert.deepEqual(happened, ['kept']);
 });
 
-test('what an owner missed while it stood still comes afterwards, in the order in which it was due', () => {
+test('events that an owner missed while paused run afterwards, in the order in which they were due', () => {
 	fc.assert(
 		fc.property(fc.array(fc.nat({ max: 100 })), fc.nat(), (delays, seed) => {
 			const scheduler = seeded(seed);
@@ -78,7 +78,7 @@ test('what an owner missed while it stood still comes afterwards, in the order i
 	);
 });
 
-test('an owner that goes on early does at once what it missed, in order', () => {
+test('an owner that resumes early runs its missed events at once, in order', () => {
 	const scheduler = seeded(1);
 	const owner = { alive: true, pausedUntilMs: 45_000 };
 	const happened: string[] = [];

@@ -43,7 +43,7 @@ test('keeps the last entries in words, and those only when asked to', () => {
 	assert.equal(kept.hash, bare.hash, 'words do not change the hash');
 });
 
-test('checkpoints tell where two traces part', () => {
+test('checkpoints show where two traces diverge', () => {
 	const trace = (odd: number): readonly string[] => {
 		const made = new Trace({ entries: 0 });
 		for (let index = 0; index < 5_000; index++)

@@ -8,12 +8,12 @@ import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { FleetOfMachines } from './fleet-of-machines.ts';
 import type { StartApp } from './machine.ts';
 
-/** Bugs that the program below can have. */
+/** Bugs that the counter below can have. */
 type Bug = 'reads once' | 'trusts the last line' | 'is impatient';
 
 /**
- * Runs a program without an app: it counts, and reports each number after it is on disk. The
- * program is stopped repeatedly, and its successors continue.
+ * Runs a counter without an app: it reports each number after it is on disk. The
+ * process is stopped repeatedly, and its successors continue.
  */
 async function count(seed: number, fault: FaultName | undefined, bug?: Bug) {
 	const faults = fault === undefined ? [] : ([[fault, 10]] as const);
@@ -86,13 +86,13 @@ async function count(seed: number, fault: FaultName | undefined, bug?: Bug) {
 }
 
 const cases: readonly (readonly [fault: FaultName, bug: Bug, text: RegExp])[] = [
-	['disk.slow', 'is impatient', /^counter: the disk stands still, asked for \/data/],
+	['disk.slow', 'is impatient', /^counter: the disk stalls on a request for \/data/],
 	['disk.bit-rot', 'reads once', /^counter: a read gives a flipped bit of \/data\/log-\d+$/],
 	['disk.power-loss', 'trusts the last line', /^counter: the power goes during a sync of \/data/],
 ];
 
 for (const [fault, bug, text] of cases) {
-	test(`${fault} finds a program that ${bug}, and nothing else does`, async () => {
+	test(`${fault} finds a process that ${bug}, and nothing else does`, async () => {
 		let found = 0;
 		let said = 0;
 		for (let seed = 1; seed <= 8; seed++) {
@@ -111,7 +111,7 @@ for (const [fault, bug, text] of cases) {
 	});
 }
 
-test('a failed sync ends the process, and its successor goes on', async () => {
+test('a failed sync ends the process, and its successor continues', async () => {
 	for (let seed = 1; seed <= 5; seed++) {
 		const { wrong, faults, said } = await count(seed, 'disk.sync-failure');
 		assert.deepEqual(wrong, []);

@@ -203,7 +203,7 @@ export class FleetOfMachines {
 		);
 	}
 
-	/** Runs the program as code of the process, so it ends with the process. */
+	/** Runs the workload as code of the process, so it ends with the process. */
 	async #run(machine: Machine, process: MachineProcess): Promise<void> {
 		try {
 			const app = await machine.start(process);

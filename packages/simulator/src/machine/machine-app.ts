@@ -26,7 +26,7 @@ export interface MachineApp {
 	readonly watched: (app: App) => App;
 }
 
-/** The path of the data folder on every machine. */
+/** The path of the data directory on every machine. */
 const DATA_DIRECTORY = '/data';
 
 /** The share of transactions that run twice on purpose. */
@@ -37,16 +37,13 @@ let lastIncarnation = 0;
 
 /** Starts a process: loads its own copies of the modules, and runs the app with them. */
 export async function start(app: MachineApp): Promise<Fleet> {
-	const { appUrl, serve, settings, limits, hostWith, isStateless, transport, load, watched } =
-		app;
+	const { appUrl, serve, settings, limits, hostWith, isStateless, transport, load, watched } = app;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
 	const { run } = (await own(runUrl)) as typeof import('flotilla/run');
 	const databases =
 		app.group &&
-		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(
-			app.group,
-		);
+		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
 	const host = hostWith((await own(engineUrl)) as unknown as OwnEngine);
 	return run(watched(appOf(appUrl, await own(appUrl))), {
 		dataDir: DATA_DIRECTORY,

@@ -2,21 +2,21 @@ import type { MachineClock, MachineProcess } from '../kernel/process.ts';
 
 /** The purpose of a machine. */
 export type Role =
-	/** Runs instances of services, or any other program under test. */
+	/** Runs instances of services, or any other workload under test. */
 	| 'instance'
 	/** Calls services for the scenario. */
 	| 'client';
 
-/** A running program in a process. */
+/** A running workload in a process. */
 export interface RunningApp {
-	/** Resolves when others can use the program. */
+	/** Resolves when others can use the workload. */
 	ready(): Promise<void>;
-	/** Ends the program gracefully, as after SIGTERM. */
+	/** Ends the workload gracefully, as after SIGTERM. */
 	close(): Promise<void>;
 }
 
 /**
- * Starts the program of a machine. Called for each process of the machine, as code of that process.
+ * Starts the workload of a machine. Called for each process of the machine, as code of that process.
  * Its state ends with the process.
  */
 export type StartApp = (process: MachineProcess) => Promise<RunningApp>;
@@ -28,9 +28,9 @@ export interface Machine {
 	readonly clock: MachineClock;
 	readonly start: StartApp;
 	process: MachineProcess | undefined;
-	/** The running program; `undefined` until it has started. */
+	/** The running workload; `undefined` until it has started. */
 	app: RunningApp | undefined;
-	/** Whether its program is ready. */
+	/** Whether its workload is ready. */
 	ready: boolean;
 	/** The error of the last start, if it failed. */
 	startError: string | undefined;

@@ -6,7 +6,7 @@ import type { WebDoubles } from './web-doubles.ts';
 export interface BrokerOfWorld {
 	/** The name of its machine, for `faults.partition`. */
 	readonly machine: string;
-	/** Stores a message, as another system would: a text as it is, anything else as JSON. */
+	/** Stores a message, as another system would: a string as it is, anything else as JSON. */
 	publish(topic: string, message: unknown): void;
 	/** Returns the bodies of the messages of a topic, in order. */
 	messages(topic: string): readonly string[];
@@ -22,7 +22,7 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 /** How long the broker holds a request for messages when it has none. */
 const HOLD_MS = 500;
 
-/** A broker on the simulated network, so requests take time, and answers get lost. Its machine appears at its first use. */
+/** A broker on the simulated network, so requests take time, and responses get lost. Its machine appears at its first use. */
 export class SimulatedBroker implements BrokerOfWorld {
 	readonly #doubles: WebDoubles;
 	readonly #sleep: (ms: number) => Promise<void>;

@@ -60,7 +60,7 @@ export class WebDoubles {
 		const { url, method, signal } = request;
 		const { origin } = new URL(url);
 		if (!this.#handlers.has(origin)) {
-			const remedy = `Nothing answers for ${origin}. Give it a double in the scenario: world.double('${origin}', (request) => Response.json({})).`;
+			const remedy = `Nothing serves ${origin}. Give it a double in the scenario: world.double('${origin}', (request) => Response.json({})).`;
 			throw reportEscape(process, 'fetch', remedy);
 		}
 		const message = await messageOf(url, { method, headers: [...request.headers] }, request);
@@ -123,7 +123,7 @@ async function messageOf(
 function responseOf({ url, init, body }: Exchanged, { redirect }: Request): Response {
 	const response = new Response(body.length > 0 ? body : null, init as ResponseInit);
 	if (redirect !== 'manual' && response.status < 400 && response.headers.has('location')) {
-		const cause = new Error('Doubles cannot redirect: answer with what is behind the redirect.');
+		const cause = new Error('Doubles cannot redirect: return the response of the redirect target.');
 		throw new TypeError('fetch failed', { cause });
 	}
 	return Object.defineProperty(response, 'url', { value: url });

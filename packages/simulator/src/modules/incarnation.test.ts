@@ -140,7 +140,7 @@ test('a second entry of one incarnation shares its modules with the first', asyn
 	assert.deepEqual([app.next(), other.next()], [1, 2]);
 });
 
-test('one specifier means different modules in different folders', async () => {
+test('one specifier means different modules in different directories', async () => {
 	const { rename, inner } = await load<{ rename: () => string; inner: () => string }>('both.ts');
 	assert.deepEqual([rename(), inner()], ['as it is', 'nested']);
 });
@@ -201,7 +201,7 @@ test('stacks show the file, lines and columns of the source', async () => {
 	);
 });
 
-test("an app's own CommonJS modules are refused, since Node would share them", async () => {
+test("an app's own CommonJS modules are rejected, since Node would share them", async () => {
 	await assert.rejects(
 		load('uses-classic.ts'),
 		/classic\.cjs is a CommonJS module, which Node shares/,
@@ -209,7 +209,8 @@ test("an app's own CommonJS modules are refused, since Node would share them", a
 });
 
 test('a module that does not parse says so each time', async () => {
-	for (let attempts = 0; attempts < 2; attempts++) await assert.rejects(load('broken.ts'), SyntaxError);
+	for (let attempts = 0; attempts < 2; attempts++)
+		await assert.rejects(load('broken.ts'), SyntaxError);
 });
 
 test('a global that an app assigns connects neither its processes nor its runs', async () => {
@@ -226,7 +227,7 @@ test('a global that an app assigns connects neither its processes nor its runs',
 		assert.deepEqual(counts, [1, 2]);
 	}
 	assert.ok(!Object.hasOwn(globalThis, 'counter'));
-	assert.equal(stacks.size, 1, 'stacks do not tell which incarnation it is');
+	assert.equal(stacks.size, 1, 'stacks do not reveal the incarnation');
 });
 
 test("an app's own modules are not to be required, since Node would share them", async () => {
@@ -273,7 +274,7 @@ async function platforms(options: LoadOptions): Promise<readonly [Platform, Plat
 	return (await Promise.all([load(), load()])) as unknown as [Platform, Platform];
 }
 
-test('the platform is shared, or loaded anew for each incarnation when asked for', async () => {
+test('the platform is shared, or reloaded for each incarnation on request', async () => {
 	const [shared, same] = await platforms({});
 	assert.equal(shared.FlotillaError, same.FlotillaError);
 	const [one, two] = await platforms({ ownPlatform: true });

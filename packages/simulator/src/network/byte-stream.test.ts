@@ -31,7 +31,7 @@ type Step =
 	| { readonly do: 'pause' | 'resume' | 'end' | 'destroy'; readonly by: 0 | 1 }
 	| { readonly do: 'pass'; readonly ms: number }
 	| { readonly do: 'block' | 'unblock'; readonly by: 0 | 1 }
-	| { readonly do: 'stand still'; readonly by: 0 | 1; readonly ms: number }
+	| { readonly do: 'stall'; readonly by: 0 | 1; readonly ms: number }
 	| { readonly do: 'reset' }
 	| { readonly do: 'kill'; readonly by: 0 | 1; readonly how: 'crash' | 'power-loss' };
 
@@ -62,7 +62,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 	{
 		weight: 1,
 		arbitrary: fc.record({
-			do: fc.constant('stand still' as const),
+			do: fc.constant('stall' as const),
 			by,
 			ms: fc.integer({ min: 1, max: 3_000 }),
 		}),
@@ -139,7 +139,7 @@ async function sidesOf(
 		// A fault may strike during the handshake.
 		if (client?.closes === 0 && server?.closes === 0) return [new Side(client), new Side(server)];
 	}
-	throw new Error('No connection in 20 tries.');
+	throw new Error('No connection after 20 attempts.');
 }
 
 async function perform(
@@ -163,7 +163,7 @@ async function perform(
 		case 'unblock':
 			world.network.unblock(from, to);
 			break;
-		case 'stand still':
+		case 'stall':
 			processes[one.by].process.pausedUntilMs = world.kernel.nowMs + one.ms;
 			break;
 		case 'kill':
@@ -192,7 +192,7 @@ const weights = fc.array(fc.tuple(fc.constantFrom(...streamFaults), fc.constantF
 	maxLength: 5,
 });
 
-test('whatever happens, what arrives is the beginning of what was sent, and every end is told once', async () => {
+test('whatever happens, what arrives is a prefix of what was sent, and every end is reported once', async () => {
 	await fc.assert(
 		fc.asyncProperty(
 			fc.nat(),
@@ -284,7 +284,7 @@ test('what arrives is cut and joined, also in the middle of a single write', asy
 	assert.ok(cut >= 2 && cut <= 20, `${cut} of 100 were cut`);
 });
 
-test('writing says no beyond 1 MiB, and says when it may go on', async () => {
+test('writing signals backpressure beyond 1 MiB, and signals when it may resume', async () => {
 	const world = new TestingNetwork();
 	const { client, server } = await connected(world);
 	server.stream.pause();
@@ -341,7 +341,7 @@ test('after the end, writes are dropped and closing again does no harm', async (
 	assert.throws(() => client.stream.start({ data() {}, closed() {} }), TypeError);
 });
 
-test('destroying drops what is queued, is told later, and closes without an error', async () => {
+test('destroying drops what is queued, is reported later, and closes without an error', async () => {
 	const world = new TestingNetwork();
 	const { client, server } = await connected(world);
 	server.stream.pause();

@@ -43,7 +43,7 @@ async function connected(world: TestingNetwork) {
 	const opening = runAs(a.process, () =>
 		world.network.openChannel(a.process, { host: 'db', port: 5432 }),
 	).then((channel) => new TestingChannel(channel));
-	// Together, because the refusal comes while the kernel runs and must have a handler from the
+	// Together, because the rejection comes while the kernel runs and must have a handler from the
 	// start.
 	const [client] = await Promise.all([opening, run(world.kernel)]);
 	return { a, b, listener, client, server: accepted[0] as TestingChannel };

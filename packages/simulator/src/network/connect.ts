@@ -15,7 +15,7 @@ export interface ConnectRequest<T> {
 }
 
 const timeoutMsMax = 600_000;
-/** The pause before the first retry of a connection request. It doubles each time. */
+/** The delay before the first retry of a connection request. It doubles each time. */
 const handshakeRetryMs = 1_000;
 
 /** Connects like TCP, with three messages. The other side accepts when the third one arrives. */
@@ -26,7 +26,7 @@ export function connect<T>(medium: Topology, request: ConnectRequest<T>): Promis
 		return Promise.reject(new TypeError(message));
 	}
 	const outcome = Promise.withResolvers<T>();
-	// Code of a dead process gets no response, not even a refusal.
+	// Code of a dead process gets no response, not even a rejection.
 	if (process.alive) new Handshake(medium, request, outcome).start(timeoutMs);
 	return outcome.promise;
 }
@@ -65,7 +65,7 @@ class Handshake<T> implements EndUser {
 		}
 		const trueTimeoutMs = process.trueDelayMs(timeoutMs);
 		const timer = kernel.after(trueTimeoutMs, process, 'connect', timeoutMs, () => {
-			this.#fail(`no answer within ${timeoutMs} ms`);
+			this.#fail(`no response within ${timeoutMs} ms`);
 		});
 		this.#stopWaiting = () => timer.cancel();
 		this.#ask(handshakeRetryMs);
@@ -105,7 +105,7 @@ class Handshake<T> implements EndUser {
 		});
 	}
 
-	/** Sends the second message: an acceptance or a refusal. */
+	/** Sends the second message: an acceptance or a rejection. */
 	#respond(retryMs: number, run: () => void): void {
 		const { process } = this.#request;
 		const link = this.#medium.link(this.#machine, process.machine);

@@ -12,7 +12,7 @@ export interface ChannelMessage {
 	readonly payload: unknown;
 	/** The size on the wire, which determines the duration on a slow link. */
 	readonly sizeBytes: number;
-	/** How long the sender takes to produce it; 0 when absent. */
+	/** How long the sender takes to produce it. Default: 0. */
 	readonly madeInMs?: number | undefined;
 	/** Everything that the hash of the trace must cover. */
 	readonly digest: Traced;
@@ -182,7 +182,7 @@ export class ConnectionEnd {
 		this.#lastArrivalMs = Math.max(this.#lastArrivalMs, segment.arriveAtMs);
 	}
 
-	/** Tells the other end's user that bytes were read. */
+	/** Notifies the other end's user that bytes were read. */
 	acknowledge(sizeBytes: number): void {
 		this.#peer.user.acknowledged(sizeBytes);
 	}

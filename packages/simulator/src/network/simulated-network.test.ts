@@ -45,7 +45,7 @@ test('both sides know the address of the other, by machine', async () => {
 	assert.equal(server.stream.remote.host, 'a');
 });
 
-test('callbacks run as code of their own process', async () => {
+test('callbacks run as code of the process that owns them', async () => {
 	const world = new TestingNetwork();
 	const { client, server, a, b } = await connected(world);
 	const seen: unknown[] = [];
@@ -81,13 +81,16 @@ test('what comes out is never a Buffer', async () => {
 	assert.equal(Object.getPrototypeOf(server.chunks[0]), Uint8Array.prototype);
 });
 
-test('a connection to nobody is refused, to a machine that is down times out', async () => {
+test('a connection is refused if nobody listens, and times out if the machine is down', async () => {
 	const world = new TestingNetwork();
 	const a = world.process('a');
 	world.process('b');
 	const rejected = open(a, { host: 'b', timeoutMs: 3_000 });
 	await Promise.all([
-		assert.rejects(rejected, failure('FLOTILLA_CONNECTION_FAILED', 'none', /b:7000: .*REFUSED/)),
+		assert.rejects(
+			rejected,
+			failure('FLOTILLA_CONNECTION_FAILED', 'none', /b:7000: .*ECONNREFUSED/),
+		),
 		run(world.kernel),
 	]);
 	assert.ok(world.kernel.nowMs < 3_000.1);
@@ -100,7 +103,7 @@ test('a connection to nobody is refused, to a machine that is down times out', a
 	await Promise.all([
 		assert.rejects(
 			silent,
-			failure('FLOTILLA_CONNECTION_FAILED', 'none', /no answer within 3000 ms/),
+			failure('FLOTILLA_CONNECTION_FAILED', 'none', /no response within 3000 ms/),
 		),
 		run(world.kernel),
 	]);
@@ -129,7 +132,7 @@ test('a machine that comes up in time is reached', async () => {
 	assert.equal(accepted.length, 1);
 });
 
-test('addresses that are taken, foreign or impossible are refused', async () => {
+test('addresses that are in use, not local or invalid are rejected', async () => {
 	const world = new TestingNetwork();
 	const b = world.process('b');
 	serve(b);
@@ -294,7 +297,7 @@ test('a request to connect gets through once the link is open again', async () =
 	}
 });
 
-test('a reset breaks both ends, each at its own time, and loses what is under way', async () => {
+test('a reset breaks both ends, each at its own time, and loses what is in flight', async () => {
 	const world = new TestingNetwork({ zoneOf: (machine) => machine });
 	const { client, server } = await connected(world);
 	client.stream.write(Buffer.from('lost'));
@@ -326,19 +329,19 @@ test('what a process has sent before it ended a stream and itself arrives, whate
 		const { b, client, server } = await connected(world);
 		client.stream.write(Buffer.from('too late'));
 		await pass(world.kernel, seed / 50);
-		server.stream.write(Buffer.from('the answer'));
+		server.stream.write(Buffer.from('the result'));
 		server.stream.end();
 		world.kill(b, 'crash');
 		await run(world.kernel);
-		assert.equal(client.text, 'the answer', `seed ${seed}`);
+		assert.equal(client.text, 'the result', `seed ${seed}`);
 		assert.equal(client.closes, 1);
 	}
 });
 
-test('after a power loss peers wait in vain, and are reset once the machine is back', async () => {
+test('after a power loss peers get no response, and are reset once the machine is back', async () => {
 	const world = new TestingNetwork();
 	const { b, client } = await connected(world);
-	client.stream.write(Buffer.from('under way'));
+	client.stream.write(Buffer.from('in flight'));
 	world.kill(b, 'power-loss');
 	await pass(world.kernel, 3_000);
 	client.stream.write(Buffer.from('more'));
@@ -361,7 +364,7 @@ test('after a power loss a silent peer finds out when it asks', async () => {
 	assert.match(client.error?.message ?? '', /ETIMEDOUT/);
 });
 
-test('a dead process gets no answer, and no callback', async () => {
+test('a dead process gets no response, and no callback', async () => {
 	const world = new TestingNetwork();
 	const { a, client, server } = await connected(world);
 	server.stream.write(Buffer.from('too late'));
@@ -400,7 +403,7 @@ test('the address of a dead process, or of one that has a twin, is free', async 
 	serve(world.process('b', 3));
 });
 
-test('a paused process hears of everything when it goes on, in order', async () => {
+test('a paused process receives everything when it resumes, in order', async () => {
 	const world = new TestingNetwork({ seed: 5 });
 	const { b, client, server } = await connected(world);
 	b.process.pausedUntilMs = world.kernel.nowMs + 1_000;

@@ -71,7 +71,7 @@ export class SimulatedNetwork extends Topology {
 		this.link(from, to).unblock();
 	}
 
-	/** Breaks all connections between two machines. Each end notices it after a delay of its own. */
+	/** Breaks all connections between two machines. Each end notices it after its own delay. */
 	reset(machineA: string, machineB: string): void {
 		for (const end of this.endsBetween(machineA, machineB)) end.break();
 	}
@@ -101,7 +101,7 @@ export class SimulatedNetwork extends Topology {
 		this.makeMachine(name).up = true;
 	}
 
-	/** Makes the machine unreachable. It does not even refuse connections. */
+	/** Makes the machine unreachable. It does not even reject connections. */
 	machineDown(name: string): void {
 		this.makeMachine(name).up = false;
 	}

@@ -9,11 +9,11 @@ import type { MessageLog } from './message-log.ts';
 export interface NetworkOptions {
 	readonly kernel: Kernel;
 	/**
-	 * Returns the zone of a machine. Machines in the same zone are close to each other. When absent,
+	 * Returns the zone of a machine. Machines in the same zone are close to each other. By default,
 	 * all are in one zone.
 	 */
 	readonly zoneOf?: ((machine: string) => string) | undefined;
-	/** How many of the last messages to keep for sequence diagrams; 0, for none, when absent. */
+	/** How many of the last messages to keep for sequence diagrams. Default: 0. */
 	readonly messages?: number | undefined;
 	/** Describes bytes for the trace, such as the frames in them. */
 	readonly describeBytes?: ((bytes: Uint8Array) => string | undefined) | undefined;

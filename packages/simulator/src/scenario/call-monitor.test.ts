@@ -51,16 +51,16 @@ async function complaints(
 	return found;
 }
 
-test('an answer that a handler gave to this question is fine, whatever the schema drops of it', async () => {
+test('a result that a handler returned for this request passes, whatever the schema strips from it', async () => {
 	const once = { subject: 'ada', page: 1 };
 	assert.deepEqual(await complaints([once], 'ada, page 1'), []);
 	assert.deepEqual(await complaints([once, once], 'ada, page 1'), []);
 });
 
-test('the answer to another question, or to somebody else, is a finding', async () => {
+test('the result of another request, or of another caller, is a finding', async () => {
 	const other = [{ subject: 'ada', page: 2 }] as const;
 	assert.deepEqual(await complaints(other, 'ada, page 2'), [
-		'notes@1/mine {"page":1} was answered {"text":"ada, page 2"}, which no handler had answered to it',
+		'notes@1/mine {"page":1} returned {"text":"ada, page 2"}, which no handler had returned for it',
 	]);
 	assert.equal((await complaints([{ subject: 'bob', page: 1 }], 'bob, page 1')).length, 1);
 });

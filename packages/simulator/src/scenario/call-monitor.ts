@@ -120,7 +120,8 @@ export class CallMonitor {
 			if (kind !== 'command' || call.remainingMs !== Infinity) question.handled++;
 			question.unresolved++;
 			const result = handler(input, call);
-			const onResponse = (response: unknown): void => void question.results.add(JSON.stringify(response));
+			const onResponse = (response: unknown): void =>
+				void question.results.add(JSON.stringify(response));
 			if (streaming) return each(result as AsyncIterable<unknown>, onResponse);
 			const ended = (response: unknown): unknown => {
 				question.unresolved--;
@@ -143,13 +144,14 @@ export class CallMonitor {
 			readonly resultIn: (result: unknown) => unknown;
 		},
 	): Call {
-		// An older version has no handlers of its own: those of the current version answer.
+		// An older version has no separate handlers: those of the current version serve it.
 		if (!this.#runs.has(operation.address)) return call;
 		return (input, options) => {
 			const question = this.#question(operation.address, input, by.principal);
 			question.asked++;
 			const result = call(input, options);
-			const compare = (response: unknown): void => this.#compare(operation, question, input, response);
+			const compare = (response: unknown): void =>
+				this.#compare(operation, question, input, response);
 			if (operation.streaming) return each(result as AsyncIterable<unknown>, compare);
 			return (result as Promise<unknown>).then((response) => {
 				const value = by.resultIn(response);
@@ -173,7 +175,7 @@ export class CallMonitor {
 		// A recorded response outlives the process that gave it.
 		if (kind === 'command' && question.unresolved > 0) return;
 		const asked = input === undefined ? address : `${address} ${JSON.stringify(input)}`;
-		this.#wrong(`${asked} was answered ${text}, which no handler had answered to it`);
+		this.#wrong(`${asked} returned ${text}, which no handler had returned for it`);
 	}
 
 	#question(address: string, input: unknown, principal: Principal | undefined): Question {

@@ -94,13 +94,13 @@ export class CrashDetector {
 		if (cause.code === 'FLOTILLA_EVENT_UNREADABLE' && cause.details.isNewer === true) return true;
 		const prefix = causedBy[cause.code];
 		if (prefix !== undefined) return records.some(({ fault }) => fault.startsWith(prefix));
-		// The failure of a called operation was judged where it happened.
+		// The failure of a called operation was checked where it happened.
 		const { operation } = cause.details;
 		const isOwn = operation === undefined || handler.split(' ')[0] === operation;
 		return !isOwn && errorTable[cause.code]?.status === 500;
 	}
 
-	/** Whether the handler throws an error of its own at the moment in which a double has failed. */
+	/** Whether the handler throws its own error at the moment in which a double has failed. */
 	#reactsToDouble(process: SimulatedProcess, error: unknown): boolean {
 		if (isFlotillaError(error) || mistakes.has(kindOf(error))) return false;
 		return this.#failedAtMs.get(process) === this.#parts.kernel.nowMs;

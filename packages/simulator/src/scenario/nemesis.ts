@@ -144,7 +144,7 @@ const windows = {
 			const machine = pick(fleet.instances, random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
 			fleet.startTwin(machine);
-			const text = `${machine} is started again while the old process goes on`;
+			const text = `${machine} is started again while the old process keeps running`;
 			return { text, end: () => fleet.endTwin(machine) };
 		},
 	},
@@ -155,7 +155,7 @@ const windows = {
 			const machine = pick([...fleet.instances, ...fleet.databases], random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
 			fleet.pause(machine, durationMs);
-			return { text: `${machine} stands still`, end: () => fleet.pause(machine, 0) };
+			return { text: `${machine} stalls`, end: () => fleet.pause(machine, 0) };
 		},
 	},
 	'process.slow': {
@@ -173,7 +173,7 @@ const windows = {
 				kernel.after(standsMs * 1.5, undefined, 'nemesis', machine, slowDown);
 			};
 			slowDown();
-			const text = `${machine} is slow: it stands still ${Math.round(standsMs)} ms again and again`;
+			const text = `${machine} is slow: it stalls for ${Math.round(standsMs)} ms again and again`;
 			return {
 				text,
 				end: () => {

@@ -27,7 +27,7 @@ export interface World extends AdminConnection {
 	/**
 	 * Creates a client of a service, on a separate machine that reaches the service over the network.
 	 *
-	 * @param options.on The name of that machine: `client-1`, `client-2`; in turn when absent.
+	 * @param options.on The name of that machine: `client-1`, `client-2`. Default: each in turn.
 	 */
 	client<C extends Contract>(contract: C, options?: ClientOptions): Client<C>;
 
@@ -53,7 +53,7 @@ export interface World extends AdminConnection {
 
 	/**
 	 * Runs `work` until it succeeds, like a patient client: after an error of the platform, it
-	 * retries after a pause. Rejects with any other error, and with errors that a retry cannot
+	 * retries after a delay. Rejects with any other error, and with errors that a retry cannot
 	 * repair, such as an invalid input.
 	 */
 	retry<T>(work: () => Promise<T>): Promise<T>;
@@ -75,7 +75,7 @@ export interface World extends AdminConnection {
 	 * Records a condition that should occur in at least some runs. If it never occurs in a batch of
 	 * seeds, the batch reports that the condition was not tested.
 	 *
-	 * @param happened Whether the condition holds now; `true` when absent.
+	 * @param happened Whether the condition holds now. Default: `true`.
 	 */
 	sometimes(name: string, happened?: boolean): void;
 
@@ -123,9 +123,9 @@ export interface Effort {
 
 /** The principal and the machine of a client. */
 export interface ClientOptions {
-	/** The principal on whose behalf it calls. When absent, a program of the fleet calls, which may call every operation. */
+	/** The principal on whose behalf it calls. By default, it calls as a process of the fleet, which may call every operation. */
 	readonly principal?: Principal | undefined;
-	/** The name of its machine: `client-1`, `client-2`; in turn when absent. */
+	/** The name of its machine: `client-1`, `client-2`. Default: each in turn. */
 	readonly on?: string | undefined;
 }
 

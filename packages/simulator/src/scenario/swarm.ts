@@ -26,7 +26,7 @@ export function selectFaults(selection: FaultSelection): readonly FaultName[] {
 	return names.filter((name) => selected.has(name));
 }
 
-/** Faults that must be selected by name, because hardly any program survives them. */
+/** Faults that must be selected by name, because hardly any app survives them. */
 const onlyByName: ReadonlySet<string> = new Set<FaultName>(['disk.bit-rot']);
 
 function matches(name: string, wanted: string): boolean {

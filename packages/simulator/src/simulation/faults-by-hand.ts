@@ -37,11 +37,11 @@ export function faultsByHand(
 			machines.restart(machine);
 		},
 		pause: (machine, forMs) => {
-			note([machine], `${machine} stands still for ${forMs} ms`);
+			note([machine], `${machine} stalls for ${forMs} ms`);
 			machines.pause(machine, forMs);
 		},
 		twin: (machine) => {
-			note([machine], `${machine} is started again while the old process goes on`);
+			note([machine], `${machine} is started again while the old process keeps running`);
 			machines.startTwin(machine);
 			return { end: () => machines.endTwin(machine) };
 		},

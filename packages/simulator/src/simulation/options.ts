@@ -11,35 +11,35 @@ export interface SimulateOptions {
 	/** An integer, 0 to 2^53 - 1. The same seed and the same code give the same run. */
 	readonly seed: number;
 	/**
-	 * The number of instances of each service: one number for all, or by name; 2 when absent. `'one
+	 * The number of instances of each service: one number for all, or by name. Default: 2. `'one
 	 * process'` runs the whole app in one process with embedded databases.
 	 */
 	readonly instances?: number | Readonly<Record<string, number>> | 'one process';
 	/**
-	 * Runs the app on `replicated()` databases, by Raft for `true`. `instances` is then 3 (when absent), 5 or 7 machines
-	 * `APP-1`, … that each run all services. With numbers by name, each service has a group of its own.
+	 * Runs the app on `replicated()` databases, by Raft for `true`. `instances` is then 3 (the default), 5 or 7 machines
+	 * `APP-1`, … that each run all services. With numbers by name, each service has its own group.
 	 */
 	readonly replicated?: boolean | 'raft' | 'paxos';
 	/**
 	 * `'database'`: the processes find each other by their database server, as a fleet without `registry` does.
-	 * When absent, they know all instances, but for the fault `discovery.stale`.
+	 * By default, they know all instances, except under the fault `discovery.stale`.
 	 */
 	readonly registry?: 'database';
 	/** The settings of services, as for `run()`. The simulated processes have no environment variables for them. */
 	readonly settings?: RunOptions['settings'];
 	/** The limits of every process, as for `run()`. Simulated database servers have small pools and no statement timeout. */
 	readonly limits?: RunOptions['limits'];
-	/** The number of machines with clients; 2 when absent. */
+	/** The number of machines with clients. Default: 2. */
 	readonly clients?: number;
-	/** The faults that a run may enable; `all` when absent. Each run enables some of them. */
+	/** The faults that a run may enable. Each run enables some of them. Default: `all`. */
 	readonly faults?: FaultSelection;
-	/** The duration of the faults in virtual milliseconds; 30_000 when absent. */
+	/** The duration of the faults in virtual milliseconds. Default: 30_000. */
 	readonly forMs?: number;
-	/** How long everything may take to complete after the end of the faults; 120_000 when absent. */
+	/** How long everything may take to complete after the end of the faults. Default: 120_000. */
 	readonly settleMs?: number;
 	/**
 	 * Rolls a new version out, back and out again during the scenario. The URLs are those of two modules, which
-	 * replace the app, or of two folders (with a last `/`) that have the app at the same path.
+	 * replace the app, or of two directories (with a trailing `/`) that have the app at the same path.
 	 */
 	readonly rollout?: { readonly old: string; readonly new: string };
 	/**
@@ -49,13 +49,13 @@ export interface SimulateOptions {
 	readonly expectedErrors?: readonly (string | RegExp)[];
 	/** The ids of the only faults that may strike. Replays a part of an earlier run. */
 	readonly only?: readonly string[];
-	/** How many of the last events to describe; 0 when absent. */
+	/** How many of the last events to describe. Default: 0. */
 	readonly entries?: number;
 	/** Source texts that replace files on disk, by file URL. For planted bugs. */
 	readonly replacements?: ReadonlyMap<string, string>;
 	/**
 	 * Whether every process also gets its own copies of the platform's modules: slower, with the same
-	 * trace. `false` when absent.
+	 * trace. Default: `false`.
 	 */
 	readonly ownPlatform?: boolean;
 	/**
@@ -63,7 +63,7 @@ export interface SimulateOptions {
 	 * modules. They must be ES modules. Known ones, such as nanoid and uuid, need not be listed.
 	 */
 	readonly ownPackages?: readonly string[];
-	/** How microtasks are drained. Both ways give the same trace. The faster `tick` when absent. */
+	/** How microtasks are drained. Both ways give the same trace. Default: `tick`, which is faster. */
 	readonly drain?: 'tick' | 'macrotask';
 }
 

@@ -8,7 +8,7 @@ const LOOK_EVERY_MS = 100;
 /**
  * Returns the versions of a run.
  *
- * @throws {TypeError} The app is not in the folder of the new version.
+ * @throws {TypeError} The app is not in the directory of the new version.
  */
 export function versionsOf(app: AppUrl, { rollout }: SimulateOptions): ReturnType<typeof urlsOf> {
 	const own = urlsOf(app);
@@ -17,13 +17,13 @@ export function versionsOf(app: AppUrl, { rollout }: SimulateOptions): ReturnTyp
 	if (!given.new.endsWith('/')) return given;
 	if (!own.new.startsWith(given.new)) {
 		throw new TypeError(
-			`The app ${own.new} is not in ${given.new}, the folder of the new version.`,
+			`The app ${own.new} is not in ${given.new}, the directory of the new version.`,
 		);
 	}
 	return { old: given.old + own.new.slice(given.new.length), new: own.new };
 }
 
-/** Returns the folders of the two versions, if the rollout names folders. */
+/** Returns the directories of the two versions, if the rollout names directories. */
 export function checkoutsOf({ rollout }: SimulateOptions): readonly string[] {
 	return rollout === undefined
 		? []
@@ -50,7 +50,7 @@ interface RolloutParts {
  * Rolls the new version out, back, and out again, as an orchestrator does: the instances of a service stop one
  * after another, each when all are ready. The services do not wait for each other.
  *
- * @returns A function that tells whether the rollout has ended.
+ * @returns A function that returns whether the rollout has ended.
  */
 export function rollOut({ kernel, machines, forMs, install }: RolloutParts): () => boolean {
 	const services = Map.groupBy(machines.instances, (name) => name.replace(/-\d+$/, ''));

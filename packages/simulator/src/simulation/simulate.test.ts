@@ -93,7 +93,7 @@ for (const instances of [1, 'one process'] as const) {
 	});
 }
 
-test('who insists on what cannot work hears of it, who waits in vain hears of the last error', async () => {
+test('retrying what cannot work fails, and a wait that times out reports the last error', async () => {
 	const wrong = await run(async (world) => {
 		const add = world.client(Rows).add as (input: unknown) => Promise<void>;
 		await world.retry(() => add({ id: 7 }));
@@ -129,7 +129,7 @@ test('all processes of a machine have its name, as instances keep theirs over re
 		world.faults.crash('rows-1');
 		world.faults.restart('rows-1');
 		await untilHeldBy(2);
-		// The dispatcher of a process adds an identifier of its own.
+		// The dispatcher of a process adds its own identifier.
 		assert.deepEqual(
 			new Set([...holders].map((one) => one.replace(/\/[^/]*$/, ''))),
 			new Set(['rows-1']),
@@ -159,7 +159,7 @@ test('an app that cannot be imported is named', async () => {
 	);
 });
 
-test('an escape in the scenario is told as one', async () => {
+test('an escape in the scenario is reported as one', async () => {
 	const { failures } = await run(async () => {
 		await fetch('http://127.0.0.1:1/');
 	});
@@ -202,7 +202,7 @@ test('what an assertion says does not depend on the terminal', async () => {
 	);
 });
 
-test('what fails in the very last event of a run is told', async () => {
+test('a failure in the very last event of a run is reported', async () => {
 	const swallowed = await run(async () => {
 		await fetch('http://127.0.0.1:1/').catch(() => {});
 	});
@@ -219,12 +219,12 @@ test('what fails in the very last event of a run is told', async () => {
 	);
 });
 
-test('a question without an answer is named, with the last error', async () => {
+test('a check that never succeeds is named, with the last error', async () => {
 	const { failures } = await run(
 		(world) => {
 			world.faults.crash('rows-1');
 			world.faults.partition(['client-1'], ['rows-1']);
-			world.eventually('it answers', async () => {
+			world.eventually('it responds', async () => {
 				await world.retry(() => world.client(Rows, { on: 'client-1' }).add({ id: 'a' }));
 			});
 			world.eventually('it never does', () => new Promise(() => {}));
@@ -256,7 +256,7 @@ test('a scenario that does not wait for what it began is wrong', async () => {
 		(world: World) => void world.retry(() => world.sleep(10)),
 	]) {
 		const { failures } = await run(begin);
-		assert.match(failures[0]?.message ?? '', /returned before .* had ended \(1 under way\)/);
+		assert.match(failures[0]?.message ?? '', /returned before .* had ended \(1 in progress\)/);
 	}
 	const { failures } = await run((world) =>
 		world.times(1, () => world.retry(() => world.sleep(10))),
@@ -264,7 +264,7 @@ test('a scenario that does not wait for what it began is wrong', async () => {
 	assert.deepEqual(failures, []);
 });
 
-test('whatever is thrown is told', async () => {
+test('any thrown value is reported', async () => {
 	const thrown: readonly (readonly [thrown: unknown, message: RegExp])[] = [
 		[new Proxy({}, { get: () => assert.fail(), has: () => assert.fail() }), /cannot be shown/],
 		[Object.create(null), /\[Object: null prototype\] \{\}/],
@@ -295,7 +295,7 @@ test('whatever is thrown is told', async () => {
 	}
 });
 
-test('what is not known is refused, and nothing runs', async () => {
+test('unknown names are rejected, and nothing runs', async () => {
 	const rejected: readonly (readonly [options: object, message: RegExp])[] = [
 		[{ instance: 2 }, /There is no option 'instance'\. There are: seed, instances,/],
 		[{ instances: 'two' }, /'instances' is 'two'/],

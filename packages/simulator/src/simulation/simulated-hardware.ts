@@ -122,7 +122,7 @@ export class SimulatedHardware {
 
 	/**
 	 * Transfers the disk of a process that continues to run to its successor, as a volume moves to
-	 * another computer. A disk with embedded databases cannot move: there the lock of the data folder
+	 * another computer. A disk with embedded databases cannot move: there the lock on the data directory
 	 * keeps one of the processes out.
 	 */
 	diskTaken(process: SimulatedProcess): void {

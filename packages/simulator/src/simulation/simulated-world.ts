@@ -50,13 +50,13 @@ export interface WorldParts {
 const transportPort = 7_400;
 const memberPort = 7_500;
 
-/** The fleet refuses connections without this token. */
+/** The fleet rejects connections without this token. */
 const FLEET_TOKEN = 'the token of the simulated fleet';
 
 const LOG_RECORDS = 500;
 /** The share of instances that are rolled back once during an upgrade. */
 const ROLLBACK_SHARE = 0.5;
-/** The average pause between the tries of `retry`. */
+/** The average delay between the attempts of `retry`. */
 const RETRY_EVERY_MS = 250;
 
 /** Errors that a retry cannot repair. */
@@ -68,7 +68,7 @@ const hopeless: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_NONDETERMINISTIC_RETRY',
 ]);
 
-/** The codes with which a version refuses the data of a newer one. */
+/** The codes with which a version rejects the data of a newer one. */
 const outdated: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_DATA_NEWER',
 	'FLOTILLA_MIGRATION_CHANGED',
@@ -132,7 +132,7 @@ export class SimulatedWorld implements World {
 		this.#doubles = new WebDoubles(kernel, this.#network);
 		this.broker = new SimulatedBroker(this.#doubles, (ms) => this.sleep(ms));
 		this.#monitor = new CallMonitor(parts.app, (message) =>
-			this.fail('always', 'an answer belongs to its question', message),
+			this.fail('always', 'a response belongs to its request', message),
 		);
 		this.#newEvents = new NewEvents(parts.app);
 		const replicated = Boolean(options.replicated);
@@ -357,7 +357,7 @@ export class SimulatedWorld implements World {
 		await this.#parts.scenario(this);
 		if (this.#open === 0) return;
 		throw new TypeError(
-			`The scenario returned before its 'times' and 'retry' had ended (${this.#open} under way): await them.`,
+			`The scenario returned before its 'times' and 'retry' had ended (${this.#open} in progress): await them.`,
 		);
 	}
 
@@ -512,7 +512,7 @@ export class SimulatedWorld implements World {
 	}
 
 	/**
-	 * Fails the run if a migration is refused, or a version refuses the changes of another one to its
+	 * Fails the run if a migration is rejected, or a version rejects the changes of another one to its
 	 * database, because waiting would not help.
 	 */
 	#checkStart(machine: string, error: unknown): void {

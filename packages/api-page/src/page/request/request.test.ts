@@ -50,7 +50,7 @@ test('a request is made of what is filled in', () => {
 	assert.deepEqual([body, headers], [undefined, {}]);
 });
 
-test('what cannot be sent is told for its field', () => {
+test('a value that cannot be sent is reported at its field', () => {
 	assert.deepEqual([...problemsOf(rename, filled)], []);
 	const values = { 'header:Idempotency-Key': 'a\nb' };
 	const problems = problemsOf(rename, { values, body: '' });

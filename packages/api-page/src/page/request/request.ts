@@ -33,7 +33,7 @@ export function problemsOf(
 		else if (parameter.place === 'path' && isDots(value)) {
 			problems.set(key, 'A path cannot contain this value.');
 		}
-		// A line break would end the header; browsers refuse it without an explanation.
+		// A line break would end the header; browsers reject it without an explanation.
 		if (parameter.place === 'header' && /[^\t -~\u0080-\u00ff]/.test(value)) {
 			problems.set(key, 'A header cannot contain these characters.');
 		}

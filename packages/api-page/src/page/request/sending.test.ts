@@ -54,7 +54,7 @@ class Origin implements AsyncDisposable {
 	}
 }
 
-test('an answer is told with its status, headers and body', async () => {
+test('a response is reported with its status, headers and body', async () => {
 	await using origin = await Origin.open(async (request, response) => {
 		const chunks: Buffer[] = [];
 		for await (const chunk of request) chunks.push(chunk);
@@ -110,11 +110,14 @@ test('a stream can be stopped, and one that breaks off keeps what came', async (
 	}
 });
 
-test('no answer is told as that, with what to look at', async () => {
+test('a missing response is reported as such, with what to check', async () => {
 	await using rejecting = await Origin.open((request) => request.socket.destroy());
 	const { reported, over } = rejecting.ask();
 	await over;
-	assert.match(JSON.stringify(reported.at(-1)), /"failed","reason":"No response: .*server is running/);
+	assert.match(
+		JSON.stringify(reported.at(-1)),
+		/"failed","reason":"No response: .*server is running/,
+	);
 	await using silent = await Origin.open(() => {});
 	const waiting = silent.ask();
 	waiting.stop();

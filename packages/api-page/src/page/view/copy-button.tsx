@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 const FEEDBACK_MS = 2_000;
 
 /**
- * Copies a text. The clipboard exists only on secure addresses; elsewhere it uses the older
+ * Copies a string. The clipboard exists only on secure addresses; elsewhere it uses the older
  * command.
  */
 async function copy(text: string): Promise<boolean> {

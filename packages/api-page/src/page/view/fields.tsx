@@ -13,7 +13,7 @@ interface ParameterFieldOptions {
 	readonly problem: string | undefined;
 }
 
-/** The field of a parameter: a selection for a few values, a text area for a list. */
+/** The field of a parameter: a selection for a few values, a `textarea` for a list. */
 export function ParameterField(options: ParameterFieldOptions): JSX.Element {
 	const { parameter, trial, problem } = options;
 	const { name, isRequired, place } = parameter;

@@ -44,7 +44,7 @@ function inWords(progress: Progress): string {
 		case 'failed':
 			return progress.reason;
 		case 'responded':
-			return `Answered with ${progress.response.status} ${progress.response.statusText}`;
+			return `Responded with ${progress.response.status} ${progress.response.statusText}`;
 		case 'streaming':
 			return 'The stream is open';
 		default:
@@ -152,7 +152,7 @@ function ProblemDocument({ json }: { readonly json: JsonObject }): JSX.Element {
 
 /** Offers to use a token in the response, so that nobody has to copy it after signing in. */
 function TokenFound({ json }: { readonly json: Json | undefined }) {
-	// GraphQL has its answers by field, in `data`.
+	// GraphQL returns its results by field, in `data`.
 	const responses = [json, ...Object.values(objectOf(objectOf(json).data))].map(objectOf);
 	const tokens = responses.flatMap((one) => [one.token, one.accessToken, one.access_token]);
 	const found = tokens.map(textOf).find((text) => text !== '') ?? '';

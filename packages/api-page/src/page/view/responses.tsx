@@ -13,7 +13,7 @@ export function Responses({
 }: OperationProps): JSX.Element {
 	return (
 		<section aria-labelledby="responses">
-			<h2 id="responses">Answers</h2>
+			<h2 id="responses">Responses</h2>
 			<div class="responses">
 				{responses.map((response) => (
 					<Branch

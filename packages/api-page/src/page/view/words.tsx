@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 
-/** A text of the document. Text between backticks is shown as code. */
+/** A description from the document. Text between backticks is shown as code. */
 export function Words({ text }: { readonly text: string }): ComponentChildren {
 	return text.split('`').map((part, index) => (index % 2 === 1 ? <code>{part}</code> : part));
 }

@@ -33,7 +33,7 @@ export const ISOLATION_LEVELS: readonly IsolationLevel[] = [
 
 /** The initial value of the keys, and the budget of the search. */
 export interface IsolationOptions {
-	/** The value of every key before the first write; 0 when absent. */
+	/** The value of every key before the first write. Default: 0. */
 	readonly initial?: Element;
 	/** How many states the search may visit, for levels that need a search. */
 	readonly budget?: number;
@@ -135,7 +135,7 @@ function describe({ name, session, steps }: SessionTransaction): string {
 
 /**
  * Groups a recorded history into sessions, one for each process. Drops failed transactions, and
- * those of unknown outcome unless one of their values was read. Those become sessions of their own
+ * those of unknown outcome unless one of their values was read. Those become separate sessions
  * without reads, as they may take effect at any later time.
  */
 export function sessionsOf(history: readonly ReadWriteOperation[]): Sessions {

@@ -64,7 +64,7 @@ export function resolveReads(sessions: Sessions, initial: Element): Resolved {
 			const name = nameOf(key, value);
 			if (value === initial || writers.has(name)) {
 				return {
-					undecidable: `${value} is written to key ${key} more than once (or is its initial value), so a read of it does not tell which transaction it saw`,
+					undecidable: `${value} is written to key ${key} more than once (or is its initial value), so a read of it does not identify which transaction it saw`,
 				};
 			}
 			writers.set(name, { index, isFinal: last.get(key) === value });

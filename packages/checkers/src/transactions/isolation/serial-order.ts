@@ -166,7 +166,7 @@ class SerialOrderSearch {
 			const key = isOpen
 				? other.writes.keys().find((one) => transaction.writes.has(one))
 				: undefined;
-			if (key !== undefined) return `${other.name}, which also writes key ${key}, is under way`;
+			if (key !== undefined) return `${other.name}, which also writes key ${key}, is in progress`;
 		}
 		return undefined;
 	}

@@ -101,7 +101,7 @@ function play(drafts: readonly Draft[]): ListAppendOperation[] {
 	return oneAtATime(drafts.flatMap((draft) => operations.get(draft) ?? []));
 }
 
-/** Moves overlapping calls of a process to a process of their own. */
+/** Moves overlapping calls of a process to a separate process. */
 function oneAtATime(operations: readonly ListAppendOperation[]): ListAppendOperation[] {
 	const freeFrom = new Map<unknown, number>();
 	return operations

@@ -17,7 +17,7 @@ export type Phenomenon =
 	| 'G-nonadjacent'
 	| 'G2';
 
-/** The orders that a cycle uses: reads and writes only, also program order, or also real time. */
+/** The orders that a cycle uses: reads and writes only, also session order, or also real time. */
 export type Scope = 'data' | 'process' | 'realtime';
 
 type Variant = '' | '-process' | '-realtime';
@@ -42,7 +42,7 @@ type Level = (typeof LEVELS)[number];
 export const SCOPES: readonly Scope[] = ['data', 'process', 'realtime'];
 
 /**
- * A level by itself only constrains reads and writes. Its strong session form also respects program
+ * A level by itself only constrains reads and writes. Its strong session form also respects session
  * order, its strong form real time. The strong form of `serializable` is called strict.
  */
 export type ConsistencyModel =

@@ -75,7 +75,7 @@ export function checkListAppend(
 	const observations = observe(history);
 	if (observations.ambiguous) {
 		const { element, key } = observations.ambiguous;
-		const reason = `element ${element} was appended to key ${key} more than once, so a read of it does not tell which transaction it saw`;
+		const reason = `element ${element} was appended to key ${key} more than once, so a read of it does not identify which transaction it saw`;
 		return { verdict: 'unknown', reason };
 	}
 	const found = anomaliesIn(observations);

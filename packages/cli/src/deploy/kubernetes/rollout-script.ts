@@ -11,7 +11,7 @@ export function rolloutScript(release: Release, { namespace }: Cluster): string 
 	return `# Usage: [TIMEOUT=10m] sh rollout.sh [IMAGE]
 # Needs the secret '${app}' with ${secretsOf(release).join(' and ')}.
 set -eu
-folder=$(dirname "$0")
+directory=$(dirname "$0")
 image=\${1:-${image}}
 case $image in *[!A-Za-z0-9_.:/@-]* | *:latest) echo "$image is not one version of an image. Nothing was changed." >&2; exit 2 ;; esac
 workloads='${workloads.join(' ')}'
@@ -23,10 +23,10 @@ template() { k get "$1" --ignore-not-found --output 'jsonpath={.spec.template}' 
 ready() { for one; do k rollout status "$one" --timeout "\${TIMEOUT:-10m}" || return 1; done; }
 
 k get secret ${app} --output name
-filled "$folder"/processes/*.yaml | k apply --dry-run=server --filename - > /dev/null
+filled "$directory"/processes/*.yaml | k apply --dry-run=server --filename - > /dev/null
 ${storage === 'postgres' ? migration(`job/${hostOf(release, { name: 'migrate' })}`) : ''}
 before=$(for one in $workloads; do echo "$one $(template "$one")"; done)
-if filled "$folder"/processes/*.yaml | k apply --filename - && ready $workloads; then exit 0; fi
+if filled "$directory"/processes/*.yaml | k apply --filename - && ready $workloads; then exit 0; fi
 
 echo "$image did not become ready. Rolling back." >&2
 for one in $workloads; do
@@ -41,7 +41,7 @@ exit 1
 function migration(job: string): string {
 	return `
 k delete ${job} --ignore-not-found
-filled "$folder/migrate.yaml" | k create --filename -
+filled "$directory/migrate.yaml" | k create --filename -
 while :; do
   state=$(k get ${job} --output 'jsonpath={.status.conditions[?(@.status=="True")].type}')
   case $state in *Complete* | *Failed*) break ;; esac

@@ -14,7 +14,7 @@ import {
 } from '../release.ts';
 import { head, labelsOf, meshNamesOf, type Owner, type Placed, workloadKind } from './cluster.ts';
 
-/** How long a gateway goes on after its pod was deleted, until the Gateway has noticed. */
+/** How long a gateway keeps serving after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
 
 const POD = {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { flotilla } from '../testing-command.ts';
 import type { CapResult } from './scenario.ts';
 
-test('a minority refuses writes and strong reads, answers all else, and converges afterwards', async () => {
+test('a minority rejects writes and strong reads, serves everything else, and converges afterwards', async () => {
 	const { stdout, stderr } = await flotilla('.', 'sim', '--demo', 'cap', '--seed=2', '--json');
 	assert.equal(stderr, '');
 	const results: CapResult[] = stdout

@@ -27,7 +27,7 @@ export async function showCap({ seed = 1, json, svg }: SimArguments): Promise<nu
 }
 
 function outcomeOf({ result, tookMs }: CapResult): string {
-	return `${typeof result === 'number' ? result : 'refused'}, after ${Math.round(tookMs)} ms`;
+	return `${typeof result === 'number' ? result : 'rejected'}, after ${Math.round(tookMs)} ms`;
 }
 
 function tableOf(results: readonly CapResult[]): string {
@@ -69,5 +69,5 @@ function pictureOf(phases: ReadonlyMap<CapResult['phase'], readonly CapResult[]>
 	]);
 	const { majority, minority } = SIDES;
 	const machines = [majority.client, majority.members, minority.members, minority.client];
-	return toSvg({ title: 'The answers on both sides of a partition', machines, steps });
+	return toSvg({ title: 'The responses on both sides of a partition', machines, steps });
 }

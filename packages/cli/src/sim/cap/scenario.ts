@@ -7,7 +7,7 @@ export interface CapResult {
 	readonly phase: 'partition' | 'healed';
 	readonly side: 'majority' | 'minority';
 	readonly question: string;
-	/** A number, or the code of the refusal. */
+	/** A number, or the code of the rejection. */
 	readonly result: number | string;
 	readonly atMs: number;
 	readonly tookMs: number;
@@ -39,7 +39,7 @@ export async function runCap(
 	const report = await simulate(marketUrl, options, async (world) => {
 		const machines = [...MAJORITY, ...MINORITY, 'client-1', 'client-2'];
 		world.setDistance(machines, machines, 1);
-		// Each client stays with its side, so that its answers show that side after the healing too.
+		// Each client stays with its side, so that its responses show that side after the healing too.
 		world.faults.partition(['client-1'], MINORITY);
 		world.faults.partition(['client-2'], MAJORITY);
 		await world.retry(() => world.client(Stall, { on: 'client-2' }).setPrice({ amount: 10 }));

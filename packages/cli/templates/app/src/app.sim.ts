@@ -25,7 +25,7 @@ export const openingDay: Simulation = simulation(
 		});
 
 		// Checked once at the end, after all tills have finished and all faults are repaired.
-		world.eventually('each answered sale counts, and counts once', () => {
+		world.eventually('each acknowledged sale counts, and counts once', () => {
 			for (const [card, balanceMinor] of reported) {
 				const [row] = world.rows('cards')`select * from cards where card = ${card}`;
 				assert.equal(row?.balance_minor ?? 0, balanceMinor, card);

@@ -7,7 +7,7 @@ import { type Fleet, run } from 'flotilla/run';
 import app from './app.ts';
 import { Cards } from './contracts.ts';
 
-/** Runs the app for one test, with a real database in a temporary folder. */
+/** Runs the app for one test, with a real database in a temporary directory. */
 async function withApp(work: (fleet: Fleet) => Promise<void>): Promise<void> {
 	const dataDir = await mkdtemp(join(tmpdir(), 'my-app-'));
 	try {
@@ -38,7 +38,7 @@ test('a payment that is asked for twice under one key is made once', () =>
 	withApp(async (fleet) => {
 		const cards = fleet.client(Cards);
 		await cards.topUp({ card: 'ada', amountMinor: 1_000 });
-		for (const _ of ['the first time', 'again, since no answer came']) {
+		for (const _ of ['the first time', 'again, since no response came']) {
 			await cards.pay({ card: 'ada', amountMinor: 400 }, { idempotencyKey: 'receipt-1' });
 		}
 		assert.equal((await cards.get({ card: 'ada' })).balanceMinor, 600);

@@ -20,7 +20,7 @@ const FAULTS = [
 	{
 		kind: 'freeze',
 		label: 'Freeze',
-		effect: 'The process stands still, and its connections stay open.',
+		effect: 'The process stalls, and its connections stay open.',
 	},
 	{ kind: 'kill', label: 'Kill', effect: 'The process ends by SIGKILL, and a new one starts.' },
 ] as const;

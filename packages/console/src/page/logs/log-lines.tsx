@@ -23,7 +23,7 @@ function Line({
 }) {
 	const [isOpen, setOpen] = useState(false);
 	const { error, ...others } = fields;
-	// Ids are long and tell little; the open line has them.
+	// Ids are long and say little; the expanded line shows them.
 	const rest = Object.entries(others).filter(([name]) => !name.endsWith('_id'));
 	return (
 		<details class="log-line" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>

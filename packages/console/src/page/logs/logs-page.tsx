@@ -21,7 +21,7 @@ export function LogsPage() {
 				<ServiceChoice />
 				<Search name="traceId" label="Trace id" hint="32 hexadecimal digits" />
 			</search>
-			<Card title="Newest lines" note="The list stands still while a line is open">
+			<Card title="Newest lines" note="The list does not update while a line is open">
 				<Loaded from={loading}>
 					{({ rows, next }) => (
 						<>

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { keyOf, layOut, pathOf, type ServiceMap, stripsOf } from './layout.ts';
 
 const stats = { calls: 1, failed: 0, perSecond: 1, meanMs: 1, p50Ms: 1, p95Ms: 1, p99Ms: 1 };
-// Foreign processes choose their own names.
+// External processes choose their own names.
 const names = ['a', 'b', 'c', 'constructor', '__proto__'];
 const name = fc.constantFrom(...names);
 const edge = fc
@@ -17,7 +17,7 @@ const nodes: ServiceMap['nodes'] = names.map((one) => ({
 	instances: 1,
 }));
 
-test('every edge of every map is a line or a strip, whatever the order of the answer', () => {
+test('every edge of every map is a line or a strip, whatever the order of the result', () => {
 	fc.assert(
 		fc.property(fc.uniqueArray(edge, { selector: keyOf, maxLength: 20, size: 'max' }), (edges) => {
 			const map = { nodes, edges };

@@ -38,7 +38,7 @@ export function stripsOf(service: string, { edges }: ServiceMap): readonly Edge[
 		.sort((a, b) => b.kind.localeCompare(a.kind));
 }
 
-/** Puts callers left of their callees. The same nodes and edges always give the same picture, whatever their figures. */
+/** Puts callers left of their callees. The same nodes and edges always give the same picture, whatever their metrics. */
 export function layOut(map: ServiceMap): Layout {
 	const graph = new Graph({ multigraph: true });
 	graph.setGraph({
@@ -61,7 +61,7 @@ export function layOut(map: ServiceMap): Layout {
 	const lines = map.edges.filter(
 		(edge) => !strips.has(edge) && graph.hasNode(idOf(edge.from)) && graph.hasNode(idOf(edge.to)),
 	);
-	// Messages often answer calls. Laid out backwards, they leave the caller on the left.
+	// Messages are often responses to calls. Laid out backwards, they leave the caller on the left.
 	const results = new Set(
 		lines
 			.filter(

@@ -19,7 +19,7 @@ export function MeshPage() {
 				if (unreachable.length > 0)
 					return (
 						<Notice tone="warn">
-							No answer from {unreachable.join(', ')}. The control plane may be away.
+							No response from {unreachable.join(', ')}. The control plane may be unavailable.
 						</Notice>
 					);
 				return (
@@ -39,7 +39,7 @@ function WholeMesh(mesh: Mesh) {
 		<>
 			{policyError && (
 				<Notice tone="bad">
-					The last policy was refused, so revision {revision} holds: {policyError}
+					The last policy was rejected, so revision {revision} still applies: {policyError}
 				</Notice>
 			)}
 			<Facts
@@ -66,7 +66,7 @@ function WholeMesh(mesh: Mesh) {
 							(one) => (
 								<>
 									{one.revision} {one.revision < revision && <Badge tone="warn">behind</Badge>}
-									{one.nack && <div class="error-text">Refused by its xDS client: {one.nack}</div>}
+									{one.nack && <div class="error-text">Rejected by its xDS client: {one.nack}</div>}
 								</>
 							),
 						],

@@ -4,7 +4,7 @@ import { colourAt, colourOf } from '../view/colours.ts';
 import { Card, Loaded, ServiceName } from '../view/elements.tsx';
 import { Choice } from '../view/filters.tsx';
 import { amount, bytes, duration, percent } from '../view/format.ts';
-import { statsColumns, Pager, Table } from '../view/table.tsx';
+import { Pager, statsColumns, Table } from '../view/table.tsx';
 import { CallCharts } from './call-charts.tsx';
 import { Chart, type Timeline, useTimeline } from './chart.tsx';
 import { OperationChoice } from './operation-choice.tsx';
@@ -23,7 +23,7 @@ const PROCESS_METRICS = [
 	{ title: 'CPU', name: 'process.cpu.time', format: percent },
 	{ title: 'Event loop use', name: 'nodejs.eventloop.utilization', format: percent },
 	{ title: 'Event loop delay, p99', name: 'nodejs.eventloop.delay.p99', format: seconds },
-	{ title: 'Calls under way', name: 'flotilla.calls.active', format: amount },
+	{ title: 'Calls in flight', name: 'flotilla.calls.active', format: amount },
 	{ title: 'Heap', name: 'v8js.memory.heap.used', format: bytes },
 	{ title: 'Resident memory', name: 'process.memory.usage', format: bytes },
 ];
@@ -57,7 +57,7 @@ function Operations() {
 	return (
 		<Card
 			title="Operations"
-			note="The figures count every call, also those whose trace is not kept"
+			note="The metrics count every call, including those whose trace is not kept"
 		>
 			<Loaded
 				from={useQuery(

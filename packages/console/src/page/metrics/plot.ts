@@ -7,13 +7,13 @@ export interface Series {
 	readonly points: readonly { readonly timeMs: number; readonly value: number }[];
 }
 
-/** Everything that a plot shows. It reads this anew for each drawing. */
+/** Everything that a plot shows. It reads this again each time it draws. */
 export interface Drawing {
 	readonly series: readonly Series[];
 	readonly fromMs: number;
 	readonly toMs: number;
 	readonly stepMs: number;
-	/** The value of a step without a point; a gap when absent. */
+	/** The value of a step without a point. Default: a gap. */
 	readonly missing?: number;
 	readonly marks: readonly Mark[];
 	readonly format: (value: number) => string;

@@ -1,4 +1,4 @@
-// Takes only the types of the contract: the server has checked each answer, and a trace may have 10,000 spans.
+// Takes only the types of the contract: the server has checked each result, and a trace may have 10,000 spans.
 import { signal } from '@preact/signals';
 import type { InputOf, OutputOf } from 'flotilla/client';
 import { useEffect, useState } from 'preact/hooks';
@@ -19,7 +19,7 @@ type Question<Name extends keyof Queries> = {
 		| undefined;
 };
 
-/** The last answer, and the error of a later try. Both are absent while the first one loads. */
+/** The last result, and the error of a later attempt. Both are absent while the first one loads. */
 export interface Loading<Value> {
 	readonly value?: Value;
 	readonly error?: string;
@@ -44,13 +44,13 @@ async function request(target: string, init: RequestInit): Promise<unknown> {
 		...(token.value && { authorization: `Bearer ${token.value}` }),
 	};
 	const response = await fetch(`api/v1/${target}`, { ...init, headers }).catch(() => {
-		throw new Error('The collector does not answer.');
+		throw new Error('The collector does not respond.');
 	});
 	if (response.ok) return response.json();
 	if (response.status === 401 || response.status === 403) isLockedOut.value = true;
 	const problem = await response.json().catch(() => ({}));
 	throw new Error(
-		problem.data?.reason ?? problem.detail ?? `The answer has status ${response.status}.`,
+		problem.data?.reason ?? problem.detail ?? `The response has status ${response.status}.`,
 	);
 }
 
@@ -80,7 +80,7 @@ interface QueryOptions<Value> {
 	readonly everyMs?: number;
 	/** New rows push the others down, so it waits while the user points at one or reads it. */
 	readonly isList?: boolean;
-	/** Ends the refreshing after an answer. */
+	/** Stops refreshing after a result. */
 	readonly isFinal?: (value: Value) => boolean;
 }
 

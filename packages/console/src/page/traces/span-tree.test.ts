@@ -45,7 +45,7 @@ test('a child that outlasts its parent counts only until the parent gives up', (
 	assert.deepEqual(paths(span('a', [0, 50]), span('ab', [10, 90])), ['0-10', '10-50']);
 });
 
-test('a delivery has a path of its own, and takes nothing from its emitter', () => {
+test('a delivery has its own path, and takes nothing from its emitter', () => {
 	assert.deepEqual(paths(span('a', [0, 50]), span('ab', [10, 90], { kind: 'consumer' })), [
 		'0-50',
 		'10-90',

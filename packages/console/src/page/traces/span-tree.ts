@@ -10,7 +10,7 @@ export interface SpanNode {
 	readonly parent: SpanNode | undefined;
 	readonly children: SpanNode[];
 	readonly logs: LogLine[];
-	/** Its parts of the critical path: times in which the answer waited for this span and for none of its children. */
+	/** Its parts of the critical path: times in which the response waited for this span and for none of its children. */
 	readonly critical: Interval[];
 }
 
@@ -53,7 +53,7 @@ export function treeOf({ spans, logs }: Pick<Trace, 'spans' | 'logs'>): readonly
 
 /**
  * Walks back from the end of each span through the child that ended last (Zhang et al., CRISP, 2022). No span waits for
- * a delivery, a job or a child that begins after its end, so each of those begins a path of its own.
+ * a delivery, a job or a child that begins after its end, so each of those begins a separate path.
  * So does a step of a saga, which outlives its command.
  */
 function markCriticalPaths(nodes: readonly SpanNode[]): void {
@@ -93,7 +93,7 @@ export function causeOf(nodes: readonly SpanNode[]): SpanNode | undefined {
 	);
 }
 
-/** The visible lines. It leaves out the platform's log line for a span, unless that has an error to tell. */
+/** The visible lines. It leaves out the platform's log line for a span, unless that reports an error. */
 export function rowsOf(nodes: readonly SpanNode[], collapsed: ReadonlySet<string>): readonly Row[] {
 	const rows: Row[] = [];
 	const timeOf = ({ node, log }: Row): number => log?.timeMs ?? node.span.startMs;

@@ -127,7 +127,7 @@ function Summary({
 				look="tiles"
 				of={{
 					Began: exactTime(startMs),
-					'Answered after': duration(durationMs),
+					'Responded after': duration(durationMs),
 					'Last span ended after': duration(wholeMs),
 					Spans: count(spanCount),
 					Services: services.length,
@@ -140,7 +140,7 @@ function Summary({
 			) : (
 				<Notice tone="plain">
 					Most time went to {place}: {duration(criticalMs(cause))}
-					{span.startMs > startMs + durationMs ? ', after the answer.' : ' on the critical path.'}
+					{span.startMs > startMs + durationMs ? ', after the response.' : ' on the critical path.'}
 				</Notice>
 			)}
 			{clockSkewMs !== 0 && (

@@ -39,7 +39,7 @@ export function Confirmation() {
 
 function Question({ label, question, effect, isHarmful, command, input }: Proposal) {
 	const dialog = useRef<HTMLDialogElement>(null);
-	// One key for all tries. `randomUUID` is missing without HTTPS.
+	// One key for all attempts. `randomUUID` is missing without HTTPS.
 	const [key] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-'));
 	const [state, setState] = useState<{ readonly isBusy?: true; readonly error?: string }>({});
 	useLayoutEffect(() => dialog.current?.showModal(), []);

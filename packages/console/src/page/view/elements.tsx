@@ -24,7 +24,7 @@ export function Card({
 	);
 }
 
-/** Shows an answer once it is there. After an error, the last answer stays below it. */
+/** Shows a result once it has loaded. After an error, the last result stays below it. */
 export function Loaded<Value>({
 	from: { value, error },
 	children,
@@ -71,7 +71,7 @@ export function ServiceName({ name }: { readonly name: string }) {
 	);
 }
 
-/** A bar beside a figure. `share` is 0 to 1. */
+/** A bar beside a number. `share` is 0 to 1. */
 export function Meter({ share, tone = 'plain' }: { readonly share: number; readonly tone?: Tone }) {
 	return (
 		<span class={`meter ${tone}`}>

@@ -10,7 +10,7 @@ interface FilterProps {
 interface ChoiceProps extends FilterProps {
 	/** Values, or values with their texts. */
 	readonly options: readonly (string | readonly [string, string])[];
-	/** The value while the address has none; "All" when absent. */
+	/** The value while the address has none. Default: "All". */
 	readonly usual?: string;
 }
 

@@ -12,7 +12,7 @@ export function SignIn() {
 				<h1>Flotilla console</h1>
 				<p>
 					Sign in with a token that has the scope <code>operator</code>. The collector keeps one in
-					the file <code>console-token</code> of its folder.
+					the file <code>console-token</code> in its directory.
 				</p>
 				{token.value && (
 					<Notice tone="bad">The token is invalid, has expired, or lacks the scope.</Notice>

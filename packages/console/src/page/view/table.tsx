@@ -5,7 +5,7 @@ import { linkWith, parameters } from '../state/location.ts';
 import { Badge, Scroller } from './elements.tsx';
 import { duration, percent, rate } from './format.ts';
 
-/** A title and a cell. A column with a figure aligns right, and sorts by it. */
+/** A title and a cell. A column with a number aligns right, and sorts by it. */
 export type Column<Row> = readonly [
 	title: string,
 	cell: (row: Row) => ComponentChildren,
@@ -18,7 +18,7 @@ interface TableProps<Row> {
 	readonly keyOf: (row: Row) => string | number;
 	/** The text instead of a table without rows. */
 	readonly empty?: ComponentChildren;
-	/** The number of rows before "Show all"; all when absent. */
+	/** The number of rows before "Show all". Default: all. */
 	readonly first?: number;
 }
 
@@ -73,7 +73,7 @@ export function Table<Row>({ rows, columns, keyOf, empty, first = Infinity }: Ta
 	);
 }
 
-/** Links to the further rows of an answer, and back. */
+/** Links to the next rows of a result, and back. */
 export function Pager({ next }: { readonly next: string | undefined }) {
 	return (
 		<div class="pager">

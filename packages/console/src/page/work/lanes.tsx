@@ -11,7 +11,7 @@ export interface Stretch {
 	readonly look: 'done' | 'failed' | 'rejected' | 'compensation' | 'waiting';
 }
 
-/** A lane for each service, with a line for each label. Failed tries are ticks. */
+/** A lane for each service, with a line for each label. Failed attempts are ticks. */
 export function Lanes({ stretches }: { readonly stretches: readonly Stretch[] }) {
 	const times = stretches.flatMap(({ time }) => time);
 	const view: Interval = [Math.min(...times), Math.max(...times)];

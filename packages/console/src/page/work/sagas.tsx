@@ -55,7 +55,7 @@ export function SagaView({ id }: { readonly id: string }) {
 				saga ? (
 					<WholeSaga {...saga} />
 				) : (
-					<p class="card empty">No process that answers has this saga.</p>
+					<p class="card empty">No reachable process has this saga.</p>
 				)
 			}
 		</Loaded>
@@ -81,7 +81,7 @@ function WholeSaga(saga: Journal) {
 				{isFailing && (
 					<Action
 						label="Retry"
-						question="Let this saga go on now?"
+						question="Resume this saga now?"
 						effect="It repeats the step that failed."
 						command="decideSaga"
 						input={{ service, id, action: 'retry' }}

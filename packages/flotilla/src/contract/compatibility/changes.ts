@@ -13,8 +13,8 @@ import { type LockedUpcasters, type UpcasterChange, upcasterChanges } from './up
 
 /**
  * - `breaking`: something that worked before does not work any more.
- * - `undecidable`: only somebody who knows the callers or the schema can tell.
- * - `compatible`: everything that worked before goes on working.
+ * - `undecidable`: only somebody who knows the callers or the schema can decide.
+ * - `compatible`: everything that worked before still works.
  */
 export type Verdict = 'breaking' | 'undecidable' | 'compatible';
 
@@ -26,7 +26,7 @@ export const parties = [
 	'gRPC',
 	'subscribers',
 	'stored events',
-	'recorded answers',
+	'recorded results',
 ] as const;
 
 export type Party = (typeof parties)[number];
@@ -44,8 +44,8 @@ export interface ContractChange {
 }
 
 /**
- * Compares two locks: a pure function. Judges each change for everybody who relies on the contracts: other services
- * and their waiting jobs, clients of REST, GraphQL and gRPC, subscribers, events in the log, and recorded answers of
+ * Compares two locks: a pure function. Evaluates each change for everyone who relies on the contracts: other services
+ * and their waiting jobs, clients of REST, GraphQL and gRPC, subscribers, events in the log, and recorded results of
  * commands.
  *
  * @param without Parties that do not exist, such as clients of gRPC where the gateway does not speak it.
@@ -140,7 +140,7 @@ function* contractFindings(
 	}
 }
 
-/** Views and streams know an event by its name, so a new major version still reads the stored events of the old one. */
+/** Projections and event readers identify an event by its name, so a new major version still reads the stored events of the old one. */
 function* successorFindings(old: LockedContract, now: LockedContract): Iterable<Finding> {
 	for (const [name, before, after] of pairsOf(old.events, now.events)) {
 		if (before === undefined || after === undefined || before.reach !== undefined) continue;
@@ -212,7 +212,7 @@ function* operationFindings(
 	const callers = callersOf(old);
 	if (old.kind !== now.kind) yield breaking(name, `${old.kind} → ${now.kind}`, callers);
 	if (old.streaming !== now.streaming) {
-		const text = now.streaming ? 'one answer → a stream' : 'a stream → one answer';
+		const text = now.streaming ? 'one result → a stream' : 'a stream → one result';
 		yield breaking(name, text, callers);
 	}
 	yield* accessFindings(name, old, now);
@@ -304,11 +304,11 @@ function* inputFindings(
 
 interface Result {
 	readonly callers: readonly Party[];
-	/** Whether answers are kept for callers that repeat the command. */
+	/** Whether results are kept for callers that retry the command. */
 	readonly isRecorded: boolean;
 }
 
-/** Answers travel from the new service to old callers; and recorded ones from the old service to new callers. */
+/** Results travel from the new service to old callers, and recorded ones from the old service to new callers. */
 function* outputFindings(
 	versions: Versions,
 	place: string,
@@ -333,7 +333,7 @@ function* outputFindings(
 			return verdictOf(difference.backward, harmless);
 		});
 		if (isRecorded)
-			yield* evaluateAll(difference, ['recorded answers'], () => storedVerdict(difference.forward));
+			yield* evaluateAll(difference, ['recorded results'], () => storedVerdict(difference.forward));
 	}
 }
 
@@ -402,7 +402,7 @@ function hasNewUpcaster(old: LockedUpcasters, now: LockedUpcasters): boolean {
 	return upcasterChanges(old, now).some(({ kind }) => kind === 'added');
 }
 
-/** Only a person can tell whether an upcaster covers a breaking difference. */
+/** Only a person can decide whether an upcaster covers a breaking difference. */
 function softened(verdict: Verdict, isUpcast: boolean): Verdict {
 	return isUpcast && verdict === 'breaking' ? 'undecidable' : verdict;
 }
@@ -412,7 +412,7 @@ function verdictOf(fit: Fit, harmless: readonly Fit[]): Verdict {
 	return harmless.includes(fit) ? 'compatible' : 'breaking';
 }
 
-/** Recorded answers are handed out without fields that came later: the code that reads them has to cope. */
+/** Recorded results are returned without fields that were added later: the code that reads them has to cope. */
 function storedVerdict(fit: Fit): Verdict {
 	if (fit === 'lacks' || fit === 'unknown') return 'undecidable';
 	return fit === 'fails' ? 'breaking' : 'compatible';

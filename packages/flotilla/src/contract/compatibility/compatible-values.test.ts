@@ -50,7 +50,7 @@ const leaf = fc.oneof(
 	fc.constantFrom(...texts, ...numbers, ...others).map((side) => ({ old: side, now: side })),
 );
 
-/** Wraps both versions, each in a way of its own. */
+/** Wraps both versions, each in a different way. */
 function wrapped(
 	inner: fc.Arbitrary<Versions>,
 	...ways: readonly ((side: Side) => Side)[]

@@ -5,7 +5,7 @@ import type { LockedContract } from './lock.ts';
 import { protocolKind } from './protocol-kinds.ts';
 import { changedRules, constantFits, type Fit, type RuleChange } from './rules.ts';
 
-/** One difference between two versions of a schema, judged in both directions. */
+/** One difference between two versions of a schema, evaluated in both directions. */
 export interface Difference extends RuleChange {
 	/** `place.input.lines[].sku`; `Order.total` in a schema with a name. */
 	readonly place: string;
@@ -21,7 +21,7 @@ export interface Versions {
 	readonly now: Pick<LockedContract, '$defs' | 'fields'>;
 }
 
-/** How deep alternatives are compared inside of alternatives, before the answer is `unknown`. */
+/** How deep alternatives are compared inside of alternatives, before the verdict is `unknown`. */
 const DEPTH_MAX = 4;
 
 interface Pair {
@@ -40,7 +40,7 @@ export function differencesOf(
 	return new Comparison(versions, 0).run({ old, now: { schema: pair.now, name }, place: name });
 }
 
-/** The worst of several answers; `fits` when there are none. */
+/** The worst of several verdicts; `fits` when there are none. */
 function worstOf(fits: readonly Fit[]): Fit {
 	const order: readonly Fit[] = ['fails', 'lacks', 'unknown', 'drops', 'omits'];
 	return order.find((one) => fits.includes(one)) ?? 'fits';
@@ -224,7 +224,7 @@ class Comparison {
 		yield* this.#compareRest(before, after, place);
 	}
 
-	/** Judges a field that only one version names. */
+	/** Evaluates a field that only one version names. */
 	#onlyIn(
 		has: Fields,
 		lacks: Fields,
@@ -257,8 +257,8 @@ class Comparison {
 	*#compareRest(before: Fields, after: Fields, place: string): Iterable<Difference> {
 		const at = `${place}.*`;
 		if (!before.isStrict && after.isStrict) {
-			// The gateway always refused them, and a service may have sent them without knowing.
-			const text = 'unknown fields are refused now';
+			// The gateway always rejected them, and a service may have sent them without knowing.
+			const text = 'unknown fields are now rejected';
 			yield { place: at, text, forward: 'unknown', backward: 'fits', only: 'services' };
 		}
 		if (before.rest !== undefined && after.rest !== undefined) {
@@ -283,7 +283,7 @@ class Fields {
 	readonly names: ReadonlySet<string>;
 	/** The schema of the fields without a name here; `undefined` when there are none. */
 	readonly rest: unknown;
-	/** Whether unknown fields are refused, and not dropped. */
+	/** Whether unknown fields are rejected, and not dropped. */
 	readonly isStrict: boolean;
 
 	constructor(form: Form) {
@@ -383,7 +383,7 @@ function* changedKinds(
 	for (const only of ['GraphQL', 'gRPC'] as const) {
 		if (before[only] === after[only]) continue;
 		const text = `${only} type ${before[only]} → ${after[only]}`;
-		// GraphQL answers with JSON, of which a query names the fields; only its variables have exact types.
+		// GraphQL returns JSON, of which a query names the fields; only its variables have exact types.
 		const isSelected = [before, after].some(({ GraphQL }) => GraphQL === 'object');
 		const backward = only === 'gRPC' || isSelected ? describe('backward') : 'fits';
 		yield { place, text, forward: describe('forward'), backward, only };

@@ -19,7 +19,7 @@ export function numbersOf(fields: NumberedFields): ReadonlyMap<string, number> {
 /**
  * Numbers the fields of all objects of the given schemas. Fields keep their earlier numbers, new ones get the next.
  *
- * An object has the name of its schema. One without a schema of its own has the name of the object around it and
+ * An object has the name of its schema. One without its own schema has the name of the object around it and
  * its field: `place.input.address`, also as an item of an array or a value of a record.
  *
  * @param schemas By name. References lead to other schemas of the same record: `#/$defs/NAME`.
@@ -56,7 +56,7 @@ interface Collection {
 function collectFields(schema: unknown, name: string, { root, found, above }: Collection): void {
 	if (typeof schema !== 'object' || schema === null || above.includes(schema)) return;
 	const node = schema as JsonSchema;
-	// The target has a name of its own.
+	// The target has its own name.
 	if (typeof node.$ref === 'string') return;
 	const below = { root, found, above: [...above, schema] };
 	const branches = [node.anyOf, node.oneOf].flatMap((one) => (one ?? []) as readonly unknown[]);

@@ -89,7 +89,7 @@ export function describeForm({ type, node }: Form): string {
 	return tag === undefined ? type : `${tag[0]} ${JSON.stringify(tag[1])}`;
 }
 
-/** The field that tells the alternatives of a union apart, and its value. */
+/** The field that discriminates between the alternatives of a union, and its value. */
 function tagOf(node: JsonSchema): readonly [string, unknown] | undefined {
 	const fields = Object.entries((node.properties ?? {}) as Readonly<Record<string, JsonSchema>>);
 	const found = fields.find(([, schema]) => 'const' in schema);

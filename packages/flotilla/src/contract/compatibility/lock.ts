@@ -11,7 +11,7 @@ import { type FieldTable, numberFields, numbersOf } from './field-numbers.ts';
 import { type LockedUpcasters, lockUpcasters } from './upcasters.ts';
 
 /**
- * The part of contracts that others rely on, as plain JSON: the content of `contracts.lock.json`. Two locks tell
+ * The part of contracts that others rely on, as plain JSON: the content of `contracts.lock.json`. Two locks show
  * whether a change breaks somebody, and each lock keeps the field numbers that binary protocols use.
  */
 export interface ContractsLock {
@@ -36,7 +36,7 @@ export interface LockedContract {
 	readonly events: Readonly<Record<string, LockedEvent>>;
 	/**
 	 * The schemas of all values that travel: `place.input`, `place.output`, `place.errors.outOfStock`, `placed.data`,
-	 * and those with a name of their own, such as `Order` for `.meta({ id: 'Order' })`. References lead to
+	 * and those with their own name, such as `Order` for `.meta({ id: 'Order' })`. References lead to
 	 * `#/$defs/NAME`, so the contract is the root of its schemas.
 	 */
 	readonly $defs: Readonly<Record<string, JsonSchema>>;
@@ -47,7 +47,7 @@ export interface LockedContract {
 export interface LockedOperation extends LockedUpcasters {
 	readonly kind: Operation['kind'];
 	readonly streaming?: true;
-	/** The answers of the command are not recorded. */
+	/** The results of the command are not recorded. */
 	readonly idempotent?: true;
 	readonly auth?: string;
 	readonly http?: Pick<HttpOperation, 'status'> & {
@@ -95,7 +95,7 @@ export function lockContracts(
 
 /**
  * Numbers the fields that a lock lacks and changes nothing else: fields that are gone for now keep their numbers, and
- * the lock still tells how the contracts were when they were locked.
+ * the lock still describes the contracts as they were when they were locked.
  *
  * @returns The new lock, and the added fields: `orders.v1 Order.total`.
  */
@@ -129,7 +129,7 @@ function lockedName({ name, version }: Contract): string {
  *
  * @param contract `orders.v1`
  * @param schema The name of its schema: `Order` for `.meta({ id: 'Order' })`, or `place.input`. An object inside of
- *   another one without a name of its own: `place.input.address`, also for the items of an array.
+ *   another one without its own name: `place.input.address`, also for the items of an array.
  * @returns Empty when the lock has no such object.
  */
 export function fieldNumbers(

@@ -3,7 +3,7 @@ import type { Form } from './forms.ts';
 const INT32_MIN = -(2 ** 31);
 const INT32_MAX = 2 ** 31 - 1;
 
-/** The kinds of values as the protocols with types of their own see them. */
+/** The kinds of values, as seen by protocols that have their own type systems. */
 export interface ProtocolKind {
 	readonly GraphQL: string;
 	readonly gRPC: string;

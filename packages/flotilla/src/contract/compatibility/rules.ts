@@ -8,8 +8,8 @@ import { ANNOTATIONS, type Form } from './forms.ts';
  * - `omits`: they are, but never have a field that the other schema offers.
  * - `drops`: they have a field that the other schema does not know.
  * - `lacks`: they lack a field that the other schema requires.
- * - `fails`: some are refused.
- * - `unknown`: only somebody who understands the schema can tell.
+ * - `fails`: some are rejected.
+ * - `unknown`: only somebody who understands the schema can decide.
  */
 export type Fit = 'fits' | 'omits' | 'drops' | 'lacks' | 'fails' | 'unknown';
 

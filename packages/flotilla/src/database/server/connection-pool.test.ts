@@ -11,7 +11,7 @@ const CONNECTIONS_MAX = 3;
 
 const unused = (): Promise<never> => Promise.reject(new Error('A pool sends nothing.'));
 
-/** A server that answers when a test says so, and the transactions that use its connections. */
+/** A server that responds when a test says so, and the transactions that use its connections. */
 class World {
 	readonly opening: PromiseWithResolvers<ServerConnection>[] = [];
 	/** How each open connection ends. */
@@ -86,7 +86,7 @@ class World {
 	}
 
 	reject(): void {
-		this.opening.shift()?.reject(new Error('The server is away.'));
+		this.opening.shift()?.reject(new Error('The server is unavailable.'));
 	}
 
 	crowd(): void {
@@ -114,7 +114,7 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 				await turn();
 			}
 			for (let rounds = 0; world.waiting + world.inUse.length > 0; rounds++) {
-				assert.ok(rounds < 200, `${world.waiting} transactions wait for ever`);
+				assert.ok(rounds < 200, `${world.waiting} transactions wait forever`);
 				world.respond();
 				world.release(0);
 				await turn();
@@ -141,7 +141,7 @@ test('while the server has no room, transactions take turns on the open connecti
 	assert.deepEqual(await step('crowd'), [0, 0, 0]);
 });
 
-test('a transaction is refused when too many wait', async () => {
+test('a transaction is rejected when too many wait', async () => {
 	const world = new World();
 	for (let count = 0; count < defaultLimits.queuedTransactions; count++) world.acquire();
 	await turn();

@@ -79,7 +79,7 @@ export class ConnectionPool {
 		this.#opening.add(opening);
 	}
 
-	/** Returns the refusal of a server that has no room for another connection. */
+	/** Returns the error of a server that has no room for another connection. */
 	async #openOne(): Promise<FlotillaError | undefined> {
 		try {
 			const connection = await this.#open();

@@ -38,7 +38,7 @@ test('two that keep losing take turns', async () => {
 	assert.deepEqual(world.log, ['first', 'second']);
 });
 
-test('pauses grow with the losses, within a bound', () => {
+test('delays grow with the losses, within a bound', () => {
 	assert.deepEqual(
 		[1, 2, 3, 10, 50].map((losses) => delayMs(losses, 1)),
 		[2, 4, 8, 500, 500],

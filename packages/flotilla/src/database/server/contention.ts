@@ -92,7 +92,7 @@ export class Contention {
 }
 
 /**
- * The pause after a conflict: exponential backoff with full jitter, so that the same transactions
+ * The delay after a conflict: exponential backoff with full jitter, so that the same transactions
  * do not meet again.
  *
  * @param random 0 inclusive to 1 exclusive.

@@ -4,7 +4,7 @@ import { formatLimits } from '../../host/format-limits.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /**
- * The first pause before listening again after the connection was lost. It grows with each attempt.
+ * The initial delay before listening again after the connection was lost. It grows with each attempt.
  */
 const AGAIN_FIRST_MS = 100;
 const AGAIN_MAX_MS = 10_000;

@@ -69,9 +69,9 @@ export interface ServerConnection {
 
 /** The options of a new transaction. */
 export interface TransactionStart {
-	/** Whether it reads one consistent snapshot, and the server refuses its writes. */
+	/** Whether it reads one consistent snapshot, and the server rejects its writes. */
 	readonly readOnly: boolean;
-	/** `serializable` when absent. A server without weaker levels may ignore it. */
+	/** Default: `serializable`. A server without weaker levels may ignore it. */
 	readonly isolation?: Isolation | undefined;
 	/** Whether a snapshot ends with its first statement: then neither `commit` nor `rollBack` follows. */
 	readonly endsAtOnce?: boolean;

@@ -40,7 +40,7 @@ export interface ServerDatabaseOptions {
 	readonly endOfTurn: EndOfTurn;
 	/** The share of transactions whose function runs twice on purpose, 0 to 1. */
 	readonly rerunShare: number;
-	/** A read replica, which gets up to `connectionsMax` connections of its own. */
+	/** A read replica, which gets a separate pool of up to `connectionsMax` connections. */
 	readonly replica?: ReplicaServer | undefined;
 	/** See `ConflictRetryOptions`. */
 	readonly isTransient?: (rejection: FlotillaError) => boolean;
@@ -160,7 +160,7 @@ export class ServerDatabase implements Database {
 		await Promise.all([this.#pool.close(), this.#notifications.close(), this.#replica?.close()]);
 	}
 
-	/** Refuses new work after `close`, and lets `close` wait for earlier work. */
+	/** Rejects new work after `close`, and lets `close` wait for earlier work. */
 	#track<T>(run: () => Promise<T>): Promise<T> {
 		if (this.#closed !== undefined) {
 			const message = `Database ${this.name} has been closed.`;

@@ -14,7 +14,7 @@ import { ConnectionPool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
 
-/** A server that follows the primary, and the statements that tell how far each is. */
+/** A server that follows the primary, and the statements that return the position of each. */
 export interface ReplicaServer {
 	/** Opens a connection to the replica. Rejects with the errors of `Database`. */
 	readonly connect: () => Promise<ServerConnection>;
@@ -33,7 +33,7 @@ interface ServerReplicaParts extends ReplicaServer {
 }
 
 /**
- * Reads from the replica of a database server. The primary answers whenever the replica is behind the session, away, or
+ * Reads from the replica of a database server. The primary is used whenever the replica lags the session, is unavailable, or
  * lacks a migration.
  */
 export class ServerReplica implements ReadReplica {
@@ -67,7 +67,7 @@ export class ServerReplica implements ReadReplica {
 		return this.#pool.close();
 	}
 
-	/** Returns `undefined` if the primary must answer. */
+	/** Returns `undefined` if the primary must serve the read. */
 	async #tryReplica<T>(
 		work: (session: SqlSession) => Promise<T>,
 		read: ReplicaRead,
@@ -128,7 +128,7 @@ export class ServerReplica implements ReadReplica {
 	#inTime<T>(result: Promise<T>): Promise<T> {
 		return new Promise((resolve, reject) => {
 			const timer = this.#parts.clock.setTimer(databaseLimits.replicaTimeoutMs, () =>
-				reject(this.#unavailable('does not answer')),
+				reject(this.#unavailable('does not respond')),
 			);
 			void result.then(resolve, reject).finally(() => timer.cancel());
 		});

@@ -10,7 +10,7 @@ import { SqliteDatabase } from './sqlite-database.ts';
 /** The kinds of transactions. Each first counts the rows and returns that count. */
 type Work =
 	| { readonly does: 'insert'; readonly id: number }
-	| { readonly does: 'insert and refuse'; readonly id: number }
+	| { readonly does: 'insert and reject'; readonly id: number }
 	| { readonly does: 'insert and catch'; readonly id: number }
 	| { readonly does: 'insert or give up all'; readonly id: number }
 	| { readonly does: 'insert an orphan'; readonly id: number }
@@ -20,7 +20,7 @@ type Work =
 const work: fc.Arbitrary<Work> = fc.record({
 	does: fc.constantFrom(
 		'insert',
-		'insert and refuse',
+		'insert and reject',
 		'insert and catch',
 		'insert or give up all',
 		'insert an orphan',
@@ -77,7 +77,7 @@ function predict(rows: Set<number>, { does, id }: Work): string {
 		rows.delete(id);
 		return result;
 	}
-	if (does === 'insert and refuse') return rows.has(id) ? constraint : 'refused';
+	if (does === 'insert and reject') return rows.has(id) ? constraint : 'rejected';
 	if (rows.has(id)) return constraint;
 	if (does === 'insert an orphan') return constraint;
 	if (does === 'insert and wait') return 'FLOTILLA_TX_EXTERNAL_AWAIT';
@@ -108,14 +108,14 @@ function perform(database: Database, { does, id }: Work): Promise<string> {
 			default:
 				await insert();
 		}
-		if (does === 'insert and refuse') throw new Error('refused');
+		if (does === 'insert and reject') throw new Error('rejected');
 		if (does === 'insert and wait') await new Promise(setImmediate);
 		return result;
 	});
 }
 
 function openWorld(options: {
-	/** Whether a row without its parent is refused at COMMIT instead of immediately. */
+	/** Whether a row without its parent is rejected at COMMIT instead of immediately. */
 	readonly deferred: boolean;
 	readonly rerun?: () => boolean;
 	readonly commitFails?: () => boolean;

@@ -15,16 +15,16 @@ const FULL = 13;
 const IO_ERROR_FSYNC = 1034;
 const CORRUPT = 11;
 
-test('transactions of one turn share a COMMIT, and nobody is answered before it has returned', async () => {
+test('transactions of one turn share a COMMIT, and none resolves before it has returned', async () => {
 	await using world = openWorld();
 	const results = [1, 2, 3].map((id) =>
-		world.database.transaction((t) => insert(t, id)).then(() => world.log.push(`answer ${id}`)),
+		world.database.transaction((t) => insert(t, id)).then(() => world.log.push(`result ${id}`)),
 	);
 	await Promise.all(results);
-	assert.deepEqual(world.log, ['begin', 'commit', 'answer 1', 'answer 2', 'answer 3']);
+	assert.deepEqual(world.log, ['begin', 'commit', 'result 1', 'result 2', 'result 3']);
 });
 
-test('a refusal is not told before the COMMIT either', async () => {
+test('a rejection is not reported before the COMMIT either', async () => {
 	await using world = openWorld();
 	const first = world.database.transaction((t) => insert(t, 1));
 	const second = world.database
@@ -81,7 +81,7 @@ test('where SQLite gives up the whole transaction, the neighbours run again', as
 	assert.deepEqual(await world.ids(), [1, 3, 7]);
 });
 
-test('when a deferred constraint refuses the COMMIT, only the one who broke it fails', async () => {
+test('when a deferred constraint rejects the COMMIT, only the one who broke it fails', async () => {
 	await using world = openWorld();
 	world.connection.exec(`
 		drop table items;
@@ -130,7 +130,7 @@ test('a transaction for which there is no room fails, and its neighbours commit'
 	assert.deepEqual(await world.ids(), [1, 3]);
 });
 
-test('a full disk at COMMIT refuses the whole group, and the next group is welcome', async () => {
+test('a full disk at COMMIT rejects the whole group, and the next group is welcome', async () => {
 	await using world = openWorld();
 	world.connection.failNext('commit', FULL);
 	const results = await Promise.allSettled([
@@ -150,7 +150,7 @@ test('a failed sync leaves the outcome unknown, and nothing is written ever afte
 	world.connection.failNext('commit', IO_ERROR_FSYNC);
 	const results = await Promise.allSettled([
 		world.database.transaction((t) => insert(t, 1)),
-		world.database.transaction(() => Promise.reject(new Error('refused'))),
+		world.database.transaction(() => Promise.reject(new Error('rejected'))),
 		sleepInTransaction(world.database),
 	]);
 	assert.deepEqual(summary(results), [
@@ -182,7 +182,7 @@ test('a failed disk is reported once, so that the process can end, and a damaged
 	}
 });
 
-test('a failed sync refuses also those who were already waiting', async () => {
+test('a failed sync also rejects those that were already waiting', async () => {
 	await using world = openWorld();
 	world.connection.failNext('commit', IO_ERROR_FSYNC);
 	let second: Promise<unknown> | undefined;
@@ -291,7 +291,7 @@ test('after a failed sync, closing leaves the write-ahead log alone', async () =
 	rmSync(directory, { recursive: true });
 });
 
-test('a statement that would end the transaction of all is refused', async () => {
+test('a statement that would end the transaction of all is rejected', async () => {
 	await using world = openWorld();
 	for (const verb of [
 		'commit',
@@ -304,7 +304,7 @@ test('a statement that would end the transaction of all is refused', async () =>
 	}
 });
 
-test('a script that ends its own transaction is told that it may have taken effect', async () => {
+test('a script that ends its own transaction gets an error saying that it may have taken effect', async () => {
 	await using world = openWorld();
 	const outcome = world.database.exclusive((t) =>
 		t.script('insert into items values (1, 1); commit; begin; insert into items values (2, 2)'),
@@ -321,7 +321,7 @@ test('a group has at most 256 members', async () => {
 	assert.deepEqual(await world.ids(), ids);
 });
 
-test('a transaction beyond 10_000 that wait is refused as overload', async () => {
+test('a transaction beyond 10_000 that wait is rejected as overload', async () => {
 	await using world = openWorld();
 	const admitted = Array.from({ length: 10_000 }, () =>
 		world.database.transaction((t) => t.query(sql`select 1`)),

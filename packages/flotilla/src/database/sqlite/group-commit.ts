@@ -55,7 +55,7 @@ interface Job {
 export class GroupCommit {
 	readonly #database: string;
 	readonly #connection: SqliteConnection;
-	readonly #guard: ExternalAwaitDetector;
+	readonly #detector: ExternalAwaitDetector;
 	readonly #rerun: (() => boolean) | undefined;
 	readonly #turns: ConnectionQueue;
 	readonly #jobs: BatchQueue<Job>;
@@ -71,7 +71,7 @@ export class GroupCommit {
 		/** The name for error messages. */
 		readonly database: string;
 		readonly connection: SqliteConnection;
-		readonly guard: ExternalAwaitDetector;
+		readonly detector: ExternalAwaitDetector;
 		readonly turns: ConnectionQueue;
 		/** Ends the wait for a prepared transaction. */
 		readonly clock: Pick<Clock, 'setTimer'>;
@@ -83,7 +83,7 @@ export class GroupCommit {
 		this.#diskFailed = options.diskFailed;
 		this.#database = options.database;
 		this.#connection = options.connection;
-		this.#guard = options.guard;
+		this.#detector = options.detector;
 		this.#turns = options.turns;
 		this.#rerun = options.rerun;
 		this.#jobs = new BatchQueue(options.turns, databaseLimits.transactionsPerCommit, (jobs) =>
@@ -139,7 +139,7 @@ export class GroupCommit {
 	}
 
 	/**
-	 * Runs `work`, undoes its changes, and commits a record of its statements instead. SQLite cannot keep a
+	 * Runs `work`, rolls back its changes, and commits a record of its statements instead. SQLite cannot keep a
 	 * transaction open over a restart.
 	 */
 	async prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
@@ -152,7 +152,7 @@ export class GroupCommit {
 		const run = async (): Promise<RunOutcome<T>> => {
 			statements.length = 0;
 			if (this.#hasDeferredConstraints()) throw this.#cannotPrepare();
-			const outcome = await this.#guard.run(execute, work);
+			const outcome = await this.#detector.run(execute, work);
 			if (outcome.type !== 'returned') return outcome;
 			this.#mapping(() => {
 				this.#control.rollBackToSavepoint.run([]);
@@ -189,7 +189,7 @@ export class GroupCommit {
 	/**
 	 * Copies the write-ahead log into the file and empties it. Call it in a turn of the connection.
 	 *
-	 * @returns False if that was impossible now, because another program reads the log for example.
+	 * @returns False if that was impossible now, because another process reads the log for example.
 	 */
 	checkpoint(): boolean {
 		if (this.#fatal !== undefined) return false;
@@ -210,7 +210,7 @@ export class GroupCommit {
 		}
 	}
 
-	/** Runs each group in a turn of its own. Another process may prepare a transaction between two turns. */
+	/** Runs each group in a separate turn. Another process may prepare a transaction between two turns. */
 	async #runAgreed(jobs: readonly Job[], agreement: Agreement): Promise<void> {
 		const groups = [jobs];
 		for (let group = groups.shift(); group !== undefined; group = groups.shift()) {
@@ -221,7 +221,7 @@ export class GroupCommit {
 				if (group.length > 0) groups.unshift(...(await this.#runGroup(group, turn)));
 			} catch (error) {
 				const { code } = this.#mapped(error);
-				// The changes were refused, for their size for example. Those of fewer jobs may pass.
+				// The changes were rejected, for their size for example. Those of fewer jobs may pass.
 				const isRejected =
 					code === 'FLOTILLA_DATABASE_STATEMENT' || code === 'FLOTILLA_DATABASE_CONSTRAINT';
 				if (isRejected && group.length > 1) groups.unshift(...around(group, group.length >> 1));
@@ -279,10 +279,10 @@ export class GroupCommit {
 		// An outside wait does not affect other jobs, and must not be repeated.
 		if (job.outcome?.type === 'awaited-outside') return;
 		this.#control.savepoint.run([]);
-		let outcome = await this.#guard.run(this.#execute, job.work);
+		let outcome = await this.#detector.run(this.#execute, job.work);
 		if (outcome.type !== 'awaited-outside' && this.#connection.inTransaction && this.#rerun?.()) {
 			this.#control.rollBackToSavepoint.run([]);
-			outcome = await this.#guard.run(this.#execute, job.work);
+			outcome = await this.#detector.run(this.#execute, job.work);
 		}
 		job.outcome = outcome;
 		if (!this.#connection.inTransaction) return;
@@ -317,7 +317,7 @@ export class GroupCommit {
 	}
 
 	/**
-	 * Runs a function in a transaction of its own.
+	 * Runs a function in its own transaction.
 	 *
 	 * @param isKept Whether it has to wait; then `begin` is called later.
 	 */

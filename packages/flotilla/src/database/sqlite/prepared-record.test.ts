@@ -3,8 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { advancing } from '../../call/testing-advancing.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
 import { NodeDatabases } from '../../node/databases.ts';
@@ -42,7 +42,7 @@ test('SQLite prepares nothing that would do something else when it runs again', 
 	}
 });
 
-test('writers do not wait for ever for a prepared transaction', async () => {
+test('writers do not wait forever for a prepared transaction', async () => {
 	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));
 	const clock = new ManualClock();
 	const databases = new NodeDatabases(clock, nodeHost().random, assert.fail);

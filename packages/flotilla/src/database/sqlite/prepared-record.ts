@@ -55,7 +55,7 @@ const impure =
 	/\b(?:random|randomblob)\s*\(|\bcurrent_(?:timestamp|date|time)\b|'now'|\b(?:date|time|datetime|julianday|unixepoch)\s*\(\s*\)/i;
 
 /**
- * Refuses a statement that would do something else when it runs again.
+ * Rejects a statement that would do something else when it runs again.
  *
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`
  */

@@ -13,7 +13,7 @@ type Read = () => Promise<void>;
 export class Snapshots {
 	readonly #database: string;
 	readonly #connection: SqliteConnection;
-	readonly #guard: ExternalAwaitDetector;
+	readonly #detector: ExternalAwaitDetector;
 	readonly #reads: BatchQueue<Read>;
 	readonly #execute: ExecuteStatement;
 	readonly #begin: SqliteStatement;
@@ -23,7 +23,7 @@ export class Snapshots {
 		/** The name for error messages. */
 		readonly database: string;
 		readonly connection: SqliteConnection;
-		readonly guard: ExternalAwaitDetector;
+		readonly detector: ExternalAwaitDetector;
 		readonly turns: ConnectionQueue;
 		/** Whether the connection could write. If so, snapshots must prevent that. */
 		readonly writable: boolean;
@@ -31,7 +31,7 @@ export class Snapshots {
 		const { connection, writable } = options;
 		this.#database = options.database;
 		this.#connection = connection;
-		this.#guard = options.guard;
+		this.#detector = options.detector;
 		this.#reads = new BatchQueue(options.turns, databaseLimits.snapshotsPerTurn, async (reads) => {
 			for (const read of reads) await read();
 		});
@@ -65,7 +65,7 @@ export class Snapshots {
 			this.#finish();
 			throw sqliteError(this.#database, error);
 		}
-		const outcome = await this.#guard.run(this.#execute, work);
+		const outcome = await this.#detector.run(this.#execute, work);
 		this.#finish();
 		if (outcome.type === 'returned') return outcome.value;
 		throw outcome.error;

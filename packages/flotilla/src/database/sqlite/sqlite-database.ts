@@ -26,7 +26,7 @@ export interface SqliteDatabaseOptions {
 	readonly name: string;
 	/** Starts each group of transactions in a new turn, and ends long waits. */
 	readonly clock: Pick<Clock, 'defer' | 'setTimer'>;
-	/** Decides when outside waits are detected; `clock.defer` when absent. */
+	/** Decides when outside waits are detected. Default: `clock.defer`. */
 	readonly endOfTurn?: EndOfTurn;
 	/** The only writing connection. The database closes it, like the reader. */
 	readonly writer: SqliteConnection;
@@ -39,7 +39,7 @@ export interface SqliteDatabaseOptions {
 	readonly rerun?: () => boolean;
 	/** Called once after a disk failure: the process must end. */
 	readonly diskFailed?: (error: FlotillaError) => void;
-	/** Returns the refusal of writes while the files are no longer at their paths. */
+	/** Returns the error for writes while the files are no longer at their paths. */
 	readonly lost?: () => FlotillaError | undefined;
 	/** Called once, after both connections are closed. */
 	readonly afterClose?: () => void;
@@ -83,8 +83,8 @@ export class SqliteDatabase implements Database {
 		this.name = name;
 		this.#options = options;
 		const endOfTurn = options.endOfTurn ?? ((callback) => clock.defer(callback));
-		const guard = new ExternalAwaitDetector(name, endOfTurn);
-		const look = (): void => guard.look();
+		const detector = new ExternalAwaitDetector(name, endOfTurn);
+		const look = (): void => detector.look();
 		this.#writerTurns = new ConnectionQueue(clock, () => {
 			look();
 			options.beforeWriterTurn?.();
@@ -93,7 +93,7 @@ export class SqliteDatabase implements Database {
 		this.#commits = new GroupCommit({
 			database: name,
 			connection: writer,
-			guard,
+			detector,
 			turns: this.#writerTurns,
 			clock,
 			agreement: options.agreement,
@@ -103,7 +103,7 @@ export class SqliteDatabase implements Database {
 		this.#snapshots = new Snapshots({
 			database: name,
 			connection: reader ?? writer,
-			guard,
+			detector,
 			turns: this.#readerTurns,
 			writable: reader === undefined,
 		});

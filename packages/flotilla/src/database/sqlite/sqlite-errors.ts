@@ -24,7 +24,7 @@ const constraintKinds: Readonly<Record<number, string>> = {
 	2067: 'unique',
 	2579: 'unique',
 };
-/** A strict table refused a value of the wrong type. The statement is wrong, not the data. */
+/** A strict table rejected a value of the wrong type. The statement is wrong, not the data. */
 const CONSTRAINT_DATA_TYPE = 3091;
 
 /** Converts an error of SQLite. Errors of the platform pass unchanged. */
@@ -35,7 +35,7 @@ export function sqliteError(database: string, error: unknown): FlotillaError {
 	if (primaryCode(error) === CONSTRAINT && code !== CONSTRAINT_DATA_TYPE) {
 		return new FlotillaError(
 			'FLOTILLA_DATABASE_CONSTRAINT',
-			`A constraint of database ${database} refused a statement: ${reason}.`,
+			`A constraint of database ${database} rejected a statement: ${reason}.`,
 			{ details: constraintDetails(code, reason), cause: error },
 		);
 	}

@@ -29,7 +29,8 @@ export class Standstill {
 	/**
 	 * Keeps a transaction for later if another one is prepared. Returns whether it did.
 	 *
-	 * @param begin Called when it may begin. @param refuse Called instead if that takes too long.
+	 * @param begin Called when it may begin.
+	 * @param reject Called instead if that takes too long.
 	 */
 	keeps(begin: () => void, reject: () => void): boolean {
 		this.#holds ??= this.#isPrepared();

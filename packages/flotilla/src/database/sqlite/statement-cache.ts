@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlStatement, SqlValue } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
-import { rejectUnportableValues, rejectReservedVerb } from '../portable-statement.ts';
+import { rejectReservedVerb, rejectUnportableValues } from '../portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
 const noRows: readonly SqlRow[] = [];
@@ -45,7 +45,8 @@ export class StatementCache {
 	#run({ compiled, resultKind, sql }: Compiled, statement: SqlStatement): SqlResult {
 		const values = statement.values.map(toSqlite);
 		// A large number that a statement stores in an integer column must fail it: see `runChecked`.
-		const isTyped = statement.hasSchema && (resultKind === 'rows' || !statement.values.some(isLarge));
+		const isTyped =
+			statement.hasSchema && (resultKind === 'rows' || !statement.values.some(isLarge));
 		switch (resultKind) {
 			case 'changes': {
 				const changes = statement.values.some(isLarge)

@@ -48,7 +48,7 @@ export interface StateMachineSettings {
 	readonly privateKey: string;
 	/** At least 16 characters that all members know. It keeps strangers off the port; use no fleet token. */
 	readonly token: string;
-	/** The local interface to listen on; the host of the member's own address when absent. */
+	/** The local interface to listen on. Default: the host of the member's own address. */
 	readonly listenHost?: string;
 }
 

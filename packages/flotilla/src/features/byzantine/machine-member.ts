@@ -42,7 +42,7 @@ export class MachineMember {
 	#view = 0;
 	#warnedAtMs = -Infinity;
 
-	/** @throws {FlotillaError} The settings, the address or the folder are unusable. */
+	/** @throws {FlotillaError} The settings, the address or the directory are unusable. */
 	static async start(options: MemberOptions): Promise<MachineMember> {
 		const addresses = Object.entries(options.members).map(([name, { address }]) => [name, address]);
 		const network = await MemberNetwork.open(
@@ -173,11 +173,11 @@ async function openLog(
 		await DiskLog.create(place);
 		await writeIdentity(place, own);
 	} else if (`${known}` !== `${founders}`) {
-		const message = `The folder ${directory} belongs to a group with other members or keys.`;
+		const message = `The directory ${directory} belongs to a group with other members or keys.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	const opened = await DiskLog.open(place);
 	if (!('damage' in opened)) return opened;
-	const message = `${opened.damage}. Move the folder away to fetch the state from the others; ${member} then counts as faulty until the next checkpoint.`;
+	const message = `${opened.damage}. Move the directory away to fetch the state from the others; ${member} then counts as faulty until the next checkpoint.`;
 	throw new FlotillaError('FLOTILLA_DISK_FAILED', message, { effect: 'none' });
 }

@@ -58,7 +58,7 @@ async function prepare(t: TestContext) {
 	return { directory, settingsOf, start, stopAll };
 }
 
-test('the state and the idempotency keys survive restarts, a lost folder and a lost primary', async (t) => {
+test('the state and the idempotency keys survive restarts, a lost directory and a lost primary', async (t) => {
 	const { start, stopAll, directory } = await prepare(t);
 	const [a, b, c] = await Promise.all([start('a'), start('b'), start('c'), start('d')]);
 	const once = { idempotencyKey: 'once' };
@@ -89,7 +89,7 @@ test('without a quorum, calls miss their deadline, and one that has not left is 
 	assert.equal(await a.count(), 1);
 });
 
-test('bad settings, a folder of another group and a damaged log are refused', async (t) => {
+test('bad settings, a directory of another group and a damaged log are rejected', async (t) => {
 	const { start, stopAll, settingsOf, directory } = await prepare(t);
 	const {
 		members: { d, ...three },

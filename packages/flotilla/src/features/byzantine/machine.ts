@@ -14,7 +14,7 @@ import { settingsSchema } from './settings.ts';
 /**
  * Implements a contract as a deterministic state machine that 4 or 7 parties run together, of which 1 or 2
  * may lie (Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999). Each party runs one process with
- * its `StateMachineSettings`, and calls only that one. An input may have nearly 4 KiB, an answer 16 KiB.
+ * its `StateMachineSettings`, and calls only that one. An input may have nearly 4 KiB, a result 16 KiB.
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the contract has events, streams or upcasters, or an option is invalid.
  * @example
@@ -40,7 +40,7 @@ export function replicatedStateMachine<C extends Contract, State extends object>
 	}
 	if (contract.events.size > 0) reject('cannot emit events');
 	for (const { name, streaming, upcasters } of contract.operations.values()) {
-		if (streaming) reject(`cannot stream the answer of '${name}'`);
+		if (streaming) reject(`cannot stream the result of '${name}'`);
 		// Its log has no schema versions, and all parties must execute an entry alike.
 		if (upcasters.length > 0) reject(`cannot upcast the input of '${name}'`);
 	}

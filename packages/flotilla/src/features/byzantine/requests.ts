@@ -21,7 +21,7 @@ interface RequestsParts {
 
 /**
  * Packs calls into the requests of a PBFT client, which has one at a time. Their numbers must grow over
- * restarts, and are not stored: members answer an old number with their last reply, which shows the next one.
+ * restarts, and are not stored: members respond to an old number with their last reply, which shows the next one.
  */
 export class Requests {
 	/** The calls that have not left. Delete one to withdraw it. */

@@ -12,7 +12,7 @@ export interface ExternalEvent {
 	readonly data: unknown;
 	/** The schema version of the data, from 1. The inbound connector upcasts an older one, and waits at a newer one. Inferred if absent. */
 	readonly schemaVersion?: number;
-	/** Messages with the same id count once within 7 days. When absent, every stored message is another event. */
+	/** Messages with the same id count once within 7 days. By default, every stored message is a separate event. */
 	readonly id?: string;
 	/** The trace that subscribers continue (W3C Trace Context). */
 	readonly traceparent?: string;

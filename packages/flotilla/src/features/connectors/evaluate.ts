@@ -69,7 +69,7 @@ function printable(text: string): string {
 	return text.replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
 }
 
-/** Checks a field that the log stores in a column of its own. */
+/** Checks a field that the log stores in a separate column. */
 function checkKey(data: unknown, field: string): void {
 	const key = (data as Record<string, string>)[field] as string;
 	if (key.length <= formatLimits.orderingKeyLength && !key.includes('\0') && key.isWellFormed())

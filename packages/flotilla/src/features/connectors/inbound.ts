@@ -9,7 +9,7 @@ import { durableEvent } from './outbound.ts';
 /**
  * Makes a service that stands for another system: it reads a topic of the `broker` of `run()` from its oldest message,
  * and emits each message once, in order, as an event of the contract. Other services subscribe as to any emitter.
- * It keeps messages that do not match the contract for `flotilla work`, and goes on.
+ * It keeps messages that do not match the contract for `flotilla work`, and continues.
  *
  * @param contract Has events, and no operations.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the topic is malformed, or `types` names no durable event.

@@ -127,7 +127,10 @@ export class Inbox {
 
 	#evaluate(messages: readonly BrokerMessage[]): readonly Evaluated[] {
 		const { inbound, unit } = this.#parts;
-		return messages.map((message) => ({ message, verdict: evaluate(inbound, message, unit.limits) }));
+		return messages.map((message) => ({
+			message,
+			verdict: evaluate(inbound, message, unit.limits),
+		}));
 	}
 
 	/** Enters messages in one transaction, if `claim` agrees in it. */
@@ -146,7 +149,7 @@ export class Inbox {
 				values (${host.crypto.digest(verdict.identity)}, ${host.clock.wallMs()})
 				on conflict (digest) do nothing`;
 			if (changes === 0) return 'duplicate';
-			// The events share a transaction, but each continues the trace of its own sender.
+			// The events share a transaction, but each continues its own sender's trace.
 			context.trace = TraceContext.parse(verdict.traceparent, undefined) ?? root;
 			(t as Writer & Pick<Emission, 'emit'>).emit[verdict.name]?.(verdict.data);
 			return 'emitted';

@@ -19,7 +19,7 @@ const Orders = contract('orders', {
 	events: { placed: event, viewed: { ...event, reach: 'every instance' } },
 });
 
-test('connectors refuse a malformed topic, and events that are in no log', () => {
+test('connectors reject a malformed topic, and events that are in no log', () => {
 	const cases = [
 		['a b', 'placed', /has the topic 'a b'/],
 		['shop', 'viewed', /'viewed', which is not stored/],

@@ -19,7 +19,7 @@ export interface OutboundConnectorOptions<N extends Needs> {
 /**
  * Makes a service that publishes events to the `broker` of `run()` as CloudEvents: at least once, in order for each
  * key, with the same id each time. It reads the logs of the emitters like a subscriber, and needs no database. While
- * the broker is away, the events wait in these logs.
+ * the broker is unavailable, the events wait in these logs.
  *
  * @param name The name of the service, by the rules for contracts.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the topic is malformed, or an event is in no log.

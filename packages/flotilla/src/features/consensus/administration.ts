@@ -8,7 +8,7 @@ import { nameOf } from './identity.ts';
 import { MemberLinks } from './member-links.ts';
 import { parseAddress } from './member-list.ts';
 
-/** The way of an operator to a group. */
+/** An operator's access to a group. */
 export interface GroupAccess extends Trust {
 	readonly host: Host;
 	/** The `host:port` of at least one member, by name. That member knows the others. */
@@ -32,7 +32,7 @@ export interface MemberState {
 /** The change of one member for another. */
 export interface MemberReplacement {
 	readonly member: string;
-	/** The name of the successor, which has an empty folder. It may be the old name. */
+	/** The name of the successor, which has an empty directory. It may be the old name. */
 	readonly by: string;
 	readonly timeoutMs: number;
 	/** Called with each new reason to wait, such as `d to catch up`. */
@@ -54,7 +54,7 @@ export function inspectMembers(access: GroupAccess): Promise<readonly MemberStat
 }
 
 /**
- * Removes a member, adds its successor, and resolves when that one votes. A repeated call goes on.
+ * Removes a member, adds its successor, and resolves when that one votes. A repeated call resumes the replacement.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_UNAVAILABLE`, `FLOTILLA_DEADLINE_EXCEEDED`
  */
@@ -114,11 +114,11 @@ function nextStep(
 		reject(`the members are ${names.join(', ')}`);
 	}
 	if (add !== undefined) {
-		// It may have entered after the leader's answer.
-		if (successor.report?.status) return { waitsFor: `${by} to start with an empty folder` };
+		// It may have joined after the leader's response.
+		if (successor.report?.status) return { waitsFor: `${by} to start with an empty directory` };
 		return { waitsFor: `the group to add ${by}`, change: { remove, add } };
 	}
-	// Under the old name, the successor refuses to start until the removal.
+	// Under the old name, the successor does not start until the removal.
 	const waitsFor = `${by} to start at ${successor.address}`;
 	return by === member ? { waitsFor, change: { remove } } : { waitsFor };
 }
@@ -134,7 +134,7 @@ async function survey(links: MemberLinks, { members }: Pick<GroupAccess, 'member
 		try {
 			const report = parseBody(await links.request(address, 'report', '')) as Report;
 			if (nameOf(report.id) === name) return { name, address, report };
-			return { name, address, error: `${nameOf(report.id)} answers at this address.` };
+			return { name, address, error: `${nameOf(report.id)} responds at this address.` };
 		} catch (error) {
 			return { name, address, error: (error as Error).message };
 		}

@@ -2,7 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Identity, nameOf } from './identity.ts';
 import type { ReplicaStatus } from './replica.ts';
 
-/** The answer of a member to the request `report`. */
+/** A member's response to the `report` request. */
 export interface Report extends Identity {
 	/** The sorted names in its configured list. */
 	readonly listed: readonly string[];
@@ -20,9 +20,9 @@ export interface Replacement {
 
 /**
  * Decides whether a member without a log may enter its group. The first member by name founds the group,
- * with the ids of all. A majority would not do: two empty folders would found a second group.
+ * with the ids of all. A majority would not do: two empty directories would found a second group.
  *
- * @param reports The answers of the other members, by their names in the list.
+ * @param reports The responses of the other members, by their names in the list.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_MISMATCH`
  */
 export function admit(
@@ -48,7 +48,7 @@ export function admit(
 	if (writer.ids.map(nameOf).includes(name)) {
 		throw new FlotillaError(
 			'FLOTILLA_DATA_MISMATCH',
-			`The group ${own.group} knows the member ${name}, but its folder has no log, so it has forgotten its votes. If the folder is lost, run \`flotilla members replace ${name} --by ${name}\`.`,
+			`The group ${own.group} knows the member ${name}, but its directory has no log, so it has forgotten its votes. If the directory is lost, run \`flotilla members replace ${name} --by ${name}\`.`,
 		);
 	}
 	return { waitsFor: `\`flotilla members replace OLD --by ${name}\`` };

@@ -4,7 +4,7 @@ import { readBytes, writeWhole } from '../../host/whole-file.ts';
 import { consensusLimits } from './limits.ts';
 import { decodeSegment, encodeBatch, type SegmentEnd } from './segment.ts';
 
-/** A folder on the disk of a host. */
+/** A directory on the disk of a host. */
 export interface Place {
 	readonly host: Pick<Host, 'disk' | 'crypto'>;
 	readonly directory: string;

@@ -66,7 +66,7 @@ async function survey(network: MemberNetwork, { listed }: Report) {
 	return { reports, errors };
 }
 
-/** Tells all members that the others know, since the leader may be missing from the list. */
+/** Contacts all members that the others know, since the leader may be missing from the list. */
 function askForReplacement(
 	network: MemberNetwork,
 	{ id, replaces, founders }: Identity,

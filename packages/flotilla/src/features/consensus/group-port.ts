@@ -23,7 +23,7 @@ interface PortParts {
 /** The messages and requests of one group on the network of members. See docs/reference/wire.md. */
 export class GroupPort {
 	readonly #parts: PortParts;
-	/** A hash of the founders, which tells this group from another one of its name. */
+	/** A hash of the founders, which distinguishes this group from another with the same name. */
 	readonly #origin: string;
 	readonly #heardAtMs = new Map<string, number>();
 	readonly #stops: (() => void)[];
@@ -96,7 +96,7 @@ export class GroupPort {
 		if (2 * live.length > identity.founders.length) return;
 		throw new FlotillaError(
 			'FLOTILLA_UNAVAILABLE',
-			`${nameOf(removed)} was not removed: the other voters that answer (${live.map(nameOf).join(', ')}) are no majority of ${identity.founders.length}.`,
+			`${nameOf(removed)} was not removed: the other voters that respond (${live.map(nameOf).join(', ')}) are no majority of ${identity.founders.length}.`,
 		);
 	}
 }

@@ -3,11 +3,11 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { readWhole, writeWhole } from '../../host/whole-file.ts';
 import type { Place } from './disk-log.ts';
 
-/** The format of all files in the folder of a member. */
+/** The format of all files in the directory of a member. */
 const format = 1;
 const fileName = 'member.json';
 
-/** The owner of a folder. */
+/** The owner of a directory. */
 export interface Identity {
 	readonly group: string;
 	readonly protocol: string;
@@ -37,7 +37,7 @@ export async function writeIdentity({ host, directory }: Place, identity: Identi
 }
 
 /**
- * Returns `undefined` for a new folder.
+ * Returns `undefined` for a new directory.
  *
  * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`
  */
@@ -47,7 +47,7 @@ export async function readIdentity(
 ): Promise<Identity | undefined> {
 	const text = await readWhole(host.disk, directory, fileName);
 	const mismatch = (reason: string) =>
-		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The folder ${directory} ${reason}.`);
+		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The directory ${directory} ${reason}.`);
 	if (text === undefined) {
 		const hasLog = (await host.disk.list(directory))?.some((name) => name.startsWith('log-'));
 		if (hasLog) throw mismatch(`has a log, but no ${fileName} that names its member`);
@@ -55,7 +55,7 @@ export async function readIdentity(
 	}
 	const { format: found, checksum, ...rest } = parsed(text);
 	if (typeof found === 'number' && found > format) {
-		const message = `The folder ${directory} has format ${found}; this version supports up to ${format}.`;
+		const message = `The directory ${directory} has format ${found}; this version supports up to ${format}.`;
 		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
 	}
 	if (checksum !== hex(host.crypto.digest(JSON.stringify(rest)))) {

@@ -8,7 +8,7 @@ import { parseAddress } from './member-list.ts';
 import { MemberNetwork } from './member-network.ts';
 import { freeAddresses } from './testing-group.ts';
 
-/** The port of one member, which answers `report`. */
+/** The port of one member, which serves `report`. */
 async function open(opened: AsyncDisposableStack) {
 	const members = await freeAddresses([...'abc']);
 	const network = await MemberNetwork.open({
@@ -28,7 +28,7 @@ async function report(peer: RawPeer): Promise<string | undefined> {
 	return (await peer.next())?.body;
 }
 
-test('the port of a member answers no stranger', async () => {
+test('the port of a member does not respond to strangers', async () => {
 	await using opened = new AsyncDisposableStack();
 	const stranger = opened.use(await connectRaw(await open(opened)));
 	await stranger.next();

@@ -5,10 +5,10 @@ import type { LogLevel } from '../../host/logs.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Body } from '../../transport/frame.ts';
 import {
-	responding,
 	checkHandlerName,
 	type PeerHandler,
 	type RequestHandler,
+	responding,
 } from '../../transport/handlers.ts';
 import { TransportServer } from '../../transport/server.ts';
 import { firstAddressOf, nameOf } from './identity.ts';
@@ -31,7 +31,7 @@ export class MemberNetwork {
 	#server: TransportServer | undefined;
 
 	/**
-	 * @param sizes The allowed numbers of members; 3, 5 and 7 when absent.
+	 * @param sizes The allowed numbers of members. Default: 3, 5 and 7.
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE`
 	 */
 	static async open(options: MemberOptions, sizes?: readonly number[]): Promise<MemberNetwork> {
@@ -69,7 +69,7 @@ export class MemberNetwork {
 		this.#links = new MemberLinks(options);
 	}
 
-	/** Takes a name or an id. The list comes first, so that a member can move with its folder. */
+	/** Takes a name or an id. The list comes first, so that a member can move with its directory. */
 	addressOf(member: string): string {
 		return this.members.get(nameOf(member)) ?? firstAddressOf(member);
 	}

@@ -6,13 +6,13 @@ import type { Trust } from '../../transport/trust.ts';
 /** The place of a process among the members. */
 export interface MemberOptions extends Trust {
 	readonly host: Host;
-	/** Applies the log level of the process; when absent, the host gets every record. */
+	/** Applies the log level of the process. By default, the host gets every record. */
 	readonly telemetry?: Pick<Telemetry, 'log'> | undefined;
 	/** The name of this member: 1 to 63 letters, digits, `-` or `_`. */
 	readonly member: string;
 	/** The `host:port` of every member, also of this one. The port serves only members. */
 	readonly members: Readonly<Record<string, string>>;
-	/** The local interface to listen on; the host of the member's own address when absent. */
+	/** The local interface to listen on. Default: the host of the member's own address. */
 	readonly listenHost?: string | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface ReplicatedState {
 	apply(entries: readonly LogEntry[]): void | Promise<void>;
 	/**
 	 * Yields a consistent copy of the state, with its applied index. It has at least the entries that
-	 * were applied before the call, and only decided ones. `apply` goes on meanwhile; `restore` waits.
+	 * were applied before the call, and only decided ones. `apply` continues concurrently; `restore` waits.
 	 */
 	snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 	/** Replaces the state atomically by a verified snapshot of any member, cut into other chunks. */

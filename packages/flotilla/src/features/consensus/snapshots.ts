@@ -71,7 +71,7 @@ export class Snapshots {
 			step({ kind: 'loaded', request, bytes: await this.#files.load(request) });
 		});
 		if (request.offset > 0) return;
-		// The receiver would refuse a damaged file, and ask for it again for ever.
+		// The receiver would reject a damaged file, and ask for it again forever.
 		this.#run('verify a snapshot', async () => {
 			if (await this.#files.isIntact(snapshot)) return;
 			this.wantedIndex = Math.max(this.wantedIndex, snapshot.position.index + 1);

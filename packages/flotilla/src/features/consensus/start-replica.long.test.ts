@@ -86,8 +86,8 @@ for (const protocol of ['raft', 'paxos'] as const) {
 	});
 }
 
-describe('refusals', { timeout: 5 * timeoutMs }, () => {
-	test('a known member with an empty folder is refused until an operator replaces it', async (t) => {
+describe('rejections', { timeout: 5 * timeoutMs }, () => {
+	test('a known member with an empty directory is rejected until an operator replaces it', async (t) => {
 		const group = await TestGroup.prepare(t);
 		await group.startAll();
 		await group.stop('c');
@@ -125,7 +125,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await replaced;
 	});
 
-	test('a replacement is refused if a name is wrong, or if it would cost the majority', async (t) => {
+	test('a replacement is rejected if a name is wrong, or if it would cost the majority', async (t) => {
 		const group = await TestGroup.prepare(t);
 		await group.startAll();
 		const { d = '' } = await freeAddresses(['d']);
@@ -145,7 +145,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await assert.rejects(waiting, { code: 'FLOTILLA_CANCELLED' });
 	});
 
-	test('a folder of another member, protocol, size or format is refused', async (t) => {
+	test('a directory of another member, protocol, size or format is rejected', async (t) => {
 		const group = await TestGroup.prepare(t);
 		await group.startAll();
 		await group.stop('a', 'b', 'c');
@@ -165,7 +165,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await assert.rejects(group.start('a'), /has a log, but no member.json/);
 	});
 
-	test('a bad list, or one that another member contradicts, is refused before a folder is made', async (t) => {
+	test('a bad list, or one that another member contradicts, is rejected before a directory is created', async (t) => {
 		const group = await TestGroup.prepare(t);
 		const { a = '', b = '', c = '' } = group.members;
 		const stop = new AbortController();

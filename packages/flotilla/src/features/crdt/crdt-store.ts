@@ -89,7 +89,7 @@ export class CrdtStore implements CrdtReplica {
 		this.#parts.written([shard, difference]);
 	}
 
-	/** Merges states of another instance, beyond any limit: a refusal would keep the instances apart. */
+	/** Merges states of another instance, beyond any limit: rejecting them would prevent convergence. */
 	async merge(states: readonly ShardState[]): Promise<void> {
 		this.#checkOpen();
 		for (const state of states) this.#apply(state);
@@ -136,7 +136,7 @@ export class CrdtStore implements CrdtReplica {
 		return digest;
 	}
 
-	/** Refuses only growth, so that a value which merges have made too large can shrink again. */
+	/** Rejects only growth, so that a value which merges have made too large can shrink again. */
 	#checkRoom(path: CrdtPath, before: CrdtState, after: CrdtState): void {
 		const sizeIn = (state: CrdtState): number => bytesOf(dotStore.under(state, path.slice(0, 2)));
 		const sizeBytes = sizeIn(after);

@@ -18,7 +18,7 @@ export class Exchange {
 	readonly store: CrdtStore;
 	readonly #parts: FeatureParts;
 	readonly #service: string;
-	/** The instances from which a repair is under way. */
+	/** The instances from which a repair is in progress. */
 	readonly #asked = new Set<string>();
 	readonly #task: BackgroundTask;
 
@@ -46,14 +46,14 @@ export class Exchange {
 		await within(this.#parts.host.clock, crdtLimits.initialSyncTimeoutMs, this.#repair());
 	}
 
-	/** Merges the states of a message or an answer. */
+	/** Merges the states of a message or a response. */
 	async take({ states }: Fields): Promise<void> {
 		if (!Array.isArray(states) || !states.every(isShardState))
 			throw malformed("'states' is not a list of shards");
 		await this.store.merge(states);
 	}
 
-	/** Answers the digests of another instance. */
+	/** Responds to the digests of another instance. */
 	async compare(request: Fields): Promise<string> {
 		if (!isObject(request.digests)) throw malformed("'digests' is not an object");
 		return JSON.stringify(await this.store.differing(request.digests, whole(request, 'from')));

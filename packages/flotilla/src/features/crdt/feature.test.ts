@@ -44,7 +44,7 @@ async function boards() {
 				commands: {
 					async countAndFail() {
 						await values.clicks.add(1);
-						throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'Another service is away.', {
+						throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'Another service is unavailable.', {
 							effect: 'none',
 						});
 					},
@@ -110,7 +110,7 @@ test('a damaged line costs only itself, and the instance writes on under a new n
 	assert.notEqual((await readFile(file, 'utf8')).split('\n')[0], text.split('\n')[0]);
 });
 
-test('a file of a newer format is refused', async () => {
+test('a file of a newer format is rejected', async () => {
 	await using all = await boards();
 	const { fleet, file } = await all.start('a');
 	await fleet.close();
@@ -142,7 +142,7 @@ test('a command that fails after a write does not claim to have had no effect', 
 	assert.equal(clicks.get(), 1);
 });
 
-test('a long name, a late declaration and a write inside a transaction are refused', async () => {
+test('a long name, a late declaration and a write inside a transaction are rejected', async () => {
 	await using all = await boards();
 	const invalid = { code: 'FLOTILLA_SERVICE_INVALID' };
 	await assert.rejects(all.start('a', 'n'.repeat(256)), invalid);

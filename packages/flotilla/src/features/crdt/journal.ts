@@ -27,7 +27,7 @@ export class Journal {
 	readonly #parts: JournalParts;
 	readonly #name: string;
 	#file: DiskFile | undefined;
-	/** The characters that may be appended before the file is written anew. */
+	/** The characters that may be appended before the file is rewritten. */
 	#room = 0;
 	#lines: string[] = [];
 	#next: Promise<void> | undefined;
@@ -90,7 +90,7 @@ export class Journal {
 		await this.#file?.close();
 	}
 
-	/** Writes the file anew after a start and after a failure: its end may be torn, or only seem to be on the disk. */
+	/** Rewrites the file after a start and after a failure: its end may be torn, or only seem to be on the disk. */
 	async #flush(): Promise<void> {
 		const text = this.#lines.splice(0).join('');
 		this.#next = undefined;

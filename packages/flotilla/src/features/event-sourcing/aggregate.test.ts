@@ -87,7 +87,7 @@ test('neither a rollback nor a changed object leaves a wrong state in memory', a
 	assert.deepEqual(await read((t) => Account.at(t, 'a')), at(1, 1));
 });
 
-test('a refused change appends nothing, even if its transaction commits', async () => {
+test('a rejected change appends nothing, even if its transaction commits', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { tx, rows } = await openBank(opened, Account);
 	const ofLength = (length: number) => ({
@@ -96,7 +96,7 @@ test('a refused change appends nothing, even if its transaction commits', async 
 	const rejected: readonly [() => unknown, RegExp][] = [
 		[
 			() => [ofLength(20), ofLength(5_000_000)],
-			/account\/moved was not emitted: its data is longer than 1048576/,
+			/account\/moved was not emitted: its data has \d+ characters, more than 1048576/,
 		],
 		[() => [ofLength(defaultLimits.eventLength + 1)], /longer than/],
 		[move(-1), /state of account\/a is invalid: \/balance/],
@@ -166,7 +166,7 @@ test('every version and every time has its state, before and after a snapshot', 
 	);
 });
 
-test('the history tells actor, time, cause, correlation and changes, in pages', async () => {
+test('the history reports actor, time, cause, correlation and changes, in pages', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { tx, read, clock } = await openBank(opened, Account);
 	await tx((t) => Account.change(t, 'a', move(1, 101)));
@@ -268,7 +268,7 @@ test('an old form of an event needs `from`, and a damaged stream has no state', 
 	}
 });
 
-test('an erasure removes the fields of its person from all states and histories, for ever', async () => {
+test('an erasure removes the fields of its person from all states and histories permanently', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { tx, read } = await openBank(opened, Account);
 	const name = (id: string, owner: string) =>
@@ -289,7 +289,7 @@ test('an erasure removes the fields of its person from all states and histories,
 	assert.equal((await read((t) => Account.at(t, 'c'))).state.name, 'Ada');
 });
 
-test('a wrong definition is refused before the service starts', async () => {
+test('a wrong definition is rejected before the service starts', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { tx, restart } = await openBank(opened);
 	await assert.rejects(
@@ -323,9 +323,9 @@ test('a wrong definition is refused before the service starts', async () => {
 	}
 });
 
-test('a folder opens that lacks a migration in the middle of those of the platform', async () => {
+test('a directory opens that lacks a migration in the middle of those of the platform', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { tx, rows, restart } = await openBank(opened);
+	const { tx, rows, restart } = await openBank(opened, Account);
 	for (const table of ['streams', 'snapshots', 'seals', 'event_names'])
 		rows(`drop table flotilla_${table}`);
 	rows(`delete from flotilla_migrations where name = 'flotilla-0021-aggregates'`);

@@ -11,7 +11,7 @@ import type {
 } from './definition.ts';
 import { eventSourcing } from './feature.ts';
 import { type Model, stateJson } from './fold.ts';
-import { throwInvalidAggregate, repositoriesMember } from './model.ts';
+import { repositoriesMember, throwInvalidAggregate } from './model.ts';
 
 /**
  * Defines an aggregate. List it in the options of its service: `service(Orders, { migrations, aggregates: [Order] }, …)`.
@@ -59,11 +59,13 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 	for (const [event, given] of Object.entries(definition.events)) {
 		if (!isMemberName(event))
 			throwInvalidAggregate(name, `the name '${event}' must be ${memberNameRule}`);
-		if (typeof evolve[event] !== 'function') throwInvalidAggregate(name, `\`evolve\` lacks '${event}'`);
+		if (typeof evolve[event] !== 'function')
+			throwInvalidAggregate(name, `\`evolve\` lacks '${event}'`);
 		events.set(event, privateType(name, event, given));
 	}
 	const used = retired.find((event) => event in evolve);
-	if (used !== undefined) throwInvalidAggregate(name, `'${used}' is retired, but still in \`evolve\``);
+	if (used !== undefined)
+		throwInvalidAggregate(name, `'${used}' is retired, but still in \`evolve\``);
 	const state = compiled(name, 'its state', () => wireSchema(definition.state));
 	const initial = compiled(name, '`initial`', () =>
 		stateJson(state, definition.initial, 'a new stream'),
@@ -73,7 +75,7 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 
 function privateType(aggregateName: string, name: string, given: AggregateEvent): LoggedType {
 	const options: Exclude<AggregateEvent, Schema> = '~standard' in given ? { data: given } : given;
-	// The compiler accepts a misspelt `personal`, which would leave the fields readable for ever.
+	// The compiler accepts a misspelt `personal`, which would leave the fields readable forever.
 	const known = ['data', 'from', 'unversioned', 'personal', 'description', 'key', 'erases'];
 	const unknown = Object.keys(options).find((key) => !known.includes(key));
 	if (unknown !== undefined)

@@ -30,7 +30,7 @@ export interface AggregateDefinition<S extends Schema, E extends AggregateEvents
 	 * and reaches its subscribers. All others are private.
 	 */
 	readonly events: E;
-	/** For each event, a pure function that returns the next state. It must not refuse: the event has happened. */
+	/** For each event, a pure function that returns the next state. It must not throw: the event has happened. */
 	readonly evolve: NoInfer<{
 		readonly [Name in keyof E]: (
 			state: OutputOf<S>,
@@ -62,9 +62,9 @@ export type Moment = { readonly version: number } | { readonly time: Date };
 
 /** A page of a history. */
 export interface HistoryPage {
-	/** The version before the first wanted one; 0 when absent. */
+	/** The version before the first wanted one. Default: 0. */
 	readonly after?: number | undefined;
-	/** The most entries, 0 to 100; 100 when absent. */
+	/** The maximum number of entries, 0 to 100. Default: 100. */
 	readonly count?: number | undefined;
 }
 
@@ -94,12 +94,12 @@ export interface HistoryEntry {
 export interface Aggregate<State, E extends AggregateEvents> extends AnyAggregate {
 	/**
 	 * Loads the state, calls `decide`, and appends the events that it returns. If another transaction changes the aggregate
-	 * meanwhile, this one runs again. Rejects with `FLOTILLA_OUTPUT_INVALID` if an event or the new state is invalid or
+	 * concurrently, this one runs again. Rejects with `FLOTILLA_OUTPUT_INVALID` if an event or the new state is invalid or
 	 * too long; no event is appended then.
 	 *
-	 * @param decide Synchronous. It refuses by throwing a declared error.
+	 * @param decide Synchronous. It rejects the change by throwing a declared error.
 	 * @param options.expect The version that the caller has seen; 0 for a new aggregate. At any other version the command
-	 *   answers `stale` with `{ id, version }`, an error that its contract must declare.
+	 *   fails with `stale` and `{ id, version }`, an error that its contract must declare.
 	 * @returns The state after the events.
 	 */
 	change(

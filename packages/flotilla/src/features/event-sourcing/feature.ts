@@ -12,7 +12,7 @@ import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
-import { modelOf, throwInvalidAggregate, repositoriesMember } from './model.ts';
+import { modelOf, repositoriesMember, throwInvalidAggregate } from './model.ts';
 import { Repository } from './repository.ts';
 import { Sealer } from './sealer.ts';
 import { codeHashOf, SnapshotCache } from './snapshots.ts';
@@ -71,7 +71,7 @@ class EventSourcing implements FeatureInstance {
 		});
 	}
 
-	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
+	/** Fails at startup if streams contain an undeclared event. Only warns if other, possibly newer, instances run. */
 	async admin(): Promise<Administration> {
 		const { administerAggregates } = await import('./administration.ts');
 		return administerAggregates(this.#stores, this.#parts.host);

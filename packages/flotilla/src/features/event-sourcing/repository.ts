@@ -196,7 +196,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		if (typeof id === 'string' && id !== '' && id.length <= formatLimits.orderingKeyLength)
 			return `${name}/${id}`;
 		throw new TypeError(
-			`An id of the aggregate '${name}' must be a text of 1 to ${formatLimits.orderingKeyLength} characters.`,
+			`An id of the aggregate '${name}' must be a string of 1 to ${formatLimits.orderingKeyLength} characters.`,
 		);
 	}
 }

@@ -28,7 +28,7 @@ export interface RunningBank {
 	readonly clock: ManualClock;
 	tx<T>(work: (t: BankTransaction) => Promise<T> | T): Promise<T>;
 	read<T>(work: (t: Reader) => Promise<T>): Promise<T>;
-	/** Runs a statement on the file, as another program would. Returns the values of each row. */
+	/** Runs a statement on the file, as another process would. Returns the values of each row. */
 	rows(statement: string): unknown[][];
 	/** Starts the service again on its data. */
 	restart(...aggregates: AnyAggregate[]): Promise<void>;

@@ -37,7 +37,7 @@ const importing = ({ tx }: RunningBank, events: readonly object[]) =>
 			);
 	});
 
-test('an import refuses an event that would stay unusable for ever, even with a matching hash', async () => {
+test('an import rejects an event that would stay unusable forever, even with a matching hash', async () => {
 	await using opened = new AsyncDisposableStack();
 	const [source, target] = [await openBank(opened, Card), await openBank(opened, Card)];
 	await sign(source, 'Ada');

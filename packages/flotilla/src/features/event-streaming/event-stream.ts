@@ -8,9 +8,9 @@ import { eventLimits } from '../events/limits.ts';
 import { readData } from '../events/stored-data.ts';
 import { latest, parseToken, tokenText } from '../events/token.ts';
 import type { FollowedLog } from './followed-log.ts';
-import { retryWhileUnavailable } from './retry-while-unavailable.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
+import { retryWhileUnavailable } from './retry-while-unavailable.ts';
 
 export interface EventStreamParts {
 	readonly emitter: Contract;

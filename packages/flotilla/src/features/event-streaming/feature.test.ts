@@ -19,7 +19,7 @@ async function first(
 	return texts.join('');
 }
 
-test('a stream begins at the start, a position, a time or a token, and goes on live', async () => {
+test('a stream begins at the start, a position, a time or a token, and continues live', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
 	const times: Date[] = [];
@@ -48,7 +48,7 @@ test('a stream has only the wanted events, however many others lie between', asy
 	assert.equal(await first(notes, 1, { from: 'start', only: ['struck'] }), 'b');
 });
 
-test('a stream refuses a start that its log never had', async () => {
+test('a stream rejects a start that its log never had', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
 	const tokens = ['', 'notes:2', 'others:1', await notes.write(['a'])].map((token) => ({ token }));

@@ -21,7 +21,7 @@ import { type EventStreamParts, streamEvents } from './event-stream.ts';
 import { FollowedLog } from './followed-log.ts';
 import { ServedLog } from './served-log.ts';
 
-/** The streams feature: `events()`, and the answers of the logs here to readers anywhere. */
+/** The streams feature: `events()`, and serving the local logs to readers in any process. */
 export const eventStreaming: Feature = feature({
 	name: 'eventStreaming',
 	create: (parts) => new Streams(parts),

@@ -25,7 +25,7 @@ export interface FollowedLogParts {
 	readonly clock: Clock;
 }
 
-/** Whether an error means that a service or its database is away, so that a later try may succeed. */
+/** Whether an error means that a service or its database is unavailable, so that a later attempt may succeed. */
 export function isTransient(error: unknown): boolean {
 	return isFlotillaError(error) && [503, 504].includes(errorTable[error.code].status);
 }
@@ -86,7 +86,7 @@ export class FollowedLog {
 
 	async #read(request: PageRequest): Promise<Page> {
 		const page = decodePage(await this.#ask('log-page', request));
-		// The answer may have been on its way for longer than that of the poll.
+		// The response may have been in flight for longer than that of the poll.
 		if (page.head > (this.#head ?? 0)) this.#head = page.head;
 		return page;
 	}

@@ -13,7 +13,7 @@ export interface PageRequest {
 	readonly after: number;
 	/** The addresses of the wanted events. */
 	readonly events: readonly string[];
-	/** The wanted ordering key; all when absent. */
+	/** The ordering key to read. Default: all keys. */
 	readonly key?: string | undefined;
 	/** The most events, 1 to `eventLimits.readBatchSize`. */
 	readonly count: number;

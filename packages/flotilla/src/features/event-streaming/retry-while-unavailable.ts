@@ -4,7 +4,7 @@ import type { Clock } from '../../host/clock.ts';
 import { isTransient } from './followed-log.ts';
 import { streamingLimits } from './limits.ts';
 
-/** Repeats a request while its service is away, until the caller cancels. */
+/** Repeats a request while its service is unavailable, until the caller cancels. */
 export async function retryWhileUnavailable<T>(
 	{ clock, cancellation }: { readonly clock: Clock; readonly cancellation: Cancellation },
 	request: () => Promise<T>,

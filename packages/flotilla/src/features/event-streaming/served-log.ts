@@ -15,7 +15,7 @@ import { streamingLimits } from './limits.ts';
 import { type Page, type PageRequest, readPage } from './log-pages.ts';
 import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-positions.ts';
 
-/** The log of a service that runs here, for readers that keep their own cursors. Any instance can answer them. */
+/** The log of a service that runs here, for readers that keep their own cursors. Any instance can serve them. */
 export class ServedLog {
 	readonly #service: Service;
 	readonly #database: Database;
@@ -86,7 +86,7 @@ export class ServedLog {
 		);
 	}
 
-	/** Refuses the requests that wait. */
+	/** Rejects the requests that wait. */
 	close(): void {
 		this.#isClosed = true;
 		this.#commits.changed(undefined);

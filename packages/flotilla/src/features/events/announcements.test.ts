@@ -20,10 +20,10 @@ function open(notify: (emitter: string) => Promise<void>) {
 
 const to = (emitter: string) => ({ subscriber: 'mail', version: 1, events: [], emitter });
 
-test('an emitter hears of its subscriber again in time, although another one is away', async () => {
+test('an emitter hears of its subscriber again in time, although another one is unavailable', async () => {
 	let reported = 0;
 	const { announcements, clock } = open(async (emitter) => {
-		if (emitter === 'stock@1') throw new Error('it is away');
+		if (emitter === 'stock@1') throw new Error('it is unavailable');
 		reported++;
 	});
 	for (const emitter of ['orders@1', 'stock@1'])
@@ -39,7 +39,7 @@ test('an emitter hears of its subscriber again in time, although another one is 
 test('a renewal that fails is repeated soon', async () => {
 	let reported = 0;
 	const { announcements, clock } = open(async () => {
-		if (++reported === 1) throw new Error('its database is away');
+		if (++reported === 1) throw new Error('its database is unavailable');
 	});
 	announcements.renewLater(to('orders@1'));
 	for (const [passedMs, expected] of [
@@ -55,7 +55,7 @@ test('a renewal that fails is repeated soon', async () => {
 });
 
 test('a process that stops before its emitters know of it says so', async () => {
-	const { announcements, clock } = open(() => Promise.reject(new Error('it is away')));
+	const { announcements, clock } = open(() => Promise.reject(new Error('it is unavailable')));
 	const known = announcements.announce(to('stock@1'));
 	announcements.close();
 	const rejected = assert.rejects(known, (error) => isFlotillaError(error, 'FLOTILLA_UNAVAILABLE'));

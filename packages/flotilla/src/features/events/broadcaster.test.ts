@@ -22,7 +22,7 @@ const Prices = contract('prices', {
 	events: { changed: { ...changed, reach: 'every instance' } },
 });
 
-test('a change of the reach breaks subscribers, and an unknown one is refused', () => {
+test('a change of the reach breaks subscribers, and an unknown one is rejected', () => {
 	const withReach = (reach: 'durable') =>
 		contract('prices', { version: 1, commands, events: { changed: { ...changed, reach } } });
 	const [change] = compareLocks(lockContracts([withReach('durable')]), lockContracts([Prices]));
@@ -30,7 +30,7 @@ test('a change of the reach breaks subscribers, and an unknown one is refused', 
 	assert.throws(() => withReach('all' as never), /its `reach` is 'all'/);
 });
 
-test('erasures, projections and aggregates refuse an event that may be lost', async () => {
+test('erasures, projections and aggregates reject an event that may be lost', async () => {
 	const definition = {
 		version: 1,
 		tables: {},
@@ -77,7 +77,10 @@ test('a subscriber that hangs loses the events beyond its limit, and a metric co
 			},
 		},
 	}));
-	await using fleet = await run(app('shop', [prices]), { dataDir: directory.path, logLevel: 'warn' });
+	await using fleet = await run(app('shop', [prices]), {
+		dataDir: directory.path,
+		logLevel: 'warn',
+	});
 	const change = async (count: number): Promise<void> => {
 		await fleet.client(Prices).change({ count });
 		await new Promise(setImmediate);

@@ -62,7 +62,7 @@ export class Broadcaster {
 
 	async #read(): Promise<void> {
 		const { database, peers } = this.#parts;
-		// While the database is away, nothing commits either.
+		// While the database is unavailable, nothing commits either.
 		this.#readers = await database
 			.snapshot(listReaders, 'read-committed')
 			.catch(() => this.#readers);

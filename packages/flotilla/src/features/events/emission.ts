@@ -52,7 +52,7 @@ export class Emission {
 		return this.#events.at(-1)?.event.id;
 	}
 
-	/** Refuses further events. */
+	/** Rejects further events. */
 	close(): void {
 		this.#closed = true;
 	}

@@ -80,7 +80,7 @@ export class Emitter implements TransactionPart {
 
 	/** Called when another process has committed events in the same database. */
 	#notified(message: string): void {
-		// Other features send messages of their own.
+		// Other features send their own messages.
 		if (message !== '' && !message.startsWith('[')) return;
 		this.changes.changed(message === '' ? undefined : (JSON.parse(message) as string[]));
 		if (message === '') this.dispatcher?.readersChanged();

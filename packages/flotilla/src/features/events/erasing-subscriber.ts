@@ -11,7 +11,7 @@ import { type LogWriter, logOf } from './log-writer.ts';
 import { revealPersonal, splitPersonal } from './personal-fields.ts';
 import type { Subscriber } from './reader-queue.ts';
 
-/** Decrypts personal fields for each attempt anew, so that a waiting event loses them with an erasure. */
+/** Decrypts personal fields again for each attempt, so that a waiting event loses them with an erasure. */
 export function revealingTo(
 	subscriber: Subscriber,
 	database: Database,

@@ -14,7 +14,7 @@ function erasuresOf({ events }: Contract): readonly string[] {
 }
 
 /**
- * Refuses a service that would keep personal fields which no erasure reaches.
+ * Rejects a service that would keep personal fields which no erasure reaches.
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
  */
@@ -31,7 +31,7 @@ export function checkErasure({ contract, needs }: Service, { on = {} }: AnyImple
 	}
 }
 
-/** Refuses a reader that handles events with personal fields, but not all events that erase them. */
+/** Rejects a reader that handles events with personal fields, but not all events that erase them. */
 export function checkHandlesErasure(
 	reader: string,
 	emitter: Contract,
@@ -44,7 +44,7 @@ export function checkHandlesErasure(
 	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 }
 
-/** Refuses personal fields that cannot be erased. */
+/** Rejects personal fields that cannot be erased. */
 export function checkPersonal({ address, data, personal }: LoggedType, contract: Contract): void {
 	if (personal === undefined) return;
 	const reject = (reason: string): never => {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { advancing } from '../../call/testing-advancing.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
 import { staticRegistry } from '../../host/registry.ts';
 import { defaultLimits } from '../../limits.ts';
@@ -25,7 +25,7 @@ const orders = service(Orders, { migrations: [] }, ({ tx }) => ({
 	commands: { place: () => tx((t) => t.emit.placed({ id: 'o1' })) },
 }));
 
-test('a subscriber that does not answer holds up the end of an emitter for so long only', async () => {
+test('an unresponsive subscriber delays the shutdown of an emitter only for a limited time', async () => {
 	await using opened = new AsyncDisposableStack();
 	const directory = await mkdtemp(join(tmpdir(), 'transport-'));
 	opened.defer(() => rm(directory, { recursive: true, force: true }));
@@ -53,7 +53,7 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 	await advancing(clock, fleet.client(Orders).place());
 	const asked = await advancing(clock, mail.admit('mail'), 1);
 	while ((await advancing(clock, asked.next(), 1))?.kind !== frameKind.request);
-	// The instance replies to pings, so its connection stays open, but it does not answer.
+	// The instance replies to pings, so its connection stays open, but it does not respond to requests.
 	const beat = setInterval(() => asked.send([frameKind.pong, 0, '']), 1);
 	opened.defer(() => clearInterval(beat));
 	const startMs = clock.monotonicMs();
@@ -65,7 +65,7 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 	);
 });
 
-test('a subscription to a service that does not run here, or in another version, is refused', async () => {
+test('a subscription to a service that does not run here, or in another version, is rejected', async () => {
 	await using opened = new AsyncDisposableStack();
 	const directory = await mkdtemp(join(tmpdir(), 'messaging-'));
 	opened.defer(() => rm(directory, { recursive: true, force: true }));

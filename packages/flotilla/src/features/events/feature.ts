@@ -178,8 +178,8 @@ class Messaging implements FeatureInstance {
 	}
 
 	/**
-	 * Refuses to start on events that nothing can read. On a shared database another instance may run a
-	 * version that can, during an update for example: then a warning tells of them.
+	 * Fails at startup on events that nothing can read. On a shared database another instance may run a
+	 * version that can, during an update for example: then it only logs a warning.
 	 */
 	async #checkLog(contract: Contract): Promise<void> {
 		const { telemetry } = this.#parts;
@@ -334,7 +334,7 @@ function durableEvents({ events }: Contract): readonly string[] {
 		.map(({ address }) => address);
 }
 
-/** Nobody emits the events of an older version, so its subscribers would wait for ever. */
+/** Nobody emits the events of an older version, so its subscribers would wait forever. */
 function rejectOlderEvents(
 	{ services }: FeatureParts['app'],
 	{ contract, needs }: Service,

@@ -50,7 +50,7 @@ test('events arrive in order for each key in spite of failures', async () => {
 	);
 });
 
-test('a key that keeps failing is parked, the others go on, and it catches up in the end', async () => {
+test('a key that keeps failing is parked, the others continue, and it catches up in the end', async () => {
 	await using world = await openWorld({ isHasty: true });
 	const order: string[] = [];
 	let isBroken = true;
@@ -65,7 +65,7 @@ test('a key that keeps failing is parked, the others go on, and it catches up in
 	const [parked] = await world.parked();
 	assert.equal(parked?.key, 'a');
 	assert.equal(parked?.position, 1);
-	assert.ok(Number.isInteger(parked?.nextAtMs), 'PostgreSQL refuses a fraction');
+	assert.ok(Number.isInteger(parked?.nextAtMs), 'PostgreSQL rejects a fraction');
 	assert.ok((parked?.attempts ?? 0) >= eventLimits.attemptsBeforeParking);
 	assert.match(parked?.error ?? '', /the handler has a bug/);
 	assert.deepEqual(order, ['b 2', 'b 1']);
@@ -75,7 +75,7 @@ test('a key that keeps failing is parked, the others go on, and it catches up in
 	while ((await world.parked()).length > 0) await world.turn();
 });
 
-test('a key that was parked while the clock was a year ahead goes on when it is back', async () => {
+test('a key that was parked while the clock was a year ahead resumes when the clock is corrected', async () => {
 	let wrongMs = 365 * 86_400_000;
 	await using world = await openWorld({ isHasty: true, wrongMs: () => wrongMs });
 	const seen: string[] = [];
@@ -89,7 +89,7 @@ test('a key that was parked while the clock was a year ahead goes on when it is 
 	assert.deepEqual(seen, ['a 0']);
 });
 
-test('a subscriber that is away for long gets its events in order, and no key is parked', async () => {
+test('a subscriber that is unavailable for a long time gets its events in order, and no key is parked', async () => {
 	await using world = await openWorld({ isHasty: true });
 	const order: string[] = [];
 	let attempts = 0;
@@ -158,7 +158,7 @@ test('a key with more events than fit into memory leaves room for others', async
 	assert.deepEqual(ids, [...busy.keys()]);
 });
 
-test('a successor goes on from the saved cursor', async () => {
+test('a successor resumes from the saved cursor', async () => {
 	await using world = await openWorld();
 	const first: string[] = [];
 	await world.start(async ({ id }) => void first.push(id));
@@ -217,7 +217,7 @@ test('an event that was just committed is delivered without a read', async () =>
 	world.reject = 0;
 });
 
-test('metrics tell how many events wait, and since when', async () => {
+test('metrics report how many events wait, and since when', async () => {
 	await using world = await openWorld();
 	await world.subscribe();
 	await world.emit(['a', 'b', 'c'], Date.now() - 60_000);

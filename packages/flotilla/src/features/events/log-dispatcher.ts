@@ -201,7 +201,7 @@ export class LogDispatcher {
 			delayMs = databaseLimits.pollIntervalMs;
 		} finally {
 			this.#replacing.delete(reader);
-			// The subscriptions may have changed again meanwhile.
+			// The subscriptions may have changed again in the meantime.
 			this.#readers.wakeIn(delayMs);
 		}
 	}

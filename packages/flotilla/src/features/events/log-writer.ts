@@ -58,7 +58,7 @@ export class LogWriter implements LogHandle {
 		}
 	}
 
-	/** Appends the remaining events, and refuses further ones. */
+	/** Appends the remaining events, and rejects further ones. */
 	async close(): Promise<void> {
 		if (this.#lastTurn !== undefined) await this.#lastTurn;
 		this.emission.close();

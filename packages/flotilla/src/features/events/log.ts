@@ -22,7 +22,7 @@ export interface LogEvent {
 	readonly personal?: string;
 }
 
-/** An event of an aggregate. The log keeps it for ever. */
+/** An event of an aggregate. The log keeps it forever. */
 export interface StreamEvent extends LogEvent {
 	/** The name of the aggregate and an id: `order/17`. */
 	readonly stream: string;
@@ -100,7 +100,7 @@ function limitTo(count: number): Sql {
 const numberedAtOnce = limitTo(eventLimits.numberingBatchSize);
 const readAtOnce = limitTo(eventLimits.readBatchSize);
 
-/** Whether committed events have no position yet. A look is cheaper than a transaction for nothing. */
+/** Whether committed events have no position yet. This read is cheaper than a needless transaction. */
 export async function hasUnnumbered(session: SqlSession): Promise<boolean> {
 	const { rows } = await session.query(
 		sql`select 1 as found from flotilla_log where position is null limit 1`,
@@ -244,8 +244,8 @@ export async function countWaiting(
 
 /**
  * Deletes events that are older than `beforeMs` and that no reader may still get. The newest one stays: it
- * tells the next position. The log stays for ever from the first event of an aggregate on. Only a prefix goes, so
- * the oldest position tells a stream whether it has missed events.
+ * determines the next position. The log stays forever from the first event of an aggregate on. Only a prefix is deleted, so
+ * the oldest position shows whether a stream has missed events.
  *
  * @returns How many; `eventLimits.sweepBatchSize`: there may be more.
  */

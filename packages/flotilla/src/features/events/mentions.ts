@@ -6,8 +6,8 @@ import { eraseResults, type RecordKey } from '../../work/idempotency-store.ts';
 import { destroySecret, erasedSecret, readSecrets } from './personal-fields.ts';
 
 /**
- * The persons whose fields each call has read or written. Its answer may repeat those fields in any form, so an erasure
- * of one of the persons erases the recorded answer too.
+ * The persons whose fields each call has read or written. Its result may repeat those fields in any form, so an erasure
+ * of one of the persons erases the recorded result too.
  */
 export class Mentions {
 	readonly #ofCalls = new WeakMap<Context, Set<string>>();
@@ -42,7 +42,7 @@ async function link(
 	}
 }
 
-/** Destroys the key of a person, and the recorded answers that may hold their fields. */
+/** Destroys the key of a person, and the recorded results that may hold their fields. */
 export async function erasePerson(session: SqlSession, person: string): Promise<void> {
 	await destroySecret(session, person);
 	await eraseMentions(session, person);

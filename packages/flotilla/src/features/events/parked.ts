@@ -96,7 +96,7 @@ export async function removeMissed(
 		where reader = ${reader} and ordering_key = ${orderingKey} and position = ${position}`);
 }
 
-/** Records the parked events of a subscription that ends as missed, because their keys go on without them. */
+/** Records the parked events of a subscription that ends as missed, because their keys continue without them. */
 export async function setParkedAside(
 	session: SqlSession,
 	reader: string,
@@ -130,7 +130,7 @@ export async function retryParked(session: SqlSession, reader: string): Promise<
 
 /**
  * Releases a parked key. The reader must have seen its events up to the cursor. The key stays if the reader has
- * subscribed to more events meanwhile, which a former holder of the lease may not know.
+ * subscribed to more events in the meantime, which a former holder of the lease may not know.
  */
 export async function releaseKey(
 	session: SqlSession,

@@ -118,9 +118,9 @@ export class ReaderQueue {
 	/** The number of events in memory. */
 	#held = 0;
 	#inFlight = 0;
-	/** Whether keys may be parked; unknown before the first look. */
+	/** Whether keys may be parked; unknown before the first poll. */
 	#mayHaveParked = true;
-	/** The time of the next look at the parked keys, on the wall clock. */
+	/** The time of the next poll of the parked keys, on the wall clock. */
 	#parkedDueMs = 0;
 	#savedPosition: number;
 	#savedAtMs: number;

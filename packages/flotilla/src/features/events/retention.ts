@@ -25,14 +25,14 @@ const dayMs = 86_400_000;
 
 /**
  * Deletes old events that every reader has passed. A reader that no longer runs would keep
- * the log for ever, so it is dropped after `inactiveReaderRetentionMs`, after a daily warning.
+ * the log forever, so it is dropped after `inactiveReaderRetentionMs`, after a daily warning.
  */
 export class Retention {
 	readonly #parts: RetentionParts;
 	readonly #expiry: ExpiryClock;
 	readonly #task: BackgroundTask;
 	#warnedMs = Number.NEGATIVE_INFINITY;
-	/** The readers that had not renewed for too long at the last look. */
+	/** The readers that had not renewed for too long at the last poll. */
 	#silent: ReadonlySet<string> = new Set();
 
 	constructor(parts: RetentionParts) {
@@ -82,7 +82,7 @@ export class Retention {
 			const silentMs = nowMs - renewedAtMs;
 			if (silentMs < dayMs) continue;
 			const fields = { service: database.name, reader, silent_days: Math.floor(silentMs / dayMs) };
-			// The clock may have jumped, after a machine slept for example: a running reader renews before the next look.
+			// The clock may have jumped, after a machine slept for example: a running reader renews before the next poll.
 			if (this.#silent.has(reader) && before.has(reader)) {
 				await database.transaction((session) => dropReader(session, reader));
 				telemetry.log(

@@ -69,7 +69,7 @@ async function record(session: SqlSession, types: readonly LoggedType[]): Promis
 	}
 }
 
-/** Tries the newest unversioned events, so that an ambiguity stops the deployment instead of a later read. */
+/** Checks the newest unversioned events, so that an ambiguity stops the deployment instead of a later read. */
 async function findAmbiguous(session: SqlSession, type: LoggedType): Promise<string | undefined> {
 	if (type.upcasters.length === 0 || type.unversioned !== undefined) return undefined;
 	const { rows } = await session.query(sql`

@@ -27,7 +27,7 @@ function shopWith(events: Readonly<Record<string, EventDefinition>>, canMail = f
 				Object.keys(events).map((name) => [
 					name,
 					(data: unknown) => {
-						if (!canMail) throw new Error('the mail server is away');
+						if (!canMail) throw new Error('the mail server is unavailable');
 						seen.push(data);
 						reported.resolve();
 					},
@@ -38,7 +38,7 @@ function shopWith(events: Readonly<Record<string, EventDefinition>>, canMail = f
 	return { app: app('tested', [orders, mail]), Orders, seen, reported: reported.promise };
 }
 
-test('a start is refused while an event waits that the contract can no longer read', async () => {
+test('a start is rejected while an event waits that the contract can no longer read', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'stored-'));
 	const start = (shop: ReturnType<typeof shopWith>) =>
 		run(shop.app, { dataDir, logLevel: 'error' });

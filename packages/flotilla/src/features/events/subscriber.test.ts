@@ -18,7 +18,10 @@ import { subscriptionsOf } from './subscriber.ts';
 
 const Reported = z.object({ key: z.string() });
 const newsWith = (data: z.ZodObject, from?: (old: Readonly<Record<string, unknown>>) => object) =>
-	contract('news', { version: 1, events: { announced: { data, key: 'key', ...(from && { from }) } } });
+	contract('news', {
+		version: 1,
+		events: { announced: { data, key: 'key', ...(from && { from }) } },
+	});
 const Reader = contract('reader', { version: 1 });
 
 const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
@@ -108,7 +111,7 @@ test('a handler that fails lets the event come again', async () => {
 	assert.match(String(line?.stack), /Caused by: Error: connect ECONNREFUSED/);
 });
 
-test('data is what the schema says, and what does not match is refused', async () => {
+test('data is what the schema says, and what does not match is rejected', async () => {
 	const heard: unknown[] = [];
 	await using reader = await openReader((data) => void heard.push(data));
 	await reader.deliver();

@@ -14,7 +14,7 @@ interface Reading {
 }
 
 /**
- * Upcasts an event without a schema version: one from an earlier release of Flotilla, or from another system. Tries
+ * Upcasts an event without a schema version: one from an earlier release of Flotilla, or from another system. Tests
  * each version that it may have. If several are plausible and give different results, as after a change of unit, only
  * the option `unversioned` can decide.
  *

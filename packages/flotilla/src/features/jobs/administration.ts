@@ -12,7 +12,7 @@ import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
 import { type JobDetails, type JobFilter, type JobSummary, JobsAdmin } from './admin-contract.ts';
-import { shownState } from './job-store.ts';
+import { shownState, storedRejected } from './job-store.ts';
 import { admitNext } from './key-order.ts';
 import { isScheduled } from './schedule.ts';
 
@@ -59,6 +59,7 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 
 const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms`;
 
+// Stored spelling
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 
 /** Ids begin with their time, and no attempt changes them. */
@@ -113,7 +114,7 @@ function described(row: SqlRow): JobSummary {
 		id: String(row.id),
 		command: String(row.operation),
 		state: row.shown as JobSummary['state'],
-		isRejected: row.state === 'refused',
+		isRejected: row.state === 'refused', // Stored spelling
 		key: row.ordering_key === null ? undefined : String(row.ordering_key),
 		dueAtMs: Number(row.due_ms) || Number(row.sent_at_ms),
 		attempts: Number(row.attempts),
@@ -131,9 +132,9 @@ function described(row: SqlRow): JobSummary {
 async function retryJobs(session: SqlSession, ids: readonly string[], now: Sql): Promise<boolean> {
 	const { changes } = await session.query(sql`
 		update flotilla_jobs set
-			idempotency_key = case when state = 'refused' or attempts = 0
+			idempotency_key = case when state = ${storedRejected} or attempts = 0
 				then ${madeKeys.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
-			attempts = case when state = 'refused' or attempts = 0 then 0 else 1 end,
+			attempts = case when state = ${storedRejected} or attempts = 0 then 0 else 1 end,
 			state = 'waiting', due_ms = 0
 		where id in (${list(ids)}) and (state not in ('waiting', 'behind') or due_ms > ${now})`);
 	return changes > 0;

@@ -24,7 +24,7 @@ test('a day matches one of its two fields when both are restricted, and both oth
 	assert.ok(!parseCron('0 0 */2 * fri').isOn({ day: 2, month: 1, weekday: 5 }));
 });
 
-test('a wrong expression is refused with its wrong part', () => {
+test('a wrong expression is rejected with its wrong part', () => {
 	for (const [text, reason] of [
 		['0 3 * *', /4 fields/],
 		['60 * * * *', /'60' is no minute: it must be \*, or values of 0 to 59/],

@@ -20,12 +20,12 @@ const rules: Readonly<Record<Exclude<keyof EnqueueOptions, 'retry'>, readonly [s
 			Object.prototype.toString.call(value) === '[object Date]' && isDue(Number(value) - nowMs),
 	],
 	key: [
-		`a text of 1 to ${formatLimits.orderingKeyLength} characters`,
+		`a string of 1 to ${formatLimits.orderingKeyLength} characters`,
 		(value) =>
 			typeof value === 'string' && value !== '' && value.length <= formatLimits.orderingKeyLength,
 	],
 	priority: ["'normal' or 'background'", (value) => value === 'normal' || value === 'background'],
-	tenant: [`a text of 1 to ${tenantLengthMax} characters`, isTenant],
+	tenant: [`a string of 1 to ${tenantLengthMax} characters`, isTenant],
 };
 
 /** Finds a problem with the options of a job; `undefined` when there is none. */

@@ -20,7 +20,7 @@ export interface EnqueuerParts {
 	readonly limits: Limits;
 }
 
-/** Tells the other processes of a database about due jobs. */
+/** Notifies the other processes of a database about due jobs. */
 export const jobsMessage = 'jobs';
 
 /** Adds `t.enqueue` to the transactions of one service, and announces the jobs after the commit. */

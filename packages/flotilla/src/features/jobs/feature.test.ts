@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { advancing } from '../../call/testing-advancing.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Fleet } from '../../run/fleet.ts';
@@ -46,7 +46,7 @@ interface World extends AsyncDisposable {
 	readonly fleet: Fleet;
 }
 
-/** Orders that send letters by a mailer, in one process with a clock of their own. */
+/** Orders that send letters by a mailer, in one process with its own clock. */
 async function openWorld(deliver: Deliver): Promise<World> {
 	const directory = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const clock = new ManualClock();
@@ -143,7 +143,7 @@ test('a job that fails runs again, and holds up only the jobs with its key', asy
 	const seen: string[] = [];
 	let failures = 3;
 	await using world = await openWorld((to) => {
-		if (to === 'bob' && failures-- > 0) throw new Error('the mail server is away');
+		if (to === 'bob' && failures-- > 0) throw new Error('the mail server is unavailable');
 		seen.push(to);
 	});
 	await world.place(['bob', 'carol'], { key: 'same' });
@@ -152,7 +152,7 @@ test('a job that fails runs again, and holds up only the jobs with its key', asy
 	assert.deepEqual(seen, ['dave', 'bob', 'carol']);
 });
 
-test('a job whose command refuses is not called again', async () => {
+test('a job whose command rejects it is not called again', async () => {
 	let calls = 0;
 	await using world = await openWorld((to, { errors }) => {
 		calls++;
@@ -167,7 +167,7 @@ test('a job whose command refuses is not called again', async () => {
 	assert.match(metrics.prometheusText(), /flotilla_jobs\{.*state="failed"\} 1/);
 });
 
-test('a job that cannot run is refused when it is sent, and the transaction fails', async () => {
+test('a job that cannot run is rejected when it is enqueued, and the transaction fails', async () => {
 	await using world = await openWorld(() => {});
 	const rejected = async (options: object, reason: RegExp): Promise<void> => {
 		await assert.rejects(world.place(['bob'], options), (error: Error) => {
@@ -179,7 +179,7 @@ test('a job that cannot run is refused when it is sent, and the transaction fail
 	await rejected({ delayMs: Number.NaN }, /`delayMs` is NaN/);
 	await rejected({ at: new Date('tomorrow') }, /`at` is Invalid Date/);
 	await rejected({ at: new Date(), delayMs: 1 }, /both/);
-	await rejected({ key: '' }, /`key` is '', but must be a text of 1 to 255 characters/);
+	await rejected({ key: '' }, /`key` is '', but must be a string of 1 to 255 characters/);
 	await assert.rejects(world.place([7 as never]), /to/);
 });
 
@@ -192,7 +192,7 @@ test('a command runs at its times; those at which the app was closed are made up
 	assert.deepEqual(world.collected.slice(2), [5, 6]);
 });
 
-test('a schedule that cannot be kept is refused at the start', async () => {
+test('a schedule that cannot be kept is rejected at startup', async () => {
 	const directory = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const rejects = async (schedules: object, reason: RegExp, migrations?: []): Promise<void> => {
 		const wrong = service(Mailer, { ...(migrations && { migrations }) }, () => ({

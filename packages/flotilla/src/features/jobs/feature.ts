@@ -99,8 +99,8 @@ class Jobs implements FeatureInstance {
 	}
 
 	/**
-	 * Refuses to start on jobs that could only fail. On a shared database another instance may run a version
-	 * that can call them, during an update for example: then a warning tells of them.
+	 * Fails at startup on jobs that could only fail. On a shared database another instance may run a version
+	 * that can call them, during an update for example: then it only logs a warning.
 	 */
 	async #checkJobs(service: string, { database, commands }: Queue): Promise<void> {
 		const reason = await database.snapshot((session) => findUnreadable(session, service, commands));

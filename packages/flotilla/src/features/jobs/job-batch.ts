@@ -46,7 +46,7 @@ export class JobBatch {
 		);
 	}
 
-	/** Refuses further jobs, and returns the collected ones in order. */
+	/** Rejects further jobs, and returns the collected ones in order. */
 	close(): readonly NewJob[] {
 		this.#closed = true;
 		return this.#jobs;

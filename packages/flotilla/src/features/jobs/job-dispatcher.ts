@@ -35,7 +35,7 @@ export interface JobDispatcherParts {
 
 /**
  * Runs the jobs of one service. Where several instances share the database, only the holder of a lease runs
- * them. After a crash its successor calls again what was under way, under the same idempotency keys.
+ * them. After a crash its successor repeats the calls that were in flight, under the same idempotency keys.
  */
 export class JobDispatcher {
 	readonly #parts: JobDispatcherParts;
@@ -153,7 +153,7 @@ export class JobDispatcher {
 			service: database.name,
 			days: Math.round(jumpMs / 86_400_000),
 			remedy:
-				'Delayed jobs and sleeping sagas go on early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
+				'Delayed jobs and sleeping sagas run early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
 		});
 	}
 
@@ -198,7 +198,7 @@ export class JobDispatcher {
 		if (this.#run() < Infinity || hasChanged || this.#queue.isLow) this.wake();
 	}
 
-	/** Records the decision, however long the database is away: without it, the job would run again. */
+	/** Records the decision, however long the database is unavailable: without it, the job would run again. */
 	async #record(job: Job, decision: Decision): Promise<void> {
 		const { database, schedules } = this.#parts;
 		const schedule = schedules.get(job.id);

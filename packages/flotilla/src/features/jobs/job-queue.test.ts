@@ -121,7 +121,7 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 				for (let ends = choices.next().value % 3; ends > 0 && running.length > 0; ends--) end();
 				queue.accept(due.slice(0, count));
 				running.push(...started(queue));
-				assert.ok(running.length > 0 || left.size === 0, 'it stands still');
+				assert.ok(running.length > 0 || left.size === 0, 'it stalls');
 				if (left.size === 0) return;
 				assert.ok(running.length <= defaultLimits.jobConcurrency);
 				assert.ok(running.filter(({ operation }) => operation === 'slow').length <= 2);

@@ -10,8 +10,11 @@ import { jobLimits } from './limits.ts';
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
 
-/** The values of `flotilla_jobs.state` after a call. Stored data keeps these spellings; users never see them. */
+/** The values of `flotilla_jobs.state` after a call. Stored spelling; users never see them. */
 const storedStates = { retrying: 'waiting', failed: 'parked', rejected: 'refused' } as const;
+
+/** The state of a rejected job, as an SQL literal. */
+export const storedRejected: Sql = sql`'refused'`; // Stored spelling
 
 const priorities = ['normal', 'background'] as const;
 
@@ -49,7 +52,7 @@ const columns = sql`entry, id, service, operation, ordering_key, input, context,
 /** The due jobs, and the time until another one is due. */
 export interface DueJobs {
 	readonly jobs: readonly Job[];
-	/** The entries of jobs that hold up others, which were read in vain. */
+	/** The entries of jobs that hold up others, which were read but cannot run. */
 	readonly leaders: readonly number[];
 	readonly nowMs: number;
 	/**
@@ -125,7 +128,7 @@ export async function newestEntry(session: SqlSession): Promise<number> {
 	return Number(rows[0]?.entry ?? 0);
 }
 
-/** Records what becomes of a job, unless another instance or an operator has changed it meanwhile. */
+/** Records what becomes of a job, unless another instance or an operator has changed it concurrently. */
 export async function recordDecision(
 	session: SqlSession,
 	job: Job,
@@ -164,7 +167,7 @@ export interface JobCounts {
 
 /** The state of a job as operators and metrics see it, a key of `JobCounts`. */
 export const shownState = (now: Sql): Sql => sql`
-	case when state in ('parked', 'refused') then 'failed' when attempts > 0 then 'retrying'
+	case when state in ('parked', ${storedRejected}) then 'failed' when attempts > 0 then 'retrying'
 		when due_ms <= ${now} then 'due' else 'delayed' end`;
 
 export async function countJobs(session: SqlSession, now: Sql): Promise<JobCounts> {
@@ -182,7 +185,7 @@ export async function deleteRejected(
 ): Promise<void> {
 	await session.query(sql`
 		delete from flotilla_jobs where entry in (
-			select entry from flotilla_jobs where state = 'refused' and due_ms < ${now} - ${retentionMs}
+			select entry from flotilla_jobs where state = ${storedRejected} and due_ms < ${now} - ${retentionMs}
 			limit ${jobLimits.readBatchSize})`);
 }
 

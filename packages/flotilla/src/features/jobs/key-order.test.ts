@@ -94,8 +94,8 @@ const ids = (jobs: readonly Job[]): readonly string[] => jobs.map(({ id }) => id
 /** Every kind of decision after a call. */
 const decisions: readonly Decision[] = [
 	{ state: 'ended' },
-	{ state: 'retrying', delayMs: 100, attempts: 1, error: 'the mail server is away' },
-	{ state: 'failed', delayMs: 0, attempts: 20, error: 'the mail server is away' },
+	{ state: 'retrying', delayMs: 100, attempts: 1, error: 'the mail server is unavailable' },
+	{ state: 'failed', delayMs: 0, attempts: 20, error: 'the mail server is unavailable' },
 	{ state: 'rejected', delayMs: 0, attempts: 1, error: 'no such address' },
 ];
 

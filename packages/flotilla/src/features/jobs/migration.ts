@@ -12,7 +12,7 @@ const table: Migration = {
 	},
 };
 
-/** Finds the jobs of a key by their states: there may be many behind, delayed or refused ones. */
+/** Finds the jobs of a key by their states: there may be many behind, delayed or rejected ones. */
 const states: Migration = {
 	name: 'flotilla-0008-job-states',
 	sql: `

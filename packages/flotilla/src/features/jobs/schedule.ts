@@ -47,7 +47,7 @@ export function isScheduled({ id }: Pick<Job, 'id'>): boolean {
 
 /**
  * Decides when a schedule runs next. A failed run is tried again until the next one is due, which takes its
- * place. Times that have passed meanwhile are left out.
+ * place. Times that have passed in the meantime are skipped.
  */
 export function nextRun(
 	{ id, next }: Pick<Schedule, 'id' | 'next'>,

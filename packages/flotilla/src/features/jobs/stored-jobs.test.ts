@@ -25,7 +25,7 @@ function shopWith(command: string, input: z.ZodObject) {
 	return app('tested', [orders, mailer]);
 }
 
-test('a start is refused while a job waits that could only fail', async () => {
+test('a start is rejected while a job waits that could only fail', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const start = (shop: ReturnType<typeof shopWith>) => run(shop, { dataDir, logLevel: 'error' });
 	const To = z.object({ to: z.string() });

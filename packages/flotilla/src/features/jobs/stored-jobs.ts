@@ -2,6 +2,7 @@ import { upcastInput } from '../../call/sent-input.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { storedRejected } from './job-store.ts';
 
 /**
  * Finds a job that could only fail: this version of its sender no longer needs its command, or the command
@@ -21,7 +22,7 @@ export async function findUnreadable(
 		select id, job.operation, input, schema_version
 		from (
 			select operation, min(entry) as oldest, max(entry) as newest from flotilla_jobs
-			where state not in ('parked', 'refused') and id not like 'every/%' group by operation, schema_version
+			where state not in ('parked', ${storedRejected}) and id not like 'every/%' group by operation, schema_version
 		) as ends join flotilla_jobs as job on job.entry in (oldest, newest)
 		order by entry`);
 	for (const { id, operation, input, schema_version: version } of rows) {

@@ -82,7 +82,7 @@ test('an interval is due at its multiples, whenever somebody asks', () => {
 	assert.deepEqual([next(0), next(9_999), next(10_000)], [10_000, 10_000, 20_000]);
 });
 
-test('a timing that never comes, or in no zone, is refused', () => {
+test('a timing that never comes, or in no zone, is rejected', () => {
 	assert.throws(() => timesOf({ cron: '0 0 31 2 *', timeZone: 'UTC' }), /never comes/);
 	assert.throws(() => timesOf({ cron: '0 0 * * *', zone: 'UTC' } as never), /timeZone is missing/);
 	assert.throws(

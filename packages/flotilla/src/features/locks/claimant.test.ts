@@ -51,7 +51,7 @@ async function open() {
 	return { database, clock, store, claimant, [Symbol.asyncDispose]: close };
 }
 
-test('a holder that cannot renew is told at two thirds, counted from before its request', async () => {
+test('a holder that cannot renew is notified at two thirds, counted from before its request', async () => {
 	await using site = await open();
 	const holder = site.claimant('1');
 	const acquired = holder.acquire(0);
@@ -69,7 +69,7 @@ test('a renewal also counts from before its request', async () => {
 	await using site = await open();
 	const holder = site.claimant('1');
 	await holder.acquire(0);
-	// The renewal leaves at 1,000 ms, and its answer arrives at 1,700 ms.
+	// The renewal leaves at 1,000 ms, and its response arrives at 1,700 ms.
 	site.clock.advance(1_000);
 	site.clock.advance(700);
 	await site.database.transaction(async () => {});

@@ -13,16 +13,16 @@ export interface ClaimantParts {
 	readonly claim: LockClaim;
 	readonly ticket: LockTicket;
 	readonly clock: Clock;
-	/** Whether its call has ended. A lock that a handler forgot must not be renewed for ever. */
+	/** Whether its call has ended. A lock that a handler forgot must not be renewed forever. */
 	readonly isAbandoned: () => boolean;
-	/** Gets its release while that is under way, so that the store closes only afterwards. */
+	/** Receives its release while that is in flight, so that the store closes only afterwards. */
 	readonly releases: Set<Promise<void>>;
 }
 
-/** The life of one claim in the process that made it: waits for its turn, renews it, and tells of its loss. */
+/** The life of one claim in the process that made it: waits for its turn, renews it, and reports its loss. */
 export class Claimant {
 	readonly claim: LockClaim;
-	/** Cancelled when the claim is lost, refused or released. Renewals end then. */
+	/** Cancelled when the claim is lost, rejected or released. Renewals end then. */
 	readonly ended: Cancellation = new Cancellation();
 	readonly #parts: ClaimantParts;
 	#ttlMs: number;
@@ -65,7 +65,7 @@ export class Claimant {
 				throw this.end('FLOTILLA_OVERLOADED', `has ${lockLimits.waiters} waiters already`);
 			}
 			if (ahead > 0) await this.#wait(waitMs, sentMs);
-			// After a pause, the answer of the store may come before the timer that tells of the loss.
+			// After a process pause, the store's response may arrive before the timer that reports the loss.
 			if (clock.monotonicMs() >= this.#trustedUntilMs) this.#expire();
 			if (this.ended.reason !== undefined) throw this.ended.reason;
 			this.#isHolder = true;
@@ -118,7 +118,7 @@ export class Claimant {
 		}
 	}
 
-	/** Returns when the claim is first, or has ended. It keeps its place while the store is away. */
+	/** Returns when the claim is first, or has ended. It keeps its place while the store is unavailable. */
 	async #wait(waitMs: number, sinceMs: number): Promise<void> {
 		const { clock, ticket } = this.#parts;
 		const leftMs = sinceMs + waitMs - clock.monotonicMs();

@@ -54,7 +54,7 @@ export class Election {
 		);
 	}
 
-	/** A leader that ignores its signal must not keep its process for ever. */
+	/** A leader that ignores its signal must not keep its process forever. */
 	close(): Promise<void> {
 		return within(this.#parts.host.clock, this.#parts.limits.drainMs, this.#running);
 	}
@@ -88,7 +88,7 @@ export class Election {
 		signal.addEventListener('abort', () => term.cancellation.cancel(signal.reason));
 		const tx = (work: (t: unknown) => unknown): Promise<unknown> => {
 			const calling = currentContext();
-			// The unit refuses a nested transaction by its context.
+			// The unit rejects a nested transaction by its context.
 			return this.#transact(calling?.inTransaction ? calling : term, held, work);
 		};
 		this.#log('info', 'this instance leads', { token });

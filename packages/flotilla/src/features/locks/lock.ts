@@ -3,13 +3,13 @@ import type { FeatureMembers } from '../../service/uses.ts';
 /** How long a lock outlives its holder, and how long a call waits for it. */
 export interface LockOptions {
 	/**
-	 * The time after which a holder that died or stands still loses the lock, in whole milliseconds: 1_000 to 3_600_000,
-	 * 15_000 when absent. A living holder renews it, and keeps it for any time.
+	 * The time after which a holder that died or stalled loses the lock, in whole milliseconds: 1_000 to 3_600_000.
+	 * Default: 15_000. A living holder renews it, and keeps it for any time.
 	 */
 	readonly ttlMs?: number;
 	/**
-	 * The longest wait in milliseconds: 0 to 3_600_000, and within the deadline of the call. When absent, 5_000 or until
-	 * that deadline. The store always has a second for its first answer.
+	 * The longest wait in milliseconds: 0 to 3_600_000, and within the deadline of the call. Default: 5_000 or until
+	 * that deadline. The store always has a second for its first response.
 	 */
 	readonly waitMs?: number;
 }
@@ -18,7 +18,7 @@ export interface LockOptions {
 export interface HeldLock extends AsyncDisposable {
 	/**
 	 * The fencing token: a safe integer above that of every earlier holder of this lock. Send it with each write to another
-	 * system, which must refuse a token below the highest that it has seen.
+	 * system, which must reject a token below the highest that it has seen.
 	 */
 	readonly token: number;
 	/**
@@ -26,7 +26,7 @@ export interface HeldLock extends AsyncDisposable {
 	 * lock, the call was cancelled, or the lock was released.
 	 */
 	readonly signal: AbortSignal;
-	/** Passes the lock to the next waiter. Never rejects: if the store is away, the lock expires. Idempotent. */
+	/** Passes the lock to the next waiter. Never rejects: if the store is unavailable, the lock expires. Idempotent. */
 	release(): Promise<void>;
 }
 
@@ -52,7 +52,7 @@ export interface Leadership<T> {
 /** The member that `locks` adds to the environment. */
 export interface LockEnvironment {
 	/**
-	 * Takes a lock among all instances of this service; waiters get it in order. **A holder that stood still can overlap
+	 * Takes a lock among all instances of this service; waiters get it in order. **A holder that stalled can overlap
 	 * with its successor**: only `t.fence(held)`, or a check of `held.token`, keeps its writes out. The lock is not
 	 * reentrant, and cannot be taken inside a transaction.
 	 *

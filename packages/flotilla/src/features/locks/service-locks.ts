@@ -58,7 +58,7 @@ export class ServiceLocks {
 			name: `${service} lock`,
 			kind: 'internal',
 			metric: 'flotilla.lock.wait.duration',
-			help: 'Time from the request for a lock to its grant or refusal.',
+			help: 'Time from the request for a lock to its grant or rejection.',
 			labels: { 'rpc.service': service },
 			message: 'lock',
 			level: 'debug',

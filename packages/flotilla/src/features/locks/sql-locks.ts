@@ -29,7 +29,7 @@ interface Waiter {
 
 /**
  * The locks of a service in its own database, on any engine. The database expires nothing: a process that sees a claim
- * stand still for its `ttlMs` deletes exactly that renewal of it.
+ * stay unchanged for its `ttlMs` deletes exactly that renewal of it.
  */
 export class SqlLocks implements LockQueues {
 	readonly #database: Database;
@@ -58,7 +58,7 @@ export class SqlLocks implements LockQueues {
 		const turn = Promise.withResolvers<void>();
 		return {
 			take: () => {
-				// Its notification may overtake the answer of the database.
+				// Its notification may overtake the database's response.
 				this.#waiters.set(grant.name, { lock: claim.name, wake: turn.resolve });
 				return this.#take(claim);
 			},

@@ -31,7 +31,7 @@ export interface Projecting<Table extends string = string> {
 
 /** The tables of a projection, and how events change them. */
 export interface ProjectionDefinition<Table extends string, From extends Needs> {
-	/** 1 to 9_999. Raise it when tables or handlers change: the projection is then built anew. */
+	/** 1 to 9_999. Raise it when tables or handlers change: the projection is then rebuilt. */
 	readonly version: number;
 	/** By name: 1 to 20 of `a-z`, `0-9` and `_`, starting with a letter. */
 	readonly tables: Readonly<Record<Table, ProjectionTable>>;

@@ -65,7 +65,7 @@ test('a new projection has the earlier events, and a read sees its own writes wi
 	await assert.rejects(inTransaction, /only in read\(\): lines.all/);
 });
 
-test('a poison event stops its projection just before it, visibly, until the handler is mended', async () => {
+test('a poison event stops its projection just before it, visibly, until the handler is fixed', async () => {
 	await using notes = new TestedNotes();
 	const poison = new Set(['d']);
 	await notes.start({ projections: [lines(1, { poison })] });
@@ -163,7 +163,7 @@ test('a rebuild repairs a projection whose log was restored from an older backup
 	assert.equal((await progress(notes)).error, undefined);
 });
 
-test('a start refuses a projection that is invalid, or has changed within its version', async () => {
+test('a start rejects a projection that is invalid, or has changed within its version', async () => {
 	await using notes = new TestedNotes();
 	await notes.start({ projections: [lines(1)] });
 	await assert.rejects(
@@ -179,7 +179,7 @@ test('a start refuses a projection that is invalid, or has changed within its ve
 		on: { other: { done: () => {} } },
 	};
 	await assert.rejects(
-		notes.start({ projections: [projection('foreign', unrelated)] }),
+		notes.start({ projections: [projection('unrelated', unrelated)] }),
 		/lacks other@1 in its needs/,
 	);
 	assert.throws(() => projection('a; drop', unrelated), /its name must be/);

@@ -21,7 +21,7 @@ export async function progressOf(
 	for (const { name, log, events } of sources) {
 		const after = cursors[name] ?? 0;
 		const page = await log.page({ after, events, count: 1 }).catch(() => undefined);
-		if (page === undefined) return { ...known, error: error ?? `${name} does not answer` };
+		if (page === undefined) return { ...known, error: error ?? `${name} does not respond` };
 		if (page.head < after) return { ...known, error: `the log of ${name} ${rewoundError}` };
 		lag.lagPositions += page.head - Math.max(after, page.first - 1);
 		lag.lagSeconds = Math.max(

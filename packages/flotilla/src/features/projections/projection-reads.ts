@@ -5,8 +5,8 @@ import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-of-work.ts';
-import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
+import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
 import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
@@ -104,8 +104,8 @@ export class ProjectionReads {
 	}
 
 	/**
-	 * Refuses tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
-	 * failure of this service. The read does not wait for this check, because the emitter may be away.
+	 * Rejects tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
+	 * failure of this service. The read does not wait for this check, because the emitter may be unavailable.
 	 */
 	#checkTokens({ after = [] }: SnapshotRequest, reject: (error: FlotillaError) => void): void {
 		for (const { service, place } of [after].flat().map(parseToken)) {
@@ -137,7 +137,7 @@ export class ProjectionReads {
 		using any = Cancellation.any([call]);
 		const { cancellation } = any;
 		const late = clock.setTimer(this.#parts.limits.projectionWaitMs, () =>
-			cancellation.cancel(this.#behind('the service of its token does not answer')),
+			cancellation.cancel(this.#behind('the service of its token does not respond')),
 		);
 		try {
 			const wanted: Record<string, number> = {};
@@ -148,7 +148,9 @@ export class ProjectionReads {
 					typeof place === 'number'
 						? place
 						: ((await this.#latestOfReplica(service, place, request)) ??
-							(await retryWhileUnavailable({ clock, cancellation }, () => log.position({ place }))));
+							(await retryWhileUnavailable({ clock, cancellation }, () =>
+								log.position({ place }),
+							)));
 				wanted[service] = Math.max(position, wanted[service] ?? 0);
 			}
 			return wanted;

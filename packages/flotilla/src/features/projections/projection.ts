@@ -73,7 +73,8 @@ function handlersOf(
 			const type = from[source]?.events.get(event);
 			if (type?.reach !== 'durable')
 				throwInvalidProjection(name, `the log of '${source}' has no event '${event}'`);
-			if (handlers.has(type.address)) throwInvalidProjection(name, `it handles ${type.address} twice`);
+			if (handlers.has(type.address))
+				throwInvalidProjection(name, `it handles ${type.address} twice`);
 			handlers.set(type.address, { type, apply });
 		}
 		const emitter = from[source];

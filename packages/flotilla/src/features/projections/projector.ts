@@ -20,7 +20,7 @@ export class Projector {
 	/** Has no lease itself, because an instance may stand in for the holder. */
 	readonly #task: BackgroundTask;
 	readonly #watched = new Set<Source>();
-	/** When each log was last told to keep its events, on the monotonic clock. */
+	/** When each log was last asked to keep its events, on the monotonic clock. */
 	readonly #heldAtMs = new Map<Source, number>();
 	#writers: readonly GenerationWriter[] = [];
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
@@ -139,7 +139,7 @@ export class Projector {
 			return known ?? new GenerationWriter(this.#runtime, generation);
 		});
 		if (this.#writers.length > 0) return;
-		// This process was away for so long that another version has dropped its tables.
+		// This process was stalled for so long that another version has dropped its tables.
 		await store.open([projection]);
 		this.reload();
 	}
@@ -154,13 +154,13 @@ export class Projector {
 		this.#task.wake();
 	}
 
-	/** Wakes the loop when a log has grown. A log that is away holds up no other. */
+	/** Wakes the loop when a log has grown. A log that is unavailable does not delay the others. */
 	#watch(source: Source): void {
 		if (this.#watched.has(source)) return;
 		this.#watched.add(source);
 		const { log } = source;
 		const { head } = log;
-		// Projections share a log, so another one may hear of a new head meanwhile.
+		// Projections share a log, so another one may hear of a new head in the meantime.
 		void this.#hold(source)
 			.then(() => (log.head === head ? log.changed() : undefined))
 			.then(() => {

@@ -25,7 +25,7 @@ export interface ProjectionRuntime {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly logger: Logger;
-	/** Tells the waiting queries of all instances that the projection has moved on. */
+	/** Notifies the waiting queries of all instances that the projection has advanced. */
 	readonly moved: () => void;
 	readonly limits: Limits;
 }

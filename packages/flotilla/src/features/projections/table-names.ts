@@ -12,7 +12,7 @@ export function storedName({ projection, version, number }: GenerationId, table:
 	return `${projection}_v${version}_g${number}_${table}`;
 }
 
-/** Stands for a table until a snapshot knows the generation. Elsewhere the database refuses it, and quotes it. */
+/** Stands for a table until a snapshot knows the generation. Elsewhere the database rejects it, and quotes it. */
 export function placeholder(projection: string, table: string): string {
 	return `"only in read(): ${projection}.${table}"`;
 }

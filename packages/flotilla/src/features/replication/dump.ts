@@ -69,7 +69,7 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 	}
 }
 
-/** An expression for the value of a column as SQL. `quote` alone would cut a text at U+0000. */
+/** An expression for the value of a column as SQL. `quote` alone would cut a string at U+0000. */
 function shortLiteral(column: string): string {
 	return `iif(instr(${column}, char(0)), ${hexLiteral(column)}, quote(${column}))`;
 }

@@ -151,7 +151,7 @@ export class Group {
 		return this.wait.retry(() => this.#ask('propose', entry).then(() => outcome), outcome);
 	}
 
-	/** Makes all members purge a database, as soon as a majority answers. */
+	/** Makes all members purge a database, as soon as a majority responds. */
 	async purge(database: string): Promise<void> {
 		const entry = encodeEntry({ kind: 'purge', database });
 		await this.#untilResponse(() => this.wait.retry(() => this.#ask('propose', entry)));

@@ -21,7 +21,7 @@ interface LeaderParts {
 	readonly clock: GroupClock;
 }
 
-/** The requests that a leader answers, by the names of its methods. */
+/** The requests that a leader serves, by the names of its methods. */
 export const leaderRequests = ['turn', 'release', 'propose'] as const;
 
 /** The leader's part in writes, for one term: it grants turns, and proposes the entries of all members. */
@@ -54,7 +54,7 @@ export class Leader {
 		return new Uint8Array();
 	}
 
-	/** Answers after the decision. */
+	/** Responds after the decision. */
 	async propose(body: Uint8Array): Promise<Uint8Array> {
 		// The body is a view of a buffer that the connection reuses.
 		const data = new Uint8Array(body);
@@ -76,7 +76,7 @@ export class Leader {
 			this.#decided = id;
 			return index;
 		} catch (error) {
-			// No proposal counts behind a refused one.
+			// No proposal counts behind a rejected one.
 			this.#proposed = this.#decided;
 			throw error;
 		}

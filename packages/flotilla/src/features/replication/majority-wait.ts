@@ -20,7 +20,7 @@ export class MajorityWait {
 	}
 
 	/**
-	 * Resolves with the first answer to `request`, or with `outcome`.
+	 * Resolves with the first response to `request`, or with `outcome`.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`; soon if this member has long been without a leader.
 	 */
@@ -49,7 +49,7 @@ export class MajorityWait {
 		});
 	}
 
-	/** Repeats all requests at a new leader: the old one may never answer. */
+	/** Repeats all requests at a new leader: the old one may never respond. */
 	leaderChanged(hasLeader: boolean): void {
 		if (!hasLeader) {
 			this.#leaderlessSinceMs ??= this.#clock.monotonicMs();
@@ -71,7 +71,7 @@ export class MajorityWait {
 	}
 
 	#error(): FlotillaError {
-		const message = `The member ${this.#member} got no answer from a majority of its group. See \`flotilla members\`.`;
+		const message = `The member ${this.#member} got no response from a majority of its group. See \`flotilla members\`.`;
 		return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { details: { lacksMajority: true } });
 	}
 }

@@ -78,7 +78,7 @@ export class Recorder implements SqliteConnection {
 		this.#record();
 	}
 
-	/** Does nothing: the connection goes on to apply entries. */
+	/** Does nothing: the connection continues to apply entries. */
 	close(): void {}
 
 	#record(): void {

@@ -68,7 +68,7 @@ describe('a replicated database', () => {
 		['create trigger bad after insert on t begin delete from t; end', /trigger bad/],
 		['pragma legacy_alter_table = on', /pragma legacy_alter_table/],
 		['pragma foreign_keys = off; pragma defer_foreign_keys = on', /pragma defer_foreign_keys/],
-		[`attach ':memory:' as other`, /refuses `attach/],
+		[`attach ':memory:' as other`, /rejects `attach/],
 		['create virtual table bad using fts5(text)', /virtual table bad/],
 		['create table bad (id int primary key on conflict replace)', /in the table bad/],
 		[
@@ -77,7 +77,7 @@ describe('a replicated database', () => {
 		],
 		['create table bad (id text primary key); insert into bad values (null)', /bad\.id/],
 	] as const) {
-		test(`refuses by name, and changes nothing: ${sql}`, async () => {
+		test(`rejects by name, and changes nothing: ${sql}`, async () => {
 			const [a, b] = await copies('create table t (id int primary key)');
 			await assert.rejects(script(a, `insert into t values (1); ${sql}`), {
 				message: reason,
@@ -103,7 +103,7 @@ describe('a replicated database', () => {
 		});
 	});
 
-	test('refuses to change a key into an equal one, and goes on', async () => {
+	test('rejects changing a key into an equal one, and continues', async () => {
 		const [a, b] = await copies(
 			`create table t (id collate nocase primary key, n); insert into t values ('x', 0), (1, 0)`,
 		);
@@ -117,7 +117,7 @@ describe('a replicated database', () => {
 		assert.deepEqual(await read(b, 'select id from t'), ['x']);
 	});
 
-	test('refuses a file whose tables did not come from the log', async () => {
+	test('rejects a file whose tables did not come from the log', async () => {
 		await using own = await TestMembers.start();
 		const file = openSqliteWriter(`${own.directory}/a/copied.sqlite`);
 		file.exec('create table t (id int primary key)');
@@ -141,7 +141,7 @@ describe('a replicated database', () => {
 		assert.deepEqual(await read(b, 'select n from t order by id'), [null, 3]);
 	});
 
-	test('refuses a null in a key at every member, and a change of the schema in a transaction', async () => {
+	test('rejects a null in a key at every member, and a change of the schema in a transaction', async () => {
 		const schema = `create table t (x text, y text, primary key (x, y)); insert into t values ('x', 'y')`;
 		for (const one of await copies(schema)) {
 			for (const sql of [`insert into t values ('x', null)`, 'update t set y = null']) {
@@ -169,7 +169,7 @@ describe('a replicated database', () => {
 		assert.deepEqual(await read(b, 'select * from child'), [1, 0]);
 	});
 
-	test('refuses only the transaction that is too large, or breaks a deferred key', async (t) => {
+	test('rejects only the transaction that is too large, or breaks a deferred key', async (t) => {
 		// A loaded machine takes seconds to carry 8 MiB to three members in one thread.
 		const { clock } = group.host;
 		const setTimer = clock.setTimer.bind(clock);
@@ -276,7 +276,7 @@ test('a purge removes deleted rows from the logs and the snapshots of all member
 			try {
 				return readFileSync(`${group.directory}/${path}`).includes('Ada Lovelace');
 			} catch {
-				return false; // A folder, or a file that is gone by now.
+				return false; // A directory, or a file that is gone by now.
 			}
 		});
 	const a = await group.open('a', 'test');

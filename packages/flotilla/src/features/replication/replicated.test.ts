@@ -18,7 +18,7 @@ const tower = app('tower', [
 	service(Bell, { migrations: [] }, () => ({ commands: { ring: () => {} } })),
 ]);
 
-test('wrong options of replicated() are refused by name', () => {
+test('wrong options of replicated() are rejected by name', () => {
 	for (const [wrong, message] of [
 		[{ members: 'a=h:1,b=h:2' }, /3, 5 or 7 members/],
 		[{ members: 'a=h:1,a=h:2,c=h:3' }, /names a twice/],
@@ -33,13 +33,13 @@ test('wrong options of replicated() are refused by name', () => {
 	}
 });
 
-test('an entry of a newer format is refused', () => {
+test('an entry of a newer format is rejected', () => {
 	assert.throws(() => decodeEntry(encodeLine({ format: format + 1 })), {
 		code: 'FLOTILLA_DATA_NEWER',
 	});
 });
 
-test('members find each other without a registry, show their group, and refuse foreign folders', async (t) => {
+test('members find each other without a registry, show their group, and reject mismatched directories', async (t) => {
 	const directory = await mkdtemp(`${tmpdir()}/flotilla-tower-`);
 	t.after(() => rm(directory, { recursive: true }));
 	const members = await freeAddresses(['a', 'b', 'c']);

@@ -9,7 +9,7 @@ import type { MemberOptions, ReplicatedOptions } from './options.ts';
 export interface Replicated extends MemberOptions, DatabaseGroup {}
 
 /**
- * Keeps the SQLite databases of a process on all members of a group. A transaction is answered once a majority has
+ * Keeps the SQLite databases of a process on all members of a group. A transaction is acknowledged once a majority has
  * synced it, so the loss of any minority loses nothing. `run()` waits for a majority; at the first start for all.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`

@@ -55,7 +55,7 @@ export class Roster implements Registry {
 		this.#task.stop();
 	}
 
-	/** The group as this member sees it. `behind` counts entries, and is null for a member that does not answer. */
+	/** The group as this member sees it. `behind` counts entries, and is null for a member that does not respond. */
 	async describe(): Promise<Omit<GroupStatus, 'member' | 'protocol'>> {
 		const { term = 0, leader = null, decidedIndex = 0, members = [] } = this.#group.status ?? {};
 		const described = members.map(async ({ name, address, isVoter }) => {

@@ -32,12 +32,12 @@ export function tablesOf(connection: SqliteConnection): readonly Table[] {
 
 /** The error for SQL whose effect would not reach the other members, or differ there. */
 export function unreplicable(problem: string): FlotillaError {
-	const message = `A replicated database refuses ${problem}.`;
+	const message = `A replicated database rejects ${problem}.`;
 	return new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 }
 
 /**
- * Refuses tables whose changes a changeset cannot carry, and makes the others refuse a null in their key, as
+ * Rejects tables whose changes a changeset cannot carry, and makes the others reject a null in their key, as
  * PostgreSQL does. SQLite accepts such a row, and silently leaves it out of changesets.
  */
 export function guardTables(connection: SqliteConnection): void {
@@ -71,7 +71,7 @@ function checkTable({ name, sql, key }: Table): void {
 	}
 }
 
-/** Refuses a `drop table` that has changed the rows of another table. */
+/** Rejects a `drop table` that has changed the rows of another table. */
 export function checkDropped(connection: SqliteConnection): void {
 	const select = `
 		select t.name, k."table" as parent from sqlite_schema t, pragma_foreign_key_list(t.name) k
@@ -89,7 +89,7 @@ export function checkForeignKeys(connection: SqliteConnection): void {
 		where t.type = 'table' and lower(t.sql) like '%initially%deferred%' limit 1`;
 	const [table] = connection.prepare(select).all([]);
 	if (table === undefined) return;
-	const message = `A deferred foreign key of the table ${table.name} refused a transaction.`;
+	const message = `A deferred foreign key of the table ${table.name} rejected a transaction.`;
 	const details = { kind: 'foreign-key' };
 	throw new FlotillaError('FLOTILLA_DATABASE_CONSTRAINT', message, { details });
 }

@@ -32,7 +32,7 @@ export class Store {
 	#staged: string | undefined;
 
 	/**
-	 * Refuses a file that was copied from a single process: the other members would silently lack its rows.
+	 * Rejects a file that was copied from a single process: the other members would silently lack its rows.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`
 	 */
@@ -122,7 +122,7 @@ export class Store {
 		});
 	}
 
-	/** Yields the index of one consistent state, then that state as SQL. Writes go on meanwhile. */
+	/** Yields the index of one consistent state, then that state as SQL. Writes continue concurrently. */
 	async *dump(): AsyncGenerator<number | string> {
 		const reader = this.file.openReader?.();
 		if (reader === undefined) {

@@ -66,7 +66,7 @@ export class Turns {
 		return deciding;
 	}
 
-	/** Refuses all that wait. */
+	/** Rejects all waiters. */
 	close(): void {
 		for (const { respond } of this.#waiting.values()) respond(false);
 		this.#waiting.clear();

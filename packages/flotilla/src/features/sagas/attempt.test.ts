@@ -49,7 +49,7 @@ async function attempt(
 	return { ending, entries: [...written.values()] };
 }
 
-test('the journal answers in the order of then, so that a race has the same winner', async () => {
+test('the journal replays outcomes in their original order, so that a race has the same winner', async () => {
 	const slow = Promise.withResolvers<string>();
 	const code = (s: Attempt): Promise<unknown> => {
 		const steps = [s.step('slow', () => slow.promise), s.step('fast', () => 'fast')];
@@ -84,7 +84,7 @@ test('an attempt ends when all that is left is to wait, and not before', async (
 	assert.equal(entries.find(({ step }) => step === 'a')?.state, 'done');
 });
 
-test('a failure of a step weighs more than a refusal: its outcome is unknown', async () => {
+test('a failure of a step weighs more than a rejection: its outcome is unknown', async () => {
 	const { ending } = await attempt([], (s) =>
 		Promise.all([
 			s.step('unknown', async () => {

@@ -20,7 +20,7 @@ export interface AttemptParts {
 	readonly look: () => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
 	readonly dropped: (signal: Signal, problem: string) => void;
-	/** Runs a part of a step with keys of its own for the commands that it calls. */
+	/** Runs a part of a step with its own keys for the commands that it calls. */
 	readonly within: <T>(part: string, work: () => T) => T;
 	/** Whether a part that has failed took no effect in any service. */
 	readonly hadNoEffect: (part: string, error: unknown) => boolean;
@@ -77,11 +77,11 @@ export class Attempt {
 	#ending: Ending | undefined;
 	#inFlight = 0;
 	#isLooking = false;
-	/** Whether a transaction is about to commit an outcome, which comes before those that are noted meanwhile. */
+	/** Whether a transaction is about to commit an outcome, which comes before those that are noted concurrently. */
 	#isCommitting = false;
-	/** Whether a look outside is under way. */
+	/** Whether a poll for timers and signals is in progress. */
 	#isEndingWait = false;
-	/** When the next wait is over, and the number of signals that had come; `undefined` before a look outside. */
+	/** When the next wait is over, and the number of signals that had come; `undefined` before the first poll. */
 	#suspension: { readonly untilMs: number; readonly signalled: number } | undefined;
 	#sleepTimer: Timer | undefined;
 	#writing: Promise<unknown> = Promise.resolve();
@@ -203,7 +203,7 @@ export class Attempt {
 	}
 
 	/**
-	 * Answers a step from the journal, or by `perform`. Its promise stays pending if this attempt will not know the
+	 * Resolves a step from the journal, or by `perform`. Its promise stays pending if this attempt will not know the
 	 * outcome.
 	 */
 	#respond(step: string, perform: () => Promise<void>): Promise<unknown> {
@@ -251,7 +251,7 @@ export class Attempt {
 		this.#known.set(outcome.step, this.#journal.note(outcome));
 	}
 
-	/** Tells the code an outcome from the journal. */
+	/** Delivers an outcome from the journal to the saga's code. */
 	#report({ step, state, value }: Entry): void {
 		const asked = this.#asked.get(step);
 		this.#asked.delete(step);
@@ -311,7 +311,7 @@ export class Attempt {
 		return isOpen && this.#suspension === undefined && !this.#isEndingWait;
 	}
 
-	/** Looks outside, and ends the wait that was over first. Pauses if there is none. */
+	/** Polls for timers and signals, and ends the wait that was over first. Suspends if there is none. */
 	async #endWait(): Promise<void> {
 		this.#isEndingWait = true;
 		try {
@@ -361,7 +361,7 @@ export class Attempt {
 		return untilMs;
 	}
 
-	/** Waits. If steps run meanwhile, the attempt goes on, and looks outside again. */
+	/** Waits. If steps run concurrently, the attempt continues and polls again. */
 	#sleepUntil(untilMs: number, forMs: number, signalled: number): void {
 		this.#suspension = { untilMs, signalled };
 		this.#sleepTimer?.cancel();
@@ -447,10 +447,10 @@ function failed(error: unknown): Ending {
 	return { type: 'failed', error };
 }
 
-/** For a step that was refused after one of its calls took effect: nothing would compensate that call. */
+/** For a step that was rejected after one of its calls took effect: nothing would compensate that call. */
 function halfDone(step: string, { operation, code }: DeclaredError): Error {
 	return new Error(
-		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would compensate. Give each call with an effect a step of its own, or return the error instead of throwing it, so that the step can be compensated.`,
+		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would compensate. Give each call with an effect its own step, or return the error instead of throwing it, so that the step can be compensated.`,
 	);
 }
 

@@ -7,8 +7,8 @@ import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { callHandler } from '../../admin/testing-handlers.ts';
 import { madeKeys } from '../../call/made-keys.ts';
-import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { advancing } from '../../call/testing-advancing.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { Client } from '../../contract/client.ts';
 import { contract } from '../../contract/contract.ts';
 import { sql } from '../../database/sql.ts';
@@ -180,7 +180,7 @@ const hold = (s: Steps, { call }: Parameters<Book>[2], id: string) =>
 		compensate: ({ seat }) => call.seats.release({ seat }),
 	});
 
-test('a command waits for its saga, and a repeated command gets the same answer', async () => {
+test('a command waits for its saga, and a repeated command gets the same result', async () => {
 	await using world = await openWorld(async (s, { id }, parts) => {
 		const { seat } = await hold(s, parts, id);
 		return s.tx('record', () => ({ text: `${id} has seat ${seat}` }));
@@ -191,7 +191,7 @@ test('a command waits for its saga, and a repeated command gets the same answer'
 	assert.deepEqual(world.seats, ['hold 0']);
 });
 
-test('a declared error compensates the steps, the last one first, and is the answer', async () => {
+test('a declared error compensates the steps, the last one first, and is the result', async () => {
 	await using world = await openWorld(async (s, { id }, parts) => {
 		await Promise.all(['a', 'b', 'c'].map((one) => hold(s, parts, one)));
 		throw parts.of.errors.declined({ id });
@@ -214,7 +214,7 @@ test('an error of a called service that nobody catches compensates the saga, too
 	await assert.rejects(world.during(world.trips().book({ id: 'ada' })), {
 		code: 'FLOTILLA_SAGA_COMPENSATED',
 		effect: 'none',
-		message: /seats@1\/hold answered full/,
+		message: /seats@1\/hold failed with full/,
 	});
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
@@ -258,7 +258,7 @@ test('a step that fails runs again until it succeeds; other steps do not', async
 	assert.equal(begun, 1);
 });
 
-test('a saga sleeps and waits across restarts, and goes on when it is told', async () => {
+test('a saga sleeps and waits across restarts, and resumes when it is signalled', async () => {
 	let id = '';
 	await using world = await openWorld(async (s, _, parts) => {
 		id = parts.of.commandId;
@@ -329,7 +329,7 @@ test('a job whose command is a saga ends when the saga has begun', async () => {
 	await using world = await openWorld(async (s, _, parts) => {
 		id = parts.of.commandId;
 		await s.wait('never', z.string());
-		return { text: 'told' };
+		return { text: 'signalled' };
 	});
 	await world.during(world.trips().bookLater({ id: 'ada' }));
 	const { metrics } = world.fleet().telemetry;
@@ -390,7 +390,7 @@ test('an input that is too long begins no saga', async () => {
 	});
 });
 
-test('a saga that a guest has begun answers the same person after signing in', async () => {
+test('a saga that a guest has begun returns its result to the same person after signing in', async () => {
 	await using world = await openWorld(async (s, _, parts) => {
 		const { seat } = await hold(s, parts, 'ada');
 		await s.sleep(60_000);
@@ -413,7 +413,8 @@ test('a saga has a limited number of signals', async () => {
 	});
 	const result = world.trips().book({ id: 'ada' });
 	await world.during(until(() => id !== ''));
-	const notify = (names: string[]) => world.during(world.trips().notify({ id, names, data: 'done' }));
+	const notify = (names: string[]) =>
+		world.during(world.trips().notify({ id, names, data: 'done' }));
 	const others = Array.from({ length: defaultLimits.sagaSteps - 1 }, (_, index) => `${index}`);
 	await notify(others);
 	await notify(['end']);
@@ -464,11 +465,11 @@ test('a signal or a time reaches a saga although another of its steps still runs
 		until(() => world.seats.length > 0),
 		100,
 	);
-	await world.during(world.trips().notify({ id, names: ['end'], data: 'told' }));
-	assert.deepEqual(await world.during(result, 100), { text: 'told' });
+	await world.during(world.trips().notify({ id, names: ['end'], data: 'signalled' }));
+	assert.deepEqual(await world.during(result, 100), { text: 'signalled' });
 });
 
-test('a step that is refused after one of its calls took effect never counts as without effect', async () => {
+test('a step that is rejected after one of its calls took effect never counts as without effect', async () => {
 	let isRepaired = false;
 	await using world = await openWorld(async (s, _, { call, of }) => {
 		const { rejection } = await s.step(
@@ -500,7 +501,7 @@ test('a step that is refused after one of its calls took effect never counts as 
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
 
-test('a step that goes on after months takes no effect again, and its record ends with the saga', async () => {
+test('a step that resumes after months does not take effect again, and its record ends with the saga', async () => {
 	let isRepaired = false;
 	await using world = await openWorld(async (s, _, { call }) => {
 		const { seat } = await s.step('hold', async () => {
@@ -548,7 +549,7 @@ test('a compensation while a step runs keeps the parallel steps behind it from t
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
 
-test('a saga that waits for ever can be shown and compensated', async () => {
+test('a saga that waits forever can be shown and compensated', async () => {
 	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
 	const result = world.trips().book({ id: 'ada' });
 	let shown = await world.operate('show');
@@ -576,7 +577,7 @@ test('a process that stops does not wait for a saga that waits', async () => {
 	assert.ok(world.clock.monotonicMs() - startMs < defaultLimits.drainMs);
 });
 
-test('an error that does not match its contract fails the saga instead of running it for ever', async () => {
+test('an error that does not match its contract fails the saga instead of running it forever', async () => {
 	let attempts = 0;
 	await using world = await openWorld(async (_, __, { of }) => {
 		attempts++;

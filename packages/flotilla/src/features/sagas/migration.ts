@@ -40,7 +40,7 @@ create table flotilla_saga_steps (
 };
 
 /**
- * The signals that a saga has not taken yet. `signals` counts all that have come: it numbers them, and tells a saga
+ * The signals that a saga has not taken yet. `signals` counts all that have come: it numbers them, and shows a saga
  * that begins to wait whether it has missed one.
  */
 const signals: Migration = {

@@ -14,9 +14,9 @@ import type { Host } from '../../host/host.ts';
 import type { AnyHandler } from '../../service/service.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import { recordOfError, recordOfResult } from '../../work/command-record.ts';
+import { compensated, resultDeferred } from '../../work/deferred-results.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
-import { resultDeferred, compensated } from '../../work/deferred-results.ts';
 import type { Rejection } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
@@ -30,7 +30,7 @@ export interface SagaCommand {
 
 /**
  * The calls of one saga, which belong to no caller: its handler runs again for each attempt, for the principal of
- * then. A part of a step is a call of its own, so the commands that it calls get the same idempotency keys in each
+ * then. A part of a step is a separate call, so the commands that it calls get the same idempotency keys in each
  * attempt.
  */
 export class SagaCalls {
@@ -123,12 +123,12 @@ export class SagaCalls {
 		return externalEffects === 0 && (!isFlotillaError(error) || error.effect === 'none');
 	};
 
-	/** The key of the record that has the answer of the command. */
+	/** The key of the record that holds the result of the command. */
 	get recordKey(): RecordKey {
 		return commandKey(this.call, this.#inputDigest, this.#host.crypto);
 	}
 
-	/** @throws {FlotillaError} The answer does not match the contract. */
+	/** @throws {FlotillaError} The result does not match the contract. */
 	result(result: unknown): Promise<IdempotencyRecord> {
 		return recordOfResult(this.call, this.#inputDigest, result);
 	}

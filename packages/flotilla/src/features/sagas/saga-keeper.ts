@@ -34,12 +34,12 @@ export interface SagaKeeperParts {
 
 /**
  * Takes the sagas that nobody runs: those that have waited long enough, and those of instances that are gone. It is
- * the only way by which a saga goes on after a crash, a failure, a pause or a lost answer of the database.
+ * the only way for a saga to resume after a crash, a failure, a delay or a lost database response.
  */
 export class SagaKeeper {
 	readonly #parts: SagaKeeperParts;
 	readonly #task: BackgroundTask;
-	/** The time of the last look. An earlier one next means that the clock was set back. */
+	/** The time of the last poll. An earlier one next means that the clock was set back. */
 	#lookedAtMs = Number.NEGATIVE_INFINITY;
 
 	constructor(parts: SagaKeeperParts) {
@@ -71,7 +71,7 @@ export class SagaKeeper {
 		this.#parts.runner.drain();
 	}
 
-	/** Lets the sagas of this instance go on elsewhere. */
+	/** Lets the sagas of this instance resume elsewhere. */
 	async close(): Promise<void> {
 		this.drain();
 		await this.#task.close();
@@ -84,7 +84,7 @@ export class SagaKeeper {
 		await this.#parts.owners?.leave();
 	}
 
-	/** Takes idle sagas, as far as there is room. Returns the time until the next look. */
+	/** Takes idle sagas, as far as there is room. Returns the time until the next poll. */
 	async #takeIdle(): Promise<number> {
 		const { database, owner, owners, runner, commands, clock, limits } = this.#parts;
 		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
@@ -104,7 +104,7 @@ export class SagaKeeper {
 		);
 		if (nowMs < this.#lookedAtMs) await database.transaction(retryFailedSagas, 'read-committed');
 		this.#lookedAtMs = nowMs;
-		// Asked after the query: one that it has found may have begun here meanwhile.
+		// Asked after the query: one that it has found may have begun here in the meantime.
 		const idle = found
 			.filter(({ id }) => !runner.isRunning(id))
 			.slice(0, sagaLimits.takeoverBatchSize);

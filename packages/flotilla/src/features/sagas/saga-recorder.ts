@@ -23,7 +23,7 @@ export interface SagaRecorderParts {
 	readonly database: Database;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
-	/** Called when the answer of a command is recorded. */
+	/** Called when the result of a command is recorded. */
 	readonly onResult: (key: RecordKey) => void;
 	readonly limits: Limits;
 }
@@ -57,7 +57,7 @@ export class SagaRecorder {
 		);
 	}
 
-	/** Records how a saga goes on, together with the changes of its journal. */
+	/** Records how a saga continues, together with the changes of its journal. */
 	async record(
 		saga: OwnedSaga,
 		journal: Journal,
@@ -66,7 +66,7 @@ export class SagaRecorder {
 	): Promise<void> {
 		switch (decision.next) {
 			case 'compensate': {
-				// Refuses an error whose data the contract does not allow.
+				// Rejects an error whose data the contract does not allow.
 				calls.rejection(decision.rejection);
 				const outcome = JSON.stringify(decision.rejection);
 				const changes = journal.unwritten;
@@ -102,7 +102,7 @@ export class SagaRecorder {
 				const isCompensating = saga.rejection !== undefined;
 				return this.write(saga, journal.unwritten, {
 					state: hasFailed ? 'failed' : isCompensating ? 'compensating' : 'running',
-					// The answer to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
+					// The response to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
 					...(!isCompensating && { outcome: '' }),
 					delayMs: hasFailed ? 0 : decision.delayMs,
 					attempts,
@@ -113,7 +113,7 @@ export class SagaRecorder {
 		}
 	}
 
-	/** Ends a saga and records the answer of its command together. */
+	/** Ends a saga and records the result of its command together. */
 	async #respond(
 		saga: OwnedSaga,
 		journal: Journal,

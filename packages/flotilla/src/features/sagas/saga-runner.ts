@@ -29,7 +29,7 @@ export interface SagaRunnerParts {
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly count: Pick<SagaCount, 'isFull'>;
-	/** Called when somebody has to go on with a saga, now or after a pause. */
+	/** Called when a saga must be resumed, now or after a delay. */
 	readonly released: () => void;
 	readonly host: Host;
 	readonly log: Logger;
@@ -42,7 +42,7 @@ export class SagaRunner {
 	readonly #parts: SagaRunnerParts;
 	readonly #recorder: SagaRecorder;
 	readonly #running = new Set<string>();
-	/** The sagas whose first COMMIT is under way: others may see them before this instance runs them. */
+	/** The sagas whose first COMMIT is in flight: others may see them before this instance runs them. */
 	readonly #beginning = new Set<string>();
 	readonly #taken = new Map<number, number>();
 	/** The attempts by the calls of their handlers. */
@@ -78,7 +78,7 @@ export class SagaRunner {
 	}
 
 	/**
-	 * The number of places that are taken, by depth. Each depth has places of its own: a saga may wait for others below
+	 * The number of places that are taken, by depth. Each depth has its own places: a saga may wait for others below
 	 * it, and must not hold the places that they need.
 	 */
 	get taken(): ReadonlyMap<number, number> {
@@ -95,7 +95,7 @@ export class SagaRunner {
 		return this.#attempts.get(call);
 	}
 
-	/** Begins the saga of a command. Rejects always, because the handler must end: the saga answers. */
+	/** Begins the saga of a command. Always rejects, because the handler must end: the saga provides the result. */
 	async begin(call: CallContext): Promise<never> {
 		const { operation, idempotencyKey, depth, commandId: id } = call;
 		checkMayStartSaga(call);
@@ -126,7 +126,7 @@ export class SagaRunner {
 			this.#beginning.delete(id);
 		}
 		this.run({ ...saga, rejection: undefined, attempts: 0, counted: 0, isRetry: false }, []);
-		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga answers the command.');
+		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga provides the result of the command.');
 	}
 
 	/** Runs a saga that this instance has just begun or taken over. Without room, it is taken over again later. */
@@ -146,7 +146,7 @@ export class SagaRunner {
 		void this.#drive(saga, new Journal(entries, this.#limits), command)
 			.catch(async (error: unknown) => {
 				this.#log('a saga could not be recorded', saga, error);
-				// The database has no pause for it either, so the keeper would take it again at once.
+				// The database has no delay for it either, so the keeper would take it again at once.
 				if (!this.#isClosed)
 					await sleep(this.#parts.host.clock, databaseLimits.pollIntervalMs, undefined);
 				return false;
@@ -167,7 +167,7 @@ export class SagaRunner {
 		if (this.#running.size === 0) this.#commands?.deferredResults.leave();
 	}
 
-	/** Runs no more sagas. Those under way go on elsewhere. */
+	/** Runs no more sagas. Those in progress resume elsewhere. */
 	close(): void {
 		this.#isClosed = true;
 	}
@@ -186,7 +186,7 @@ export class SagaRunner {
 			await this.#recorder.record(saga, journal, decision, calls);
 		} catch (error) {
 			if (!['complete', 'reject', 'compensate'].includes(decision.next)) throw error;
-			// The answer may not match the contract.
+			// The result may not match the contract.
 			host.onHandlerError?.(saga.operation, error);
 			const failure = decide(saga, journal, { type: 'failed', error }, retries);
 			await this.#recorder.record(saga, journal, failure, calls);

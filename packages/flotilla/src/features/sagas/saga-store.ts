@@ -36,18 +36,18 @@ export interface OwnedSaga extends BegunSaga, Progress {
 	readonly isRetry: boolean;
 }
 
-/** How the changed row of a saga goes on. */
+/** How the changed row of a saga continues. */
 export interface NextState {
 	readonly state: SagaState;
-	/** The rejection or the answer, as JSON. */
+	/** The rejection or the result, as JSON. */
 	readonly outcome?: string;
 	/** Whether the instance keeps the saga. */
 	readonly isOwned?: boolean;
-	/** The time until somebody goes on. */
+	/** The delay until the saga resumes. */
 	readonly delayMs?: number;
-	/** The time when somebody goes on, instead of a pause. */
+	/** The time when the saga resumes, instead of a delay. */
 	readonly untilMs?: number;
-	/** The number of signals that had come before the pause. A later one ends it at once. */
+	/** The number of signals that had come before the delay. A later one ends it at once. */
 	readonly signalled?: number;
 	readonly attempts?: number;
 	readonly counted?: number;
@@ -77,7 +77,7 @@ export async function insertSaga(
 	await session.query(insert);
 }
 
-/** A saga that somebody has to go on with. */
+/** A saga that must be resumed. */
 export interface IdleSaga {
 	readonly id: string;
 	readonly epoch: number;
@@ -161,7 +161,7 @@ export interface IdleSagas {
 
 /**
  * Finds sagas that are due and have no other living owner. Those that this instance owns may run here, or not: the
- * answer to the COMMIT that made it the owner may have been lost. Those of commands that this version does not have
+ * response to the COMMIT that made it the owner may have been lost. Those of commands that this version does not have
  * are left to others.
  */
 export async function findIdleSagas(
@@ -197,7 +197,7 @@ export async function findIdleSagas(
 	};
 }
 
-/** Lets the sagas of an instance that stops go on elsewhere at once. */
+/** Lets the sagas of a stopping instance resume elsewhere at once. */
 export async function releaseSagas(session: SqlSession, owner: string): Promise<void> {
 	await session.query(sql`update flotilla_sagas set owner = '' where owner = ${owner}`);
 }

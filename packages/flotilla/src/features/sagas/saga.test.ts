@@ -16,7 +16,7 @@ const fresh: Progress = {
 	counted: 0,
 };
 const declined = new DeclaredError('trips@1/book', 'declined', 7);
-const unavailable = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
+const unavailable = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are unavailable.');
 
 const entry = (step: string, state: Entry['state'], number: number): Entry => ({
 	step,

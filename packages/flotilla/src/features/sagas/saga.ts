@@ -5,7 +5,7 @@ import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
 import type { Journal } from './journal.ts';
 
-/** Why a saga is compensated, which is also the answer of its command. */
+/** Why a saga is compensated, which is also the result of its command. */
 export type Rejection =
 	| { readonly code: string; readonly data: unknown }
 	/** Without a declared error: the reason as text. */
@@ -13,7 +13,7 @@ export type Rejection =
 
 /** The part of a run on which its next step depends. */
 export interface Progress {
-	/** The address of the command, whose own errors are its answers. */
+	/** The address of the command, whose own errors count as results. */
 	readonly operation: string;
 	/** Set once the decision to compensate is journaled. It is final. */
 	readonly rejection: Rejection | undefined;
@@ -57,7 +57,7 @@ export type Decision =
 	| { readonly next: 'complete'; readonly result: unknown }
 	/** Journal the decision, then compensate. */
 	| { readonly next: 'compensate'; readonly rejection: Rejection }
-	/** All is compensated: answer with the rejection. */
+	/** Everything is compensated: respond with the rejection. */
 	| { readonly next: 'reject'; readonly rejection: Rejection }
 	| ({ readonly next: 'wait' } & Wait)
 	/** `retry` after a delay, or `fail` and wait for an operator. */
@@ -71,7 +71,7 @@ interface Failure {
 }
 
 /**
- * Decides how a run goes on after an attempt.
+ * Decides how a run continues after an attempt.
  *
  * A declared error compensates the saga. Everything else leaves the outcome of a step unknown, so the step is
  * asked again, under the same idempotency keys, until the outcome is known: it is never compensated blindly.
@@ -112,8 +112,8 @@ export function forgotten(step: string): Error {
 function rejectionOf(error: DeclaredError, operation: string): Rejection {
 	const { code, data } = error;
 	if (error.operation === operation) return { code, data };
-	// An error of a called service is no answer of this command, but will not change either.
-	return { reason: `${error.operation} answered ${code}, which its saga did not catch.` };
+	// An error of a called service is not a result of this command, but will not change either.
+	return { reason: `${error.operation} failed with ${code}, which its saga did not catch.` };
 }
 
 function afterFailure(

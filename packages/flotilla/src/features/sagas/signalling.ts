@@ -14,7 +14,7 @@ interface Signal {
 	readonly value: string;
 }
 
-/** Tells the other processes of a database about sagas that can go on. */
+/** Notifies the other processes of a database about sagas that can resume. */
 export const sagasMessage = 'sagas';
 
 /** Adds `t.signal` to the transactions of one service. */
@@ -24,7 +24,7 @@ export class Signalling implements TransactionPart {
 	readonly #wake: () => void;
 	readonly #limits: Limits;
 
-	/** @param wake Called when sagas may have been told, here or in another process. */
+	/** @param wake Called when sagas may have been signalled, here or in another process. */
 	constructor({ database, limits }: UnitOfWork, clock: Clock, wake: () => void) {
 		this.#database = database;
 		this.#clock = clock;

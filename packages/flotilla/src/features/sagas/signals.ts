@@ -17,7 +17,7 @@ export async function notifySaga(
 	const { rows } = await session.query(sql`
 		select count(*) as waiting from flotilla_saga_signals where saga = ${id}`);
 	if (Number(rows[0]?.waiting) >= sagaLimits.queuedSignals) {
-		const message = `The signal '${name}' was refused: the saga ${id} has ${sagaLimits.queuedSignals} signals that it has not taken.`;
+		const message = `The signal '${name}' was rejected: the saga ${id} has ${sagaLimits.queuedSignals} signals that it has not taken.`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 	await session.query(sql`

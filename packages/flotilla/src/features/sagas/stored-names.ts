@@ -11,12 +11,12 @@ const COMPENSATION_SUFFIX = ' undo';
 const spellings: readonly (readonly [state: SagaState | StepState, stored: string])[] = [
 	['compensating', 'undoing'],
 	['failed', 'blocked'],
-	['rejected', 'refused'],
+	['rejected', 'refused'], // Stored spelling
 	['compensated', 'undone'],
 ];
 
 /** The value of `flotilla_sagas.outcome` for a saga that has completed. */
-export const completedOutcome = 'answered';
+export const completedOutcome = 'answered'; // Stored spelling
 
 /** The value of `flotilla_sagas.state` or `flotilla_saga_steps.state`. */
 export function storedState(state: SagaState | StepState): string {

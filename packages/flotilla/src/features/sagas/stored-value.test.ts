@@ -18,7 +18,7 @@ test('a step gets back after a crash exactly what it returned', () => {
 	}
 });
 
-test('a result that JSON would change is refused', () => {
+test('a result that JSON would change is rejected', () => {
 	const rejected = [
 		new Date(0),
 		{ at: new Date(0) },

@@ -23,7 +23,7 @@ export function readValue(text: string): unknown {
 	);
 }
 
-/** A replacer that refuses instead of replacing. */
+/** A replacer that rejects instead of replacing. */
 function losslessReplacer(this: unknown, key: string, value: unknown): unknown {
 	const problem = problemOf((this as Record<string, unknown>)[key]);
 	if (problem === undefined) return value;

@@ -27,7 +27,7 @@ export interface Sessions {
 	 * Exchanges a refresh token for new tokens. Returns no tokens if the session has ended.
 	 *
 	 * Each refresh token is replaced by its successor, at most every 30 seconds. For as long it may come again, and gets
-	 * the same successor: an answer can get lost, and two tabs can ask at once. If it comes later, somebody has stolen it
+	 * the same successor: a response can get lost, and two tabs can ask at once. If it comes later, somebody has stolen it
 	 * or its successor, so the session ends.
 	 */
 	renew(t: Writer, refreshToken: string | undefined): Promise<Partial<SessionTokens>>;
@@ -56,7 +56,7 @@ export interface Sessions {
 	prepareKeys(t: Writer): Promise<KeySet>;
 }
 
-/** The tokens of a session. Neither must be stored as the recorded answer of a command: set `idempotent`. */
+/** The tokens of a session. Neither must be stored as the recorded result of a command: set `idempotent`. */
 export interface SessionTokens {
 	/** The access token, a signed JSON Web Token that is valid for the limit `accessTokenTtlMs` (10 minutes by default). */
 	readonly token: string;

@@ -167,7 +167,7 @@ test('a refresh token that comes again later ends its session, for the thief and
 	assert.deepEqual(await desk.renew(first), {});
 	assert.deepEqual(await desk.renew(second), {});
 	const next = await desk.renew(other);
-	assert.ok(next.token, 'another session of the user goes on');
+	assert.ok(next.token, 'another session of the user continues');
 	desk.later(sessionLimits.refreshReuseMs);
 	const last = await desk.renew(next);
 	assert.deepEqual(await desk.renew(other), {}, 'two exchanges ago is never soon enough');
@@ -240,7 +240,7 @@ test('a key that signs is replaced each month, and its successor is public befor
 	assert.deepEqual([last.length, last[0]], [2, both[1]], 'the first key is gone');
 });
 
-test('refresh tokens and keys go on changing after a clock was a year ahead', async () => {
+test('refresh tokens and keys keep rotating after a clock was a year ahead', async () => {
 	await using desk = await openDesk();
 	const yearMs = 365 * 86_400_000;
 	desk.later(yearMs);

@@ -90,7 +90,7 @@ export class StoredSessions implements Sessions {
 		const { id, subject, seed, turn, renewedAtMs } = session;
 		const isOfTurn = (number: number): boolean =>
 			this.#host.crypto.equal(Buffer.from(given), Buffer.from(this.#proof(family, seed, number)));
-		// At most one exchange in that time, so that a request which was on its way meanwhile is never two behind.
+		// At most one exchange in that time, so that a request in flight during it is never two behind.
 		const ageMs = nowMs - renewedAtMs;
 		const isRecent = ageMs < sessionLimits.refreshReuseMs && ageMs > -databaseLimits.clockJumpMs;
 		if (!isOfTurn(turn) && !(isRecent && isOfTurn(turn - 1))) {

@@ -25,7 +25,7 @@ async function inDoubt(participant: Participant): Promise<readonly TransactionIn
 	return prepared.map(({ id, ageMs }) => ({ id, coordinator: coordinatorOf(id), ageMs }));
 }
 
-/** Ends a transaction as its coordinator says. Only if no instance of that answers, the operator decides. */
+/** Ends a transaction as its coordinator says. The operator decides only if no coordinator instance responds. */
 async function decide(
 	participant: Participant,
 	id: string,

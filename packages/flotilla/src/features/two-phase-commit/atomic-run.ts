@@ -3,7 +3,7 @@ import { isRetried } from '../../call/retry.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import { mayJoin, linesOf, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
+import { linesOf, mayJoin, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
 
 /** The commands of one run of `atomic`, and their votes. */
 export class AtomicRun implements AtomicCalls {
@@ -94,9 +94,7 @@ function rejectionOf(
 		);
 	if (idempotent) return reject('it is `idempotent`, so its changes could not be undone');
 	if (idempotencyKey !== undefined) {
-		return reject(
-			'it has an idempotency key of its own, under which it may have taken effect before',
-		);
+		return reject('it has its own idempotency key, under which it may have taken effect before');
 	}
 	return mayJoin(votes, service) ? undefined : reject(`another command of '${service}' takes part`);
 }

@@ -20,7 +20,7 @@ import {
 } from './decisions.ts';
 import { commitLimits } from './limits.ts';
 import type { OutcomeMessage } from './messages.ts';
-import { outcomeFor, type Outcome } from './protocol.ts';
+import { type Outcome, outcomeFor } from './protocol.ts';
 
 export interface CoordinatorParts {
 	/** The name of the service. */
@@ -34,7 +34,7 @@ export interface CoordinatorParts {
 /** The name of the handler by which participants learn an outcome. */
 export const outcomeHandler = 'transaction-outcome';
 
-/** Runs the `atomic` transactions of one service: collects the votes, decides, and tells the participants. */
+/** Runs the `atomic` transactions of one service: collects the votes, decides, and notifies the participants. */
 export class Coordinator {
 	readonly #parts: CoordinatorParts;
 	/** The transactions that this process works on. */
@@ -96,7 +96,7 @@ export class Coordinator {
 		}
 	}
 
-	/** Answers a participant that asks for the outcome. */
+	/** Responds to a participant that asks for the outcome. */
 	async outcomeOf(transaction: string): Promise<Outcome | 'undecided'> {
 		const { database, host } = this.#parts;
 		const stored = await database.snapshot(
@@ -107,7 +107,7 @@ export class Coordinator {
 		return outcome === 'recover' ? recover(database, transaction, host.clock.wallMs()) : outcome;
 	}
 
-	/** Commits the decision together with the answer of the command. */
+	/** Commits the decision together with the result of the command. */
 	async #decide<T>(
 		call: CallContext,
 		commands: CommandRunner,
@@ -124,14 +124,14 @@ export class Coordinator {
 		await commands.transaction(call, decide, { isolation: 'read-committed' });
 	}
 
-	/** Finds out what became of a decision that failed; `undefined` while the database cannot tell. */
+	/** Finds out what became of a decision that failed; `undefined` while that cannot be read from the database. */
 	async #outcomeAfter(transaction: string, error: unknown): Promise<Outcome | undefined> {
 		if (isFlotillaError(error) && error.effect === 'none') return 'abort';
 		const { database, host } = this.#parts;
 		return recover(database, transaction, host.clock.wallMs()).catch(() => undefined);
 	}
 
-	/** Tells the participants. Waits for them, but not for long: the outcome is certain. */
+	/** Notifies the participants. Waits for them, but not for long: the outcome is certain. */
 	async #notifySoon(
 		transaction: string,
 		participants: readonly string[],
@@ -146,7 +146,7 @@ export class Coordinator {
 		);
 	}
 
-	/** Tells all participants once. A commit is forgotten when all of them know it. Never rejects. */
+	/** Notifies all participants once. A commit is forgotten when all of them know it. Never rejects. */
 	async #notify(
 		transaction: string,
 		participants: readonly string[],
@@ -162,11 +162,11 @@ export class Coordinator {
 			);
 			if (outcome === 'commit') await forgetCommit(database, transaction);
 		} catch {
-			// The participants that do not know it will ask, and a commit is told again.
+			// The participants that do not know it will ask, and a commit is resent.
 		}
 	}
 
-	/** Tells commits again whose participants have not all confirmed them. */
+	/** Resends commits that not all participants have confirmed. */
 	async #notifyRemaining(): Promise<void> {
 		const left = await this.#parts.database.snapshot(listCommits, 'read-committed');
 		for (const { transaction, participants } of left) {

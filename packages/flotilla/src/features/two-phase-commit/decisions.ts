@@ -29,7 +29,7 @@ export interface Decision {
 	readonly participants: readonly string[];
 }
 
-/** Decides to commit, within the transaction that records the answer. Returns whether it was the first decision. */
+/** Decides to commit, within the transaction that records the result. Returns whether it was the first decision. */
 export async function decideCommit(
 	t: Writer,
 	{ transaction, participants }: Decision,

@@ -85,7 +85,7 @@ async function openMarket(work: Work) {
 	return { fleet, opened, [Symbol.asyncDispose]: close };
 }
 
-/** Runs that command twice, and returns its answer or error, and both balances. */
+/** Runs that command twice, and returns its result or error, and both balances. */
 async function outcomeOf(work: Work) {
 	await using market = await openMarket(work);
 	const { fleet, opened } = market;
@@ -96,7 +96,7 @@ async function outcomeOf(work: Work) {
 			.catch((error: Error) => error);
 	const outcome = await change();
 	const again = await change();
-	if (!(outcome instanceof Error)) assert.deepEqual(again, outcome, 'a retry gets the same answer');
+	if (!(outcome instanceof Error)) assert.deepEqual(again, outcome, 'a retry gets the same result');
 	const balances = [];
 	for (const one of [Euros, Dollars]) balances.push((await fleet.client(one).balance()).amount);
 	for (const database of opened.values()) assert.deepEqual(await database.prepared(), []);
@@ -148,7 +148,7 @@ const wrong: Readonly<Record<string, readonly [Work, RegExp]>> = {
 	'an idempotency key': [
 		({ atomic, call }) =>
 			atomic(() => call.euros.change({ amount: 5 }, { idempotencyKey: 'mine' })),
-		/idempotency key of its own/,
+		/its own idempotency key/,
 	],
 	'a command without a transaction': [
 		({ atomic, call }) =>
@@ -175,11 +175,11 @@ const wrong: Readonly<Record<string, readonly [Work, RegExp]>> = {
 			}),
 		/later failed/,
 	],
-	'a saga of its own': [
+	'its own saga': [
 		({ atomic, saga }) => atomic(() => saga(async () => ({ amount: 0 }))),
 		/second transaction/,
 	],
-	'a transaction of its own': [
+	'its own transaction': [
 		({ atomic, call, tx }) =>
 			atomic(async () => {
 				await call.euros.change({ amount: 5 });
@@ -190,7 +190,7 @@ const wrong: Readonly<Record<string, readonly [Work, RegExp]>> = {
 };
 
 for (const [what, [work, reason]] of Object.entries(wrong)) {
-	test(`\`atomic\` refuses ${what}, and changes nothing`, async () => {
+	test(`\`atomic\` rejects ${what}, and changes nothing`, async () => {
 		let rejection: unknown;
 		const { code, balances } = await outcomeOf((environment) =>
 			work(environment).catch((error) => {
@@ -209,7 +209,7 @@ test('a command that two transactions call under one key takes part in each by i
 	const { fleet, opened } = market;
 	const operation = Euros.operations.get('change');
 	assert.ok(operation);
-	// As two instances of the exchange would call it: the first one is lost, and its caller tries the other.
+	// As two instances of the exchange would call it: the first one is lost, and its caller calls the other.
 	const callFor = (transaction: string) => {
 		const branch = { transaction, instance: 'elsewhere' };
 		const remote = { peer: 'exchange', depth: 1, priority: undefined, branch };

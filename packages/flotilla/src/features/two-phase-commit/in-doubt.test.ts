@@ -10,7 +10,7 @@ test('a participant asks the coordinating instance after a while, and any other 
 	doubts.prepared('wallets/1', 'a', 0);
 	assert.deepEqual(doubts.due(second - 1), []);
 	assert.deepEqual(doubts.due(second), [{ transaction: 'wallets/1', instance: 'a' }]);
-	assert.deepEqual(doubts.due(9 * second), [], 'it waits for the answer');
+	assert.deepEqual(doubts.due(9 * second), [], 'it waits for the response');
 	doubts.unresolved('wallets/1', 9 * second, false);
 	assert.deepEqual(doubts.due(10 * second), [{ transaction: 'wallets/1', instance: 'a' }]);
 	doubts.unresolved('wallets/1', 10 * second, true);

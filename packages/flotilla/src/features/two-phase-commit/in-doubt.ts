@@ -3,7 +3,7 @@ import { commitLimits } from './limits.ts';
 /** A question to the coordinator of a transaction. */
 export interface Question {
 	readonly transaction: string;
-	/** The instance that works on the transaction; any one of the coordinating service when absent. */
+	/** The instance that works on the transaction. Default: any instance of the coordinating service. */
 	readonly instance: string | undefined;
 }
 
@@ -11,13 +11,13 @@ export interface Question {
 interface InDoubtTransaction {
 	instance: string | undefined;
 	readonly sinceMs: number;
-	/** When to ask; `Infinity` while an answer is awaited. */
+	/** When to ask; `Infinity` while a response is awaited. */
 	askAtMs: number;
 	isReported: boolean;
 }
 
 /**
- * The prepared transactions of one service. Usually the coordinator tells their outcome within milliseconds;
+ * The prepared transactions of one service. Usually the coordinator sends their outcome within milliseconds;
  * this decides when to ask, and whom.
  *
  * A pure state machine: the feature knows the time, asks, and ends the transactions. All times are on the
@@ -56,14 +56,14 @@ export class InDoubt {
 		return this.#doubts.size === 0;
 	}
 
-	/** The questions to ask now. Each must end with `ended` or `unanswered`. */
+	/** The questions to ask now. Each must end with `ended` or `unresolved`. */
 	due(nowMs: number): readonly Question[] {
 		const due = [...this.#doubts].filter(([, { askAtMs }]) => askAtMs <= nowMs);
 		for (const [, doubt] of due) doubt.askAtMs = Number.POSITIVE_INFINITY;
 		return due.map(([transaction, { instance }]) => ({ transaction, instance }));
 	}
 
-	/** Called when a question has no answer yet. If the instance is gone, any other one may answer next. */
+	/** Called when a question is still unresolved. If the instance is gone, any other one may respond next. */
 	unresolved(transaction: string, nowMs: number, isGone: boolean): void {
 		const doubt = this.#doubts.get(transaction);
 		if (doubt === undefined) return;

@@ -3,7 +3,7 @@ import { fieldsOf, text } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
 import type { Outcome } from './protocol.ts';
 
-/** Tells a participant how a transaction has ended. */
+/** Notifies a participant of the outcome of a transaction. */
 export interface OutcomeMessage {
 	readonly transaction: string;
 	/** The name of the service that took part. */
@@ -21,7 +21,7 @@ export function decodeOutcome(body: Uint8Array): OutcomeMessage {
 	return { transaction, participant: text(fields, 'participant'), outcome };
 }
 
-/** The question of a participant. The answer is an outcome or `undecided`, as text. */
+/** The question of a participant. The response is an outcome or `undecided`, as text. */
 export interface OutcomeQuestion {
 	readonly transaction: string;
 }

@@ -19,10 +19,10 @@ export interface ParticipantParts {
 	readonly peers: Peers;
 }
 
-/** The name of the handler that tells an outcome to a participant that asks. */
+/** The name of the handler that returns an outcome to a participant that asks. */
 export const questionHandler = 'transaction-question';
 
-/** Ends the prepared transactions of one service: when their coordinator tells the outcome, or by asking for it. */
+/** Ends the prepared transactions of one service: when their coordinator sends the outcome, or by asking for it. */
 export class Participant {
 	readonly #parts: ParticipantParts;
 	readonly #doubts = new InDoubt();
@@ -106,7 +106,7 @@ export class Participant {
 		}
 		const nowMs = this.#nowMs;
 		for (const transaction of this.#doubts.overdue(nowMs)) {
-			const message = 'a transaction is in doubt: its coordinator does not tell the outcome';
+			const message = 'a transaction is in doubt: its coordinator does not report the outcome';
 			telemetry.log('warn', message, {
 				service,
 				transaction,

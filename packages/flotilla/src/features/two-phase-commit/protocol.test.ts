@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-	outcomeFor,
+	linesOf,
 	mayJoin,
 	type Outcome,
-	linesOf,
+	outcomeFor,
 	type Vote,
 	verdictOf,
 	withVote,
@@ -52,7 +52,7 @@ function stepsFrom(world: World): readonly World[] {
 			if (state === 'prepared' || state === 'rejected') next.push(vote(state));
 		}
 		if (state !== 'prepared') continue;
-		// The coordinator tells its decision: an abort as soon as it is certain, a commit from the row.
+		// The coordinator sends its decision: an abort as soon as it is certain, a commit from the row.
 		const decided = row ?? (verdict === 'abort' ? 'abort' : undefined);
 		if (isInFlight && decided !== undefined && linesOf(votes).includes(name)) {
 			next.push({ ...world, databases: become(decided) });
@@ -86,16 +86,16 @@ test('in every order of steps, crashes and losses, all databases agree, and none
 	assert.ok(seen.size > 100, `${seen.size} worlds`);
 	assert.deepEqual([...ends].sort(), [
 		'abort,abort',
-		'abort,refused',
+		'abort,rejected',
 		'commit,commit',
-		'commit,refused',
-		'refused,abort',
-		'refused,commit',
-		'refused,refused',
+		'commit,rejected',
+		'rejected,abort',
+		'rejected,commit',
+		'rejected,rejected',
 	]);
 });
 
-test('a participant whose vote is unknown dooms the transaction, whatever it answers later', () => {
+test('a participant whose vote is unknown dooms the transaction, whatever it responds later', () => {
 	const votes = withVote(
 		withVote({ dollars: 'prepared' }, 'euros', 'unknown'),
 		'euros',
@@ -104,7 +104,7 @@ test('a participant whose vote is unknown dooms the transaction, whatever it ans
 	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars', 'euros']]);
 });
 
-test('a service takes part with one command, and again after it has refused', () => {
+test('a service takes part with one command, and again after it has rejected', () => {
 	assert.ok(mayJoin({}, 'euros'));
 	assert.ok(mayJoin({ euros: 'rejected' }, 'euros'));
 	for (const vote of ['asked', 'prepared', 'unknown'] as const)

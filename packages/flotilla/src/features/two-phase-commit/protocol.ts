@@ -12,11 +12,11 @@ export type Outcome = 'commit' | 'abort';
 
 /** The state of a participant, as its coordinator knows it. */
 export type Vote =
-	/** The answer is still missing. */
+	/** The response is still missing. */
 	| 'asked'
-	/** It promises to commit or to abort, as it will be told. */
+	/** It promises to commit or to abort, as the coordinator decides. */
 	| 'prepared'
-	/** It has changed nothing and never will: it answered with a declared error. */
+	/** It has changed nothing and never will: it responded with a declared error. */
 	| 'rejected'
 	/** It may have prepared its changes, or may still do so. */
 	| 'unknown';
@@ -47,8 +47,8 @@ export function linesOf(votes: Votes): readonly string[] {
 }
 
 /**
- * The answer to a participant that asks for the outcome. `recover` means: nobody works on the transaction any
- * more, so insert `abort`, and answer with the row that is there.
+ * The response to a participant that asks for the outcome. `recover` means: nobody works on the transaction any
+ * more, so insert `abort`, and respond with the row that is there.
  *
  * @param known.stored The deciding row.
  * @param known.isInFlight Whether the asked instance coordinates the transaction at this moment.

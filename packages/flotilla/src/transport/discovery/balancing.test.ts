@@ -8,8 +8,8 @@ import { CalledService } from './called-service.ts';
 import type { Target } from './target.ts';
 
 /**
- * Runs callers for 10 virtual seconds against instances with the given latencies. Like real ones, each instance answers its
- * first call late, and stands still for up to 200 ms now and then.
+ * Runs callers for 10 virtual seconds against instances with the given latencies. Like real ones, each instance responds to its
+ * first call late, and stalls for up to 200 ms now and then.
  *
  * @returns The share of the calls that each instance got.
  */
@@ -63,7 +63,7 @@ for (const callers of [4, 16]) {
 		assert.ok(Math.max(...slow) < 0.01, `it got ${slow} of the calls`);
 	});
 
-	test(`an instance that stood still for a moment gets its share of ${callers} callers again`, () => {
+	test(`an instance that stalled for a moment gets its share of ${callers} callers again`, () => {
 		const least = [1, 2, 3].map((seed) => Math.min(...shares([5, 5, 5, 5], callers, seed)));
 		assert.ok(Math.min(...least) > 0.1, `one got ${least} of the calls`);
 	});

@@ -4,7 +4,7 @@ import type { Peer } from '../incoming-request.ts';
 import { type Mesh, ofEvents } from '../mesh.ts';
 
 /**
- * Refuses an action that is reserved for instances of a service. Any version of the service counts: after an update, a
+ * Rejects an action that is reserved for instances of a service. Any version of the service counts: after an update, a
  * newer one delivers the events that an older one has emitted.
  *
  * @param service Its name without a version.
@@ -18,7 +18,7 @@ export function checkServes({ instance, serves }: Peer, service: string, action:
 }
 
 /**
- * Refuses a reader of events that no rule of the mesh allows.
+ * Denies a reader of events that no rule of the mesh allows.
  *
  * @param emitter The address of the service, or of one of its events.
  * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`

@@ -29,7 +29,7 @@ create table flotilla_leases (
 
 export interface DatabaseRegistryParts {
 	readonly databases: Databases;
-	/** The data folder of this process, and the name that it keeps. */
+	/** The data directory of this process, and the name that it keeps. */
 	readonly directory: { readonly path: string; readonly instance: string };
 	readonly host: Host;
 	readonly transport: Omit<TransportOptions, 'registry'>;
@@ -42,8 +42,8 @@ export interface DatabaseRegistryParts {
 const SOON_MS = 20;
 
 /**
- * A registry on the database server of the fleet. Each process enters itself, and is listed until it leaves or stops to
- * renew its lease. While the server is away, the last known instances count.
+ * A registry on the database server of the fleet. Each process registers itself, and is listed until it leaves or fails to
+ * renew its lease. While the server is unavailable, the last known instances are used.
  */
 export class DatabaseRegistry implements Registry {
 	readonly #parts: DatabaseRegistryParts;
@@ -120,13 +120,13 @@ export class DatabaseRegistry implements Registry {
 	async enter({ host, port }: Address): Promise<void> {
 		const { transport, serves } = this.#parts;
 		const { listen, zone, release, weight } = transport;
-		// The name that it was told to listen on may be the one in its certificate.
+		// Its configured listen name may be the one in its certificate.
 		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
 		await this.#membership.enter(JSON.stringify(entry));
 		this.#database.notify('instances');
 	}
 
-	/** Takes this process from the list, before it refuses calls. */
+	/** Deregisters this process before it starts rejecting calls. */
 	async leave(): Promise<void> {
 		await this.#membership.leave();
 		this.#database.notify('instances');

@@ -14,7 +14,7 @@ import type { Target } from './target.ts';
 
 const token = 'a token of many characters';
 
-/** The real host with a monotonic clock that only tests move, so pauses never end by themselves. */
+/** The real host with a monotonic clock that only tests move, so delays never end by themselves. */
 function hostWith(time: { nowMs: number }) {
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
 	const { clock } = host;
@@ -119,7 +119,7 @@ async function chosen(service: CalledService): Promise<Readonly<Record<string, n
 	return calls;
 }
 
-test('an instance that stands still gets one call, and the others get the rest', async () => {
+test('a stalled instance gets one call, and the others get the rest', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { service, connected } = await openInstances(opened, 2);
 	await connected();
@@ -288,7 +288,7 @@ test('an instance that the registry has lost for a moment gets calls again', asy
 	for (let call = 0; call < 3; call++) assert.ok((await service.choose()).connection?.isOpen);
 });
 
-test('a call to a major version that runs nowhere tells which one does, and where', async () => {
+test('a call to a major version that runs nowhere reports which one does, and where', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { servers } = await openInstances(opened, 1);
 	const addresses = servers.map(({ address }) => address);

@@ -58,7 +58,7 @@ export class Instances {
 
 	/**
 	 * The instance with that name among those that run a service. Connects to all of them, because only a
-	 * connection tells the name.
+	 * connection reveals the name.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: no reachable instance has the name.
 	 */

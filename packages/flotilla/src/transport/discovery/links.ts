@@ -134,14 +134,14 @@ export class Links {
 		}
 	}
 
-	/** An instance has the name of its data folder. Only a warning: one process may have two addresses. */
+	/** An instance has the name of its data directory. Only a warning: one process may have two addresses. */
 	#warnOfCopy(endpoint: Endpoint, connection: ClientConnection): void {
 		const other = this.#links.values().find((one) => one.connection?.peer === connection.peer);
 		if (other === undefined) return;
-		this.#parts.telemetry.log('warn', 'two endpoints answer as one instance', {
+		this.#parts.telemetry.log('warn', 'two endpoints claim to be the same instance', {
 			...logFields(endpoint, connection),
 			other: logFields(other.endpoint).endpoint,
-			remedy: 'If one of them runs on a copy of the data folder, stop it: their data diverges.',
+			remedy: 'If one of them runs on a copy of the data directory, stop it: their data diverges.',
 		});
 	}
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { advancing } from '../../call/testing-advancing.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
@@ -58,12 +58,12 @@ function peersOf(
 
 async function codeOf(response: Promise<unknown>): Promise<string> {
 	return response.then(
-		() => 'answered',
+		() => 'responded',
 		(error: FlotillaError) => error.code,
 	);
 }
 
-test('a request that exceeds the frame limit is refused and leaves no state behind', async () => {
+test('a request that exceeds the frame limit is rejected and leaves no state behind', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { peers, clock, listeners } = await openPeers(opened);
 	const long = 'x'.repeat(formatLimits.frameBytes);
@@ -75,24 +75,29 @@ test('a request that exceeds the frame limit is refused and leaves no state behi
 });
 
 const rejection = { code: 'FLOTILLA_NOT_LISTENING', message: 'No.', effect: 'none' };
-const responses: readonly (readonly [string, string, (peer: RawPeer, exchange: number) => void])[] = [
-	['a reply', 'answered', (peer, exchange) => peer.send([frameKind.reply, exchange, ''])],
-	['an error', rejection.code, (peer, exchange) => peer.send([frameKind.error, exchange, rejection])],
-	['nothing', 'FLOTILLA_CONNECTION_LOST', () => {}],
-	['a broken connection', 'FLOTILLA_CONNECTION_LOST', (peer) => peer.socket.destroy()],
+const responses: readonly (readonly [string, string, (peer: RawPeer, exchange: number) => void])[] =
 	[
-		'an error without a code',
-		'FLOTILLA_CONNECTION_LOST',
-		(peer, exchange) => peer.send([frameKind.error, exchange, '{}']),
-	],
-	[
-		'the end of something else',
-		'FLOTILLA_CONNECTION_LOST',
-		(peer, exchange) => peer.send([frameKind.end, exchange, '']),
-	],
-];
+		['a reply', 'responded', (peer, exchange) => peer.send([frameKind.reply, exchange, ''])],
+		[
+			'an error',
+			rejection.code,
+			(peer, exchange) => peer.send([frameKind.error, exchange, rejection]),
+		],
+		['nothing', 'FLOTILLA_CONNECTION_LOST', () => {}],
+		['a broken connection', 'FLOTILLA_CONNECTION_LOST', (peer) => peer.socket.destroy()],
+		[
+			'an error without a code',
+			'FLOTILLA_CONNECTION_LOST',
+			(peer, exchange) => peer.send([frameKind.error, exchange, '{}']),
+		],
+		[
+			'the end of something else',
+			'FLOTILLA_CONNECTION_LOST',
+			(peer, exchange) => peer.send([frameKind.end, exchange, '']),
+		],
+	];
 for (const [name, code, response] of responses) {
-	test(`a request that is answered with ${name} ends`, async () => {
+	test(`a request that gets ${name} ends`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const { peers, clock, listeners } = await openPeers(opened);
 		const responded = codeOf(peers.request({ service: 'mail' }, 'event', '{}'));
@@ -105,7 +110,7 @@ for (const [name, code, response] of responses) {
 	});
 }
 
-test('a caller warns when a copy of an instance answers beside it', async () => {
+test('a caller warns when a copy of an instance runs beside it', async () => {
 	await using opened = new AsyncDisposableStack();
 	const endpoints: Address[] = [];
 	const registry = { instancesOf: () => endpoints };
@@ -118,7 +123,9 @@ test('a caller warns when a copy of an instance answers beside it', async () => 
 	const caller = peersOf(opened, 'caller', [], registry, undefined, log);
 	// The search for an unknown instance connects to all.
 	await codeOf(caller.request({ service: 'mail', instance: 'mail-3' }, 'name', ''));
-	const warnings = log.filter(({ message }) => message === 'two endpoints answer as one instance');
+	const warnings = log.filter(
+		({ message }) => message === 'two endpoints claim to be the same instance',
+	);
 	assert.equal(warnings.length, 1);
 	assert.match(JSON.stringify(warnings), /mail-1/);
 });
@@ -153,9 +160,9 @@ test('a request reaches the instance that it names, and bytes come back as bytes
 	);
 });
 
-test('a stopping instance answers the requests that were on their way, and its callers leave', async () => {
+test('a stopping instance completes the requests in flight, and its callers leave', async () => {
 	await using opened = new AsyncDisposableStack();
-	// Its clock stands still, so it waits for them however long that takes.
+	// Its clock is frozen, so it waits for them however long that takes.
 	const mail = peersOf(opened, 'mail-1', ['mail@1'], staticRegistry({}), new ManualClock());
 	mail.handle('event', async (body) => body);
 	await mail.listen();
@@ -170,7 +177,7 @@ test('a stopping instance answers the requests that were on their way, and its c
 	assert.equal(caller.instances?.links[0]?.instance, null);
 });
 
-test('an instance gets the same answers from itself as from another one', async () => {
+test('an instance gets the same responses from itself as from another one', async () => {
 	await using opened = new AsyncDisposableStack();
 	const endpoints: { host: string; port: number }[] = [];
 	const registry = { instancesOf: () => endpoints };
@@ -204,7 +211,7 @@ test('an instance gets the same answers from itself as from another one', async 
 	}
 });
 
-test('a handler name that a frame cannot carry is refused where it is given', async () => {
+test('a handler name that a frame cannot carry is rejected where it is given', async () => {
 	await using opened = new AsyncDisposableStack();
 	const mail = peersOf(opened, 'mail-1', ['mail@1'], staticRegistry({}));
 	const longest = 'x'.repeat(formatLimits.handlerNameLength);
@@ -220,7 +227,7 @@ test('a handler name that a frame cannot carry is refused where it is given', as
 	}
 });
 
-test('a message gets no answer, and its handler may fail', async () => {
+test('a message gets no response, and its handler may fail', async () => {
 	await using opened = new AsyncDisposableStack();
 	const endpoints: { host: string; port: number }[] = [];
 	const registry = { instancesOf: () => endpoints };

@@ -9,11 +9,11 @@ import type { ClientConnection } from '../client-connection.ts';
 import { decodeError } from '../error-body.ts';
 import { type Body, frameKind } from '../frame.ts';
 import {
-	responding,
 	checkHandlerName,
 	handleRequest,
 	type PeerHandler,
 	type RequestHandler,
+	responding,
 } from '../handlers.ts';
 import { IncomingRequest, type ResponseSink } from '../incoming-request.ts';
 import type { Mesh } from '../mesh.ts';
@@ -24,17 +24,17 @@ import type { Policy } from './policy.ts';
 
 /** How a process connects to the others of its fleet. */
 export interface TransportOptions {
-	/** The address for other processes; when absent, this process only calls. */
+	/** The address for other processes. Without it, this process only makes calls. */
 	readonly listen?: Address;
 	/**
-	 * Lists the instances that run a service. When absent, the database server of `databases` does: each
-	 * process enters itself there while it listens. If the app has services of other programs (`external`),
+	 * Lists the instances that run a service. By default, the database server of `databases` does: each
+	 * process registers itself there while it listens. If the app has services that other apps run (`external`),
 	 * the server also lists those that this registry does not know.
 	 */
 	readonly registry?: Registry;
 	/**
 	 * The secret of the fleet, at least 16 characters. Both sides of a connection prove that they know it
-	 * before anything else. It does not encrypt. Beyond loopback, it or mutual TLS is required. When absent,
+	 * before anything else. It does not encrypt. Beyond loopback, it or mutual TLS is required. By default,
 	 * the processes of one user on one machine share a generated one: `~/.flotilla/APP/fleet-token`.
 	 */
 	readonly token?: string;
@@ -43,18 +43,18 @@ export interface TransportOptions {
 	/** The identity and the rules of a mesh, instead of `tls`. `runInMesh` of `@flotilla/mesh` sets it. */
 	readonly mesh?: Mesh;
 	/**
-	 * The name of this instance, by which others address it. When absent, the data folder keeps a generated
+	 * The name of this instance, by which others address it. By default, the data directory stores a generated
 	 * one.
 	 */
 	readonly instance?: string;
 	/** The zone of this process. Its calls go to instances of the same zone while these are not overloaded. */
 	readonly zone?: string;
 	/**
-	 * The version of its program, such as `1.4.0`. Releases get calls in proportion to their weights. Only for a
+	 * The version of its app, such as `1.4.0`. Releases get calls in proportion to their weights. Only for a
 	 * registry on the database server; others know it themselves.
 	 */
 	readonly release?: string;
-	/** The part of this instance in the weight of its release, more than 0; 1 when absent. See `release`. */
+	/** The share of this instance in the weight of its release, greater than 0. Default: 1. See `release`. */
 	readonly weight?: number;
 }
 
@@ -81,7 +81,7 @@ export interface PeerAddress {
 	readonly instance?: string;
 }
 
-/** The connection of this process to the others of its fleet: answers their requests and sends its own. */
+/** The connection of this process to the others of its fleet: serves their requests and sends its own. */
 export class Peers {
 	/** The connections to other instances; `undefined` when this process is alone. */
 	readonly instances: Instances | undefined;
@@ -166,16 +166,16 @@ export class Peers {
 			// Names without a version too, because events go to any version of a subscriber.
 			serves: serves.flatMap((service) => [service, serviceName(service)]),
 			rejected: ({ message }, remote) =>
-				telemetry.log('warn', 'a connection was refused', { remote, error: message }),
+				telemetry.log('warn', 'a connection was rejected', { remote, error: message }),
 		});
 	}
 
 	/**
-	 * Sends a request once and resolves with its answer. A service of this process answers without the
+	 * Sends a request once and resolves with its response. A service of this process responds without the
 	 * network.
 	 *
 	 * @throws {FlotillaError} The error of the handler; `FLOTILLA_UNAVAILABLE` when no instance can be reached;
-	 *   `FLOTILLA_CONNECTION_LOST` when no answer arrives within the limit `peerTimeoutMs`, although the handler may
+	 *   `FLOTILLA_CONNECTION_LOST` when no response arrives within the limit `peerTimeoutMs`, although the handler may
 	 *   have run.
 	 */
 	async request(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
@@ -189,7 +189,7 @@ export class Peers {
 		return ask(await this.#connectionTo(to), request);
 	}
 
-	/** Sends a message without an answer, which may get lost. Throws like `request` if no instance can be reached. */
+	/** Sends a message that gets no response and may be lost. Throws like `request` if no instance can be reached. */
 	async send(to: PeerAddress, name: string, body: Body): Promise<void> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) this.#askHere(name, body);
@@ -227,12 +227,12 @@ export class Peers {
 		await this.#connectionTo({ service });
 	}
 
-	/** Refuses new connections and requests; those in progress continue. */
+	/** Rejects new connections and requests; those in progress continue. */
 	async drain(): Promise<void> {
 		await this.#server?.drain();
 	}
 
-	/** Resolves after `drain` when no other process awaits an answer, or soon. */
+	/** Resolves after `drain` when no other process awaits a response, or soon. */
 	async empty(): Promise<void> {
 		await this.#server?.empty();
 	}

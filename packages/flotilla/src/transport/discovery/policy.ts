@@ -6,8 +6,8 @@ export interface Policy {
 	/** The most calls in progress; further ones fail with `FLOTILLA_OVERLOADED`. By default the limit `callsPerService`. */
 	readonly concurrency: number;
 	/**
-	 * The time after which an unanswered call is also sent to another instance, under the same idempotency
-	 * key. The first answer counts. By default the limit `queryHedgeMs` for queries, and never for commands: the handlers of
+	 * The time after which a call without a response is also sent to another instance, under the same idempotency
+	 * key. The first response wins. By default the limit `queryHedgeMs` for queries, and never for commands: the handlers of
 	 * both instances would do their work outside of the database twice.
 	 */
 	readonly attemptTimeoutMs?: number;
@@ -19,7 +19,7 @@ const BOUNDS: readonly string[] = ['concurrency', 'attemptTimeoutMs'] satisfies 
 export const BOUND_MAX = 1_000_000_000;
 
 /**
- * Checks the policies of a program before it starts.
+ * Checks the policies of a process before it starts.
  *
  * @param services The names of all services of the app.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`

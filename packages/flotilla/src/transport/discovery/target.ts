@@ -5,7 +5,7 @@ import { type CallEnd, CircuitBreaker } from '../resilience/circuit-breaker.ts';
 import { RecentLatency } from '../resilience/recent-latency.ts';
 import type { Link } from './links.ts';
 
-/** The assumed latency of an instance that has not answered yet. One call finds out, and others go elsewhere. */
+/** The assumed latency of an instance that has not responded yet. One call finds out, and others go elsewhere. */
 const UNKNOWN_LATENCY_MS = 1_000;
 
 /** One service on one instance, with its recent record as a callee. */
@@ -18,7 +18,7 @@ export class Target {
 	readonly #latency = new RecentLatency();
 	#isMeasured = false;
 	#callsInFlight = 0;
-	/** The time of the last answer, or of the first call since then. */
+	/** The time of the last response, or of the first call since then. */
 	#silentSinceMs = 0;
 
 	constructor(service: string, link: Link) {
@@ -60,7 +60,7 @@ export class Target {
 			this.#callsInFlight--;
 			if (end === 'failed') this.failure = error;
 			if (end === 'succeeded') this.#silentSinceMs = endedMs;
-			// An error shows only that an answer takes at least that long. A quick one must not attract calls.
+			// An error shows only that a response takes at least that long. A quick one must not attract calls.
 			const tookMs = endedMs - nowMs;
 			if (error === undefined ? end === 'succeeded' : tookMs > this.#latency.at(endedMs)) {
 				this.#isMeasured = true;
@@ -73,7 +73,7 @@ export class Target {
 
 /**
  * Latency weighs more than the number of calls, because an instance works on many at once: one with ten calls of 5 ms
- * answers sooner than an idle one of 50 ms. Differences below a millisecond are chance.
+ * responds sooner than an idle one of 50 ms. Differences below a millisecond are noise.
  */
 function latencyCost(latencyMs: number): number {
 	return (latencyMs + 1) * Math.sqrt(latencyMs + 1);

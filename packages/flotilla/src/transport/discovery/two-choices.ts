@@ -1,7 +1,7 @@
 import type { RandomSource } from '../../host/random.ts';
 
 /**
- * Chooses the cheaper of two candidates that chance picks. So an instance that stands still gets few calls,
+ * Chooses the cheaper of two random candidates, so a stalled instance gets few calls,
  * and callers that decide alike do not all choose the same one.
  *
  * @param costOf `undefined` for a candidate that cannot be chosen.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Bulkhead } from './bulkhead.ts';
 
-test('calls beyond the bound are refused, and background calls beyond half of it', () => {
+test('calls beyond the bound are rejected, and background calls beyond half of it', () => {
 	const bulkhead = new Bulkhead(4);
 	assert.deepEqual(
 		[1, 2, 3].map(() => bulkhead.enter('background')),

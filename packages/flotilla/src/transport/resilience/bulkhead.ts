@@ -2,7 +2,7 @@ import type { Priority } from '../../context/context.ts';
 
 /**
  * Bounds the calls to one service, so that a slow service cannot take all of the caller's resources. Calls
- * beyond the bound are refused at once: a queue would only hide the overload.
+ * beyond the bound are rejected at once: a queue would only hide the overload.
  *
  * @see Nygard, "Release It!", second edition, 2018, "Bulkheads".
  */

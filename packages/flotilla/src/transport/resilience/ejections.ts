@@ -16,7 +16,7 @@ export class Ejections {
 		return available.length > 0 ? available : targets;
 	}
 
-	/** Records that a request tries a target. If the target is ejected, this request is its probe. */
+	/** Records that a request is sent to a target. If the target is ejected, this request is its probe. */
 	begin(target: string, nowMs: number): void {
 		if (this.#probeAtMs.has(target))
 			this.#probeAtMs.set(target, nowMs + transportLimits.ejectionMs);

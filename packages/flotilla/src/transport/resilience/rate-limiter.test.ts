@@ -19,7 +19,7 @@ test('a key may be used as often as its rate says, then once each interval', () 
 	);
 });
 
-test('no window of a period has more than twice the rate, and waiting as told suffices', () => {
+test('no window of a period has more than twice the rate, and waiting for the suggested time suffices', () => {
 	const delays = fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 200 });
 	fc.assert(
 		fc.property(fc.integer({ min: 1, max: 20 }), delays, (count, between) => {

@@ -8,7 +8,7 @@ export interface RateStore {
 export interface SharedRates {
 	/**
 	 * Connects if necessary, and deletes clients that have their whole rate again. Call it first, after every
-	 * failure, and now and then. Rejects when the server is away.
+	 * failure, and now and then. Rejects when the server is unavailable.
 	 */
 	maintain(): Promise<void>;
 	/**
@@ -30,7 +30,7 @@ export interface RateClaim {
 	readonly burst: number;
 }
 
-/** The answer to the claim with the same key. */
+/** The response to the claim with the same key. */
 export interface RateGrant {
 	readonly key: string;
 	/** 0 to `wanted`. */

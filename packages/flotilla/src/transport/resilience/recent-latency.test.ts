@@ -14,7 +14,7 @@ test('a rise counts at once, a fall with time', () => {
 	assert.ok(latency.at(120_000) < 0.1, 'it fades without calls');
 });
 
-test('one late answer among many is soon forgotten, but not one after another', () => {
+test('one slow response among many is soon forgotten, but not one after another', () => {
 	const latency = new RecentLatency();
 	for (let nowMs = 0; nowMs < 1_000; nowMs += 5) latency.record(2, nowMs);
 	latency.record(100, 1_000);

@@ -1,6 +1,6 @@
 import { transportLimits } from '../limits.ts';
 
-/** The shortest memory, and its factors after a late answer and after a usual one. */
+/** The shortest memory, and its factors after a slow response and after a usual one. */
 const MEMORY_LEAST_MS = 30;
 const AFTER_LATE = 6;
 const AFTER_USUAL = 0.97;
@@ -8,7 +8,7 @@ const AFTER_USUAL = 0.97;
 /**
  * The recent latency of an instance: an average whose older parts fade, but which follows a rise at once.
  *
- * It fades the slower, the more often answers come late. Every instance stands still now and then; with one long memory
+ * The more often responses are slow, the more slowly it decays. Every instance stalls now and then; with one long memory
  * for all, those moments would make the healthy ones look as slow as one that is.
  *
  * @see Finagle's "Peak EWMA" load metric.

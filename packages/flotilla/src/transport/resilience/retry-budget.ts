@@ -16,7 +16,7 @@ export class RetryBudget {
 	}
 
 	/**
-	 * Takes a retry from the budget, if there is one left. Take it before the pause that precedes the retry:
+	 * Takes a retry from the budget, if there is one left. Take it before the delay that precedes the retry:
 	 * retries that wait count too, because they will all come.
 	 */
 	take(nowMs: number): boolean {

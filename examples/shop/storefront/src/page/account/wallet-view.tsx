@@ -11,7 +11,7 @@ import { Page } from '../layout/page.tsx';
 export function WalletView() {
 	const wallet = useLoaded((signal) => wallets.get(undefined, { signal }), '');
 	const [failure, setFailure] = useState<Failure>();
-	/** Stays the same until the code changes, so that a second click gets the first answer. */
+	/** Stays the same until the code changes, so that a second click gets the first response. */
 	const key = useRef(newKey());
 	const redeem = async (form: HTMLFormElement): Promise<void> => {
 		const code = String(new FormData(form).get('code')).trim().toLowerCase();

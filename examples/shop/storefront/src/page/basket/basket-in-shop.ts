@@ -42,7 +42,7 @@ async function sendChanges(): Promise<void> {
 	}
 }
 
-/** Takes the changes of other browsers, but for lines that the customer has changed here meanwhile. */
+/** Takes the changes of other browsers, except for lines that the customer has since changed here. */
 async function fetchChanges(): Promise<void> {
 	const before = known();
 	const inShop = new Map(

@@ -33,7 +33,7 @@ function UnconfirmedOrder() {
 	useEffect(() => void ask(), [returns.value]);
 	return (
 		<Page title="Did your order arrive?" class="narrow">
-			<Notice tone="warn" title="Your order was sent, but no answer came back">
+			<Notice tone="warn" title="Your order was sent, but no response came back">
 				<p>Asking again is safe. The shop recognises the order and places it once.</p>
 				<button type="button" class="button" aria-disabled={isPlacing} onClick={() => void ask()}>
 					{isPlacing ? 'Asking …' : 'Ask again'}
@@ -127,7 +127,7 @@ function Summary({ lines }: { readonly lines: Basket }) {
 			)}
 			<p class="fine">
 				{isUnavailable.value
-					? 'You can order as soon as the shop answers.'
+					? 'You can order as soon as the shop responds.'
 					: 'This is a demonstration: nothing is charged.'}
 			</p>
 			<FailureNotice failure={failure} />

@@ -24,7 +24,7 @@ test('a changed price replaces the old one', () => {
 	]);
 });
 
-test('an order takes its products out of the basket, and leaves what was added meanwhile', () => {
+test('an order takes its products out of the basket, and leaves what was added in the meantime', () => {
 	const basket = withQuantity(withQuantity([], tea, 5), pot, 1);
 	const ordered = [
 		{ sku: tea.sku, quantity: 3, price: tea.price },

@@ -68,7 +68,7 @@ test('a double click places one order', async () => {
 	assert.equal(orders.size, 1);
 });
 
-test('a lost answer and a reload lead to the same order', async () => {
+test('a lost response and a reload lead to the same order', async () => {
 	const { opened, orders } = world();
 	const before = opened(() => Promise.reject(lost));
 	await assert.rejects(before.place(lines, 'ada'), lost);
@@ -81,7 +81,7 @@ test('a lost answer and a reload lead to the same order', async () => {
 	assert.equal(after.openFor('ada'), undefined);
 });
 
-test('a page that is closed before the answer leaves its attempt open', async () => {
+test('a page that is closed before the response leaves its attempt open', async () => {
 	const { opened, orders } = world();
 	void opened(() => new Promise(() => {})).place(lines, 'ada');
 	const after = opened((order) => order);
@@ -101,7 +101,7 @@ test('an error that proves that there is no order closes the attempt', async () 
 	}
 });
 
-test('a later refusal leaves an earlier try open whose answer was lost', async () => {
+test('a later rejection leaves an earlier attempt open if its response was lost', async () => {
 	const { opened } = world();
 	const results = [lost, signedOut, busy];
 	const checkout = opened((order) => {

@@ -23,7 +23,7 @@ async function nextToken(): Promise<string | undefined> {
 	const current = session.peek();
 	if (current === undefined) return undefined;
 	const { token } = await users.renew({});
-	// The customer may have signed out meanwhile.
+	// The customer may have signed out in the meantime.
 	if (session.peek()?.email !== current.email) return undefined;
 	if (token === undefined) endSession({ hasExpired: true });
 	else beginSession({ ...current, token });

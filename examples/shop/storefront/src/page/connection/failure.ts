@@ -3,7 +3,7 @@ import { isDeclaredError, isFlotillaError } from 'flotilla/client';
 /** A failed call in words for customers. */
 export interface Failure {
 	/**
-	 * `away`: no response arrived. `refused`: the shop refused. `broken`: the shop or this page
+	 * `unavailable`: no response arrived. `rejected`: the shop rejected the call. `broken`: the shop or this page
 	 * failed.
 	 */
 	readonly kind: 'unavailable' | 'rejected' | 'broken';
@@ -28,13 +28,13 @@ const failures: Readonly<Record<string, Failure>> = {
 	unknownProduct: { kind: 'rejected', text: 'A product in your basket is no longer sold.' },
 	invalidCard: { kind: 'rejected', text: 'This gift card does not exist, or was redeemed.' },
 	walletFull: { kind: 'rejected', text: 'Your wallet is full. The gift card keeps its value.' },
-	FLOTILLA_CONNECTION_LOST: { kind: 'unavailable', text: 'The shop did not answer.' },
+	FLOTILLA_CONNECTION_LOST: { kind: 'unavailable', text: 'The shop did not respond.' },
 	FLOTILLA_DEADLINE_EXCEEDED: busy,
 	FLOTILLA_OVERLOADED: busy,
 	FLOTILLA_UNAVAILABLE: busy,
 	FLOTILLA_RATE_LIMITED: { kind: 'rejected', text: 'That was too fast. Wait a minute.' },
 	FLOTILLA_UNAUTHENTICATED: { kind: 'rejected', text: 'Your session has ended.' },
-	FLOTILLA_INPUT_INVALID: { kind: 'rejected', text: 'The shop refused the input.' },
+	FLOTILLA_INPUT_INVALID: { kind: 'rejected', text: 'The shop rejected the input.' },
 	FLOTILLA_OUTPUT_INVALID: { kind: 'broken', text: 'This page is out of date. Reload it.' },
 };
 

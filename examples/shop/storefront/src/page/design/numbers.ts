@@ -34,7 +34,7 @@ export function stock(available: number): string {
 	return available <= 10 ? `Only ${available} left` : 'In stock';
 }
 
-/** Warns of an order above the stock. It is not forbidden: the stock may have changed meanwhile. */
+/** Warns of an order above the stock. It is not forbidden: the stock may have changed in the meantime. */
 export function stockProblem(available: number, quantity: number): string {
 	return quantity > available ? `${stock(available)}. The shop will reject the whole order.` : '';
 }

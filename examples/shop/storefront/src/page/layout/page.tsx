@@ -36,7 +36,7 @@ interface MessagePageProps {
 	readonly action: string;
 }
 
-/** A view without content of its own, with a link to another one. */
+/** An empty view with a link to another one. */
 export function MessagePage({ title, children, href, action }: MessagePageProps) {
 	return (
 		<Page title={title} class="narrow">

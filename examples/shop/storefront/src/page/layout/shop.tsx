@@ -41,7 +41,7 @@ export function Shop() {
 				{isUnavailable.value && (
 					<p>
 						<strong>The shop cannot be reached.</strong> Your basket is safe. This page continues as
-						soon as the shop answers.
+						soon as the shop responds.
 					</p>
 				)}
 			</div>

@@ -3,7 +3,7 @@ import type { Order } from '@shop/contracts';
 import { useEffect, useState } from 'preact/hooks';
 import { orders } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
-import { sleep, returns } from '../connection/presence.ts';
+import { returns, sleep } from '../connection/presence.ts';
 
 interface FollowedOrder {
 	/** The last known state of the order. */

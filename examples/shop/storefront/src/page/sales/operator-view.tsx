@@ -20,7 +20,7 @@ export function OperatorView() {
 		} catch (error) {
 			const failed = failureOf(error);
 			setFailure(
-				failed.kind === 'rejected' ? { ...failed, text: 'The shop refused this token.' } : failed,
+				failed.kind === 'rejected' ? { ...failed, text: 'The shop rejected this token.' } : failed,
 			);
 		}
 	};
@@ -36,7 +36,7 @@ export function OperatorView() {
 			>
 				<FailureNotice failure={failure} />
 				<Field id="token" label="Token" type="password" required failure={failure} />
-				<p class="fine">It is in the file operator-token of the data folder.</p>
+				<p class="fine">It is in the file operator-token of the data directory.</p>
 				<button type="submit" class="button main">
 					Show sales
 				</button>

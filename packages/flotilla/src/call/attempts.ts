@@ -226,7 +226,7 @@ function endOf(operation: Operation, error: unknown, tookMs: number, limits: Lim
 
 /** A job has its own retries, which count crashes. One that has killed an instance must not kill the next one at once. */
 function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolean {
-	if (details.interrupted !== true || call.command === undefined) return false;
+	if (details.interrupted !== call.operation.address || call.command === undefined) return false;
 	return call.idempotencyKey.startsWith(madeKeys.job);
 }
 
@@ -252,13 +252,7 @@ function finalError(
 	const asked = isRetried(last.code) && !isNested(operation, last) ? describeAsked(failed) : '';
 	if (last.details.operation === operation.address && last.effect === effect && asked === '')
 		return last;
-	// An instance that this call has killed is merely unavailable for its later attempts.
-	const interrupted = failed.some(({ error }) => error.details.interrupted === true);
-	const details = {
-		...last.details,
-		...(interrupted && { interrupted }),
-		operation: operation.address,
-	};
+	const details = { ...last.details, operation: operation.address };
 	return new FlotillaError(last.code, bareMessage(last) + asked, { effect, details, cause: last });
 }
 

@@ -123,6 +123,6 @@ function lostError({ address, kind }: Operation): FlotillaError {
 	const effect = kind === 'query' ? 'none' : 'unknown';
 	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, {
 		effect,
-		details: { interrupted: true },
+		details: { interrupted: address },
 	});
 }

@@ -6,7 +6,10 @@ import { FlotillaError, isFlotillaError } from './flotilla-error.ts';
 test('an error names its code, what happened and what to do', () => {
 	const cause = new Error('why');
 	const error = new FlotillaError('FLOTILLA_OVERLOADED', 'It is full.', { cause });
-	assert.equal(error.message, 'FLOTILLA_OVERLOADED: It is full. Retry later, with backoff. If this load is normal, raise the limit.');
+	assert.equal(
+		error.message,
+		'FLOTILLA_OVERLOADED: It is full. Retry later, with backoff. If this load is normal, raise the limit.',
+	);
 	assert.deepEqual([error.name, error.effect, error.cause], ['FlotillaError', 'none', cause]);
 	assert.deepEqual(error.details, {});
 	assert.ok(!('cause' in new FlotillaError('FLOTILLA_OVERLOADED', 'It is full.')));

@@ -28,7 +28,7 @@ export function ask(
 			timer.cancel();
 			const message = `The connection to the instance ${connection.peer} of ${of} broke before it responded.`;
 			reject(
-				new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { details: { interrupted: true } }),
+				new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { details: { interrupted: name } }),
 			);
 		};
 		const number = connection.request(name, body, {

@@ -20,8 +20,10 @@ async function open(opened: AsyncDisposableStack) {
 	opened.defer(() => real.close());
 	await migrate(real, { platform: [attemptsMigration], service: [] }, host);
 	const counts = { transactions: 0 };
+	const outage = { isOn: false };
 	const transaction: Database['transaction'] = (work, isolation) => {
 		counts.transactions++;
+		if (outage.isOn) return Promise.reject(new Error('The database is down.'));
 		return real.transaction(work, isolation);
 	};
 	const start = () => {
@@ -34,7 +36,7 @@ async function open(opened: AsyncDisposableStack) {
 		});
 		return { log, clock };
 	};
-	return { start, counts };
+	return { start, counts, outage };
 }
 
 /** Starts an attempt that never ends, and resolves when it runs. */
@@ -102,9 +104,9 @@ test('suspects run one at a time, but a slow one does not block the others forev
 test('lost connections count as crashes; an outage keeps the count, and any other error resets it', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { log } = (await open(opened)).start();
-	const fail = (error: Error) => log.run('remote', () => Promise.reject(error));
+	const fail = (error: Error) => log.run('remote', () => Promise.reject(error), 'event');
 	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', {
-		details: { interrupted: true },
+		details: { interrupted: 'event' },
 	});
 	await assert.rejects(fail(lost), crashed(1));
 	await assert.rejects(fail(new Error('a bug')), /a bug/);
@@ -114,4 +116,63 @@ test('lost connections count as crashes; an outage keeps the count, and any othe
 	await assert.rejects(fail(lost), crashed(3, true));
 	// An operator's retry gets one more chance.
 	await assert.rejects(fail(lost), crashed(3, true));
+});
+
+test('a lost connection of a call that the work makes is not a crash of the work', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { log } = (await open(opened)).start();
+	const details = { interrupted: 'mailer@1.send' };
+	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', { details });
+	for (const request of ['event', undefined]) {
+		await assert.rejects(
+			log.run('caller', () => Promise.reject(lost), request),
+			lost,
+		);
+	}
+	await log.close();
+});
+
+test('another instance takes over failed and abandoned work without counting a crash', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const first = start().log;
+	await hang(first, 'abandoned');
+	await first.abandon();
+	await assert.rejects(first.run('failed', () => Promise.reject(new Error('a bug'))));
+	const second = start().log;
+	await Promise.all([hang(second, 'failed'), hang(second, 'abandoned')]);
+});
+
+test('an attempt that cannot be recorded does not start, and ends are written after the outage', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start, outage } = await open(opened);
+	const { log, clock } = start();
+	await log.run('ended', async () => {});
+	outage.isOn = true;
+	await assert.rejects(hang(log, 'next'), { details: { notStarted: true } });
+	outage.isOn = false;
+	clock.advance(1_000);
+	await hang(start().log, 'ended');
+});
+
+test('work that one more crash would fail runs alone, even if it is slow', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const { log, clock } = start();
+	const details = { interrupted: 'event' };
+	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', { details });
+	for (const work of ['a', 'a', 'b']) {
+		await assert.rejects(log.run(work, () => Promise.reject(lost), 'event'));
+	}
+	await hang(log, 'a');
+	let isRunning = false;
+	const next = hang(log, 'b').then(() => {
+		isRunning = true;
+	});
+	clock.advance(60_000);
+	await log.run('healthy', async () => {});
+	await log.run('healthy', async () => {});
+	assert.equal(isRunning, false);
+	clock.advance(3_600_000);
+	await next;
 });

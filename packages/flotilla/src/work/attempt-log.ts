@@ -1,12 +1,13 @@
 import { uuidV7 } from '../context/identifiers.ts';
 import { errorTable } from '../errors/error-table.ts';
+import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { type AttemptRow, noAttempt, readAttempts, writeAttempts } from './attempt-store.ts';
 import type { Quarantine } from './quarantine.ts';
-import { crashDelayMs } from './retry-policy.ts';
+import { crashDelayMs, notStarted } from './retry-policy.ts';
 
 export interface AttemptLogParts {
 	readonly database: Pick<Database, 'transaction'>;
@@ -30,6 +31,10 @@ interface Request extends PromiseWithResolvers<Admission> {
 
 /** How long the end of an attempt waits for another write to share its transaction. */
 const endDelayMs = 100;
+const stopping = 'this process is stopping.';
+const rewriteDelayMs = 1_000;
+/** The turn of work that one more crash would fail. It is long, so that no other suspect can be the cause of that crash. */
+const lastTurnMs = 3_600_000;
 
 /**
  * Contains work that kills its process, by recording each attempt in the database before it runs. An attempt whose
@@ -58,27 +63,35 @@ export class AttemptLog {
 	 * Records an attempt, and then runs it.
 	 *
 	 * @param work Identifies the work within the service and names it in errors: `the job 0193…`.
+	 * @param request The name of the request that carries the work, if another process may run it. Losing the connection
+	 *   during that request counts as a crash. Losing one during a call that the work itself makes does not.
 	 * @throws {FlotillaError} `FLOTILLA_WORK_CRASHED` if the previous attempt never ended, or if the process that ran this
-	 *   one went away; an error of the database; or the error of the attempt.
+	 *   one went away; `FLOTILLA_UNAVAILABLE` with `details.notStarted` if it could not be recorded; or its own error.
 	 */
-	async run<T>(work: string, attempt: () => Promise<T>): Promise<T> {
+	async run<T>(work: string, attempt: () => Promise<T>, request?: string): Promise<T> {
 		const admission = await this.#admit(work, false);
-		if (admission.verdict !== 'suspect') return this.#run(work, admission, attempt);
-		return this.#parts.quarantine.run(crashDelayMs(admission.crashes), async () =>
-			this.#run(work, await this.#admit(work, true), attempt),
+		if (admission.verdict !== 'suspect') return this.#run({ work, request }, admission, attempt);
+		const isLast = admission.crashes + 1 >= this.#parts.maxCrashes;
+		const turnMs = isLast ? lastTurnMs : crashDelayMs(admission.crashes);
+		return this.#parts.quarantine.run(turnMs, async () =>
+			this.#run({ work, request }, await this.#admit(work, true), attempt),
 		);
 	}
 
-	/** Records that the attempts still in flight end with a shutdown, not with a crash. */
-	async close(): Promise<void> {
+	/** Records that the attempts in flight end with a shutdown, not with a crash. Call it before others may take their work. */
+	async abandon(): Promise<void> {
 		for (const [work, crashes] of this.#inFlight) this.#end(work, { worker: '', crashes });
 		await this.#writer.runNow();
+	}
+
+	async close(): Promise<void> {
+		await this.abandon();
 		await this.#writer.close();
-		for (const { reject } of this.#requests.splice(0)) reject(stopping());
+		for (const { reject } of this.#requests.splice(0)) reject(notStarted(stopping));
 	}
 
 	async #run<T>(
-		work: string,
+		{ work, request }: { readonly work: string; readonly request: string | undefined },
 		{ verdict, crashes }: Admission,
 		attempt: () => Promise<T>,
 	): Promise<T> {
@@ -89,19 +102,20 @@ export class AttemptLog {
 			this.#end(work, noAttempt);
 			return result;
 		} catch (error) {
-			if (isFlotillaError(error) && error.details.interrupted === true) {
-				this.#end(work, this.#rowAfter(crashes + 1));
-				throw this.#crashError(work, crashes + 1, error);
-			}
+			const failure = isFlotillaError(error) ? error : undefined;
+			const hasCrashed = request !== undefined && failure?.details.interrupted === request;
 			// The process that the last attempt has killed may still be restarting.
-			const isOutage = isFlotillaError(error) && errorTable[error.code]?.status === 503;
-			this.#end(work, isOutage ? { worker: '', crashes } : noAttempt);
-			throw error;
+			const isOutage = failure !== undefined && errorTable[failure.code]?.status === 503;
+			if (hasCrashed) this.#end(work, this.#rowAfter(crashes + 1));
+			else this.#end(work, isOutage ? { worker: '', crashes } : noAttempt);
+			// Another instance may retry the work soon, and would take the record for a crash.
+			this.#writer.wake();
+			throw hasCrashed ? this.#crashError(work, crashes + 1, error) : error;
 		}
 	}
 
 	#admit(work: string, hasTurn: boolean): Promise<Admission> {
-		if (!this.#writer.isActive) return Promise.reject(stopping());
+		if (!this.#writer.isActive) return Promise.reject(notStarted(stopping));
 		const request = { work, hasTurn, ...Promise.withResolvers<Admission>() };
 		// The attempts that start together share a transaction.
 		if (this.#requests.push(request) === 1) this.#parts.host.clock.defer(() => this.#writer.wake());
@@ -137,9 +151,10 @@ export class AttemptLog {
 			}, 'read-committed');
 			for (const [index, admission] of admissions.entries()) requests[index]?.resolve(admission);
 		} catch (error) {
-			// Only the next start needs these rows, and it writes them.
 			this.#unwritten = new Map([...unwritten, ...this.#unwritten]);
-			for (const { reject } of requests) reject(error);
+			this.#writer.wakeIn(rewriteDelayMs);
+			const reason = `it could not be recorded. ${errorText(error)}`;
+			for (const { reject } of requests) reject(notStarted(reason, error));
 		}
 	}
 
@@ -172,8 +187,4 @@ export class AttemptLog {
 		const details = { crashes, isFinal: crashes >= this.#parts.maxCrashes };
 		return new FlotillaError('FLOTILLA_WORK_CRASHED', message, { details, cause });
 	}
-}
-
-function stopping(): FlotillaError {
-	return new FlotillaError('FLOTILLA_UNAVAILABLE', 'This process is stopping.');
 }

@@ -1,5 +1,5 @@
-import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
+import { notStarted } from './retry-policy.ts';
 
 /**
  * Runs the work that was in flight during a crash one piece at a time, so that the next crash
@@ -32,7 +32,7 @@ export class Quarantine {
 		timer.keepAlive(false);
 		try {
 			if (!this.#isClosed) return await work();
-			throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'This process is stopping.');
+			throw notStarted('this process is stopping.');
 		} finally {
 			timer.cancel();
 			turn.resolve();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import {
+	notStarted,
 	problemOfRetryPolicy,
 	type RetryPolicy,
 	retryDelayMs,
@@ -32,6 +33,11 @@ test('crashes lengthen the delay, and the last one fails the work under any poli
 		new FlotillaError('FLOTILLA_WORK_CRASHED', 'Crashed.', { details: { crashes, isFinal } });
 	assert.equal(delays({}, crash(3, false))[0], 16_000);
 	assert.equal(delays({ maxAttempts: Infinity }, crash(4, true))[0], undefined);
+	assert.equal(delays({ maxAttempts: 1 }, crash(1, false))[0], 1_000);
+});
+
+test('an attempt that did not start never fails the work', () => {
+	assert.equal(delays({ maxAttempts: 1 }, notStarted('a reason.'))[4], 500);
 });
 
 test('unlimited attempts survive JSON', () => {

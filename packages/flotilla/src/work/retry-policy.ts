@@ -1,4 +1,4 @@
-import { isFlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { backoffMs } from '../host/backoff.ts';
 
@@ -57,10 +57,22 @@ export function retryDelayMs(
 	random: () => number,
 ): number | undefined {
 	const crash = isFlotillaError(error, 'FLOTILLA_WORK_CRASHED') ? error.details : undefined;
-	if (counted >= policy.maxAttempts || crash?.isFinal === true) return undefined;
+	const hasStarted = !isFlotillaError(error) || error.details.notStarted !== true;
+	const hasFailed =
+		crash === undefined ? hasStarted && counted >= policy.maxAttempts : crash.isFinal;
+	if (hasFailed === true) return undefined;
 	const fullMs = backoffMs(attempts, policy.initialDelayMs, policy.maxDelayMs);
 	const delayMs = Math.ceil(policy.jitter === 0 ? fullMs : fullMs * (1 - policy.jitter * random()));
 	return crash === undefined ? delayMs : Math.max(delayMs, crashDelayMs(Number(crash.crashes)));
+}
+
+/** The error of an attempt that did not run. It never fails the work, whatever the policy. */
+export function notStarted(reason: string, cause?: unknown): FlotillaError {
+	const message = `The attempt did not start, and will be retried: ${reason}`;
+	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, {
+		details: { notStarted: true },
+		cause,
+	});
 }
 
 /** Grows fourfold from 1 s, so that the process has time for its other work between two crashes. */

@@ -204,6 +204,19 @@ test('a database that fails for a while delays events, and loses none', async ()
 	assert.deepEqual(seen, ['a 0', 'b 1', 'c 2']);
 });
 
+test('a parked key resumes, whichever database access fails on the way', async () => {
+	for (let rejectAfter = 0; rejectAfter < 12; rejectAfter++) {
+		await using world = await openWorld({ isHasty: true });
+		await world.start(() => Promise.reject(new Error('the handler has a bug')));
+		await world.emit(['a']);
+		await world.passed(1);
+		await world.close();
+		Object.assign(world, { rejectAfter, reject: 1 });
+		await world.start(async () => {});
+		while ((await world.parked()).length > 0) await world.turn();
+	}
+});
+
 test('an event that was just committed is delivered without a read', async () => {
 	await using world = await openWorld();
 	const seen: string[] = [];
@@ -260,6 +273,8 @@ async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
 class World {
 	/** The number of following database accesses that fail. */
 	reject = 0;
+	/** The number of accesses that succeed before them. */
+	rejectAfter = 0;
 	readonly telemetry: Telemetry;
 	readonly #directory: string;
 	readonly #clock: Clock;
@@ -343,7 +358,7 @@ class World {
 	#faulty(): Database {
 		const database = this.#database;
 		const attempt = <T>(use: () => Promise<T>): Promise<T> => {
-			if (this.reject === 0) return use();
+			if (this.reject === 0 || this.rejectAfter-- > 0) return use();
 			this.reject--;
 			const message = 'It was lost on purpose.';
 			return Promise.reject(new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message));

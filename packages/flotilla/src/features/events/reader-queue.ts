@@ -122,6 +122,8 @@ export class ReaderQueue {
 	#mayHaveParked = true;
 	/** The time of the next poll of the parked keys, on the wall clock. */
 	#parkedDueMs = 0;
+	/** When the events that met an outage are retried, on the monotonic clock. */
+	#outageRetryAtMs = Number.NEGATIVE_INFINITY;
 	#savedPosition: number;
 	#savedAtMs: number;
 	readonly #task: BackgroundTask;
@@ -307,7 +309,7 @@ export class ReaderQueue {
 		const { subscriber, attempts, head } = this.#parts;
 		if (!isRetry && event.position > head) return subscriber.deliver(event);
 		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
-		return attempts.run(work, () => subscriber.deliver(event));
+		return attempts.run(work, () => subscriber.deliver(event), 'event');
 	}
 
 	#delivered(queue: KeyQueue, event: StoredEvent): void {
@@ -333,7 +335,7 @@ export class ReaderQueue {
 		const random = (): number => this.#parts.random.next();
 		queue.isRetry = true;
 		if (isOutage(error)) {
-			this.#retryAfter(databaseLimits.pollIntervalMs * random(), queue);
+			this.#retryAfter(this.#outageDelayMs(), queue);
 			return;
 		}
 		const attempts = ++queue.attempts;
@@ -344,6 +346,16 @@ export class ReaderQueue {
 		if (isSoon && !queue.isParked && attempts < eventLimits.attemptsBeforeParking) {
 			this.#retryAfter(delayMs, queue);
 		} else this.#settleSoon(queue);
+	}
+
+	/** All keys retry at the same time during an outage, so that the records of their attempts share transactions. */
+	#outageDelayMs(): number {
+		const { clock, random } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		if (this.#outageRetryAtMs <= nowMs) {
+			this.#outageRetryAtMs = nowMs + (databaseLimits.pollIntervalMs * (1 + random.next())) / 2;
+		}
+		return this.#outageRetryAtMs - nowMs;
 	}
 
 	get #retries(): DeliveryRetries {
@@ -453,9 +465,20 @@ export class ReaderQueue {
 		for (const { key, position, attempts } of due) {
 			const queue = { ...newQueue(key, true, position), attempts, isRetry: attempts > 0 };
 			this.#queues.set(key, queue);
-			if (await this.#refill(queue)) continue;
+			await this.#resume(queue);
+		}
+	}
+
+	async #resume(queue: KeyQueue): Promise<void> {
+		try {
+			if (await this.#refill(queue)) return;
 			queue.attempts = 0;
 			await this.#settle(queue);
+		} catch (error) {
+			// The key is still parked in the database. In memory, nothing would ever deliver or release it.
+			this.#queues.delete(queue.key);
+			this.#parkedDueMs = 0;
+			throw error;
 		}
 	}
 

@@ -76,7 +76,7 @@ export class SagaKeeper {
 		this.drain();
 		await this.#task.close();
 		const { database, owner, runner } = this.#parts;
-		runner.close();
+		await runner.close();
 		if (runner.running.length > 0) {
 			// If this fails, the others wait for the end of the lease.
 			await database.transaction((session) => releaseSagas(session, owner)).catch(() => {});

@@ -168,8 +168,9 @@ export class SagaRunner {
 	}
 
 	/** Runs no more sagas. Those in progress resume elsewhere. */
-	close(): void {
+	async close(): Promise<void> {
 		this.#isClosed = true;
+		await this.#parts.unit.attempts.abandon();
 	}
 
 	/** Returns whether the saga has ended. */

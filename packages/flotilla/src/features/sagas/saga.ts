@@ -130,7 +130,9 @@ function afterFailure(
 		maxDelayMs: limits.sagaBackoffMaxMs,
 		jitter: 0,
 	});
-	const failures = { attempts, counted: isCompensating ? attempts : counted, error };
+	// An outage does not fail a step, not even one whose earlier failures have reached a lower limit.
+	const againstLimit = isOutage(error) ? 0 : counted;
+	const failures = { attempts, counted: isCompensating ? attempts : againstLimit, error };
 	const delayMs = retryDelayMs(policy, failures, random);
 	if (delayMs === undefined) return { next: 'fail', attempts, counted, error };
 	return { next: 'retry', delayMs, attempts, counted, error };

@@ -13,6 +13,7 @@ import {
 	service,
 	type Transaction,
 } from 'flotilla';
+import { adminClient, adminContract } from 'flotilla/admin';
 import { counter, crdts } from 'flotilla/crdt';
 import { feature } from 'flotilla/feature';
 import { locks } from 'flotilla/locks';
@@ -128,6 +129,45 @@ test('a feature replaces neither a built-in one nor a member of the environment'
 		act(service(Notes, { migrations, uses: [mine] }, () => ({ commands }))),
 		/adds `log`/,
 	);
+});
+
+test('a member of a transaction replaces no other one', async () => {
+	const adding = (name: string, member: string) =>
+		feature({ name, create: () => ({ transactionOf: () => ({ [member]: 1 }) }) });
+	const clashes = [
+		[adding('a', 'emit')],
+		[adding('a', 'run')],
+		[adding('a', 'x'), adding('b', 'x')],
+	];
+	for (const uses of clashes) {
+		const notes = service(Notes, { migrations, uses }, ({ tx }) => ({
+			commands: { act: () => tx(() => '') },
+		}));
+		const { cause } = await act(notes).catch((error) => error);
+		assert.match(String(cause), /adds `t\.\w+` to the transactions of 'notes'/);
+	}
+});
+
+test('a feature with tables needs a service with a database', async () => {
+	const tables = [{ name: '0001-trail', sql: 'create table trail (id text primary key)' }];
+	const trail = feature({ name: 'trail', migrations: tables, create: () => ({}) });
+	const tags = service(Tags, { uses: [trail] }, () => ({ queries: { get: () => '' } }));
+	await assert.rejects(act(tags), /'tags' has no database for the tables of the feature 'trail'/);
+});
+
+test('an admin command of an unused feature is rejected, and its queries are empty', async () => {
+	const operation = { description: 'Does nothing.', input: z.object({}), output: z.object({}) };
+	const Unused = adminContract('unused', {
+		scope: 'app',
+		queries: { list: operation },
+		commands: { set: operation },
+	});
+	const notes = service(Notes, { migrations }, () => ({ commands }));
+	await running(app('desk', [notes]), async (fleet) => {
+		const unused = adminClient(Unused, fleet);
+		assert.deepEqual((await unused.list({})).items, []);
+		await assert.rejects(unused.set({}), { code: 'FLOTILLA_ADMIN_OPERATION_UNKNOWN' });
+	});
 });
 
 test("a user's feature adds typed members, and applies only to the services that use it", async () => {

@@ -63,7 +63,8 @@ export function connectAdmin(endpoints: AdminEndpoint | readonly AdminEndpoint[]
 
 /**
  * Creates a typed client of an admin contract. It validates the items, and rejects like `AdminConnection.admin`. If the
- * app does not use the feature, every result is empty.
+ * app does not use the feature, the result of a query is empty, and a command rejects with
+ * `FLOTILLA_ADMIN_OPERATION_UNKNOWN`.
  *
  * @example
  * const { items, failures } = await adminClient(JobsAdmin, fleet).list({ failing: true }, { limit: 20 });
@@ -72,13 +73,14 @@ export function adminClient<Definition extends AdminDefinition>(
 	contract: AdminContract<Definition>,
 	connection: AdminConnection,
 ): AdminClient<Definition> {
-	const calls = contract.operations.values().map(({ name, output }) => {
+	const calls = contract.operations.values().map(({ name, kind, output }) => {
 		const operation = `${contract.name}/${name}`;
 		const call = async (input: unknown, options: AdminCallOptions = {}): Promise<AdminPage> => {
 			const { service, instance, limit, cursor, timeoutMs } = options;
 			const request = { input, service, instance, limit, cursor, timeoutMs };
 			const page = await connection.admin(operation, request).catch((error: unknown) => {
-				if (!isFlotillaError(error, 'FLOTILLA_ADMIN_OPERATION_UNKNOWN')) throw error;
+				const isUnknown = isFlotillaError(error, 'FLOTILLA_ADMIN_OPERATION_UNKNOWN');
+				if (!isUnknown || kind === 'command') throw error;
 				const start = cursor ?? encodeCursor(operation, new Map());
 				return { items: [], hasMore: false, cursor: start, failures: [], isComplete: true };
 			});

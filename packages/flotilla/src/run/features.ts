@@ -114,6 +114,7 @@ export function planOf(
 	databases: ReadonlyMap<string, Database>,
 ): readonly { readonly database: Database; readonly plan: MigrationPlan }[] {
 	const database = databases.get(service.contract.name);
+	if (service.migrations === undefined) checkNeedsNoDatabase(service);
 	if (database === undefined) return [];
 	const { first, last } = featuresOf(app, [service]);
 	const platform = first.filter((one) => builtIn.includes(one));
@@ -123,4 +124,12 @@ export function planOf(
 		service: service.migrations ?? [],
 	};
 	return [{ database, plan }];
+}
+
+/** Built-in features check this themselves, because some of them can keep their data elsewhere. */
+function checkNeedsNoDatabase({ contract, uses }: Service): void {
+	const used = uses.find(({ name, migrations }) => migrations?.length && !builtIn.includes(name));
+	if (used === undefined) return;
+	const message = `The service '${contract.name}' has no database for the tables of the feature '${used.name}'. Add \`migrations: []\` to its options.`;
+	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 }

@@ -55,7 +55,12 @@ export function missingTransactionMembers({
 			},
 		]);
 	if (missing.length === 0) return undefined;
-	const run: TransactionRun = { members: Object.fromEntries(missing), write() {}, committed() {} };
+	const run: TransactionRun = {
+		members: Object.fromEntries(missing),
+		isFallback: true,
+		write() {},
+		committed() {},
+	};
 	return { begin: () => run };
 }
 

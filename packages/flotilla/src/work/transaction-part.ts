@@ -1,4 +1,5 @@
 import type { Context } from '../context/context.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import type { RecordKey } from './idempotency-store.ts';
 
@@ -14,6 +15,8 @@ export interface TransactionPart {
 export interface TransactionRun {
 	/** The members that it adds to the handle `t`. */
 	readonly members: object;
+	/** Whether a later part may replace these members. Otherwise two members with one name are an error. */
+	readonly isFallback?: boolean;
 	/**
 	 * Issues the statements that write the collected data. The transaction then accepts no more data. If one
 	 * of them fails, the transaction fails, so only statements that depend on a response wait for it.
@@ -28,4 +31,23 @@ export interface TransactionRun {
 	 *   results may have changed.
 	 */
 	committed(wasPrepared: boolean): void;
+}
+
+/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a part adds a member that `t` or another part has. */
+export function checkDistinctMembers(
+	service: string,
+	t: object,
+	parts: readonly TransactionRun[],
+): void {
+	const taken = new Set(Object.keys(t));
+	const added = parts.flatMap(({ members, isFallback }) =>
+		isFallback ? [] : Object.keys(members),
+	);
+	for (const name of added) {
+		if (taken.has(name)) {
+			const message = `A feature adds \`t.${name}\` to the transactions of '${service}', which already have it. The transaction did not run. Rename the member.`;
+			throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+		}
+		taken.add(name);
+	}
 }

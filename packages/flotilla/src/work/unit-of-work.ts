@@ -24,7 +24,11 @@ import {
 } from './idempotency-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
-import type { TransactionPart, TransactionRun } from './transaction-part.ts';
+import {
+	checkDistinctMembers,
+	type TransactionPart,
+	type TransactionRun,
+} from './transaction-part.ts';
 
 export interface UnitOfWorkParts {
 	readonly contract: Contract;
@@ -89,6 +93,7 @@ export class UnitOfWork {
 	readonly expiry: ExpiryClock;
 	/** Records the retries of the background work of this service. */
 	readonly attempts: AttemptLog;
+	#hasDistinctMembers = false;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
@@ -111,6 +116,7 @@ export class UnitOfWork {
 	/** Adds the part of a feature to all future transactions. */
 	join(part: TransactionPart): void {
 		this.#features.push(part);
+		this.#hasDistinctMembers = false;
 	}
 
 	/** Runs `work` in a transaction, unless an idempotency record exists for it. */
@@ -200,10 +206,7 @@ export class UnitOfWork {
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
 		const parts = this.#features.map((feature) => feature.begin(context, session));
-		const t: Writer = Object.assign(
-			writer(session, this.limits),
-			...parts.map(({ members }) => members),
-		);
+		const t = this.#handleOf(session, parts);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		for (const part of parts) await part.write(session);
 		if (typeof once?.record === 'function') {
@@ -211,6 +214,13 @@ export class UnitOfWork {
 			for (const part of parts) if (part.recorded) await part.recorded(once.key);
 		}
 		return { outcome: { result }, parts };
+	}
+
+	#handleOf(session: SqlSession, parts: readonly TransactionRun[]): Writer {
+		const t = writer(session, this.limits);
+		if (!this.#hasDistinctMembers) checkDistinctMembers(this.database.name, t, parts);
+		this.#hasDistinctMembers = true;
+		return Object.assign(t, ...parts.map(({ members }) => members));
 	}
 
 	async #recorded<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {

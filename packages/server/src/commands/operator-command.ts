@@ -33,8 +33,7 @@ export function addPaging(command: Command): Command {
 /**
  * Adds a command whose subcommands call the operator API, such as `flotilla jobs`.
  *
- * @param load Imports the functions behind them, by name. Each takes the arguments, then the options.
- * @param defaultName The subcommand that runs if none is given.
+ * @param load Imports the functions behind them, by name. Each takes the arguments, then the options. `list` is the default.
  * @returns A function that adds one of them. The examples contain only what follows its name.
  */
 export function operatorCommand<Functions extends Readonly<Record<string, Action>>>(
@@ -42,14 +41,15 @@ export function operatorCommand<Functions extends Readonly<Record<string, Action
 	name: string,
 	description: string,
 	load: () => Promise<Functions>,
-	defaultName?: string & keyof Functions,
 ): (name: string & keyof Functions, description: string, ...examples: string[]) => Command {
 	const parent = cli.command(name).description(description).helpCommand(false);
 	return (own, about, ...examples) => {
 		const lines = (examples.length === 0 ? [''] : examples).map((example) =>
 			`  flotilla ${name} ${own} ${example}`.trimEnd(),
 		);
-		return addTarget(parent.command(own, { isDefault: own === defaultName }).description(about))
+		const isDefault = own === 'list';
+		return addTarget(parent.command(own, { isDefault }))
+			.description(isDefault ? `${about} (default)` : about)
 			.addHelpText('after', `\nExamples:\n${lines.join('\n')}`)
 			.action(async (...given) => (await load())[own]?.(...(given as never[])));
 	};

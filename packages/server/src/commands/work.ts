@@ -7,11 +7,9 @@ const KINDS: readonly WorkKind[] = ['event', 'job', 'saga', 'projection', 'conne
 /** `flotilla work`: lists, retries and discards failed work of every kind. */
 export function addWork(cli: Command): void {
 	const about = 'List, retry or discard failed work of every kind';
-	const add = operatorCommand(cli, 'work', about, () => import('../admin/work.ts'), 'list');
+	const add = operatorCommand(cli, 'work', about, () => import('../admin/work.ts'));
 	const id = 'the id that `flotilla work` and the log show';
-	addPaging(
-		add('list', 'List the work whose last attempt has failed (default)', '', '--state failed'),
-	)
+	addPaging(add('list', 'List the work whose last attempt has failed', '', '--state failed'))
 		.addOption(kindOption())
 		.addOption(stateOption('only work in this state'));
 	addChoice(add('show', 'Print failed work with its payload and its error', 'mail/7f3a')).argument(

@@ -38,7 +38,8 @@ export function suggestVariable(name: string): string | undefined {
 	if (!name.startsWith(PREFIX) || known.includes(name)) return undefined;
 	const misspelled = known.filter((one) => editDistance(name, one) <= 2);
 	const reworded = variables.filter((one) => hasWordsOf(name, one) || hasWordsOf(one, name));
-	const limits = name.startsWith(`${PREFIX}LIMIT`) ? variables : [];
+	const isLimit = (one: string): boolean => one.startsWith(`${PREFIX}LIMIT`);
+	const limits = isLimit(name) ? variables.filter(isLimit) : [];
 	return nearest(name, misspelled) ?? nearest(name, reworded) ?? nearest(name, limits);
 }
 

@@ -220,7 +220,7 @@ export interface LimitsConfig {
 	readonly subscriberBackoffMaxMs?: number | undefined;
 	/** How long the log keeps events that every reader has passed. The option `eventRetentionMs` of a service overrides it. Must be an integer from 0 to Infinity. Default: `604800000`. Variable: `FLOTILLA_LIMITS_EVENT_RETENTION_MS`. */
 	readonly eventRetentionMs?: number | undefined;
-	/** How long the log keeps unread events for a reader that is not running. Daily warnings precede the end. Must be an integer from 172800000 to Infinity. Default: `2592000000`. Variable: `FLOTILLA_LIMITS_INACTIVE_READER_RETENTION_MS`. */
+	/** How long the log keeps unread events for a reader that is not running. Daily warnings are logged before they are deleted. Must be an integer from 172800000 to Infinity. Default: `2592000000`. Variable: `FLOTILLA_LIMITS_INACTIVE_READER_RETENTION_MS`. */
 	readonly inactiveReaderRetentionMs?: number | undefined;
 	/** Size of the input of a new job, as JSON. Must be an integer from 1024 to 4194304. Default: `1048576`. Variable: `FLOTILLA_LIMITS_JOB_INPUT_LENGTH`. */
 	readonly jobInputLength?: number | undefined;

@@ -39,7 +39,7 @@ export class Pager {
 	): Promise<Listing<Item>> {
 		const { after, count } = this;
 		if (after !== undefined && after.length !== orderBy.length) throw invalidCursor();
-		// No column holds such a text, and PostgreSQL rejects it as a parameter.
+		// No column holds such a string, and PostgreSQL rejects it as a parameter.
 		if (after?.some((part) => String(part).includes('\0'))) throw invalidCursor();
 		const columns = orderBy.map(identifier).reduce((left, right) => sql`${left}, ${right}`);
 		const where = after === undefined ? sql`` : sql`where (${columns}) > (${list(after)})`;

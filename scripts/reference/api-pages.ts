@@ -21,13 +21,20 @@ export function apiPages(root: string): Map<string, string> {
 		for (const entry of own ?? []) {
 			const exported = declarations.exportedBy(entry.declarations);
 			rejectUnexplained(entry, exported);
-			const file = `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
+			const file = fileOf(entry);
+			if (pages.has(`${DIRECTORY}/${file}`)) throw new Error(`Two entries share the page ${file}`);
 			const mentioned = declarations.mentionedBy(entry.declarations);
 			pages.set(`${DIRECTORY}/${file}`, page(entry.name, exported, mentioned));
 			rows.push([`[\`${entry.name}\`](${file})`, `${exported.length}`, entry.description]);
 		}
 	}
 	return pages.set(`${DIRECTORY}/README.md`, overview(rows));
+}
+
+function fileOf({ name }: Entry): string {
+	// Its natural name belongs to the package `@flotilla/gateway`.
+	if (name === 'flotilla/gateway') return 'flotilla-core-gateway.md';
+	return `${name.replace(/^@/, '').replaceAll('/', '-')}.md`;
 }
 
 function rejectUnexplained({ name }: Entry, exported: readonly Declaration[]): void {

@@ -98,7 +98,7 @@ test('a rejected change appends nothing, even if its transaction commits', async
 			() => [ofLength(20), ofLength(5_000_000)],
 			/account\/moved was not emitted: its data has \d+ characters, more than 1048576/,
 		],
-		[() => [ofLength(defaultLimits.eventLength + 1)], /longer than/],
+		[() => [ofLength(defaultLimits.eventLength + 1)], /limit 'eventLength'/],
 		[move(-1), /state of account\/a is invalid: \/balance/],
 		[move(1, defaultLimits.eventsPerTransaction + 1), /1000 events already/],
 		[() => [{ moved: { by: '1' } }], /\/by/],

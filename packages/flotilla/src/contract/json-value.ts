@@ -1,4 +1,4 @@
-import { formatLimits } from '../host/format-limits.ts';
+import { issuePathLength, jsonDepth } from '../host/format-limits.ts';
 
 /** The reason why a value is not JSON, and its place, a JSON Pointer (RFC 6901). */
 export class NotJson {
@@ -23,8 +23,8 @@ export function pointerSegment(key: PropertyKey): string {
 
 /** The path of an issue below another one. It is bounded, because every issue below a long key would repeat that key. */
 export function issuePath(parent: string, key: PropertyKey): string {
-	if (parent.length >= formatLimits.issuePathLength) return parent;
-	return `${parent}/${pointerSegment(String(key).slice(0, formatLimits.issuePathLength).toWellFormed())}`;
+	if (parent.length >= issuePathLength) return parent;
+	return `${parent}/${pointerSegment(String(key).slice(0, issuePathLength).toWellFormed())}`;
 }
 
 /**
@@ -51,7 +51,7 @@ export function isExactJson(value: unknown, depth = 0): boolean {
 			return Number.isFinite(value) && !Object.is(value, -0);
 		case 'object': {
 			if (value === null) return true;
-			if (depth > formatLimits.jsonDepth) return false;
+			if (depth > jsonDepth) return false;
 			if (Array.isArray(value)) return isExactArray(value, depth + 1);
 			if (Object.getPrototypeOf(value) !== Object.prototype) return false;
 			for (const key in value) {
@@ -89,8 +89,7 @@ export function copyJson(value: unknown, depth = 0): unknown {
 			return Number.isFinite(value) ? value + 0 : new NotJson(`${value} is not a JSON number`);
 		case 'object':
 			if (value === null) return value;
-			if (depth > formatLimits.jsonDepth)
-				return new NotJson(`nested deeper than ${formatLimits.jsonDepth}`);
+			if (depth > jsonDepth) return new NotJson(`nested deeper than ${jsonDepth}`);
 			return Array.isArray(value) ? copyArray(value, depth + 1) : copyObject(value, depth + 1);
 		case 'undefined':
 			return new NotJson('undefined is not JSON');

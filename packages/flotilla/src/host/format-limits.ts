@@ -1,9 +1,13 @@
+// Browsers import these two by name, so that their bundles leave out the rest.
+export const jsonDepth = 200;
+export const issuePathLength = 1_000;
+
 /** Bounds that are part of a wire or storage format. Processes of all versions rely on them, so they never change. */
 export const formatLimits = {
 	/** Nesting depth of objects and arrays in values that cross a service boundary. */
-	jsonDepth: 200,
+	jsonDepth,
 	/** Characters of a key in the path of an issue, and of the path before it; the rest is omitted. */
-	issuePathLength: 1_000,
+	issuePathLength,
 	/**
 	 * Bytes of a frame between instances: enough for `responseLength`, and for the largest `eventLength` and
 	 * `jobInputLength`.

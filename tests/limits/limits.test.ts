@@ -295,10 +295,10 @@ const checks: Record<keyof Limits, Check> = {
 	async workCrashes(bench, value) {
 		const { attempts } = bench.parts.units.get('lab') ?? assert.fail();
 		const crash = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'It crashed.', {
-			details: { interrupted: true },
+			details: { interrupted: 'event' },
 		});
 		for (let crashes = 1; crashes <= value; crashes++) {
-			const attempt = attempts.run('the work', () => Promise.reject(crash));
+			const attempt = attempts.run('the work', () => Promise.reject(crash), 'event');
 			await bench.timeOf(attempt, 100);
 			await assert.rejects(attempt, { details: { crashes, isFinal: crashes === value } });
 		}

@@ -9,6 +9,7 @@ import {
 	serveMesh,
 } from '@flotilla/mesh';
 import { app, type Call, contract, service, stream } from 'flotilla';
+import { crdts } from 'flotilla/crdt';
 import { type Host, type LogRecord, nodeHost } from 'flotilla/engine';
 import { feature } from 'flotilla/feature';
 import type { Fleet } from 'flotilla/run';
@@ -64,7 +65,7 @@ async function* ticks() {
 
 /** `where` returns the name of the process. The subscribers of orders add to `heard`. */
 function appOf(name: string, heard: string[]) {
-	const products = service(Products, { migrations: [] }, ({ tx }) => ({
+	const products = service(Products, { migrations: [], uses: [crdts] }, ({ tx }) => ({
 		queries: { quote: who, reQuote: who, find: who, where: () => ({ text: name }), ticks },
 		commands: {
 			change: (data) =>

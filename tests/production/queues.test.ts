@@ -66,7 +66,8 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	const minutes: number[] = [];
 	const note = () => minutes.push(new Date(replay.clock.wallMs()).getUTCMinutes());
 	await replay.start(books(1, note, '15 * * * *'), 'crashed');
-	await replay.until(() => minutes.length === 1);
+	// The crash delays the next attempt by a second.
+	await replay.until(() => minutes.length === 1, 1);
 	await replay.until(() => minutes.length === 2, 1_000);
 	assert.deepEqual(minutes, [13, 15]);
 });

@@ -27,7 +27,9 @@ for (const instances of ['one process', 2] as const) {
 		for (const kind of ['job', 'schedule', 'step', 'subscriber', 'projection']) {
 			const own = times[kind] ?? [];
 			const delays = own.slice(1).map((ms, index) => Math.round((ms - (own[index] ?? 0)) / 1_000));
-			assert.deepEqual(delays, [3, 6, 10], kind);
+			// A projection runs in a transaction, which one attempt repeats at once after a conflict.
+			const betweenAttempts = kind === 'projection' ? delays.filter(Boolean) : delays;
+			assert.deepEqual(betweenAttempts, [3, 6, 10], kind);
 		}
 	});
 }

@@ -142,9 +142,8 @@ function starter(directory: string, telemetry: string, running: AsyncDisposableS
 	const registry = join(directory, 'registry.json');
 	const config = {
 		app: source('app-by-events.ts'),
-		registry,
 		port: 0,
-		fleetToken: 'the secret of this test',
+		transport: { registry, token: 'the secret of this test' },
 	};
 	writeFileSync(
 		join(directory, 'config.mjs'),

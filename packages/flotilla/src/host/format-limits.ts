@@ -5,9 +5,9 @@ export const issuePathLength = 1_000;
 /** Bounds that are part of a wire or storage format. Processes of all versions rely on them, so they never change. */
 export const formatLimits = {
 	/** Nesting depth of objects and arrays in values that cross a service boundary. */
-	jsonDepth,
+	jsonDepth: jsonDepth as number,
 	/** Characters of a key in the path of an issue, and of the path before it; the rest is omitted. */
-	issuePathLength,
+	issuePathLength: issuePathLength as number,
 	/**
 	 * Bytes of a frame between instances: enough for `responseLength`, and for the largest `eventLength` and
 	 * `jobInputLength`.

@@ -17,7 +17,7 @@ export interface Attempt {
 function attempt(kind: string): void {
 	const message: Attempt = { kind, isFixed: false };
 	channel(attempted).publish(message);
-	if (!message.isFixed) throw new Error('fails on purpose');
+	if (!message.isFixed) throw new Error(`the ${kind} fails on purpose`);
 }
 
 const Key = z.object({ key: z.string() });

@@ -13,6 +13,7 @@ import {
 	type FeatureParts,
 	feature,
 } from '../service/feature.ts';
+import { rejectMisspeltHooks } from '../service/feature-hooks.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
 import type { Service } from '../service/service.ts';
 import type { Feature } from '../service/uses.ts';
@@ -91,7 +92,9 @@ export function createFeatures(
 			[...parts.units].filter(([name]) => services.some(({ contract }) => contract.name === name)),
 		);
 		// `Feature` hides the type of the parts from browser code.
-		return { instance: one.create({ ...parts, services, units } as never), services };
+		const instance: FeatureInstance = one.create({ ...parts, services, units } as never);
+		rejectMisspeltHooks(one.name, instance);
+		return { instance, services };
 	};
 	const { first, last } = featuresOf(app, all);
 	return [

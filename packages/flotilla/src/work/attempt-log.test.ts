@@ -73,6 +73,24 @@ test('a crash counts against the work in flight, and not against work that had e
 	await assert.rejects(hang(second, 'in flight'), crashed(1));
 });
 
+test('a crash just after a failure counts against work that is retried here, and a later one does not', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const { log, clock } = start();
+	const fail = (work: string) =>
+		assert.rejects(
+			log.run(work, () => Promise.reject(new Error('a bug')), { isRetriedHere: true }),
+			/a bug/,
+		);
+	await fail('earlier');
+	clock.advance(1_000);
+	await fail('just now');
+	await log.run('healthy', async () => {});
+	const second = start().log;
+	await hang(second, 'earlier');
+	await assert.rejects(hang(second, 'just now'), crashed(1));
+});
+
 test('a shutdown is not a crash', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { start } = await open(opened);
@@ -104,7 +122,8 @@ test('suspects run one at a time, but a slow one does not block the others forev
 test('lost connections count as crashes; an outage keeps the count, and any other error resets it', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { log } = (await open(opened)).start();
-	const fail = (error: Error) => log.run('remote', () => Promise.reject(error), 'event');
+	const fail = (error: Error) =>
+		log.run('remote', () => Promise.reject(error), { request: 'event' });
 	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', {
 		details: { interrupted: 'event' },
 	});
@@ -123,9 +142,9 @@ test('a lost connection of a call that the work makes is not a crash of the work
 	const { log } = (await open(opened)).start();
 	const details = { interrupted: 'mailer@1.send' };
 	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', { details });
-	for (const request of ['event', undefined]) {
+	for (const options of [{ request: 'event' }, {}]) {
 		await assert.rejects(
-			log.run('caller', () => Promise.reject(lost), request),
+			log.run('caller', () => Promise.reject(lost), options),
 			lost,
 		);
 	}
@@ -162,7 +181,7 @@ test('work that one more crash would fail runs alone, even if it is slow', async
 	const details = { interrupted: 'event' };
 	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', { details });
 	for (const work of ['a', 'a', 'b']) {
-		await assert.rejects(log.run(work, () => Promise.reject(lost), 'event'));
+		await assert.rejects(log.run(work, () => Promise.reject(lost), { request: 'event' }));
 	}
 	await hang(log, 'a');
 	let isRunning = false;

@@ -3,6 +3,7 @@ import { errorTable } from '../errors/error-table.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { BackgroundTask } from '../host/background-task.ts';
+import type { Timer } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { type AttemptRow, noAttempt, readAttempts, writeAttempts } from './attempt-store.ts';
@@ -29,6 +30,22 @@ interface Request extends PromiseWithResolvers<Admission> {
 	readonly hasTurn: boolean;
 }
 
+/** How an attempt is run and retried. */
+export interface AttemptOptions {
+	/**
+	 * The name of the request that carries the work, if another process may run it. Losing the connection during that
+	 * request counts as a crash. Losing one during a call that the work itself makes does not.
+	 */
+	readonly request?: string;
+	/**
+	 * Whether only this process retries the work. A crash soon after a failure then still counts against it: a handler that
+	 * throws often leaves a promise behind, whose rejection ends the process before the failure is stored.
+	 */
+	readonly isRetriedHere?: boolean;
+}
+
+/** How long a failed attempt that is retried here still counts as in flight. */
+const lingerMs = 1_000;
 /** How long the end of an attempt waits for another write to share its transaction. */
 const endDelayMs = 100;
 const stopping = 'this process is stopping.';
@@ -52,6 +69,8 @@ export class AttemptLog {
 	#unwritten = new Map<string, AttemptRow>();
 	/** The crashes so far of each attempt in flight. */
 	readonly #inFlight = new Map<string, number>();
+	/** Ends the attempts that have failed and still count as in flight. */
+	readonly #lingering = new Map<string, Timer>();
 
 	constructor(parts: AttemptLogParts) {
 		this.#parts = parts;
@@ -63,18 +82,16 @@ export class AttemptLog {
 	 * Records an attempt, and then runs it.
 	 *
 	 * @param work Identifies the work within the service and names it in errors: `the job 0193…`.
-	 * @param request The name of the request that carries the work, if another process may run it. Losing the connection
-	 *   during that request counts as a crash. Losing one during a call that the work itself makes does not.
 	 * @throws {FlotillaError} `FLOTILLA_WORK_CRASHED` if the previous attempt never ended, or if the process that ran this
 	 *   one went away; `FLOTILLA_UNAVAILABLE` with `details.notStarted` if it could not be recorded; or its own error.
 	 */
-	async run<T>(work: string, attempt: () => Promise<T>, request?: string): Promise<T> {
+	async run<T>(work: string, attempt: () => Promise<T>, options: AttemptOptions = {}): Promise<T> {
 		const admission = await this.#admit(work, false);
-		if (admission.verdict !== 'suspect') return this.#run({ work, request }, admission, attempt);
+		if (admission.verdict !== 'suspect') return this.#run({ work, ...options }, admission, attempt);
 		const isLast = admission.crashes + 1 >= this.#parts.maxCrashes;
 		const turnMs = isLast ? lastTurnMs : crashDelayMs(admission.crashes);
 		return this.#parts.quarantine.run(turnMs, async () =>
-			this.#run({ work, request }, await this.#admit(work, true), attempt),
+			this.#run({ work, ...options }, await this.#admit(work, true), attempt),
 		);
 	}
 
@@ -91,11 +108,12 @@ export class AttemptLog {
 	}
 
 	async #run<T>(
-		{ work, request }: { readonly work: string; readonly request: string | undefined },
+		{ work, request, isRetriedHere }: AttemptOptions & { readonly work: string },
 		{ verdict, crashes }: Admission,
 		attempt: () => Promise<T>,
 	): Promise<T> {
 		if (verdict === 'crashed') throw this.#crashError(work, crashes);
+		this.#stopLingering(work);
 		this.#inFlight.set(work, crashes);
 		try {
 			const result = await attempt();
@@ -107,7 +125,9 @@ export class AttemptLog {
 			// The process that the last attempt has killed may still be restarting.
 			const isOutage = failure !== undefined && errorTable[failure.code]?.status === 503;
 			if (hasCrashed) this.#end(work, this.#rowAfter(crashes + 1));
-			else this.#end(work, isOutage ? { worker: '', crashes } : noAttempt);
+			else if (isOutage) this.#end(work, { worker: '', crashes });
+			else if (isRetriedHere) this.#linger(work);
+			else this.#end(work, noAttempt);
 			// Another instance may retry the work soon, and would take the record for a crash.
 			this.#writer.wake();
 			throw hasCrashed ? this.#crashError(work, crashes + 1, error) : error;
@@ -122,7 +142,20 @@ export class AttemptLog {
 		return request.promise;
 	}
 
+	#linger(work: string): void {
+		if (!this.#inFlight.has(work)) return;
+		const timer = this.#parts.host.clock.setTimer(lingerMs, () => this.#end(work, noAttempt));
+		timer.keepAlive(false);
+		this.#lingering.set(work, timer);
+	}
+
+	#stopLingering(work: string): void {
+		this.#lingering.get(work)?.cancel();
+		this.#lingering.delete(work);
+	}
+
 	#end(work: string, row: AttemptRow): void {
+		this.#stopLingering(work);
 		this.#inFlight.delete(work);
 		this.#unwritten.set(work, row);
 		this.#writer.wakeIn(endDelayMs);

@@ -91,7 +91,9 @@ export class InboundReader {
 		if (messages.length > 1 && this.#hasCrashed) return this.#oneByOne(after, messages);
 		try {
 			const work = `the message ${first.cursor} of ${inbound.topic}`;
-			return await unit.attempts.run(work, () => this.inbox.take(after, messages));
+			return await unit.attempts.run(work, () => this.inbox.take(after, messages), {
+				isRetriedHere: true,
+			});
 		} catch (error) {
 			const crashed = crashedPart(error, messages.length);
 			if (crashed === undefined) throw error;

@@ -309,7 +309,10 @@ export class ReaderQueue {
 		const { subscriber, attempts, head } = this.#parts;
 		if (!isRetry && event.position > head) return subscriber.deliver(event);
 		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
-		return attempts.run(work, () => subscriber.deliver(event), 'event');
+		return attempts.run(work, () => subscriber.deliver(event), {
+			request: 'event',
+			isRetriedHere: true,
+		});
 	}
 
 	#delivered(queue: KeyQueue, event: StoredEvent): void {

@@ -163,7 +163,7 @@ class Jobs implements FeatureInstance {
 			const call = () => this.#parts.calls.invoke(command, input, options);
 			// A job belongs to no call, not even to the one whose commit has woken the dispatcher.
 			const attempt = () => this.#parts.host.clock.detach(call);
-			await (attempts?.run(`the job ${job.id}`, attempt, job.operation) ?? attempt());
+			await (attempts?.run(`the job ${job.id}`, attempt, { request: job.operation }) ?? attempt());
 			return 'completed';
 		} catch (error) {
 			const isRejected = isDeclaredError(error) && error.operation === job.operation;

@@ -112,7 +112,7 @@ export class GenerationWriter {
 		if (first === undefined || !this.#paceOf(source).mayHaveRun(this.#cursorOf(source)))
 			return commit();
 		const work = `the projection ${failedProjectionId(this.generation)} on the event ${first.id}`;
-		return this.#runtime.attempts.run(work, commit);
+		return this.#runtime.attempts.run(work, commit, { isRetriedHere: true });
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {

@@ -223,6 +223,19 @@ export class PostgresConnection implements ServerConnection {
 		return { rows, changes: writing.has(command) ? (count ?? 0) : 0 };
 	}
 
+	async takeTurn(start: TransactionStart): Promise<void> {
+		const begin = beginOf(start, this.#options);
+		await this.#send(`${begin}; lock table flotilla_turn in exclusive mode`, [], { simple: true });
+	}
+
+	async savepoint(): Promise<void> {
+		await this.#send('savepoint member', [], { simple: true });
+	}
+
+	async rollBackToSavepoint(): Promise<void> {
+		await this.#send('rollback to member', [], { simple: true });
+	}
+
 	async lock(): Promise<void> {
 		// Migrations have no timeout, and neither has waiting for the migrations of another process.
 		await this.script(`
@@ -371,7 +384,14 @@ export class PostgresConnection implements ServerConnection {
 	}
 }
 
-function beginOf(
+function beginOf(start: TransactionStart, options: ConnectionOptions): string {
+	const { statementTimeoutMs } = start;
+	const begin = modeOf(start, options);
+	if (statementTimeoutMs === undefined) return begin;
+	return `${begin}; set local statement_timeout = ${statementTimeoutMs}`;
+}
+
+function modeOf(
 	{ readOnly, isolation = 'serializable' }: TransactionStart,
 	{ isReplica }: ConnectionOptions,
 ): string {

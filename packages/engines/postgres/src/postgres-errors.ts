@@ -22,6 +22,7 @@ const constraintKinds: Readonly<Record<string, string>> = {
 
 /** SQLSTATE: a lock was not free within `lock_timeout`. */
 const LOCKED = '55P03';
+const QUERY_CANCELED = '57014';
 const TOO_MANY_CONNECTIONS = '53300';
 
 /** Converts an error of the server or the driver. Errors of the platform pass unchanged. */
@@ -58,7 +59,8 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 		);
 	}
 	const text = `Database ${database}: ${message || String(error)}.`;
-	return new FlotillaError(codeFor(error), text, { cause: error });
+	const details = code === QUERY_CANCELED ? { isTimeout: true } : {};
+	return new FlotillaError(codeFor(error), text, { details, cause: error });
 }
 
 /**

@@ -71,6 +71,19 @@ export class SimulatedConnection implements ServerConnection {
 		return (result as Extract<DatabaseReply, { type: 'result' }>).result;
 	}
 
+	async takeTurn(start: TransactionStart): Promise<void> {
+		this.#onlyReads = false;
+		await this.#ask({ type: 'take turn', start });
+	}
+
+	async savepoint(): Promise<void> {
+		await this.#ask({ type: 'savepoint' });
+	}
+
+	async rollBackToSavepoint(): Promise<void> {
+		await this.#ask({ type: 'roll back to savepoint' });
+	}
+
 	async lock(): Promise<void> {
 		this.#onlyReads = false;
 		await this.#ask({ type: 'lock' });

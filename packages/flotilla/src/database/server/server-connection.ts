@@ -29,6 +29,18 @@ export interface ServerConnection {
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult>;
 
 	/**
+	 * Begins a transaction after those of other connections that began like this have ended. It sees all that they have
+	 * committed, so they do not conflict with each other.
+	 */
+	takeTurn(start: TransactionStart): Promise<void>;
+
+	/** Marks the present state of the open transaction. */
+	savepoint(): Promise<void>;
+
+	/** Returns to the latest savepoint, which stays. The transaction continues, also if a statement had failed. */
+	rollBackToSavepoint(): Promise<void>;
+
+	/**
 	 * Begins a transaction under an exclusive lock: waits until no other connection has one that
 	 * began like this. Each of its statements sees everything that has committed before.
 	 */
@@ -75,6 +87,11 @@ export interface TransactionStart {
 	readonly isolation?: Isolation | undefined;
 	/** Whether a snapshot ends with its first statement: then neither `commit` nor `rollBack` follows. */
 	readonly endsAtOnce?: boolean;
+	/**
+	 * A shorter timeout for its statements and for its turn. The server rejects one that takes longer with an error whose
+	 * `details.isTimeout` is true.
+	 */
+	readonly statementTimeoutMs?: number | undefined;
 	/** The number of conflicts that it has lost. A server may use it to avoid another one. */
 	readonly losses: number;
 }

@@ -11,7 +11,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/mesh$/,
 	/^packages\/(?:console|server)$/,
 	/^packages\/cli$/,
-	/^examples\/(?:events|vouchers|shop\/contracts)$/,
+	/^examples\/(?:events|plain-shop|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,
@@ -24,7 +24,7 @@ const rowOf = (directory: string): number => ROWS.findIndex((row) => row.test(di
 const COMMANDS = rowOf('packages/cli');
 
 const TYPE_CHECKED =
-	/^(?:scripts|tests|packages\/cli\/templates)\/|^(?:benchmarks|(?:packages|examples)\/.+?)\/src\//;
+	/^(?:scripts|tests|packages\/cli\/templates)\/|^(?:benchmarks|(?:packages|examples)\/.+?)\/src\/|^examples\/plain-shop\//;
 
 /** The compiler and the test run find every source. */
 export function checkPlaces({ paths }: Repository): Finding[] {

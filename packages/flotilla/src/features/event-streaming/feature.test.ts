@@ -93,6 +93,43 @@ test('a stream fails where retention has overtaken it, having read no more than 
 		assert.equal(await first(notes, 1, { from }), 'd');
 });
 
+test('gaps between positions cost a stream nothing, and do not count as deleted events', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write(['a', 'b']);
+	notes.clock.advance(2 * streamingLimits.eventTimeSkewMs);
+	const time = new Date(notes.clock.wallMs());
+	await notes.write(['c'], 'bob');
+	await notes.spread();
+	for (const from of ['start', { position: 1 }, { token: 'notes:0' }] as const)
+		assert.equal(await first(notes, 3, { from }), 'abc');
+	for (const from of [{ position: 2_000_001 }, { token: 'notes:2000000' }, { time }])
+		assert.equal(await first(notes, 1, { from }), 'c');
+	assert.equal(await first(notes, 1, { from: 'start', key: 'bob' }), 'c');
+	// One page for each stream, and one more to find 'start'.
+	assert.equal(notes.statements.filter((text) => text.includes('as page')).length, 7 + 2);
+});
+
+test('a stream expires exactly if an event after its cursor was deleted, also beside gaps', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ eventRetentionMs: 1_000 });
+	await notes.write([...'abc']);
+	await notes.spread();
+	notes.clock.advance(eventLimits.sweepIntervalMs);
+	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
+	const after = (position: number) => first(notes, 1, { from: { token: `notes:${position}` } });
+	assert.equal(await after(2_000_000), 'c');
+	await assert.rejects(after(1_999_999), { code: 'FLOTILLA_POSITION_EXPIRED' });
+
+	// An earlier release deletes events without recording it.
+	await notes.write(['d']);
+	await notes.call(({ tx }) =>
+		tx(async (t) => void (await t.run`delete from flotilla_log where position = 3000000`)),
+	);
+	assert.equal(await after(3_000_000), 'd');
+	await assert.rejects(after(2_000_000), { code: 'FLOTILLA_POSITION_EXPIRED' });
+});
+
 test('a waiting stream ends with its signal, and with its process', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();

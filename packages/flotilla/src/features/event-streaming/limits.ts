@@ -4,8 +4,8 @@ export const streamingLimits = {
 	pageBytes: 262_144,
 	/** Age at which a stream reloads a page with personal fields, which may have been erased. */
 	personalPageTtlMs: 1_000,
-	/** Positions that one page scans for the events of one ordering key. */
-	positionsScannedPerKey: 16_384,
+	/** Events that one page scans for those of one ordering key. */
+	eventsScannedPerKey: 16_384,
 	/** How long a request waits for new events before its reader asks again. */
 	longPollMs: 10_000,
 	/** How far the times of events may be out of order without a stream that starts at a time missing events. */

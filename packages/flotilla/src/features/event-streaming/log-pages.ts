@@ -4,7 +4,8 @@ import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
 import { eventLimits } from '../events/limits.ts';
-import { columns, type StoredEvent, toEvent } from '../events/log.ts';
+import { columns, newestPosition, type StoredEvent, toEvent } from '../events/log.ts';
+import { deletedUntil } from '../events/log-start.ts';
 import { revealPersonal } from '../events/personal-fields.ts';
 import { streamingLimits } from './limits.ts';
 import { asPublished, rowsOfEvents } from './published-events.ts';
@@ -32,11 +33,13 @@ export interface Page {
 	readonly events: readonly PageEvent[];
 	/** The log was read up to this position, which may be beyond the last of the events. */
 	readonly until: number;
+	/** No event at this position or after it has been deleted. The oldest event may come later, after a gap. */
 	readonly first: number;
+	/** The newest position. */
 	readonly head: number;
 }
 
-/** Reads the next events. Their number, their bytes and the rows that it looks at are all bounded. */
+/** Reads the next events in one statement. Their number, their bytes and the scanned rows are all bounded. */
 export async function readPage(
 	session: SqlSession,
 	{ service, crypto }: { readonly service: Service; readonly crypto: Cryptography },
@@ -45,30 +48,35 @@ export async function readPage(
 	const { after, events, key, count } = request;
 	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
 	const wanted = sql`position > ${after} and ${rowsOfEvents(service, events)} ${ofKey}`;
-	const end =
-		after +
-		(key === undefined ? eventLimits.readBatchSize : streamingLimits.positionsScannedPerKey);
-	const bounds = await session.query(sql`
-		select (select min(position) from flotilla_log) as oldest,
-			(select max(position) from flotilla_log) as head,
-			(select min(position) from (
-				select position, count(*) over so_far as events,
-					sum(octet_length(data) + coalesce(octet_length(personal), 0)) over so_far as bytes
-				from flotilla_log where ${wanted} and position <= ${end}
-				window so_far as (order by position rows unbounded preceding)
-			) as sums where events >= ${count} or bytes >= ${streamingLimits.pageBytes}) as full_at`);
-	const { oldest, full_at: fullAt } = bounds.rows[0] ?? {};
-	const [first, head] = [Number(oldest ?? 1), Number(bounds.rows[0]?.head ?? 0)];
-	const last = Math.min(end, head);
-	const until = Math.max(after, first - 1, Number(fullAt ?? last));
+	const scanned =
+		key === undefined ? eventLimits.readBatchSize : streamingLimits.eventsScannedPerKey;
+	// Without `+ 0`, SQLite compiles the statement again for each value of the offset.
 	const { rows } = await session.query(sql`
-		select ${columns} from flotilla_log where ${wanted} and position <= ${until} order by position`);
-	const found = await revealPersonal(session, crypto, rows.map(toEvent));
+		with scan as materialized (
+			select ${deletedUntil} as deleted_until, ${newestPosition} as head, coalesce((
+				select position from flotilla_log where position > ${after}
+				order by position limit 1 offset ${scanned - 1} + 0), ${newestPosition}) as scanned_until
+		), bounds as materialized (
+			select deleted_until, head, coalesce((
+				select min(position) from (
+					select position, count(*) over so_far as events,
+						sum(octet_length(data) + coalesce(octet_length(personal), 0)) over so_far as bytes
+					from flotilla_log where ${wanted} and position <= (select scanned_until from scan)
+					window so_far as (order by position rows unbounded preceding)
+				) as sums where events >= ${count} or bytes >= ${streamingLimits.pageBytes}), scanned_until) as read_until
+			from scan
+		)
+		select bounds.*, page.* from bounds left join (
+			select ${columns} from flotilla_log where ${wanted} and position <= (select read_until from bounds)
+		) as page on 1 = 1
+		order by page.position`);
+	const stored = rows.filter(({ position }) => position !== null).map(toEvent);
+	const found = await revealPersonal(session, crypto, stored);
 	return {
 		events: found.map((event) => forReaders(asPublished(service, event))),
-		until,
-		first,
-		head,
+		until: Math.max(after, Number(rows[0]?.read_until)),
+		first: Number(rows[0]?.deleted_until) + 1,
+		head: Number(rows[0]?.head),
 	};
 }
 

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { type Contract, contract } from '../../contract/contract.ts';
+import type { Database, Databases, SqlSession } from '../../host/database.ts';
+import type { LogRecord } from '../../host/logs.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
@@ -35,6 +37,10 @@ type NotesEnvironment = Environment<typeof Notes, Record<never, never>>;
 /** A service on real files, with a clock that the test turns. It runs the functions of a test as its handlers. */
 export class TestedNotes implements AsyncDisposable {
 	readonly clock: ManualClock = new ManualClock();
+	/** The statements of all transactions and snapshots, with `?` for parameters. */
+	readonly statements: string[] = [];
+	/** The messages of the log records so far. */
+	readonly logged: string[] = [];
 	readonly #directory = mkdtempDisposable(join(tmpdir(), 'notes-'));
 	readonly #works: (() => Promise<void>)[] = [];
 	fleet!: Fleet;
@@ -47,10 +53,17 @@ export class TestedNotes implements AsyncDisposable {
 			this.environment = environment;
 			return { commands: { work: ({ number }) => this.#works[number]?.() } };
 		});
+		const real = nodeHost();
+		const open: Databases['open'] = async (...parameters) =>
+			recording(await real.databases.open(...parameters), this.statements);
 		const host = {
-			...nodeHost(),
+			...real,
+			databases: { ...real.databases, open },
 			clock: this.clock,
-			logs: { write: () => {}, flush: async () => {} },
+			logs: {
+				write: ({ message }: LogRecord) => void this.logged.push(message),
+				flush: async () => {},
+			},
 		};
 		this.fleet = await run(app('tested', [notes]), { dataDir: await this.path(), host });
 	}
@@ -79,6 +92,13 @@ export class TestedNotes implements AsyncDisposable {
 		return token;
 	}
 
+	/** Multiplies all positions by a million, which leaves a gap before each event. */
+	spread(): Promise<void> {
+		return this.call(({ tx }) =>
+			tx(async (t) => void (await t.run`update flotilla_log set position = position * 1000000`)),
+		);
+	}
+
 	/** Calls an admin operation for the service. */
 	async operate(
 		operation: string,
@@ -97,4 +117,18 @@ export class TestedNotes implements AsyncDisposable {
 		await this.fleet?.close();
 		await (await this.#directory).remove();
 	}
+}
+
+function recording(database: Database, statements: string[]): Database {
+	const over = (session: SqlSession): SqlSession => ({
+		query: (statement) => {
+			statements.push(statement.strings.join('?'));
+			return session.query(statement);
+		},
+	});
+	for (const kind of ['transaction', 'snapshot'] as const) {
+		const begin = database[kind].bind(database);
+		database[kind] = (work, isolation) => begin((session) => work(over(session)), isolation);
+	}
+	return database;
 }

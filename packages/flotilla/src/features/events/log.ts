@@ -2,6 +2,7 @@ import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
+import { deleteUntil } from './log-start.ts';
 
 /** An event as emitted by its transaction. */
 export interface LogEvent {
@@ -245,7 +246,7 @@ export async function countWaiting(
 /**
  * Deletes events that are older than `beforeMs` and that no reader may still get. The newest one stays: it
  * determines the next position. The log stays forever from the first event of an aggregate on. Only a prefix is deleted, so
- * the oldest position shows whether a stream has missed events.
+ * one position shows whether a stream has missed events.
  *
  * @returns How many; `eventLimits.sweepBatchSize`: there may be more.
  */
@@ -260,14 +261,14 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 	const oldest = sql`
 		select position, stream, emitted_at_ms from flotilla_log where position is not null
 		order by position limit ${eventLimits.sweepBatchSize}`;
-	const { changes } = await session.query(sql`
-		delete from flotilla_log where position in (
+	const old = await session.query(sql`
+		select coalesce(max(position), 0) as position from (
 			select position from flotilla_log
 			where position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
 				and stream is null and position < coalesce(
 					(select min(position) from (${oldest}) as oldest
 						where stream is not null or emitted_at_ms >= ${beforeMs}),
 					(select max(position) from flotilla_log))
-			order by position limit ${eventLimits.sweepBatchSize})`);
-	return changes;
+			order by position limit ${eventLimits.sweepBatchSize}) as expired`);
+	return deleteUntil(session, Number(old.rows[0]?.position));
 }

@@ -1,4 +1,5 @@
 import type { Migration } from '../../database/migration.ts';
+import { logStartMigration } from './log-start.ts';
 
 // Databases of earlier versions have run these two, so they stay as they were.
 
@@ -192,4 +193,5 @@ export const messagingMigrations: readonly Migration[] = [
 	streams,
 	schemaVersions,
 	retryPolicies,
+	logStartMigration,
 ];

@@ -10,7 +10,7 @@ export interface ProjectionProgress {
 	readonly state: 'building' | 'live' | 'retired';
 	/** Why it makes no progress. */
 	readonly error?: string | undefined;
-	/** The number of positions that it has yet to read. Absent while one of its logs is unavailable. */
+	/** The number of positions that it has yet to read, gaps included. Absent while one of its logs is unavailable. */
 	readonly lagPositions?: number | undefined;
 	/** The age of the oldest event that it has yet to apply. */
 	readonly lagSeconds?: number | undefined;

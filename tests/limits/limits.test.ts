@@ -175,6 +175,7 @@ const values: Limits = {
 	pendingSagas: 1,
 	sagaRetentionMs: hourMs,
 	projectionWaitMs: 500,
+	projectionIntervalMs: 3_000,
 	eventsPerSnapshot: 2,
 	lockTtlMs: 40_000,
 	lockWaitMs: 2_000,
@@ -298,7 +299,7 @@ const checks: Record<keyof Limits, Check> = {
 			details: { interrupted: 'event' },
 		});
 		for (let crashes = 1; crashes <= value; crashes++) {
-			const attempt = attempts.run('the work', () => Promise.reject(crash), 'event');
+			const attempt = attempts.run('the work', () => Promise.reject(crash), { request: 'event' });
 			await bench.timeOf(attempt, 100);
 			await assert.rejects(attempt, { details: { crashes, isFinal: crashes === value } });
 		}
@@ -510,6 +511,18 @@ const checks: Record<keyof Limits, Check> = {
 		);
 		assertAbout(await bench.timeOf(reading, 5), value);
 		await assert.rejects(reading, exceeded(name, value));
+	},
+	async projectionIntervalMs(bench, value) {
+		let applied = 0;
+		const on = { lab: { noted: () => applied++ } };
+		const counting = projection('counting', { version: 1, tables: {}, from: { lab: Lab }, on });
+		await emitOne(bench);
+		await bench.start({ projections: [counting] });
+		await bench.until(() => applied === 1, 0);
+		await emitOne(bench);
+		await bench.until(() => applied === 2, 0);
+		await emitOne(bench);
+		assertAbout(await bench.until(() => applied === 3, 10), value);
 	},
 	async eventsPerSnapshot(bench) {
 		const counter = aggregate('counter', {

@@ -27,6 +27,7 @@ const pausedTrips = 'an instance that was paused has lost its trips';
 const wallets = 'money in two databases agrees';
 const projections = 'every projection equals a replay of its logs';
 const pausedProjections = 'an instance that was paused applies no event again';
+const promptProjections = 'a read on any instance ends the rest of its projection';
 const parkedKeys = 'no event overtakes a failed key';
 const newEvent = 'a new event arrives in any order of updates';
 const newEventInOrder = 'a new event keeps its order within one app';
@@ -404,6 +405,22 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/projections/generation-store.ts',
 		changes: [['if (changes > 0) await apply(session);', 'await apply(session);']],
 		simulations: [pausedProjections],
+	},
+	{
+		name: 'projection rests while another instance waits',
+		story:
+			'A waiting read wakes the projections on the same instance, which is assumed to write them.',
+		file: 'packages/flotilla/src/features/projections/projection-moves.ts',
+		changes: [['		this.#database.notify(messages.awaited);\n', '']],
+		simulations: [promptProjections],
+	},
+	{
+		name: 'cursor passes the end of a shared page',
+		story:
+			'A projection takes the events up to the polled head, and the position of the whole page.',
+		file: 'packages/flotilla/src/features/projections/paced-log.ts',
+		changes: [['until: Math.min(page.until, end),', 'until: page.until,']],
+		simulations: [projections],
 	},
 	{
 		name: 'rebuild in place',

@@ -50,6 +50,25 @@ export const paused: Simulation = simulation(
 	},
 );
 
+export const prompt: Simulation = simulation(
+	'a read on any instance ends the rest of its projection',
+	app,
+	{ forMs, faults: 'none', limits: { projectionIntervalMs: 5_000 } },
+	async (world) => {
+		const [games, league] = [world.client(Games), world.client(League)];
+		const tookMs: number[] = [];
+		for (let round = 1; round <= 16; round++) {
+			const { token } = await games.score({ player: 'ada', points: 1 });
+			const startMs = world.nowMs();
+			const [own] = await league.totals({ after: [token] });
+			assert.equal(own?.events, round);
+			tookMs.push(Math.round(world.nowMs() - startMs));
+		}
+		// The first reads wait for connections and tables. After a second, a read would write the projection itself.
+		assert.ok(Math.max(...tookMs.slice(5)) < 1_000, `reads took ${tookMs.join(', ')} ms`);
+	},
+);
+
 export const parked: Simulation = simulation(
 	'no event overtakes a failed key',
 	import.meta.resolve('./scores/referee.ts'),

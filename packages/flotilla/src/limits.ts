@@ -353,6 +353,14 @@ export const limitTable = {
 		description:
 			'How long a `read` waits for a projection to catch up before it fails. Keep it above `leaseMs`, so that reads outlast a takeover.',
 	},
+	projectionIntervalMs: {
+		min: 0,
+		default: 200,
+		max: 60_000,
+		unit: 'ms',
+		description:
+			'How long projections collect events between two batches, unless a `read` waits for them or their batches are full.',
+	},
 	projectionAttempts: {
 		min: 1,
 		default: Infinity as number,

@@ -84,6 +84,8 @@ export class UnitOfWork {
 	readonly #features: TransactionPart[] = [];
 	/** Set by the feature that ends prepared transactions. */
 	onPrepared: PreparedListener = () => {};
+	/** Called after a commit that has appended events. Set by the feature that serves the log to readers. */
+	onAppended: () => void = () => {};
 	/** Takes the snapshots of `read`. The feature that keeps projections replaces it. */
 	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
 		(work, { take }) => take(work);

@@ -256,6 +256,8 @@ export interface LimitsConfig {
 	readonly sagaRetentionMs?: number | undefined;
 	/** How long a `read` waits for a projection to catch up before it fails. Keep it above `leaseMs`, so that reads outlast a takeover. Must be an integer from 100 to 3600000. Default: `8000`. Variable: `FLOTILLA_LIMITS_PROJECTION_WAIT_MS`. */
 	readonly projectionWaitMs?: number | undefined;
+	/** How long projections collect events between two batches, unless a `read` waits for them or their batches are full. Must be an integer from 0 to 60000. Default: `200`. Variable: `FLOTILLA_LIMITS_PROJECTION_INTERVAL_MS`. */
+	readonly projectionIntervalMs?: number | undefined;
 	/** Attempts of a projection at one event, after which it has failed. Outages do not count. `retry` of a projection overrides it. Must be an integer from 1 to Infinity. Default: `Infinity`. Variable: `FLOTILLA_LIMITS_PROJECTION_ATTEMPTS`. */
 	readonly projectionAttempts?: number | undefined;
 	/** Longest delay between two attempts of a projection. `retry` of a projection overrides it. Must be an integer from 100 to 86400000. Default: `30000`. Variable: `FLOTILLA_LIMITS_PROJECTION_BACKOFF_MAX_MS`. */

@@ -41,7 +41,8 @@ export async function* streamEvents(
 		isLive = after === page.head;
 		if (!isLive) continue;
 		// A head before the cursor may be that of a restored log, which the next page shows.
-		while ((log.head ?? after) === after) await retryWhileUnavailable(parts, () => log.changed());
+		while ((log.head ?? after) === after)
+			await retryWhileUnavailable(parts, () => log.changed(log.head));
 	}
 }
 

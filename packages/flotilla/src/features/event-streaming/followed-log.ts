@@ -49,9 +49,9 @@ export class FollowedLog {
 		return this.#head;
 	}
 
-	/** Resolves when `head` may have changed, within some seconds. Never rejects. */
-	changed(): Promise<void> {
-		this.#poll ??= this.#ask('log-head', { known: this.#head })
+	/** Resolves when `head` may differ from `known`, within some seconds. Never rejects. */
+	changed(known: number | undefined): Promise<void> {
+		this.#poll ??= this.#ask('log-head', { known })
 			.then((result) => {
 				this.#head = whole(result, 'position');
 			})

@@ -29,8 +29,7 @@ export class ServedLog {
 		this.#host = host;
 		this.#commits = new ChangeSignal(host.clock);
 		const committed = (): void => this.#commits.changed(undefined);
-		const run = { members: {}, write: () => {}, committed };
-		unit.join({ begin: () => run });
+		unit.onAppended = committed;
 		unit.database.onNotify(committed);
 	}
 

@@ -74,6 +74,7 @@ export class Emitter implements TransactionPart {
 	#committed(events: readonly LogEvent[], stored: readonly StoredEvent[]): void {
 		const keys = [...new Set(events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
+		this.#parts.unit.onAppended();
 		this.dispatcher?.wake(stored);
 		this.#parts.unit.database.notify(messageOf(keys));
 	}

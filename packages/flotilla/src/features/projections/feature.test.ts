@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { z } from 'zod';
 import { advancing } from '../../call/testing-advancing.ts';
 import { contract } from '../../contract/contract.ts';
 import { type Sql, sql } from '../../database/sql.ts';
+import { defaultLimits } from '../../limits.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
 import { eventLimits } from '../events/limits.ts';
 import { projections } from './feature.ts';
@@ -65,6 +67,79 @@ test('a new projection has the earlier events, and a read sees its own writes wi
 	await assert.rejects(inTransaction, /only in read\(\): lines.all/);
 });
 
+test('projections read nothing while they rest, and then share one page', async () => {
+	await using notes = new TestedNotes();
+	const seen = { written: 0, struck: 0 };
+	const counting = (event: keyof typeof seen) =>
+		projection(event, {
+			version: 1,
+			tables: {},
+			from: { notes: Notes },
+			on: { notes: { [event]: () => seen[event]++ } },
+		});
+	await notes.start({ projections: [counting('written'), counting('struck')] });
+	await built(notes);
+	const emit = () =>
+		notes.call(({ tx }) =>
+			tx((t) => {
+				t.emit.written({ by: 'ada', text: '' });
+				t.emit.struck({ by: 'ada', text: '' });
+			}),
+		);
+	const applied = async (count: number): Promise<void> => {
+		while (seen.written + seen.struck < 2 * count) await turn();
+	};
+	const counts = () =>
+		['as head,\n', 'as page', 'set cursors'].map(
+			(part) => notes.statements.filter((text) => text.includes(part)).length,
+		);
+	// The first event after an idle time does not wait.
+	await emit();
+	await applied(1);
+	notes.statements.length = 0;
+	for (let count = 0; count < 20; count++) await emit();
+	assert.deepEqual(counts(), [0, 0, 0]);
+	notes.clock.advance(defaultLimits.projectionIntervalMs);
+	await applied(21);
+	assert.deepEqual(counts(), [1, 1, 2]);
+	assert.deepEqual(seen, { written: 21, struck: 21 });
+});
+
+test('projections do not rest after a full batch', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await built(notes);
+	const isCurrent = async () => (await progress(notes)).lagPositions === 0;
+	for (const _ of [1, 2, 3]) {
+		await notes.write(Array(eventLimits.readBatchSize).fill('x'));
+		await notes.until(0, isCurrent);
+	}
+});
+
+test('a projection passes gaps in one batch, and reports no deleted events', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	const token = await notes.write([...'abc']);
+	await notes.spread();
+	await notes.start({ projections: [lines(1)] });
+	assert.equal(await shown(notes, [token, 'notes:2999999']), 'a1 b1 c1');
+	assert.equal(notes.statements.filter((text) => text.includes('set cursors')).length, 1);
+	assert.partialDeepStrictEqual(await progress(notes), { lagPositions: 0 });
+	assert.doesNotMatch(notes.logged.join(), /may lack events/);
+});
+
+test('a new projection warns of events that retention has deleted', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ eventRetentionMs: 0 });
+	await notes.write([...'ab']);
+	await notes.spread();
+	notes.clock.advance(eventLimits.sweepIntervalMs);
+	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
+	await notes.start({ projections: [lines(1)] });
+	assert.equal(await shown(notes), 'b1');
+	assert.match(notes.logged.join(), /may lack events/);
+});
+
 test('a poison event stops its projection just before it, visibly, until the handler is fixed', async () => {
 	await using notes = new TestedNotes();
 	const poison = new Set(['d']);
@@ -73,9 +148,10 @@ test('a poison event stops its projection just before it, visibly, until the han
 	const token = await notes.write([...'abcd']);
 	// The token is now older than the events among which the log looks for it.
 	await notes.write(Array(600).fill('x'));
+	notes.clock.advance(defaultLimits.projectionIntervalMs);
 	await failing(notes);
 	assert.equal(await shown(notes), 'a1 b1 c1');
-	notes.clock.advance(3_000);
+	notes.clock.advance(3_000 - defaultLimits.projectionIntervalMs);
 	assert.partialDeepStrictEqual(await progress(notes), {
 		lagPositions: 601,
 		lagSeconds: 3,
@@ -115,6 +191,9 @@ test('queries read the old version until the new one is built, and those of new 
 	await notes.start({ projections: [lines(1), next] });
 	const marks = select(notes, sql`select mark as line from ${all}`);
 	assert.equal(await shown(notes, await notes.write(['d'])), 'a1 b1 c1 d1');
+	// The attempt of this start has read its page before 'd', and must not be the one that succeeds.
+	const failedAgain = sql`select name as line from flotilla_views where attempts > 2`;
+	await notes.until(0, async () => (await select(notes, failedAgain)) !== '');
 	poison.clear();
 	assert.equal(await advancing(notes.clock, marks, 1), '! ! ! !');
 	assert.equal(await shown(notes), 'a2 b2 c2 d2');

@@ -57,7 +57,7 @@ export class GenerationWriter {
 
 	/** How far the generation is behind the last known head of a log. */
 	lag(source: Source): { readonly positions: number; readonly seconds: number } {
-		const positions = Math.max(0, (source.log.head ?? 0) - this.#cursorOf(source));
+		const positions = Math.max(0, (source.paced.head ?? 0) - this.#cursorOf(source));
 		const nowMs = this.#runtime.host.clock.wallMs();
 		const atMs = this.#cursorTimes.get(source) ?? nowMs;
 		return { positions, seconds: positions === 0 ? 0 : Math.max(0, nowMs - atMs) / 1_000 };
@@ -78,7 +78,7 @@ export class GenerationWriter {
 		let isApplied = false;
 		try {
 			const after = this.#cursorOf(source);
-			page = await source.log.page({ after, events: source.events, count: pace.count });
+			page = await source.paced.page({ after, events: source.events, count: pace.count });
 			this.#cursorTimes.set(source, page.events[0]?.emittedAtMs);
 			isApplied = await this.#attempt(source, page);
 			const last = page.until === page.head ? undefined : page.events.at(-1);
@@ -98,9 +98,9 @@ export class GenerationWriter {
 	 * positions again: the generation misses those events, and soon nothing shows it.
 	 */
 	async isAheadOf(source: Source): Promise<boolean> {
-		const { name, log } = source;
+		const { name, log, paced } = source;
 		const cursor = this.#cursorOf(source);
-		if ((log.head ?? cursor) >= cursor || (await log.position({ place: latest })) >= cursor)
+		if ((paced.head ?? cursor) >= cursor || (await log.position({ place: latest })) >= cursor)
 			return false;
 		await this.#report({ ...noFailure, error: `the log of ${name} ${rewoundError}` });
 		return true;
@@ -116,14 +116,14 @@ export class GenerationWriter {
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
-		const { store, logger, moved, projection } = this.#runtime;
+		const { store, logger, moves, projection } = this.#runtime;
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
 		const next = { ...generation, cursors, positionsRead: generation.positionsRead + read };
 		if (!(await store.advance(generation, next, await this.#batchOf(page.events)))) return false;
 		this.generation = next;
-		if (generation.state === 'live') moved();
+		if (generation.state === 'live') moves.advanced();
 		if (page.events.some(({ event }) => projection.handlers.get(event)?.type.erases))
 			store.database.purge?.();
 		if ((generation.cursors[source.name] ?? 0) + 1 < page.first) {
@@ -222,7 +222,7 @@ export class GenerationWriter {
 	#paceOf(source: Source): LogPace {
 		const pace = this.#paces.get(source) ?? new LogPace(this.generation.attempts);
 		this.#paces.set(source, pace);
-		pace.sawHead(source.log.head);
+		pace.sawHead(source.paced.head);
 		return pace;
 	}
 }

@@ -7,20 +7,19 @@ import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-of-work.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
-import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
+import type { ProjectionMoves } from './projection-moves.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 import { projectionsNamed, replacePlaceholders, storedName } from './table-names.ts';
 
 export interface ProjectionReadsParts {
 	readonly runtimes: readonly ProjectionRuntime[];
 	readonly store: GenerationStore;
-	/** Signals that a projection has moved on. */
-	readonly moves: ChangeSignal;
+	readonly moves: ProjectionMoves;
 	/** Called when a read has waited for a second, and the projection has not moved. */
 	readonly stalled: (runtime: ProjectionRuntime) => void;
 	readonly clock: Clock;
@@ -65,7 +64,7 @@ export class ProjectionReads {
 		const { moves, stalled, clock } = this.#parts;
 		const endMs = clock.monotonicMs() + this.#parts.limits.projectionWaitMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
-		using moved = moves.watch('');
+		using moved = moves.watch();
 		let rejection: FlotillaError | undefined;
 		let last = { obstacle: '', sinceMs: 0 };
 		for (let isFirst = true; rejection === undefined; isFirst = false) {
@@ -88,6 +87,7 @@ export class ProjectionReads {
 			if (obstacle !== last.obstacle) last = { obstacle, sinceMs: nowMs };
 			else if (behind !== undefined && nowMs - last.sinceMs >= databaseLimits.pollIntervalMs)
 				stalled(behind);
+			if (behind !== undefined) moves.request();
 			if (isFirst) {
 				this.#checkTokens(request, (error) => {
 					rejection = error;

@@ -109,7 +109,7 @@ export class Projector {
 		await this.#rebuildAsFault();
 		for (const source of sources) this.#watch(source);
 		const heads = Object.fromEntries(
-			sources.map(({ name, log }) => [name, log.head ?? Number.POSITIVE_INFINITY]),
+			sources.map(({ name, paced }) => [name, paced.head ?? Number.POSITIVE_INFINITY]),
 		);
 		const rewound: string[] = [];
 		for (const writer of this.#writers) {
@@ -145,12 +145,12 @@ export class Projector {
 	}
 
 	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
-		const { store, logger, moved } = this.#runtime;
+		const { store, logger, moves } = this.#runtime;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
 		if (!(await store.switchTo(generation, rewound))) return;
 		const { projection, version, positionsRead: positions } = generation;
 		logger.info('a projection was built', { projection, version, positions });
-		moved();
+		moves.switched();
 		this.#task.wake();
 	}
 
@@ -158,11 +158,11 @@ export class Projector {
 	#watch(source: Source): void {
 		if (this.#watched.has(source)) return;
 		this.#watched.add(source);
-		const { log } = source;
-		const { head } = log;
+		const { paced } = source;
+		const { head } = paced;
 		// Projections share a log, so another one may hear of a new head in the meantime.
 		void this.#hold(source)
-			.then(() => (log.head === head ? log.changed() : undefined))
+			.then(() => (paced.head === head ? paced.changed() : undefined))
 			.then(() => {
 				this.#watched.delete(source);
 				this.#task.wake();

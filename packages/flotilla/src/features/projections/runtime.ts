@@ -6,12 +6,16 @@ import type { AttemptLog } from '../../work/attempt-log.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { Projection } from './definition.ts';
 import type { GenerationStore } from './generation-store.ts';
+import type { PacedLog } from './paced-log.ts';
+import type { ProjectionMoves } from './projection-moves.ts';
 
 /** A log from which a projection is derived. */
 export interface Source {
 	/** The name of the emitting service. */
 	readonly name: string;
 	readonly log: FollowedLog;
+	/** The same log, for writing the projection. */
+	readonly paced: PacedLog;
 	/** The addresses of the handled events. */
 	readonly events: readonly string[];
 }
@@ -25,7 +29,6 @@ export interface ProjectionRuntime {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly logger: Logger;
-	/** Notifies the waiting queries of all instances that the projection has advanced. */
-	readonly moved: () => void;
+	readonly moves: ProjectionMoves;
 	readonly limits: Limits;
 }

@@ -6,28 +6,29 @@ import { loggerOf } from '../../service/running-service.ts';
 import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
-import { ChangeSignal } from '../events/change-signal.ts';
 import type { ProjectionProgress } from './admin-contract.ts';
 import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
+import { PacedLog } from './paced-log.ts';
 import { progressOf } from './progress.ts';
+import { ProjectionMoves } from './projection-moves.ts';
 import { ProjectionReads } from './projection-reads.ts';
 import { Projector } from './projector.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 
-/** The notifications between the instances of a service. */
-// These strings pass between processes of different releases.
-const messages = { moved: 'view moved', rebuilds: 'view rebuilds' } as const;
+/** Notifies the other instances that an operator has changed the generations. */
+const reloadMessage = 'view rebuilds'; // Wire spelling
 
 /** The projections of one service in this process. */
 export class ServiceProjections {
 	readonly store: GenerationStore;
 	readonly #parts: FeatureParts;
 	readonly #projections: readonly Projection[];
-	readonly #moves: ChangeSignal;
+	readonly #moves: ProjectionMoves;
+	readonly #logs: ReadonlySet<PacedLog>;
 	/** The newest version of each projection. Older ones only keep their tables up to date. */
 	readonly #runtimes: readonly ProjectionRuntime[];
 	readonly #projectors: readonly Projector[];
@@ -41,21 +42,21 @@ export class ServiceProjections {
 		const projections = projectionsOf(service);
 		const unit = requireDatabase(units.get(contract.name), contract.name);
 		const store = new GenerationStore(unit.database, host.clock);
-		const moves = new ChangeSignal(host.clock);
-		const moved = (): void => {
-			moves.changed(undefined);
-			unit.database.notify(messages.moved);
-		};
+		const sourced = withSources(service, parts);
+		const logs = new Set(sourced.flatMap(({ sources }) => sources.map(({ paced }) => paced)));
+		const moves = new ProjectionMoves(unit.database, host.clock, () => {
+			for (const log of logs) log.hurry();
+		});
 		const shared = {
 			store,
 			attempts: unit.attempts,
 			host,
 			telemetry,
-			moved,
+			moves,
 			limits,
 			logger: loggerOf(telemetry, contract.name),
 		};
-		const runtimes = withSources(service, parts).map((one) => ({ ...one, ...shared }));
+		const runtimes = sourced.map((one) => ({ ...one, ...shared }));
 		const newest = runtimes.filter(
 			({ projection: own }) =>
 				!projections.some(({ name, version }) => name === own.name && version > own.version),
@@ -72,13 +73,13 @@ export class ServiceProjections {
 		});
 		unit.snapshot = (work, request) => reads.snapshot(work, request);
 		unit.database.onNotify((message) => {
-			if (message === messages.moved) moves.changed(undefined);
-			if (message === messages.rebuilds) this.#reload();
+			if (message === reloadMessage) this.#reload();
 		});
 		this.#parts = parts;
 		this.#projections = projections;
 		this.store = store;
 		this.#moves = moves;
+		this.#logs = logs;
 		this.#runtimes = newest;
 		this.#projectors = runtimes.map((runtime) => new Projector(runtime, peers.instance));
 		this.#sweeper = new BackgroundTask({
@@ -87,7 +88,7 @@ export class ServiceProjections {
 			run: () => store.sweep(projections),
 			onError: (error) => {
 				const fields = { service: contract.name, error: String(error) };
-				telemetry.log('warn', 'old tables of runtimes could not be dropped', fields);
+				telemetry.log('warn', 'old tables of projections could not be dropped', fields);
 			},
 		});
 	}
@@ -107,7 +108,7 @@ export class ServiceProjections {
 	/** Waits until no projection borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
 	async ready(): Promise<void> {
 		if (!this.store.database.shared) return;
-		using moved = this.#moves.watch('');
+		using moved = this.#moves.watch();
 		while (!this.#isClosed) {
 			const all = await this.store.list().catch(() => undefined);
 			if (
@@ -148,12 +149,13 @@ export class ServiceProjections {
 	/** Makes every instance read the generations again, after an operator has changed them. */
 	reloadEverywhere(): void {
 		this.#reload();
-		this.store.database.notify(messages.rebuilds);
+		this.store.database.notify(reloadMessage);
 	}
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		this.#moves.changed(undefined);
+		this.#moves.wake();
+		for (const log of this.#logs) log.close();
 		await Promise.all([
 			this.#sweeper.close(),
 			...this.#projectors.map((projector) => projector.close()),
@@ -165,17 +167,22 @@ export class ServiceProjections {
 	}
 }
 
-/** Finds the logs of each projection. Projections of one log share its long poll. */
+/** Finds the logs of each projection. Projections of one log share its long poll and its pages. */
 function withSources(
 	service: Service,
-	{ peers, host: { clock } }: FeatureParts,
+	{ peers, host: { clock }, limits }: FeatureParts,
 ): readonly Pick<ProjectionRuntime, 'projection' | 'sources'>[] {
 	const { contract, needs } = service;
 	const projections = projectionsOf(service);
-	const logs = [contract, ...Object.values(needs)].map((emitter) => ({
-		emitter,
-		log: new FollowedLog({ reader: contract.name, emitter, peers, clock }),
-	}));
+	const handled = new Set(projections.flatMap(({ handlers }) => [...handlers.keys()]));
+	const logs = [contract, ...Object.values(needs)].map((emitter) => {
+		const log = new FollowedLog({ reader: contract.name, emitter, peers, clock });
+		const events = [...handled].filter((address) =>
+			address.startsWith(`${emitter.name}@${emitter.version}/`),
+		);
+		const paced = new PacedLog({ log, events, clock, intervalMs: limits.projectionIntervalMs });
+		return { emitter, log, paced };
+	});
 	return projections.map((projection, place) => {
 		const reject = (reason: string): never =>
 			throwInvalidProjection(projection.name, `'${contract.name}' ${reason}`);
@@ -187,12 +194,12 @@ function withSources(
 			reject('lists it twice');
 		const types = [...projection.handlers.values()].map(({ type }) => type);
 		const sources = [...Map.groupBy(types, (type) => type.service)].map(([name, own]): Source => {
-			const { log } =
+			const { log, paced } =
 				logs.find(
 					({ emitter }) =>
 						emitter.name === name && own.every(({ version }) => version === emitter.version),
 				) ?? reject(`lacks ${name}@${own[0]?.version} in its needs`);
-			return { name, log, events: own.map(({ address }) => address) };
+			return { name, log, paced, events: own.map(({ address }) => address) };
 		});
 		return { projection, sources };
 	});

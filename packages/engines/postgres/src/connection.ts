@@ -1,39 +1,34 @@
-import { FlotillaError } from 'flotilla';
-import {
-	hostLimits,
-	type PreparedTransaction,
-	type ServerConnection,
-	type SqlResult,
-	type SqlStatement,
-	type TransactionStart,
+import { FlotillaError, sql } from 'flotilla';
+import type {
+	PreparedTransaction,
+	ServerConnection,
+	SqlResult,
+	SqlStatement,
+	TransactionStart,
 } from 'flotilla/engine';
-import connect from 'postgres';
-import { type Decoding, decodeRows, parsers, type ResultColumn } from './decoding.ts';
-import { serializers, toPostgres } from './encoding.ts';
-import {
-	commitError,
-	endsConnection,
-	isUnknownTransaction,
-	postgresError,
-	rolledBack,
-} from './postgres-errors.ts';
-import type { StatementTexts } from './statement-texts.ts';
-import { tlsOf } from './tls.ts';
-
-/** The timeout for connecting to a server that does not respond. */
-const CONNECT_TIMEOUT_S = 10;
+import type { Client } from 'pg';
+import { openClient } from './client.ts';
+import { decodeRows } from './decoding.ts';
+import { toParameter } from './encoding.ts';
+import { Pipeline, type Role, Step } from './pipeline.ts';
+import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
+import { applying, type Settings, settingsOf } from './settings.ts';
+import { type PostgresStatement, type StatementTexts, unprepared } from './statement-texts.ts';
 
 /** How long to wait for the response after the server should have ended a statement. */
 const RESPONSE_GRACE_MS = 5_000;
 
-/**
- * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up
- * on them. A transaction awaits only its statements, so a running process is never idle for so long.
- */
-const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
-
-/** The driver's limit. It finds out only after it has accepted the next statement. */
+/** The protocol counts parameters in 16 bits. */
 const PARAMETERS_MAX = 65_533;
+
+const SNAPSHOT: TransactionStart = { readOnly: true, endsAtOnce: true, losses: 0 };
+
+/** Migrations have no timeouts. */
+const UNLIMITED: Settings = {
+	statement_timeout: 0,
+	lock_timeout: 0,
+	idle_in_transaction_session_timeout: 0,
+};
 
 const BEGIN = 'begin isolation level serializable, read write';
 
@@ -53,7 +48,8 @@ const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
  */
 const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
 
-const writing: ReadonlySet<string> = new Set(['INSERT', 'UPDATE', 'DELETE', 'MERGE']);
+/** The command tag of a statement that changes rows, with their number. */
+const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) (\d+)$/;
 
 export interface ConnectionOptions {
 	/** The name of the service, for error messages. */
@@ -73,48 +69,23 @@ export interface ConnectionOptions {
 	readonly texts: StatementTexts;
 }
 
-/** The parts of the driver's result that this client uses: an array of rows with more properties. */
-interface DriverResult extends ReadonlyArray<Readonly<Record<string, unknown>>> {
-	/** The command tag, such as `INSERT`; `null` if there was no statement. */
-	readonly command: string | null;
-	readonly count: number | null;
-	readonly columns?: readonly ResultColumn[] | null;
-}
-
-/** The parts of the driver that this client uses, with a single connection in its pool. */
-interface Driver {
-	unsafe(
-		text: string,
-		values: unknown[],
-		options: { prepare?: boolean; simple?: boolean },
-	): Promise<DriverResult>;
-	end(options: { timeout: number }): Promise<void>;
-	/** The driver asks `socket` for each connection that it makes. */
-	readonly options: { socket?: () => Promise<never> };
-}
-
-interface EnqueueOptions {
-	/** Whether the server keeps a prepared statement. */
-	readonly prepare?: boolean;
-	/** Whether the text may contain several statements, without parameters. */
-	readonly simple?: boolean;
-	/** Whether it may take any time. */
-	readonly isPatient?: boolean;
-}
-
 /**
- * One connection to PostgreSQL. It is never reused after it was lost: the driver would reconnect
- * and send the remaining statements of a transaction without its beginning.
+ * One connection to PostgreSQL, or to a pooler in front of it. A direct connection has its settings and prepared
+ * statements in the session. Behind a pooler each transaction may run in another session, so it brings its settings, and
+ * leaves nothing behind.
  */
 export class PostgresConnection implements ServerConnection {
 	readonly #options: ConnectionOptions;
-	readonly #driver: Driver;
+	readonly #client: Client;
+	readonly #pipeline: Pipeline;
+	readonly #settings: Settings;
 	/** Marks our own notifications, because the server sends them back to us. */
 	readonly #sender: string = crypto.randomUUID();
-	#isLost = false;
+	/** Applies the settings to one transaction. Only a connection to a pooler has it. */
+	#localSettings: PostgresStatement | undefined;
+	/** Whether the requests so far leave a transaction open. */
+	#isInTransaction = false;
 	#onLost: () => void = () => {};
-	#ended: Promise<void> = Promise.resolve();
-	#listener: (message: string) => void = () => {};
 	/** The id of the open transaction if it holds the lock. Its statements have no timeout. */
 	#locked: unknown;
 
@@ -123,15 +94,13 @@ export class PostgresConnection implements ServerConnection {
 	 * driver or server.
 	 */
 	static async open(options: ConnectionOptions): Promise<PostgresConnection> {
-		const connection = new PostgresConnection(options);
+		const { client, processId } = await openClient(options).catch((error: unknown) => {
+			throw connectionError(options.name, error);
+		});
+		const connection = new PostgresConnection(client, options);
 		try {
-			// Commits must be durable, even if the default of the server is not.
-			const [row] = await connection.#send(
-				`select getdatabaseencoding() as encoding, pg_is_in_recovery() as standby, case when current_setting('synchronous_commit') = 'off'
-					then set_config('synchronous_commit', 'on', false) end`,
-			);
-			if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
-			if (row.standby === true && !options.isReplica) throw isStandby(options.name);
+			await connection.#configure(processId);
+			await connection.#verify();
 			return connection;
 		} catch (error) {
 			await connection.close();
@@ -139,150 +108,199 @@ export class PostgresConnection implements ServerConnection {
 		}
 	}
 
-	private constructor(options: ConnectionOptions) {
+	private constructor(client: Client, options: ConnectionOptions) {
 		this.#options = options;
-		const { url, ssl } = tlsOf(options.url);
-		const driver = connect(url, {
-			...(ssl && { ssl }),
-			...(options.database !== undefined && { database: options.database }),
-			max: 1,
-			max_lifetime: null,
-			idle_timeout: 0,
-			connect_timeout: CONNECT_TIMEOUT_S,
-			fetch_types: false,
-			connection: {
-				application_name: `flotilla ${options.name}`,
-				statement_timeout: options.statementTimeoutMs,
-				lock_timeout: hostLimits.preparedWaitMs,
-				idle_in_transaction_session_timeout: IDLE_IN_TRANSACTION_MS,
-				// Settings of the server or the role must not change how values are printed.
-				bytea_output: 'hex',
-				extra_float_digits: 3,
-				DateStyle: 'ISO',
-				IntervalStyle: 'postgres',
-				// A serializable transaction that scans a small table conflicts with all its writers.
-				enable_seqscan: 'off',
-				// Without a matching index, the plan looks expensive enough for the JIT compiler, which
-				// takes longer.
-				jit: 'off',
-				// The driver repeats a statement whose plan was out of date, perhaps after its transaction
-				// has ended. There it must change nothing.
-				default_transaction_read_only: true,
-				default_transaction_isolation: options.isReplica ? 'repeatable read' : 'serializable',
-				...(options.schema !== undefined && { search_path: `"${options.schema}"` }),
-			},
-			onnotice: () => {},
-			onclose: () => this.#lose(),
-			...({ onnotify: (_: string, message: string) => this.#receive(message) } as object),
+		this.#client = client;
+		this.#settings = settingsOf(options);
+		this.#pipeline = new Pipeline(client, {
+			name: options.name,
+			responseTimeoutMs: options.statementTimeoutMs + RESPONSE_GRACE_MS,
+			onLost: () => this.#onLost(),
 		});
-		Object.assign(driver.options.parsers, parsers);
-		Object.assign(driver.options.serializers, serializers);
-		this.#driver = driver as unknown as Driver;
+	}
+
+	/** Detects a pooler by the process id that it has invented, and applies the settings to a session without one. */
+	async #configure(processId: number): Promise<void> {
+		const isPooled = `pg_backend_pid() <> ${processId}`;
+		const query = `${applying(this.#sessionSettings(), isPooled)}, ${isPooled} as is_pooled,
+			getdatabaseencoding() as encoding, pg_is_in_recovery() as is_standby`;
+		const step = new Step(unprepared(query), 'inner');
+		// The default of the role may be an isolation level that a standby rejects.
+		const steps = [this.#control(BEGIN_ON_STANDBY), step, this.#control('commit', 'end')];
+		const [row] = (await this.#pipeline.request(steps, () => resultOf(step))).rows;
+		if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
+		if (row.is_standby && !this.#options.isReplica) throw isStandby(this.#options.name);
+		if (row.is_pooled) this.#localSettings = unprepared(applying(this.#settings, true));
+		else this.#pipeline.prepares = true;
+	}
+
+	/** A statement without BEGIN is a snapshot. */
+	#sessionSettings(): Settings {
+		const isolation = new URL(this.#options.url).searchParams.get('default_transaction_isolation');
+		return {
+			...this.#settings,
+			default_transaction_read_only: 'on',
+			default_transaction_isolation: isolation ?? isolationOf(this.#options),
+		};
+	}
+
+	/** Without its search path a service would use the tables of others, and without its isolation it would lose updates. */
+	async #verify(): Promise<void> {
+		const { rows } = await this.execute(sql`
+			select current_setting('search_path') as path, current_setting('transaction_isolation') as isolation,
+				current_setting('transaction_read_only') as read_only`);
+		const { path, isolation, read_only: readOnly } = rows[0] ?? {};
+		const { schema } = this.#options;
+		const [first] = String(path).replaceAll('"', '').split(',');
+		if (schema !== undefined && first !== schema) throw lostSetting('search_path', path);
+		if (readOnly !== 'on') throw lostSetting('default_transaction_read_only', readOnly);
+		if (isolation !== isolationOf(this.#options)) {
+			throw lostSetting('default_transaction_isolation', isolation);
+		}
 	}
 
 	get isLost(): boolean {
-		return this.#isLost;
+		return this.#pipeline.isLost;
 	}
 
 	onLost(listener: () => void): void {
 		this.#onLost = listener;
 	}
 
+	/** Without `start` and outside of a transaction, the statement is a snapshot. */
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
-		const { text, prepare, quotients } = this.#options.texts.of(statement);
-		const values = statement.values.map(toPostgres);
+		const { values, hasSchema } = statement;
 		if (values.length > PARAMETERS_MAX) {
 			const message = `A statement has ${values.length} parameters; the limit is ${PARAMETERS_MAX}.`;
 			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 		}
-		const { endsAtOnce = false, isolation } = start ?? {};
-		// The session's default is a serializable snapshot for each statement.
-		const isDefault = endsAtOnce && isolation !== 'read-committed';
-		const begun =
-			start && !isDefault && this.#send(beginOf(start, this.#options), [], { simple: true });
-		const sent = this.#send(text, values, { prepare });
-		const ended = endsAtOnce && !isDefault && this.#send('commit', [], { simple: true });
-		const { hasSchema = false } = statement;
-		return this.#result(Promise.all([sent, begun, ended]), { quotients, hasSchema });
-	}
-
-	async #result(
-		results: Promise<readonly [DriverResult, ...unknown[]]>,
-		decoding: Omit<Decoding, 'columns'>,
-	): Promise<SqlResult> {
-		const [result] = await results;
-		const { command, count } = result;
-		if (command === null || command === '') {
-			const message = 'A statement was empty.';
-			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
+		const step = new Step(this.#options.texts.of(statement), 'inner', values.map(toParameter));
+		const result = () => resultOf(step, hasSchema);
+		if (start === undefined && this.#isInTransaction) return this.#pipeline.request([step], result);
+		const steps = this.#begin(start ?? SNAPSHOT);
+		steps.push(step);
+		if ((start ?? SNAPSHOT).endsAtOnce) {
+			steps.push(this.#control('commit', 'end'));
+			this.#isInTransaction = false;
 		}
-		const rows =
-			result.length === 0
-				? []
-				: decodeRows([...result], { ...decoding, columns: result.columns ?? [] });
-		return { rows, changes: writing.has(command) ? (count ?? 0) : 0 };
+		return this.#pipeline.request(steps, result);
 	}
 
-	async takeTurn(start: TransactionStart): Promise<void> {
-		const begin = beginOf(start, this.#options);
-		await this.#send(`${begin}; lock table flotilla_turn in exclusive mode`, [], { simple: true });
+	takeTurn(start: TransactionStart): Promise<void> {
+		return this.#send(this.#begin(start, 'lock table flotilla_turn in exclusive mode'));
 	}
 
-	async savepoint(): Promise<void> {
-		await this.#send('savepoint member', [], { simple: true });
+	/** @param lock Runs before any query, because the first one takes the snapshot of the transaction. */
+	#begin(start: TransactionStart, lock?: string): Step[] {
+		this.#isInTransaction = true;
+		const { statementTimeoutMs } = start;
+		const begin = this.#control(modeOf(start, this.#options));
+		const steps = [begin];
+		const setLocal = (name: string, value: unknown): void => {
+			if (value !== undefined) steps.push(this.#control(`set local ${name} = ${value}`));
+		};
+		const local = this.#localSettings;
+		if (lock !== undefined) {
+			if (local !== undefined) {
+				for (const name of ['search_path', 'statement_timeout', 'lock_timeout']) {
+					setLocal(name, this.#settings[name]);
+				}
+			}
+			setLocal('statement_timeout', statementTimeoutMs);
+			steps.push(this.#control(lock));
+			if (local === undefined) return steps;
+		}
+		if (local !== undefined) steps.push(new Step(local, 'inner'));
+		setLocal('statement_timeout', statementTimeoutMs);
+		begin.isOptional =
+			start.endsAtOnce === true &&
+			start.readOnly &&
+			start.isolation !== 'read-committed' &&
+			steps.length === 1;
+		return steps;
 	}
 
-	async rollBackToSavepoint(): Promise<void> {
-		await this.#send('rollback to member', [], { simple: true });
+	savepoint(): Promise<void> {
+		return this.#send([this.#control('savepoint member')]);
+	}
+
+	rollBackToSavepoint(): Promise<void> {
+		return this.#send([this.#control('rollback to member', 'recover')]);
 	}
 
 	async lock(): Promise<void> {
-		// Migrations have no timeout, and neither has waiting for the migrations of another process.
-		await this.script(`
-			${BEGIN_READ_COMMITTED};
-			set local statement_timeout = 0;
-			set local lock_timeout = 0;
-			set local idle_in_transaction_session_timeout = 0;
-			select pg_advisory_xact_lock(hashtextextended('flotilla ${this.#options.physicalName}', 0))`);
+		this.#pipeline.isPatient = true;
+		await this.#send([
+			...this.#begin({ readOnly: false, isolation: 'read-committed', losses: 0 }),
+			new Step(unprepared(applying(UNLIMITED, true)), 'inner'),
+			new Step(
+				unprepared(
+					`select pg_advisory_xact_lock(hashtextextended('flotilla ${this.#options.physicalName}', 0))`,
+				),
+				'inner',
+			),
+		]);
 		this.#locked = await this.#transactionId();
 	}
 
-	async script(sql: string): Promise<void> {
-		await this.#send(sql, [], { simple: true, isPatient: true });
+	script(text: string): Promise<void> {
+		const step = new Step(unprepared(text), this.#isInTransaction ? 'inner' : 'standalone');
+		step.isScript = true;
+		return this.#send([step]);
 	}
 
-	async commit(): Promise<void> {
-		const { name } = this.#options;
-		if (this.#locked !== undefined && (await this.#transactionId()) !== this.#locked) {
+	/** Runs one statement that may write, such as `create database`. Close the connection afterwards. */
+	async runOutsideTransaction(text: string): Promise<void> {
+		this.#pipeline.pin();
+		this.#pipeline.isPatient = true;
+		const settings = {
+			...this.#settings,
+			...UNLIMITED,
+			default_transaction_read_only: 'off',
+			default_transaction_isolation: 'read committed',
+		};
+		// Without a Sync, only COMMIT ends the implicit transaction of a statement.
+		const texts = [applying(settings, false), text].flatMap((one) => [one, 'begin', 'commit']);
+		await this.#send(texts.map((one) => new Step(unprepared(one), 'inner')));
+	}
+
+	commit(): Promise<void> {
+		if (this.#locked !== undefined) return this.#commitLocked();
+		return this.#end(this.#control('commit', 'commit'));
+	}
+
+	async #commitLocked(): Promise<void> {
+		if ((await this.#transactionId()) !== this.#locked) {
 			await this.rollBack();
-			throw endedByStatement(name);
+			throw endedByStatement(this.#options.name);
 		}
-		try {
-			const { command } = await this.#send('commit', [], { simple: true });
-			if (command !== 'COMMIT') {
-				throw this.#locked === undefined ? rolledBack(name) : endedByStatement(name);
-			}
-		} catch (error) {
-			throw commitError(name, error);
-		} finally {
-			this.#locked = undefined;
-		}
+		// A script may have changed the settings of the session.
+		const settings = unprepared(
+			applying(this.#sessionSettings(), this.#localSettings !== undefined),
+		);
+		await this.#send([new Step(settings, 'inner')]);
+		await this.#end(this.#control('commit', 'commit'));
 	}
 
-	async prepare(id: string): Promise<void> {
-		const { name } = this.#options;
-		try {
-			const { command } = await this.#send(`prepare transaction '${this.#nameOf(id)}'`);
-			if (command !== 'PREPARE TRANSACTION') throw rolledBack(name);
-		} catch (error) {
-			throw commitError(name, error);
-		}
+	prepare(id: string): Promise<void> {
+		return this.#end(new Step(unprepared(`prepare transaction '${this.#nameOf(id)}'`), 'commit'));
+	}
+
+	rollBack(): Promise<void> {
+		return this.#end(this.#control('rollback', 'end'));
+	}
+
+	#end(step: Step): Promise<void> {
+		this.#isInTransaction = false;
+		this.#locked = undefined;
+		this.#pipeline.isPatient = false;
+		return this.#send([step]);
 	}
 
 	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
 		const verb = outcome === 'commit' ? 'commit' : 'rollback';
 		try {
-			await this.#send(`${verb} prepared '${this.#nameOf(id)}'`);
+			await this.script(`${verb} prepared '${this.#nameOf(id)}'`);
 		} catch (error) {
 			if (!isUnknownTransaction(error)) throw error;
 		}
@@ -290,13 +308,10 @@ export class PostgresConnection implements ServerConnection {
 
 	async prepared(): Promise<readonly PreparedTransaction[]> {
 		const start = this.#nameOf('');
-		const rows = await this.#send(
-			`select gid, cast(extract(epoch from clock_timestamp() - prepared) * 1000 as float8) as age_ms
-				from pg_prepared_xacts
-				where database = current_database() and starts_with(gid, $1) order by prepared`,
-			[start],
-			{ prepare: true },
-		);
+		const { rows } = await this.execute(sql`
+			select gid, cast(extract(epoch from clock_timestamp() - prepared) * 1000 as float8) as age_ms
+			from pg_prepared_xacts
+			where database = current_database() and starts_with(gid, ${start}) order by prepared`);
 		return rows.map((row) => ({
 			id: String(row.gid).slice(start.length),
 			ageMs: Number(row.age_ms),
@@ -308,87 +323,58 @@ export class PostgresConnection implements ServerConnection {
 		return `flotilla ${this.#options.physicalName} ${id}`;
 	}
 
-	async rollBack(): Promise<void> {
-		await this.#send('rollback', [], { simple: true });
-		this.#locked = undefined;
-	}
-
-	async listen(listener: (message: string) => void): Promise<void> {
-		this.#listener = listener;
+	async listen(listener: (message: string) => void): Promise<boolean> {
+		// LISTEN would stay in a session that the pooler gives to other clients.
+		if (this.#localSettings !== undefined) return false;
+		this.#client.on('notification', ({ payload = '' }) => {
+			if (!payload.startsWith(this.#sender)) listener(payload.slice(this.#sender.length));
+		});
 		await this.script(`listen "${this.#options.physicalName}"`);
+		return true;
 	}
 
 	/**
-	 * Sends notifications outside of a transaction. Inside, NOTIFY takes a lock that all such
-	 * transactions share.
+	 * Sends notifications in a separate transaction. NOTIFY takes a lock that all notifying transactions share until
+	 * they have committed.
 	 */
 	async notify(messages: readonly string[]): Promise<void> {
-		await this.#send(
-			`select pg_notify($1, $2 || message) from json_array_elements_text($3::json) as message`,
-			[this.#options.physicalName, this.#sender, JSON.stringify(messages)],
-			{ prepare: true },
-		);
+		await this.execute(sql`
+			select pg_notify(${this.#options.physicalName}, ${this.#sender} || message)
+			from json_array_elements_text(${JSON.stringify(messages)}::json) as message`);
 	}
 
 	async close(): Promise<void> {
-		this.#lose();
-		await this.#ended;
+		this.#pipeline.lose(new Error('the connection was closed'));
 	}
 
 	/** Returns the id of the open transaction on the server. */
 	async #transactionId(): Promise<unknown> {
-		const [row] = await this.#send('select txid_current()::text as id');
-		return row?.id;
+		const { rows } = await this.execute(sql`select txid_current()::text as id`);
+		return rows[0]?.id;
 	}
 
-	async #send(
-		text: string,
-		values: readonly unknown[] = [],
-		options: EnqueueOptions = {},
-	): Promise<DriverResult> {
-		const { name, statementTimeoutMs } = this.#options;
-		if (this.#isLost) {
-			const message = `Database ${name}: the connection was lost.`;
-			throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
-		}
-		// Without parameters, the driver would accept several statements.
-		const query = this.#driver.unsafe(text, [...values], { simple: false, ...options });
-		// Otherwise the driver keeps an entry for each failed query forever.
-		Reflect.defineProperty(query, 'origin', { value: '' });
-		// The network may drop all packets without an error.
-		const limitMs = statementTimeoutMs + RESPONSE_GRACE_MS;
-		const isPatient = options.isPatient === true || this.#locked !== undefined;
-		const limit = isPatient ? undefined : setTimeout(() => void this.close(), limitMs);
-		try {
-			return await query;
-		} catch (error) {
-			if (endsConnection(error)) this.#lose();
-			throw postgresError(name, error);
-		} finally {
-			clearTimeout(limit);
-		}
+	#control(text: string, role: Role = 'inner'): Step {
+		return new Step(this.#options.texts.control(text), role);
 	}
 
-	#receive(message: string): void {
-		if (message.startsWith(this.#sender)) return;
-		this.#listener(message.slice(this.#sender.length));
-	}
-
-	#lose(): void {
-		if (this.#isLost) return;
-		this.#isLost = true;
-		// Otherwise the driver would connect again for statements that it has not sent yet.
-		this.#driver.options.socket = () => Promise.reject(new Error('The connection was lost.'));
-		this.#ended = this.#driver.end({ timeout: 0 }).catch(() => {});
-		this.#onLost();
+	#send(steps: readonly Step[]): Promise<void> {
+		return this.#pipeline.request(steps, nothing);
 	}
 }
 
-function beginOf(start: TransactionStart, options: ConnectionOptions): string {
-	const { statementTimeoutMs } = start;
-	const begin = modeOf(start, options);
-	if (statementTimeoutMs === undefined) return begin;
-	return `${begin}; set local statement_timeout = ${statementTimeoutMs}`;
+function nothing(): void {}
+
+function resultOf({ tag, rows, description, statement }: Step, hasSchema = false): SqlResult {
+	if (tag === '') throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', 'A statement was empty.');
+	const { columns } = description;
+	return {
+		rows: decodeRows(rows, { columns, quotients: statement.quotients, hasSchema }),
+		changes: Number(CHANGES.exec(tag)?.[1] ?? 0),
+	};
+}
+
+function isolationOf({ isReplica }: ConnectionOptions): string {
+	return isReplica ? 'repeatable read' : 'serializable';
 }
 
 function modeOf(
@@ -404,6 +390,12 @@ function modeOf(
 function wrongEncoding(encoding: unknown): Error {
 	const cure = "Create a database with encoding 'UTF8', and restore a dump of this one into it";
 	return new Error(`its encoding is ${encoding}, which cannot hold every text. ${cure}`);
+}
+
+function lostSetting(name: string, value: unknown): Error {
+	return new Error(
+		`its connections have ${name} = ${value}, which is not what Flotilla has set. Remove that parameter from the URL. If a pooler loses it, add pgbouncer=true`,
+	);
 }
 
 function isStandby(database: string): FlotillaError {

@@ -5,8 +5,11 @@ import { types } from './type-ids.ts';
 /** A column of a result, as the driver describes it. */
 export interface ResultColumn {
 	readonly name: string;
-	readonly type: number;
+	readonly dataTypeID: number;
 }
+
+/** A row as the server prints it. */
+export type ResultFields = readonly (string | null)[];
 
 export interface Decoding {
 	readonly columns: readonly ResultColumn[];
@@ -15,45 +18,54 @@ export interface Decoding {
 	readonly hasSchema: boolean;
 }
 
-/** The driver's conversions. Decimals and JSON stay text until `decodeRows`, which knows their columns. */
-export const parsers: Readonly<Record<number, (text: string) => unknown>> = {
-	[types.bigint]: (text) => (Number.isSafeInteger(Number(text)) ? Number(text) : text),
-	[types.bytea]: decodeBytes,
-	[types.json]: String,
-	[types.jsonb]: String,
-	[types.date]: String,
-	[types.timestamp]: String,
-	[types.timestamptz]: String,
-};
-
 /**
- * Completes the conversion of rows, in place.
+ * Converts rows. If several columns have one name, the last one counts.
  *
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: without a schema, a column cannot be a number.
  */
-export function decodeRows(rows: Record<string, unknown>[], decoding: Decoding): readonly SqlRow[] {
-	const { columns, quotients, hasSchema } = decoding;
-	const hasDuplicates = Object.keys(rows[0] ?? {}).length < columns.length;
-	for (const [position, column] of columns.entries()) {
-		const { name, type } = column;
-		const namesakes = hasDuplicates ? columns.filter((other) => other.name === name) : [column];
-		// The driver keeps the last column of each name.
-		if (column !== namesakes.at(-1)) continue;
-		if (hasSchema && namesakes.length > 1) {
-			for (const row of rows) row[name] = typedText('ambiguous', '');
-			continue;
+export function decodeRows(rows: readonly ResultFields[], decoding: Decoding): readonly SqlRow[] {
+	const { columns, hasSchema } = decoding;
+	return rows.map((fields) => {
+		const row: Record<string, unknown> = {};
+		for (let position = 0; position < columns.length; position++) {
+			const { name } = columns[position] as ResultColumn;
+			const text = fields[position] ?? null;
+			if (hasSchema && Object.hasOwn(row, name)) row[name] = typedText('ambiguous', '');
+			else row[name] = text === null ? null : decodeField(text, position, decoding);
 		}
-		const isJson = type === types.json || type === types.jsonb;
-		if (!isJson && type !== types.numeric && type !== types.bigint) continue;
-		for (const row of rows) {
-			const text = row[name];
-			if (typeof text !== 'string') continue;
-			const isRounded = quotients.has(position) && hasDigitsOfQuotient(text);
-			const kind = isJson ? 'json' : isRounded ? 'average' : 'decimal';
-			row[name] = hasSchema ? typedText(kind, text) : plainValue(name, kind, text);
-		}
+		return row;
+	});
+}
+
+function decodeField(text: string, position: number, decoding: Decoding): unknown {
+	const { name, dataTypeID } = decoding.columns[position] as ResultColumn;
+	let kind: TextKind;
+	switch (dataTypeID) {
+		case types.boolean:
+			return text === 't';
+		case types.bytea:
+			return decodeBytes(text);
+		case types.smallint:
+		case types.integer:
+		case types.oid:
+		case types.real:
+		case types.double:
+			return Number(text);
+		case types.json:
+		case types.jsonb:
+			kind = 'json';
+			break;
+		case types.bigint:
+			if (Number.isSafeInteger(Number(text))) return Number(text);
+			kind = 'decimal';
+			break;
+		case types.numeric:
+			kind = decoding.quotients.has(position) && hasDigitsOfQuotient(text) ? 'average' : 'decimal';
+			break;
+		default:
+			return text;
 	}
-	return rows;
+	return decoding.hasSchema ? typedText(kind, text) : plainValue(name, kind, text);
 }
 
 /** The server rounds a quotient to 16 to 20 digits. More digits come from the values that it has divided. */

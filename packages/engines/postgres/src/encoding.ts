@@ -1,47 +1,64 @@
 import { isSameDecimal, type SqlValue } from 'flotilla/engine';
 import { types } from './type-ids.ts';
 
-/** Prepares a parameter for the driver, before its type is known. */
-export function toPostgres(value: SqlValue): unknown {
-	// It may be rounded already. In this notation, integer types and their domains reject it.
-	if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
-		return value.toExponential();
+/** A parameter before its type is known. */
+export type Parameter = string | number | null;
+
+export function toParameter(value: SqlValue): Parameter {
+	if (typeof value === 'string' || value === null) return value;
+	if (typeof value === 'boolean') return String(value);
+	if (typeof value === 'number') {
+		// It may be rounded already. In this notation, integer types and their domains reject it.
+		return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : value;
 	}
-	return typeof value === 'object' && value !== null && 'json' in value ? value.json : value;
+	return 'json' in value ? value.json : `\\x${Buffer.from(value).toString('hex')}`;
 }
 
-type Serialize = (value: unknown) => string;
+/** The type that a statement declares for a value; 0 lets the server infer it. */
+export function declaredType(value: SqlValue): number {
+	if (typeof value === 'boolean') return types.boolean;
+	return value instanceof Uint8Array ? types.bytea : 0;
+}
 
 const BELOW_MICROSECONDS = /:\d\d\.\d{6}0*[1-9]/;
 const OFFSET = /:\d\d(?:\.\d+)? ?[+-][0:]*[1-9]/;
 const NAMED_ZONE = /:\d\d(?:\.\d+)? ?(?!(?:z|utc|gmt|am|pm|ad|bc)\b)[a-z]/i;
 const TIME_OF_DAY = /\d[T ](?=\d+:)[0:.]*[1-9]/;
-const BELOW_CENTS = /\.\d\d0*[1-9]|e-/;
+const BELOW_CENTS = /\.\d\d0*[1-9]|\de-\d+$/;
 
-/** Parameters as text, by the type that the server expects. The driver's own conversions change some values. */
-export const serializers: Readonly<Record<number, Serialize>> = {
-	[types.boolean]: toText,
-	[types.bytea]: toText,
-	[types.json]: toText,
-	[types.jsonb]: toText,
-	[types.real]: checked((text) => isDecimal(text) && !fitsReal(text)),
-	[types.double]: checked((text) => isDecimal(text) && !isSameDecimal(text, String(Number(text)))),
-	[types.money]: checked((text) => BELOW_CENTS.test(text)),
-	[types.date]: checked((text) => TIME_OF_DAY.test(text)),
-	[types.time]: checked(changesWithoutZone),
-	[types.timestamp]: checked(changesWithoutZone),
-	[types.timestamptz]: checked((text) => BELOW_MICROSECONDS.test(text)),
-};
+/** For each type that the server rounds or truncates to: whether it would change a value. */
+const wouldChange: ReadonlyMap<number | undefined, (text: string) => boolean> = new Map([
+	[types.real, (text: string) => isDecimal(text) && !fitsReal(text)],
+	[types.double, (text) => isDecimal(text) && !isSameDecimal(text, String(Number(text)))],
+	[types.money, (text) => BELOW_CENTS.test(text)],
+	[types.date, (text) => TIME_OF_DAY.test(text)],
+	[types.time, changesWithoutZone],
+	[types.timestamp, changesWithoutZone],
+	[types.timestamptz, (text) => BELOW_MICROSECONDS.test(text)],
+]);
+
+/** Whether some type would change the value, so that it cannot be sent before its type is known. */
+export function needsTypes(value: Parameter): boolean {
+	if (value === null) return false;
+	const text = String(value).trim();
+	return Object.is(value, -0) || wouldChange.values().some((changes) => changes(text));
+}
 
 /**
- * Makes the server reject a value that it would change, and quote the reason. An error thrown here would leave the
- * driver in the middle of a message, and the transaction on the server unharmed.
+ * Returns parameters as text. A value that its type would change gets a suffix: the server then rejects it, quotes the
+ * reason, and fails the transaction as for any other error.
  */
-function checked(wouldChange: (text: string) => boolean): Serialize {
-	return (value) => {
-		const text = Object.is(value, -0) ? '-0' : toText(value);
-		return wouldChange(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
-	};
+export function encodeParameters(
+	values: readonly Parameter[],
+	parameterTypes: readonly number[] | undefined,
+): (string | null)[] {
+	return values.map((value, index) => {
+		if (value === null) return null;
+		const changes = wouldChange.get(parameterTypes?.[index]);
+		if (changes === undefined) return String(value);
+		const text = Object.is(value, -0) ? '-0' : String(value);
+		return changes(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
+	});
 }
 
 function changesWithoutZone(text: string): boolean {
@@ -60,9 +77,4 @@ function fitsReal(text: string): boolean {
 		if (Math.fround(Number(printed)) === single) return isSameDecimal(text, printed);
 	}
 	return false;
-}
-
-function toText(value: unknown): string {
-	if (value instanceof Uint8Array) return `\\x${Buffer.from(value).toString('hex')}`;
-	return String(value);
 }

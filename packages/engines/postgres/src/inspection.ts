@@ -1,5 +1,5 @@
 import { sql } from 'flotilla';
-import type { DatabaseInspection, SqlRow } from 'flotilla/engine';
+import type { DatabaseInspection } from 'flotilla/engine';
 import type { PostgresConnection } from './connection.ts';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
 
@@ -36,10 +36,7 @@ async function look(place: Place, { addresses, connect }: Inspected): Promise<Da
 	}
 	try {
 		const { rows } = await connection.execute(sql`
-			select current_database() as name, to_regclass('flotilla_migrations') is not null as is_used,
-				current_setting('search_path') as search_path,
-				current_setting('default_transaction_isolation') as isolation`);
-		checkSettings(place, rows[0] ?? {});
+			select current_database() as name, to_regclass('flotilla_migrations') is not null as is_used`);
 		return {
 			location: locationIn(rows[0]?.name),
 			id: rows[0]?.is_used ? await idOf(connection) : undefined,
@@ -47,19 +44,6 @@ async function look(place: Place, { addresses, connect }: Inspected): Promise<Da
 	} finally {
 		await connection.close();
 	}
-}
-
-/** Without its search path a service would use the tables of others, and without its isolation it would lose updates. */
-function checkSettings(place: Place, { search_path: path, isolation }: SqlRow): void {
-	const [first] = String(path).replaceAll('"', '').split(',');
-	const isLost = 'schema' in place && first !== place.schema;
-	if (!isLost && isolation === 'serializable') return;
-	const [name, value] = isLost
-		? ['search_path', path]
-		: ['default_transaction_isolation', isolation];
-	throw new Error(
-		`its connections have ${name} = ${value}, which is not what Flotilla has set. Remove that parameter from the URL, or connect without a pooler that ignores it`,
-	);
 }
 
 /**

@@ -214,8 +214,7 @@ async function makeDatabase(servers: Servers, connection: ServiceConnection): Pr
 async function make(servers: Servers, connection: ServiceConnection, sql: string): Promise<void> {
 	const server = await connectTo(servers, connection);
 	try {
-		await server.script('set default_transaction_read_only = off');
-		await server.script(sql);
+		await server.runOutsideTransaction(sql);
 	} catch (error) {
 		if (!ALREADY_THERE.has(codeOf(error))) throw error;
 	} finally {

@@ -5,11 +5,10 @@ import { hostLimits } from 'flotilla/engine';
 interface ServerError {
 	readonly code: string;
 	readonly message: string;
-	readonly severity?: string;
 	readonly routine?: string;
-	readonly table_name?: string;
-	readonly column_name?: string;
-	readonly constraint_name?: string;
+	readonly table?: string;
+	readonly column?: string;
+	readonly constraint?: string;
 }
 
 const constraintKinds: Readonly<Record<string, string>> = {
@@ -25,9 +24,8 @@ const LOCKED = '55P03';
 const QUERY_CANCELED = '57014';
 const TOO_MANY_CONNECTIONS = '53300';
 
-/** Converts an error of the server or the driver. Errors of the platform pass unchanged. */
+/** Converts the error of a statement. */
 export function postgresError(database: string, error: unknown): FlotillaError {
-	if (isFlotillaError(error)) return error;
 	const { code = '', message } = error as ServerError;
 	if (code.startsWith('23')) {
 		return new FlotillaError(
@@ -51,31 +49,32 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 			{ details: { isLocked: true }, cause: error },
 		);
 	}
-	if (code === TOO_MANY_CONNECTIONS) {
-		return new FlotillaError(
-			'FLOTILLA_DATABASE_UNAVAILABLE',
-			`Database ${database}: ${message}. Raise 'max_connections' of the server, or lower the limit 'databaseConnectionsPerProcess'.`,
-			{ details: { isCrowded: true }, cause: error },
-		);
-	}
+	if (code === TOO_MANY_CONNECTIONS) return connectionError(database, error);
 	const text = `Database ${database}: ${message || String(error)}.`;
 	const details = code === QUERY_CANCELED ? { isTimeout: true } : {};
 	return new FlotillaError(codeFor(error), text, { details, cause: error });
 }
 
-/**
- * Converts the error of a COMMIT: the transaction may have taken effect, unless the server rejected
- * it.
- */
-export function commitError(database: string, error: unknown): unknown {
-	const { cause } = error as { readonly cause?: ServerError };
-	// An error without a cause is our own: nothing was sent, or the server has responded.
-	if (cause === undefined || cause.severity === 'ERROR') return error;
+/** The error of a connection that could not be opened, or was lost. Errors of the platform pass unchanged. */
+export function connectionError(database: string, cause: unknown): FlotillaError {
+	if (isFlotillaError(cause)) return cause;
+	const { code, message } = cause as ServerError;
+	const text = `Database ${database}: ${message || String(cause)}.`;
+	// PgBouncer has one code for all its errors.
+	if (code !== TOO_MANY_CONNECTIONS && !message.startsWith('no more connections allowed')) {
+		return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', text, { cause });
+	}
 	return new FlotillaError(
-		'FLOTILLA_COMMIT_UNKNOWN',
-		`Database ${database} was lost while it committed: ${cause.message}.`,
-		{ cause },
+		'FLOTILLA_DATABASE_UNAVAILABLE',
+		`${text} Raise 'max_connections' of the server, or lower the limit 'databaseConnectionsPerProcess'.`,
+		{ details: { isCrowded: true }, cause },
 	);
+}
+
+/** The error of a COMMIT that was sent, and got no response. */
+export function commitUnknown(database: string, cause: Error): FlotillaError {
+	const message = `Database ${database} was lost while it committed: ${cause.message}.`;
+	return new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', message, { cause });
 }
 
 /** SQLSTATE: the database does not exist. */
@@ -89,32 +88,27 @@ export function codeOf(error: unknown): unknown {
 /** SQLSTATE: an earlier statement of the transaction has failed. */
 const FAILED_BEFORE = '25P02';
 
-/**
- * Whether a statement failed because its table changed after it was prepared. The driver then repeats it behind
- * those that were sent with it. So they may be the first to fail, or only the COMMIT.
- */
+/** Whether a statement failed because its table changed after it was prepared. */
 export function isStale(error: FlotillaError): boolean {
 	const { code, routine } = (error.cause ?? {}) as Partial<ServerError>;
-	return code === FAILED_BEFORE || (code === '0A000' && routine === 'RevalidateCachedQuery');
+	return code === '0A000' && routine === 'RevalidateCachedQuery';
+}
+
+/** The error of a statement that did not run. */
+export function skipped(database: string): FlotillaError {
+	const message = 'the statement was skipped, because an earlier one of its transaction had failed';
+	return postgresError(database, { code: FAILED_BEFORE, message });
 }
 
 /** The error of a COMMIT that the server turned into a rollback. */
 export function rolledBack(database: string): FlotillaError {
 	const message = 'the transaction was rolled back, because a statement had failed';
-	return postgresError(database, { code: FAILED_BEFORE, severity: 'ERROR', message });
+	return postgresError(database, { code: FAILED_BEFORE, message });
 }
 
 /** Whether a prepared transaction does not exist, perhaps because it has ended. */
 export function isUnknownTransaction(error: unknown): boolean {
 	return (error as { readonly cause?: Partial<ServerError> }).cause?.code === '42704';
-}
-
-/** Whether this error means that the connection is closed. */
-export function endsConnection(error: unknown): boolean {
-	const { severity, code } = error as { readonly severity?: string; readonly code?: unknown };
-	if (severity !== undefined) return severity === 'FATAL' || severity === 'PANIC';
-	// Codes of the driver and of Node.js. Our own decoding errors only concern a value.
-	return typeof code === 'string' && !isFlotillaError(error) && code !== 'MAX_PARAMETERS_EXCEEDED';
 }
 
 function codeFor(error: unknown): ErrorCode {
@@ -123,14 +117,14 @@ function codeFor(error: unknown): ErrorCode {
 	if (code === '53100') return 'FLOTILLA_DATABASE_FULL';
 	if (code === 'XX001' || code === 'XX002') return 'FLOTILLA_DATABASE_CORRUPT';
 	// Connection, resources, operator intervention (also timeouts), system and internal errors.
-	if (/^(?:08|53|57|58|F0|XX)...$/.test(code) || endsConnection(error)) {
+	if (/^(?:08|53|57|58|F0|XX)...$/.test(code)) {
 		return 'FLOTILLA_DATABASE_UNAVAILABLE';
 	}
 	return 'FLOTILLA_DATABASE_STATEMENT';
 }
 
 function constraintDetails(error: ServerError): Readonly<Record<string, unknown>> {
-	const { table_name: table, column_name: column, constraint_name: constraint } = error;
+	const { table, column, constraint } = error;
 	const subject = constraint ?? (column === undefined ? undefined : `${table}.${column}`);
 	return {
 		kind: constraintKinds[error.code] ?? 'other',

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
-import { type AddressInfo, connect as connectSocket, createServer, type Socket } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { type DatabaseUnderTest, databaseSuite } from '@flotilla/conformance';
 import type { Database, SqlSession, SqlStatement, SqlValue } from 'flotilla/engine';
 import { type Limits, resolveLimits } from 'flotilla/run';
 import connect from 'postgres';
 import { type PostgresLayout, type PostgresOptions, postgres } from './postgres-databases.ts';
+import { openProxy } from './testing-proxy.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 
@@ -449,64 +448,4 @@ async function counterOf(database: Database): Promise<unknown> {
 
 function sql(strings: TemplateStringsArray, ...values: readonly SqlValue[]): SqlStatement {
 	return { strings, values };
-}
-
-/** A proxy that disconnects or goes silent once, when the client sends a certain word. */
-async function openProxy(url: string) {
-	const target = new URL(url);
-	const sockets = new Set<Socket>();
-	let word: string | undefined;
-	let sendings = 0;
-	let then: 'cut' | 'deliver and cut' | 'swallow' = 'cut';
-	const proxy = createServer((client) => {
-		const upstream = connectSocket(Number(target.port), target.hostname);
-		for (const socket of [client, upstream]) {
-			sockets.add(socket);
-			socket.on('error', () => {});
-			socket.on('close', () => {
-				client.destroy();
-				upstream.destroy();
-				sockets.delete(socket);
-			});
-		}
-		upstream.pipe(client);
-		client.on('data', (bytes) => {
-			sendings += 1;
-			if (word === undefined || !bytes.includes(word)) {
-				upstream.write(bytes);
-				return;
-			}
-			word = undefined;
-			if (then === 'cut') {
-				client.destroy();
-			} else if (then === 'deliver and cut') {
-				// The response shows that the server got the word, but the client never sees it.
-				upstream.unpipe(client);
-				upstream.once('data', () => client.destroy()).resume();
-				upstream.write(bytes);
-			}
-		});
-	}).listen(0, '127.0.0.1');
-	await once(proxy, 'listening');
-	const through = new URL(url);
-	through.port = String((proxy.address() as AddressInfo).port);
-	return {
-		url: through.href,
-		/** How often the clients have sent something. */
-		get sendings() {
-			return sendings;
-		},
-		cutAt(atWord: string, delivers: boolean): void {
-			word = atWord;
-			then = delivers ? 'deliver and cut' : 'cut';
-		},
-		swallowAt(atWord: string): void {
-			word = atWord;
-			then = 'swallow';
-		},
-		[Symbol.asyncDispose]: async () => {
-			for (const socket of sockets) socket.destroy();
-			proxy.close();
-		},
-	};
 }

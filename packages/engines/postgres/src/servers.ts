@@ -1,11 +1,9 @@
 import { FlotillaError } from 'flotilla';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
+import { checkParameters } from './url-parameters.ts';
 
 /** Three parts: all before the hosts, the hosts with their ports, the rest. */
 const PARTS = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)(.*)$/s;
-
-/** The values of `target_session_attrs` that mean a server on which services can write. */
-const WRITABLE: ReadonlySet<string | null> = new Set([null, 'any', 'read-write', 'primary']);
 
 /**
  * The servers of a URL, which are a primary and its standbys: `postgres://ann@a:5432,b/shop` names `a:5432` and
@@ -71,11 +69,7 @@ function oneServer(text: string, subject: string): string {
 	if ([url.username, url.password, url.pathname].some((part) => !isEncoded(part))) {
 		throw rejection(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
 	}
-	if (!WRITABLE.has(url.searchParams.get('target_session_attrs'))) {
-		throw rejection(
-			`${subject} asks for a server that accepts no writes: see target_session_attrs`,
-		);
-	}
+	checkParameters(url.searchParams, subject);
 	url.searchParams.delete('target_session_attrs');
 	return url.href;
 }

@@ -1,38 +1,77 @@
 import { hostLimits, rejectReservedVerb, type SqlStatement } from 'flotilla/engine';
+import { declaredType } from './encoding.ts';
 import { quotientsOf } from './quotients.ts';
 
 export interface PostgresStatement {
 	readonly text: string;
-	/** Whether the server keeps a prepared statement. */
-	prepare: boolean;
+	/** The name of the prepared statement. Empty if the server does not keep it. */
+	name: string;
+	/** The types of the parameters, with 0 for each that the server infers. */
+	readonly declaredTypes: readonly number[];
+	/** The types of the parameters, once the server has described them. */
+	parameterTypes: readonly number[] | undefined;
 	/** The positions of the result columns that are quotients or averages. */
 	readonly quotients: ReadonlySet<number>;
 }
 
-/** Converts statements to PostgreSQL's notation and caches the texts of templates. */
+/** A template has a statement for each combination of declared types: a boolean parameter may also be null. */
+const VARIANTS_MAX = 32;
+
+/** Control statements differ only in their timeouts. */
+const CONTROL_STATEMENTS_MAX = 64;
+
+const NO_QUOTIENTS: ReadonlySet<number> = new Set();
+
+/** A statement without parameters that the server does not keep. */
+export function unprepared(text: string): PostgresStatement {
+	return { text, name: '', declaredTypes: [], parameterTypes: [], quotients: NO_QUOTIENTS };
+}
+
+/** Converts statements to PostgreSQL's notation, and caches what the connections of a database know about them. */
 export class StatementTexts {
-	readonly #byTemplate: WeakMap<readonly string[], PostgresStatement> = new WeakMap();
+	readonly #byTemplate: WeakMap<readonly string[], PostgresStatement[]> = new WeakMap();
+	readonly #control: Map<string, PostgresStatement> = new Map();
 	#prepared = 0;
 
 	/**
 	 * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: a transaction must not run this
 	 * statement.
 	 */
-	of({ strings }: SqlStatement): PostgresStatement {
-		const known = this.#byTemplate.get(strings);
+	of({ strings, values }: SqlStatement): PostgresStatement {
+		const variants = this.#byTemplate.get(strings) ?? [];
+		const known = variants.find(({ declaredTypes }) =>
+			values.every((value, index) => declaredType(value) === declaredTypes[index]),
+		);
 		if (known !== undefined) {
 			// A template that was used twice will be used again. Dynamic texts never are.
-			if (!known.prepare && this.#prepared < hostLimits.cachedStatements) {
-				this.#prepared++;
-				known.prepare = true;
+			if (known.name === '' && this.#prepared < hostLimits.cachedStatements) {
+				known.name = `s${this.#prepared++}`;
 			}
 			return known;
 		}
 		// The space separates the number of the parameter from a following digit.
 		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
 		rejectReservedVerb(text);
-		const statement = { text, prepare: false, quotients: quotientsOf(text) };
-		this.#byTemplate.set(strings, statement);
+		const statement = {
+			text,
+			name: '',
+			declaredTypes: values.map(declaredType),
+			parameterTypes: undefined,
+			quotients: quotientsOf(text),
+		};
+		if (variants.length < VARIANTS_MAX) this.#byTemplate.set(strings, [...variants, statement]);
+		return statement;
+	}
+
+	/** A statement such as `commit`. Its text, of at most 63 bytes, is also its name. */
+	control(text: string): PostgresStatement {
+		const known = this.#control.get(text);
+		if (known !== undefined) return known;
+		const statement = unprepared(text);
+		if (this.#control.size < CONTROL_STATEMENTS_MAX) {
+			statement.name = text;
+			this.#control.set(text, statement);
+		}
 		return statement;
 	}
 }

@@ -126,9 +126,10 @@ export class SimulatedConnection implements ServerConnection {
 		this.#notify({ type: 'end' });
 	}
 
-	async listen(listener: (message: string) => void): Promise<void> {
+	async listen(listener: (message: string) => void): Promise<boolean> {
 		this.#listener = listener;
 		await this.#ask({ type: 'listen' });
+		return true;
 	}
 
 	async notify(messages: readonly string[]): Promise<void> {

@@ -67,8 +67,11 @@ export interface ServerConnection {
 	/** Rolls back the open transaction. */
 	rollBack(): Promise<void>;
 
-	/** Calls `listener` for each message that another connection sends to this database from now on. */
-	listen(listener: (message: string) => void): Promise<void>;
+	/**
+	 * Calls `listener` for each message that another connection sends to this database from now on. Resolves with `false`
+	 * if no message can arrive, as behind a pooler.
+	 */
+	listen(listener: (message: string) => void): Promise<boolean>;
 
 	/** Sends messages to the other listening connections. */
 	notify(messages: readonly string[]): Promise<void>;

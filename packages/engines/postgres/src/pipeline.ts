@@ -1,0 +1,360 @@
+import type { FlotillaError } from 'flotilla';
+import { endOfTurn } from 'flotilla/engine';
+import type { Client, Connection } from 'pg';
+import type { ResultColumn, ResultFields } from './decoding.ts';
+import { encodeParameters, needsTypes, type Parameter } from './encoding.ts';
+import {
+	commitUnknown,
+	connectionError,
+	isStale,
+	postgresError,
+	rolledBack,
+	skipped,
+} from './postgres-errors.ts';
+import type { PostgresStatement } from './statement-texts.ts';
+
+/**
+ * The effect of a step on its transaction:
+ * - `inner`: begins or continues it. After a failure the following inner steps are skipped.
+ * - `recover`: returns to a savepoint.
+ * - `commit`: ends it with an effect. `end`: ends it without one.
+ * - `standalone`: is a transaction by itself, which the Sync commits.
+ */
+export type Role = 'inner' | 'recover' | 'commit' | 'end' | 'standalone';
+
+/** One statement for the server, and its response. */
+export class Step {
+	readonly statement: PostgresStatement;
+	readonly values: readonly Parameter[];
+	role: Role;
+	/** Whether it is a script, which needs the simple query protocol. */
+	isScript = false;
+	/** Whether this BEGIN, with its COMMIT two steps later, only repeats the defaults of the session. */
+	isOptional = false;
+	/** The result columns, shared with the prepared statement. */
+	description: Description = UNDESCRIBED;
+	readonly rows: ResultFields[] = [];
+	/** The command tag, such as `INSERT 0 1`. Empty for an empty statement. */
+	tag = '';
+	/** Only the last step of a request has it. */
+	settle: ((failure: FlotillaError | undefined) => void) | undefined;
+
+	constructor(statement: PostgresStatement, role: Role, values: readonly Parameter[] = []) {
+		this.statement = statement;
+		this.role = role;
+		this.values = values;
+	}
+}
+
+interface Description {
+	columns: readonly ResultColumn[];
+}
+
+const UNDESCRIBED: Description = { columns: [] };
+
+/** The steps that were sent together. */
+interface Flight {
+	readonly steps: Step[];
+	/** The steps that were sent with a Parse message. */
+	readonly parsing: Step[];
+	completed: number;
+	/** Whether the last step was only described, to learn the types of its parameters. */
+	endsWithDescribe: boolean;
+	error: Error | undefined;
+}
+
+/** The messages of `pg`'s connection, which its type declarations describe with obsolete parameters. */
+interface Wire extends Pick<Connection, 'stream' | 'query' | 'flush' | 'sync'> {
+	parse(message: { name: string; text: string; types: readonly number[] }): void;
+	describe(message: { type: 'S'; name: string }): void;
+	close(message: { type: 'S'; name: string }): void;
+	bind(message: { statement: string; values: readonly (string | null)[] }): void;
+	execute(): void;
+	sendCopyFail(reason: string): void;
+}
+
+export interface PipelineOptions {
+	/** The name of the service, for error messages. */
+	readonly name: string;
+	/** After this time without a response the connection counts as lost. */
+	readonly responseTimeoutMs: number;
+	readonly onLost: () => void;
+}
+
+/**
+ * Sends the requests of one turn of the event loop as one flight: one packet with one Sync
+ * (https://www.postgresql.org/docs/current/protocol-flow.html#PROTOCOL-FLOW-PIPELINING). One flight is in progress at a
+ * time, and requests settle in their order.
+ *
+ * After an error the server skips the rest of the flight. The remaining statements of that transaction then fail here,
+ * and everything from its end or its return to a savepoint goes into the next flight.
+ */
+export class Pipeline {
+	/** Whether the server keeps named statements for this client. Behind a pooler it does not. */
+	prepares = false;
+	/** Whether responses may take any time. */
+	isPatient = false;
+	readonly #client: Client;
+	readonly #wire: Wire;
+	readonly #options: PipelineOptions;
+	readonly #prepared: Map<PostgresStatement, Description> = new Map();
+	readonly #watchdog: NodeJS.Timeout;
+	#queue: Step[] = [];
+	#flight: Flight | undefined;
+	#isScheduled = false;
+	/** Whether a statement of the open transaction has failed. */
+	#isAborted = false;
+	/** The first error of the request whose steps are being finished. */
+	#failure: FlotillaError | undefined;
+	#isPinned = false;
+	/** Whether `pg` regards the submittable as running. Without a Sync it stays so. */
+	#isSubmitted = false;
+	#isLost = false;
+
+	constructor(client: Client, options: PipelineOptions) {
+		this.#client = client;
+		this.#wire = client.connection as Connection & Wire;
+		this.#options = options;
+		// The network may drop all packets without an error.
+		this.#watchdog = setTimeout(() => {
+			if (this.#flight === undefined || this.isPatient) return;
+			this.lose(new Error(`no response within ${options.responseTimeoutMs} ms`));
+		}, options.responseTimeoutMs).unref();
+		client.on('error', (error) => this.lose(error));
+		// A submittable gets no ParameterDescription, and no ReadyForQuery after an error.
+		client.connection.on('readyForQuery', ({ status }) => this.#land(status));
+		client.connection.on('parameterDescription', ({ dataTypeIDs }) => {
+			const step = this.#current();
+			if (step !== undefined) step.statement.parameterTypes = dataTypeIDs;
+		});
+	}
+
+	get isLost(): boolean {
+		return this.#isLost;
+	}
+
+	/** Runs the steps, and resolves with `result()` or rejects with the first error. */
+	request<T>(steps: readonly Step[], result: () => T): Promise<T> {
+		return new Promise((resolve, reject) => {
+			if (this.#isLost) return reject(this.#unsent());
+			(steps.at(-1) as Step).settle = (failure) => {
+				if (failure !== undefined) return reject(failure);
+				try {
+					resolve(result());
+				} catch (error) {
+					reject(error);
+				}
+			};
+			for (const step of steps) this.#queue.push(step);
+			this.#schedule();
+		});
+	}
+
+	/**
+	 * Ends all later flights with Flush instead of Sync. A pooler then keeps its server connection for this client, and
+	 * discards it when the client leaves, so session state is safe. An error closes the connection. Call it while idle.
+	 */
+	pin(): void {
+		this.#isPinned = true;
+	}
+
+	/** Closes the connection, and rejects all requests that have no response. */
+	lose(reason: Error): void {
+		if (this.#isLost) return;
+		this.#isLost = true;
+		clearTimeout(this.#watchdog);
+		const flight = this.#flight;
+		this.#flight = undefined;
+		// Terminate keeps the log of the server clean. A silent server must not delay the end.
+		if (flight === undefined) this.#client.connection.end();
+		this.#wire.stream.destroy();
+		this.#options.onLost();
+		const { name } = this.#options;
+		const cause = flight?.error ?? reason;
+		for (const [index, step] of flight?.steps.entries() ?? []) {
+			const isDone = index < (flight?.completed ?? 0) && step.role !== 'standalone';
+			const errorOf = step.role === 'commit' ? commitUnknown : connectionError;
+			this.#finish(step, isDone ? undefined : errorOf(name, cause));
+		}
+		for (const step of this.#queue.splice(0)) this.#finish(step, this.#unsent());
+	}
+
+	#unsent(): FlotillaError {
+		return connectionError(this.#options.name, new Error('the connection was lost'));
+	}
+
+	#schedule(): void {
+		if (this.#isScheduled || this.#flight !== undefined || this.#queue.length === 0) return;
+		this.#isScheduled = true;
+		endOfTurn(this.#depart);
+	}
+
+	readonly #depart = (): void => {
+		this.#isScheduled = false;
+		this.#skipAborted();
+		if (this.#queue.length === 0) return;
+		if (this.#isAborted && this.#queue[0]?.role === 'commit') {
+			// The server turns it into a rollback.
+			this.#failure ??= rolledBack(this.#options.name);
+		}
+		this.#isAborted = false;
+		this.#watchdog.refresh();
+		if (this.#isSubmitted) this.#write();
+		else this.#client.query(this.#submittable);
+	};
+
+	#skipAborted(): void {
+		if (!this.#isAborted) return;
+		const exit = this.#queue.findIndex(({ role }) => role !== 'inner');
+		const steps = this.#queue.splice(0, exit === -1 ? this.#queue.length : exit);
+		const error = steps.length > 0 ? skipped(this.#options.name) : undefined;
+		for (const step of steps) this.#finish(step, error);
+	}
+
+	/** `pg` calls these methods for the messages of the server. */
+	readonly #submittable = {
+		submit: (): void => {
+			this.#isSubmitted = true;
+			this.#write();
+		},
+		handleRowDescription: ({ fields }: { fields: readonly ResultColumn[] }): void => {
+			const step = this.#current();
+			if (step !== undefined && !step.isScript) step.description.columns = fields;
+		},
+		handleDataRow: ({ fields }: { fields: ResultFields }): void => {
+			const step = this.#current();
+			if (step !== undefined && !step.isScript) step.rows.push(fields);
+		},
+		handleCommandComplete: ({ text }: { text: string }): void => this.#complete(text),
+		handleEmptyQuery: (): void => this.#complete(''),
+		handleCopyInResponse: (): void => this.#wire.sendCopyFail('a script has no input'),
+		handleCopyData: (): void => {},
+		handleReadyForQuery: (): void => {},
+		handleError: (error: Error): void => {
+			const flight = this.#flight;
+			if (flight === undefined) return;
+			// Only ReadyForQuery shows that the connection has survived it.
+			flight.error = error;
+			if (!this.#isPinned) return;
+			this.#failure ??= postgresError(this.#options.name, error);
+			this.lose(error);
+		},
+	};
+
+	#current(): Step | undefined {
+		return this.#flight?.steps[this.#flight.completed];
+	}
+
+	#complete(tag: string): void {
+		const flight = this.#flight;
+		const step = this.#current();
+		if (flight === undefined || step === undefined || step.isScript) return;
+		step.tag = tag;
+		flight.completed += 1;
+		if (this.#isPinned && flight.completed === flight.steps.length) this.#land('I');
+	}
+
+	#write(): void {
+		const queue = this.#queue;
+		const flight: Flight = {
+			steps: [],
+			parsing: [],
+			completed: 0,
+			endsWithDescribe: false,
+			error: undefined,
+		};
+		this.#flight = flight;
+		const first = queue[0] as Step;
+		if (first.isScript) {
+			flight.steps.push(...queue.splice(0, 1));
+			this.#wire.query(first.statement.text);
+			return;
+		}
+		this.#wire.stream.cork();
+		while (flight.steps.length < queue.length && !flight.endsWithDescribe) {
+			unwrapLastSnapshot(queue, flight.steps.length);
+			const step = queue[flight.steps.length] as Step;
+			if (step.isScript) break;
+			flight.steps.push(step);
+			this.#writeStep(step, flight);
+			if (step.role === 'standalone') break;
+		}
+		this.#queue = queue.slice(flight.steps.length);
+		if (this.#isPinned) this.#wire.flush();
+		else this.#wire.sync();
+		this.#wire.stream.uncork();
+	}
+
+	#writeStep(step: Step, flight: Flight): void {
+		const wire = this.#wire;
+		const { statement, values } = step;
+		const name = this.prepares ? statement.name : '';
+		const prepared = name === '' ? undefined : this.#prepared.get(statement);
+		step.description = prepared ?? { columns: [] };
+		if (prepared === undefined) {
+			if (name !== '') {
+				// The server may still have a statement that was dropped from the cache.
+				wire.close({ type: 'S', name });
+				this.#prepared.set(statement, step.description);
+				flight.parsing.push(step);
+			}
+			wire.parse({ name, text: statement.text, types: statement.declaredTypes });
+		}
+		flight.endsWithDescribe = statement.parameterTypes === undefined && values.some(needsTypes);
+		if (prepared === undefined || flight.endsWithDescribe) wire.describe({ type: 'S', name });
+		if (flight.endsWithDescribe) return;
+		wire.bind({ statement: name, values: encodeParameters(values, statement.parameterTypes) });
+		wire.execute();
+	}
+
+	/** @param status `I` if the server is outside of a transaction. */
+	#land(status: string): void {
+		const flight = this.#flight;
+		if (flight === undefined) return;
+		this.#flight = undefined;
+		this.#isSubmitted = this.#isPinned;
+		const { steps, error } = flight;
+		if (error !== undefined) this.#landFailed(flight, error, status);
+		else {
+			if (flight.endsWithDescribe) this.#queue.unshift(steps.pop() as Step);
+			for (const step of steps) this.#finish(step, undefined);
+		}
+		this.#schedule();
+	}
+
+	#landFailed({ steps, parsing, completed }: Flight, cause: Error, status: string): void {
+		// A standalone step may fail after its completion, when the Sync commits it.
+		const index = Math.min(completed, steps.length - 1);
+		const failed = steps[index] as Step;
+		const error = postgresError(this.#options.name, cause);
+		const unexecuted = new Set(steps.slice(index));
+		for (const step of parsing) if (unexecuted.has(step)) this.#prepared.delete(step.statement);
+		// A changed table usually invalidates more than one statement.
+		if (isStale(error)) this.#prepared.clear();
+		// Class 42: the types of its parameters may no longer fit the table.
+		else if ('code' in cause && /^42/.test(String(cause.code)))
+			this.#prepared.delete(failed.statement);
+		this.#queue = [...steps.slice(index + 1), ...this.#queue];
+		this.#isAborted = failed.role === 'inner' || failed.role === 'recover';
+		for (const step of steps.slice(0, index)) this.#finish(step, undefined);
+		this.#finish(failed, error);
+		this.#skipAborted();
+		// A timeout can hit COMMIT or ROLLBACK before it has begun.
+		if (!this.#isAborted && status !== 'I') this.lose(cause);
+	}
+
+	#finish(step: Step, error: FlotillaError | undefined): void {
+		const failure = this.#failure ?? error;
+		this.#failure = step.settle === undefined ? failure : undefined;
+		step.settle?.(failure);
+	}
+}
+
+/** The last snapshot of a flight needs no BEGIN and COMMIT, because the Sync ends it. */
+function unwrapLastSnapshot(queue: Step[], index: number): void {
+	if (index !== queue.length - 3 || !queue[index]?.isOptional) return;
+	const [, statement, commit] = queue.splice(index) as [Step, Step, Step];
+	statement.role = 'standalone';
+	statement.settle = commit.settle;
+	queue.push(statement);
+}

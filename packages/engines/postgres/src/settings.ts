@@ -1,0 +1,47 @@
+import { hostLimits } from 'flotilla/engine';
+
+/**
+ * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up
+ * on them. A transaction awaits only its statements, so a running process is never idle for so long.
+ */
+const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
+
+/** Run-time parameters of the server by name. No value contains an apostrophe. */
+export type Settings = Readonly<Record<string, string | number>>;
+
+/** The settings that every statement of a service relies on. */
+export function settingsOf(options: {
+	readonly url: string;
+	readonly schema?: string;
+	readonly statementTimeoutMs: number;
+}): Settings {
+	const { searchParams } = new URL(options.url);
+	const path = searchParams.get('search_path') ?? (options.schema && `"${options.schema}"`);
+	return {
+		...(path !== undefined && { search_path: path }),
+		statement_timeout: options.statementTimeoutMs,
+		lock_timeout: hostLimits.preparedWaitMs,
+		idle_in_transaction_session_timeout: IDLE_IN_TRANSACTION_MS,
+		// Settings of the server or the role must not change how values are printed.
+		bytea_output: 'hex',
+		extra_float_digits: 3,
+		DateStyle: 'ISO',
+		IntervalStyle: 'postgres',
+		// A serializable transaction that scans a small table conflicts with all its writers.
+		enable_seqscan: 'off',
+		// Without a matching index, the plan looks expensive enough for the JIT compiler, which takes longer.
+		jit: 'off',
+	};
+}
+
+/**
+ * Returns a query that applies settings. It also makes commits durable, even if the default of the server is not.
+ *
+ * @param isLocal Whether they end with the transaction, or an SQL expression that decides it.
+ */
+export function applying(settings: Settings, isLocal: boolean | string): string {
+	const calls = Object.entries(settings).map(
+		([name, value]) => `set_config('${name}', '${value}', ${isLocal})`,
+	);
+	return `select ${calls.join(', ')}, case when current_setting('synchronous_commit') = 'off' then set_config('synchronous_commit', 'on', ${isLocal}) end`;
+}

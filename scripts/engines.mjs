@@ -62,6 +62,7 @@ const ENGINES = {
 		start: (path) => ({ environment: { FLOTILLA_ZOOKEEPER_JAR: path } }),
 	},
 	buildah: debian('buildah', 'buildah', 'FLOTILLA_BUILDAH'),
+	pgbouncer: debian('pgbouncer', 'pgbouncer', 'FLOTILLA_PGBOUNCER'),
 	caddy: debian('caddy', 'caddy'),
 	nginx: debian('nginx', 'nginx'),
 	redis: { ...debian('redis-server', 'redis-server'), start: startRedis },

@@ -156,6 +156,7 @@ const values: Limits = {
 	databaseConnections: 3,
 	databaseConnectionsPerProcess: 20,
 	statementTimeoutMs: 500,
+	migrationWaitMs: 700,
 	leaseMs: 20_000,
 	healthCheckTimeoutMs: 200,
 	eventLength: 2_000_000,
@@ -316,6 +317,7 @@ const checks: Record<keyof Limits, Check> = {
 	databaseConnections: reachesTheEngine,
 	databaseConnectionsPerProcess: reachesTheEngine,
 	statementTimeoutMs: reachesTheEngine,
+	migrationWaitMs: reachesTheEngine,
 	async leaseMs(bench, value) {
 		await bench.inCommand(({ tx }) =>
 			tx(

@@ -29,6 +29,40 @@ function applied(scenario: Register): void {
 		assert.deepEqual(names, ['0001-books', '0002-pages', '0003-moby']);
 	});
 
+	scenario(
+		'an index is built without a transaction, in its place among the others',
+		async (engine) => {
+			const unique: Migration = {
+				name: '0002-unique',
+				sql: `create unique index concurrently if not exists one_title on books (lower(title)); -- ;
+				insert into books (title) values ('index concurrently; a novel') on conflict do nothing;`,
+				transaction: false,
+			};
+			const again = {
+				name: '0003-again',
+				sql: "insert into books (title) values ('INDEX concurrently; a novel') on conflict do nothing",
+			};
+			await start(engine, [books, unique, again]);
+			await start(engine, [books, unique, again]);
+			assert.deepEqual(await titles(engine), ['index concurrently; a novel']);
+		},
+	);
+
+	scenario('a migration without a transaction must be repeatable', async (engine) => {
+		for (const sql of [
+			'create index concurrently a on books (title)',
+			'drop index concurrently a',
+		]) {
+			await assert.rejects(start(engine, [books, { name: '0002', sql, transaction: false }]), {
+				code: 'FLOTILLA_MIGRATION_FAILED',
+				effect: 'none',
+				message: /if not exists/,
+			});
+			const inTransaction = { name: '0002', sql: { sqlite: sql, postgres: sql } };
+			await assert.rejects(start(engine, [books, inTransaction]), /Add `transaction: false`/);
+		}
+	});
+
 	scenario('without new migrations, nothing is written or locked', async (engine) => {
 		await start(engine, [books]);
 		const before = await applications(engine);

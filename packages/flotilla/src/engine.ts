@@ -42,6 +42,7 @@ export type {
 	PublicKey,
 } from './host/cryptography.ts';
 export type {
+	AutocommitSession,
 	Database,
 	DatabaseInspection,
 	Databases,

@@ -149,6 +149,14 @@ export const limitTable = {
 		unit: 'ms',
 		description: 'Time after which a database server cancels a statement.',
 	},
+	migrationWaitMs: {
+		min: 0,
+		default: 300_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description:
+			'How long migrations on PostgreSQL retry while another transaction holds a lock that they need; then they fail with `FLOTILLA_MIGRATION_FAILED`.',
+	},
 	leaseMs: {
 		min: 5_000,
 		default: 5_000,

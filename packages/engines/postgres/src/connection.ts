@@ -1,5 +1,6 @@
 import { FlotillaError, sql } from 'flotilla';
 import type {
+	AutocommitSession,
 	PreparedTransaction,
 	ServerConnection,
 	SqlResult,
@@ -249,19 +250,24 @@ export class PostgresConnection implements ServerConnection {
 		return this.#send([step]);
 	}
 
-	/** Runs one statement that may write, such as `create database`. Close the connection afterwards. */
-	async runOutsideTransaction(text: string): Promise<void> {
+	/** Turns this idle connection into a session that may write. Only the session may use it afterwards. */
+	async intoSession(): Promise<AutocommitSession> {
 		this.#pipeline.pin();
 		this.#pipeline.isPatient = true;
+		const run = (text: string): Promise<SqlResult> => {
+			const step = new Step(unprepared(text), 'inner');
+			// Without a Sync, only COMMIT ends the implicit transaction of a statement.
+			const end = ['begin', 'commit'].map((one) => new Step(unprepared(one), 'inner'));
+			return this.#pipeline.request([step, ...end], () => resultOf(step));
+		};
 		const settings = {
 			...this.#settings,
 			...UNLIMITED,
 			default_transaction_read_only: 'off',
 			default_transaction_isolation: 'read committed',
 		};
-		// Without a Sync, only COMMIT ends the implicit transaction of a statement.
-		const texts = [applying(settings, false), text].flatMap((one) => [one, 'begin', 'commit']);
-		await this.#send(texts.map((one) => new Step(unprepared(one), 'inner')));
+		await run(applying(settings, false));
+		return { run, close: () => this.close() };
 	}
 
 	commit(): Promise<void> {

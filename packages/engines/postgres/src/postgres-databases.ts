@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import {
+	type AutocommitSession,
 	type Database,
 	type DatabaseInspection,
 	type Databases,
@@ -93,6 +94,7 @@ export class PostgresDatabases implements Databases {
 			name,
 			dialect: 'postgres',
 			connect: () => connectTo(servers, connection),
+			openSession: () => openSession(servers, connection),
 			connectionsMax: connectionsPerService(limits, among),
 			queuedMax: limits.queuedTransactions,
 			clock,
@@ -201,6 +203,13 @@ function connectTo(servers: Servers, connection: ServiceConnection): Promise<Pos
 	return servers.connect((url) => PostgresConnection.open({ ...connection, url }));
 }
 
+async function openSession(
+	servers: Servers,
+	connection: ServiceConnection,
+): Promise<AutocommitSession> {
+	return (await connectTo(servers, connection)).intoSession();
+}
+
 async function makeDatabase(servers: Servers, connection: ServiceConnection): Promise<void> {
 	const { database: _, ...elsewhere } = connection;
 	// Makes text sort and change to lower case as in SQLite.
@@ -212,13 +221,13 @@ async function makeDatabase(servers: Servers, connection: ServiceConnection): Pr
 }
 
 async function make(servers: Servers, connection: ServiceConnection, sql: string): Promise<void> {
-	const server = await connectTo(servers, connection);
+	const session = await openSession(servers, connection);
 	try {
-		await server.runOutsideTransaction(sql);
+		await session.run(sql);
 	} catch (error) {
 		if (!ALREADY_THERE.has(codeOf(error))) throw error;
 	} finally {
-		await server.close();
+		await session.close();
 	}
 }
 

@@ -129,13 +129,13 @@ async function ready(child: ChildProcess, url: string): Promise<void> {
 }
 
 /** On Linux the kernel ends the server even when this process is killed outright. */
-function dyingWithUs(command: readonly string[]): readonly string[] {
+export function dyingWithUs(command: readonly string[]): readonly string[] {
 	const prefix = ['setpriv', '--pdeathsig', 'INT'];
 	const { status } = spawnSync('setpriv', [...prefix.slice(1), 'true']);
 	return status === 0 ? [...prefix, ...command] : command;
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
 	const server = createServer().listen(0, '127.0.0.1');
 	await once(server, 'listening');
 	const { port } = server.address() as AddressInfo;

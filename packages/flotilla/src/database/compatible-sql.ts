@@ -1,4 +1,4 @@
-import { withoutTextsAndComments } from './portable-sql.ts';
+import { withoutConcurrently, withoutTextsAndComments } from './portable-sql.ts';
 
 /**
  * Finds a statement of a migration that may break running older versions, and describes it;
@@ -9,7 +9,7 @@ import { withoutTextsAndComments } from './portable-sql.ts';
 export function incompatibleStatement(sql: string): string | undefined {
 	/** The tables that this migration creates. No older version uses them. */
 	const created = new Set<string>();
-	return withoutTextsAndComments(sql)
+	return withoutTextsAndComments(withoutConcurrently(sql))
 		.split(';')
 		.map((statement) => statement.replaceAll(/\s+/g, ' ').trim().toLowerCase())
 		.find((statement) => statement !== '' && !isAddition(statement, created));

@@ -15,6 +15,8 @@ export const databaseLimits = {
 	snapshotsPerTurn: 256,
 	/** Delay between attempts to purge erased data from a write-ahead log that another process reads. */
 	purgeRetryDelayMs: 10_000,
+	/** How long one attempt of a migration waits for a lock on PostgreSQL, and so delays the queries behind it. */
+	migrationLockTimeoutMs: 500,
 	/** Timeout for a read replica to report its position; then the read goes to the primary. */
 	replicaTimeoutMs: 1_000,
 	/** How long reads go to the primary after its read replica has failed. */

@@ -3,9 +3,12 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
+import { defaultLimits } from '../limits.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
 import type { Migration } from './migration.ts';
-import { portabilityProblem, transactionStatement } from './portable-sql.ts';
+import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
+import { runNonTransactional, unrepeatableStatement } from './non-transactional.ts';
+import { portabilityProblem, transactionStatement, withoutConcurrently } from './portable-sql.ts';
 import { sql } from './sql.ts';
 
 /** The owner of a migration: the platform with its built-in features, the service, or a user's feature. */
@@ -23,6 +26,23 @@ interface Step {
 	 * not say.
 	 */
 	readonly compatible: boolean | undefined;
+	readonly transaction: boolean;
+}
+
+interface Target {
+	readonly database: Database;
+	readonly steps: readonly Step[];
+}
+
+/** A step that must run outside of a transaction before its database can continue. */
+interface Interruption extends Target {
+	readonly step: Step;
+	readonly openSession: NonNullable<Database['openSession']>;
+}
+
+interface MigrationHost {
+	readonly crypto: Cryptography;
+	readonly clock: Clock;
 }
 
 /** A migration that a database lacks. */
@@ -69,23 +89,59 @@ export async function checkMigrations(
 	throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 }
 
-/**
- * Runs the pending migrations of a database in order, in one transaction.
- *
- * @param beforeCommit Further work, whose failure rolls back these migrations.
- * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a
- *   failure of the database. The database is unchanged.
- */
-export async function migrate(
+/** Runs the pending migrations of one database, like `migrateTogether`. */
+export function migrate(
 	database: Database,
 	plan: MigrationPlan,
-	{ crypto, clock }: { readonly crypto: Cryptography; readonly clock: Clock },
-	beforeCommit?: () => Promise<void>,
+	host: MigrationHost,
+	options: MigrationWaitOptions = { waitMs: defaultLimits.migrationWaitMs, warn: () => {} },
 ): Promise<void> {
-	const steps = stepsOfPlan(database, plan, crypto);
+	return migrateTogether([{ database, plan }], host, options);
+}
+
+/**
+ * Runs the pending migrations of databases in order. Each database has one transaction, and none commits before the
+ * migrations of all have succeeded. On PostgreSQL, a migration with `transaction: false` runs after those before it have
+ * committed.
+ *
+ * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a failure of a database.
+ *   With `effect: 'none'`, a rejected migration has left all databases unchanged.
+ */
+export async function migrateTogether(
+	plans: readonly { readonly database: Database; readonly plan: MigrationPlan }[],
+	{ crypto, clock }: MigrationHost,
+	options: MigrationWaitOptions,
+): Promise<void> {
+	const targets = plans.map(({ database, plan }) => ({
+		database,
+		steps: stepsOfPlan(database, plan, crypto),
+	}));
+	const waits = new MigrationWaits(clock, options);
+	const advance = () => waits.retry(() => applyInTransactions(targets, waits, clock));
+	let interruptions = await advance();
+	try {
+		for (; interruptions.length > 0; interruptions = await advance()) {
+			for (const one of interruptions) await waits.retry(() => applyOutside(one, waits, clock));
+		}
+	} catch (cause) {
+		if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) throw cause;
+		const message = `${cause.message} Migrations up to one with \`transaction: false\` have been committed.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
+	}
+}
+
+/** Applies the steps of each database up to the first that must run outside of a transaction, and returns those. */
+async function applyInTransactions(
+	[target, ...rest]: readonly Target[],
+	waits: MigrationWaits,
+	clock: Clock,
+): Promise<readonly Interruption[]> {
+	if (target === undefined) return [];
+	const { database, steps } = target;
+	const applyRest = () => applyInTransactions(rest, waits, clock);
 	// Usually there are no pending migrations. Then nothing should be written or locked.
-	if ((await pendingSteps(database, steps)).length === 0) return beforeCommit?.();
-	await database.exclusive(async (session) => {
+	if ((await pendingSteps(database, steps)).length === 0) return applyRest();
+	return database.exclusive(async (session) => {
 		await session.script(`create table if not exists flotilla_migrations (
 			owner text not null, name text not null, ordinal bigint not null, checksum text not null,
 			applied_at_ms bigint not null, compatible bigint, primary key (owner, name))`);
@@ -93,10 +149,64 @@ export async function migrate(
 		if (!(await columnsOf(session, database)).includes('compatible')) {
 			await session.script('alter table flotilla_migrations add column compatible bigint');
 		}
-		const pending = (await missing(session, database, steps)) ?? steps;
-		for (const step of pending) await apply(session, database, step, clock.wallMs());
-		if (beforeCommit !== undefined) await beforeCommit();
+		const { now, next } = schedule(target, (await missing(session, database, steps)) ?? steps);
+		for (const step of now) {
+			const nowMs = clock.wallMs();
+			await rejecting(database, step, runScript(session, { database, step }, waits));
+			await record(session, step, nowMs);
+		}
+		return [...next, ...(await applyRest())];
 	});
+}
+
+/**
+ * Selects the steps of one transaction. The platform's steps without a transaction only build indexes, on which no other
+ * step depends. They come last, so that they do not divide the transaction. In a new database the tables are empty, and
+ * a concurrent build would only wait for the transactions of other services.
+ */
+function schedule(
+	target: Target,
+	pending: readonly Step[],
+): { readonly now: readonly Step[]; readonly next: readonly Interruption[] } {
+	const { openSession } = target.database;
+	if (openSession === undefined) return { now: pending, next: [] };
+	const isNew = pending.length === target.steps.length;
+	const indexes = pending.filter(({ owner, transaction }) => owner === 'flotilla' && !transaction);
+	const ordered = isNew
+		? pending
+		: [...pending.filter((one) => !indexes.includes(one)), ...indexes];
+	const step = ordered.find((one) => !one.transaction && !(isNew && indexes.includes(one)));
+	if (step === undefined) return { now: ordered, next: [] };
+	return { now: ordered.slice(0, ordered.indexOf(step)), next: [{ ...target, step, openSession }] };
+}
+
+async function runScript(
+	session: ScriptSession,
+	{ database, step }: { readonly database: Database; readonly step: Step },
+	waits: MigrationWaits,
+): Promise<void> {
+	const run = () => session.script(withoutConcurrently(step.sql));
+	if (database.dialect !== 'postgres') return run();
+	const { rows } = await session.query(
+		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
+	);
+	await waits.watch({ database, migration: step.name, pid: Number(rows[0]?.pid) }, run);
+}
+
+function applyOutside(
+	{ database, steps, step, openSession }: Interruption,
+	waits: MigrationWaits,
+	clock: Clock,
+): Promise<void> {
+	const migration = {
+		database,
+		openSession,
+		name: step.name,
+		sql: step.sql,
+		isPending: async () => (await pendingSteps(database, steps)).includes(step),
+		record: () => database.exclusive((session) => record(session, step, clock.wallMs())),
+	};
+	return rejecting(database, step, runNonTransactional(migration, waits));
 }
 
 function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptography): Step[] {
@@ -117,7 +227,7 @@ function stepsOf(
 	crypto: Cryptography,
 ): Step[] {
 	const seen = new Set<string>();
-	return migrations.map(({ name, sql: text, compatible }) => {
+	return migrations.map(({ name, sql: text, compatible, transaction = true }) => {
 		if (seen.has(name)) {
 			const message = `The migration '${name}' of '${database.name}' exists twice.`;
 			throw new FlotillaError('FLOTILLA_MIGRATION_CHANGED', message);
@@ -128,7 +238,7 @@ function stepsOf(
 		const sql = chosen.replaceAll('\r\n', '\n');
 		const checksum = hex(crypto.digest(sql));
 		const portable = typeof text === 'string';
-		return { owner, name, sql, checksum, portable, compatible };
+		return { owner, name, sql, checksum, portable, compatible, transaction };
 	});
 }
 
@@ -143,15 +253,27 @@ async function pendingSteps(database: Database, steps: readonly Step[]): Promise
 	return pending;
 }
 
-function examine(database: Database, { name, sql, portable, compatible }: Step): void {
+function examine(database: Database, step: Step): void {
+	const { name, sql, portable, compatible, transaction } = step;
 	const subject = `The migration '${name}' of '${database.name}'`;
-	const problem = portable ? portabilityProblem(sql) : undefined;
+	const problem = portable
+		? portabilityProblem(transaction ? sql : withoutConcurrently(sql))
+		: undefined;
 	if (problem !== undefined) {
 		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', `${subject}: ${problem}.`);
 	}
 	const statement = transactionStatement(sql);
 	if (statement !== undefined) {
 		const message = `${subject} was rejected: '${statement}' would end the transaction it runs in.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+	if (transaction && withoutConcurrently(sql) !== sql) {
+		const message = `${subject} was rejected: 'concurrently' cannot run in a transaction. Add \`transaction: false\`.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+	const unrepeatable = transaction ? undefined : unrepeatableStatement(sql);
+	if (unrepeatable !== undefined) {
+		const message = `${subject} was rejected: without a transaction it runs again after a crash, and '${unrepeatable.slice(0, 200)}' would then fail. Write 'if not exists NAME' or 'if exists NAME'.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 	}
 	const change = compatible ? incompatibleStatement(sql) : undefined;
@@ -240,19 +362,18 @@ function rejectChanged(
 	);
 }
 
-async function apply(
-	session: ScriptSession,
-	database: Database,
-	step: Step,
-	nowMs: number,
-): Promise<void> {
+/** Names the migration in the error of its SQL. */
+async function rejecting(database: Database, step: Step, running: Promise<void>): Promise<void> {
 	try {
-		await session.script(step.sql);
+		await running;
 	} catch (cause) {
 		if (!isRejection(cause)) throw cause;
 		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
+}
+
+async function record(session: SqlSession, step: Step, nowMs: number): Promise<void> {
 	// The place in the plan would not do: it moves back when the service stops using a feature.
 	const ordinal = sql`select coalesce(max(ordinal) + 1, 0) from flotilla_migrations where owner = ${step.owner}`;
 	await session.query(sql`

@@ -16,4 +16,10 @@ export interface Migration {
 	 * the platform rejects other changes; `false` prevents older versions from starting.
 	 */
 	readonly compatible?: boolean;
+	/**
+	 * With `false`, PostgreSQL runs each statement outside of a transaction, as `create index concurrently if not exists`
+	 * needs. After a failure or a crash all statements run again, so they must be repeatable. SQLite runs them in the
+	 * transaction of the other migrations, without the word `concurrently`. Default: `true`.
+	 */
+	readonly transaction?: boolean;
 }

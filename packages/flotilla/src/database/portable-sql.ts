@@ -84,9 +84,10 @@ const rules: readonly Rule[] = [
 		instead: 'a table, an index or a view, or give the SQL for each dialect',
 	},
 	{
-		pattern: /\bpragma\b|\bvacuum\b|\bconcurrently\b/i,
+		pattern: /\bpragma\b|\bvacuum\b/i,
 		instead: 'nothing: it cannot run in a transaction of both',
 	},
+	{ pattern: /\bconcurrently\b/i, instead: 'it for an index, with `transaction: false`' },
 	{ pattern: /`/, instead: 'double quotes' },
 ];
 
@@ -123,15 +124,34 @@ export function transactionStatement(sql: string): string | undefined {
 	return undefined;
 }
 
+/** Strings, quoted names and comments. */
+const NO_CODE = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|(\$\w*\$)[\s\S]*?\1/g;
+
 /** Replaces strings by `''` and quoted names by `quoted_name`, and removes comments. */
 export function withoutTextsAndComments(sql: string): string {
-	return sql.replaceAll(
-		/'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|(\$\w*\$)[\s\S]*?\1/g,
-		(found) =>
-			found.startsWith("'") || found.startsWith('$')
-				? "''"
-				: found.startsWith('"')
-					? 'quoted_name'
-					: ' ',
+	return sql.replaceAll(NO_CODE, (found) =>
+		found.startsWith("'") || found.startsWith('$')
+			? "''"
+			: found.startsWith('"')
+				? 'quoted_name'
+				: ' ',
 	);
+}
+
+export function withoutComments(sql: string): string {
+	return sql.replaceAll(NO_CODE, (found) => (/^[-/]/.test(found) ? ' ' : found));
+}
+
+/** Turns `create index concurrently` and `drop index concurrently` into their forms for a transaction. */
+export function withoutConcurrently(sql: string): string {
+	const pattern = new RegExp(`${NO_CODE.source}|\\b(index)\\s+concurrently\\b`, 'gi');
+	return sql.replaceAll(pattern, (found, _tag, index: string | undefined) => index ?? found);
+}
+
+/** Splits a script at its semicolons, and omits empty statements. */
+export function statementsOf(sql: string): readonly string[] {
+	const masked = sql.replaceAll(NO_CODE, (found) => '_'.repeat(found.length));
+	return [...masked.matchAll(/[^;]+/g)]
+		.map(({ 0: { length }, index }) => sql.slice(index, index + length))
+		.filter((statement) => withoutComments(statement).trim() !== '');
 }

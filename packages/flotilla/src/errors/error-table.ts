@@ -288,10 +288,10 @@ export const errorTable = {
 			'Restore the original migration and add a new one for the change, or run the newer version. In development you may delete the data instead.',
 	},
 	FLOTILLA_MIGRATION_FAILED: {
-		when: 'The database rejected a migration.',
+		when: 'The database rejected a migration, or the migration got no lock in time.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Fix the migration. It was rolled back completely.',
+		remedy: 'Fix the migration. It was rolled back completely, unless it has `transaction: false`.',
 	},
 	FLOTILLA_MIGRATION_NOT_PORTABLE: {
 		when: 'A migration uses a feature that SQLite or PostgreSQL lacks.',

@@ -64,6 +64,9 @@ export interface Database {
 	 */
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T>;
 
+	/** Opens a separate connection for migrations outside of a transaction. Only PostgreSQL has it. */
+	readonly openSession?: (() => Promise<AutocommitSession>) | undefined;
+
 	/**
 	 * Sends a message to every other process that has this database open. It may get lost, so
 	 * receivers must also poll. `message` is at most 4_000 bytes of UTF-8.
@@ -142,6 +145,13 @@ export interface SqlSession {
 export interface ScriptSession extends SqlSession {
 	/** Runs statements without parameters, separated by semicolons. */
 	script(sql: string): Promise<void>;
+}
+
+/** One session on a server, without timeouts. Its settings and locks last until it closes, also behind a pooler. */
+export interface AutocommitSession {
+	/** Runs and commits one statement without parameters. A failure closes the session. */
+	run(sql: string): Promise<SqlResult>;
+	close(): Promise<void>;
 }
 
 /**

@@ -1,7 +1,9 @@
-import { checkMigrations, migrate, type PendingMigration } from '../database/migrate.ts';
+import { checkMigrations, migrateTogether, type PendingMigration } from '../database/migrate.ts';
+import { waitOptionsOf } from '../database/migration-waits.ts';
 import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
+import { Telemetry } from '../telemetry/telemetry.ts';
 import { planOf } from './features.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
@@ -20,10 +22,10 @@ export interface MigrateOptions
 
 /**
  * Runs the pending migrations of an app, and no code of its services. No database commits before the
- * migrations of all have succeeded.
+ * migrations of all have succeeded, up to the first with `transaction: false`.
  *
  * @returns The migrations that were pending.
- * @throws {FlotillaError} A migration was rejected, and none took effect. After an error of a database, some
+ * @throws {FlotillaError} A migration was rejected, and none took effect if its `effect` is `none`. After an error of a database, some
  *   databases may be migrated completely; run it again.
  */
 export async function migrateApp(
@@ -53,9 +55,7 @@ export async function migrateApp(
 	for (const { database, plan } of plans)
 		pending.push(...(await checkMigrations(database, plan, host.crypto)));
 	if (options.check) return pending;
-	const migrateAll = async ([first, ...rest]: typeof plans): Promise<void> =>
-		first && migrate(first.database, first.plan, host, () => migrateAll(rest));
-	await migrateAll(plans);
+	await migrateTogether(plans, host, waitOptionsOf(limits, new Telemetry(host)));
 	await storage.record(directory);
 	return pending;
 }

@@ -1,4 +1,5 @@
 import { checkMigrations, migrate } from '../database/migrate.ts';
+import { waitOptionsOf } from '../database/migration-waits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import type { Host } from '../host/host.ts';
@@ -122,7 +123,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		// Check all databases before changing the first.
 		const plans = services.flatMap((service) => planOf(app, service, databases));
 		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
-		for (const { database, plan } of plans) await migrate(database, plan, host);
+		const waits = waitOptionsOf(limits, telemetry);
+		for (const { database, plan } of plans) await migrate(database, plan, host, waits);
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });

@@ -54,7 +54,8 @@ export async function migrate(
 		return exitCodes.ok;
 	} catch (error) {
 		if (!isFlotillaError(error) || !error.code.includes('_MIGRATION_')) throw error;
-		console.error(`${error.message}\nNo migration took effect.`);
+		console.error(error.message);
+		if (error.effect === 'none') console.error('No migration took effect.');
 		return exitCodes.found;
 	}
 }

@@ -25,4 +25,4 @@ Examples:
   flotilla migrate --check
   FLOTILLA_DATABASE=postgres://shop:secret@db/shop flotilla migrate
 
-Exit codes: 0 done, 1 a migration was rejected and none took effect, 2 the databases cannot be used`;
+Exit codes: 0 done, 1 a migration was rejected, 2 the databases cannot be used`;

@@ -202,6 +202,8 @@ export interface LimitsConfig {
 	readonly databaseConnectionsPerProcess?: number | undefined;
 	/** Time after which a database server cancels a statement. Must be an integer from 1 to 3600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_STATEMENT_TIMEOUT_MS`. */
 	readonly statementTimeoutMs?: number | undefined;
+	/** How long migrations on PostgreSQL retry while another transaction holds a lock that they need; then they fail with `FLOTILLA_MIGRATION_FAILED`. Must be an integer from 0 to 86400000. Default: `300000`. Variable: `FLOTILLA_LIMITS_MIGRATION_WAIT_MS`. */
+	readonly migrationWaitMs?: number | undefined;
 	/** Time after which other instances take over the events, jobs, sagas and projections of one that stopped renewing its leases, and the registry drops it. Must be an integer from 5000 to 300000. Default: `5000`. Variable: `FLOTILLA_LIMITS_LEASE_MS`. */
 	readonly leaseMs?: number | undefined;
 	/** Consecutive crashes during retries of one job, event, saga step, projection or message, after which it has failed. Must be an integer from 2 to 100. Default: `4`. Variable: `FLOTILLA_LIMITS_WORK_CRASHES`. */

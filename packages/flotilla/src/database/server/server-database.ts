@@ -42,6 +42,7 @@ export interface ServerDatabaseOptions {
 	readonly rerunShare: number;
 	/** A read replica, which gets a separate pool of up to `connectionsMax` connections. */
 	readonly replica?: ReplicaServer | undefined;
+	readonly openSession?: Database['openSession'];
 	/** See `ConflictRetryOptions`. */
 	readonly isTransient?: (rejection: FlotillaError) => boolean;
 }
@@ -84,6 +85,10 @@ export class ServerDatabase implements Database {
 		this.#detector = new ExternalAwaitDetector(name, endOfTurn);
 		const parts = { primary: this, connectionsMax, queuedMax, clock, detector: this.#detector };
 		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
+	}
+
+	get openSession(): Database['openSession'] {
+		return this.#options.openSession;
 	}
 
 	get replica(): ReadReplica | undefined {

@@ -1,0 +1,98 @@
+import type { AutocommitSession, Database } from '../host/database.ts';
+import type { MigrationWaits } from './migration-waits.ts';
+import { statementsOf, withoutComments, withoutTextsAndComments } from './portable-sql.ts';
+import { sql } from './sql.ts';
+
+const LOCK_POLL_INTERVAL_MS = 250;
+
+const NAME = '(?:"(?:[^"]|"")+"|[^\\s"(.]+)';
+const NEW_INDEX = new RegExp(
+	`^\\s*create\\s+(?:unique\\s+)?index\\s+(?:concurrently\\s+)?if\\s+not\\s+exists\\s+(${NAME})\\s+on\\s+(?:only\\s+)?(${NAME}(?:\\.${NAME})?)`,
+	'i',
+);
+
+/** Returns a statement about an index that would fail if the migration ran again after a crash. */
+export function unrepeatableStatement(text: string): string | undefined {
+	return statementsOf(text)
+		.map((statement) => withoutComments(statement).trim())
+		.find(
+			(code) =>
+				(/^create\s+(?:unique\s+)?index\b/i.test(code) && !NEW_INDEX.test(code)) ||
+				/^drop\s+index\b(?!\s+(?:concurrently\s+)?if\s+exists\b)/i.test(code),
+		);
+}
+
+export interface NonTransactionalMigration {
+	readonly database: Database;
+	readonly openSession: () => Promise<AutocommitSession>;
+	readonly name: string;
+	readonly sql: string;
+	readonly isPending: () => Promise<boolean>;
+	readonly record: () => Promise<void>;
+}
+
+/** Runs the statements of a migration one by one on PostgreSQL, unless another process has done it in the meantime. */
+export async function runNonTransactional(
+	migration: NonTransactionalMigration,
+	waits: MigrationWaits,
+): Promise<void> {
+	const { database } = migration;
+	const statements = statementsOf(migration.sql);
+	try {
+		await withLock(migration, waits, async (session, pid) => {
+			if (!(await migration.isPending())) return;
+			for (const statement of statements) {
+				const isPatient = /\bconcurrently\b/i.test(withoutTextsAndComments(statement));
+				const timeoutMs = isPatient ? waits.patientTimeoutMs : waits.briefTimeoutMs;
+				await session.run(`set lock_timeout = ${timeoutMs}`);
+				await waits.watch({ database, migration: migration.name, pid }, async () => {
+					await dropInvalidIndex(database, session, statement);
+					await session.run(statement);
+				});
+			}
+			await migration.record();
+		});
+	} catch (error) {
+		// An invalid index slows writes down, and may reject them. If it cannot be dropped now, the next run does it.
+		await withLock(migration, waits, async (session) => {
+			await session.run(`set lock_timeout = ${waits.briefTimeoutMs}`);
+			for (const statement of statements) await dropInvalidIndex(database, session, statement);
+		}).catch(() => {});
+		throw error;
+	}
+}
+
+/** Polls for the lock: a statement that waited for it would hold a snapshot, for which the index build waits in turn. */
+async function withLock(
+	{ openSession }: NonTransactionalMigration,
+	waits: MigrationWaits,
+	work: (session: AutocommitSession, pid: number) => Promise<void>,
+): Promise<void> {
+	const session = await openSession();
+	try {
+		for (;;) {
+			const { rows } = await session.run(`select pg_backend_pid() as pid,
+				pg_try_advisory_lock(hashtext('flotilla migration'), 'flotilla_migrations'::regclass::oid::int) as is_locked`);
+			if (rows[0]?.is_locked) return await work(session, Number(rows[0].pid));
+			await waits.delay(LOCK_POLL_INTERVAL_MS);
+		}
+	} finally {
+		await session.close();
+	}
+}
+
+/** A concurrent build that has failed leaves an invalid index, which `if not exists` would accept. */
+async function dropInvalidIndex(
+	database: Database,
+	session: AutocommitSession,
+	statement: string,
+): Promise<void> {
+	const [, index, table] = NEW_INDEX.exec(withoutComments(statement)) ?? [];
+	if (index === undefined || table === undefined) return;
+	const query = sql`
+		select indexrelid::regclass::text as name from pg_index join pg_class on oid = indexrelid
+		where indrelid = to_regclass(${table}) and relname = (parse_ident(${index}))[1]::name
+			and relkind = 'i' and not indisvalid`;
+	const { rows } = await database.snapshot((snapshot) => snapshot.query(query));
+	for (const { name } of rows) await session.run(`drop index concurrently ${name}`);
+}

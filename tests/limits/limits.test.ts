@@ -643,6 +643,8 @@ test('a raised retention does not admit a generated key whose record may be gone
 test('a process with a long lease renews it often enough for one with the shortest', async () => {
 	await using bench = new Bench({ leaseMs: limitTable.leaseMs.max });
 	await bench.start({}, { databases: sharedDatabases });
+	const endless = bench.input(() => never);
+	await bench.inCommand(({ tx }) => tx((t) => t.enqueue.lab.command(endless)));
 	const isRenewed = async () =>
 		(await bench.count("flotilla_leases where name = 'jobs' and renewal >= 3")) === 1;
 	assert.ok((await bench.until(isRenewed, 50)) < limitTable.leaseMs.min);

@@ -193,12 +193,7 @@ export const bank: readonly Mutant[] = [
 		name: 'lease outlives its holder',
 		story: 'Who holds the lease gives it up when it stops, so nobody needs to take it away.',
 		file: 'packages/flotilla/src/database/lease.ts',
-		changes: [
-			[
-				'		return this.#seen.stillMs >= this.#parts.leaseMs ? this.#take(this.#seen) : false;',
-				'		return false;',
-			],
-		],
+		changes: [[' || seen.stillMs >= leaseMs;', ';']],
 		simulations: [choreography],
 	},
 	{
@@ -247,7 +242,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Every instance keeps the times by itself, so that none depends on another one.',
 		file: 'packages/flotilla/src/features/jobs/job-dispatcher.ts',
 		changes: [
-			["lease: taskLease('jobs', parts),", ''],
+			['this.#lease = onDemandLease(', 'onDemandLease('],
 			[
 				'await this.#parts.call(job,',
 				'await this.#parts.call({ ...job, idempotencyKey: job.idempotencyKey + (isScheduled(job) ? this.#parts.instance : "") },',
@@ -342,11 +337,18 @@ export const bank: readonly Mutant[] = [
 		simulations: [foundAgain],
 	},
 	{
+		name: 'nobody watches for work',
+		story: 'A task runs only in the holder of its lease, and an idle lease has no holder.',
+		file: 'packages/flotilla/src/database/lease.ts',
+		changes: [["!isWanted) return 'free';", "!isWanted) return 'other';"]],
+		simulations: [reminders],
+	},
+	{
 		name: 'timer lost on restart',
 		story: 'Who does not get the lease when it starts sets no timer to look again.',
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [
-			['		this.#task.wakeIn(this.#held ?', '		if (this.#held) this.#task.wakeIn(this.#held ?'],
+			['		this.#task.wakeIn(this.held ?', '		if (this.held) this.#task.wakeIn(this.held ?'],
 		],
 		simulations: [choreography],
 	},

@@ -37,10 +37,11 @@ export const paused: Simulation = simulation(
 	{ forMs, faults: 'none' },
 	async (world) => {
 		const stall = async (): Promise<void> => {
-			await world.sleep(500);
-			const [lease] = world.rows(
-				'league',
-			)`select holder from flotilla_leases where name = 'view totals@1'`;
+			const leases = () =>
+				world.rows('league')`select holder from flotilla_leases where name = 'view totals@1'`;
+			// The lease is taken for the first scores.
+			while (leases().length === 0) await world.sleep(500);
+			const [lease] = leases();
 			const holder = world
 				.instances('league')
 				.find((name) => String(lease?.holder).startsWith(name));

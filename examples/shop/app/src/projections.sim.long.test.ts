@@ -24,12 +24,12 @@ test('a read does not wait for the lease of an instance that died with the proje
 		const { failures } = await simulate(app, options, async (world) => {
 			const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
 			await orders.list({});
-			const [lease] = world.rows('orders')`
-				select holder from flotilla_leases where name = 'view by_customer@1'`;
-			const [holder = ''] = /orders-\d/.exec(String(lease?.holder)) ?? [];
+			let holder = '';
 			let crash: Promise<void> | undefined;
-			world.always('the holder dies before it reads the first event', 'orders', (rows) => {
-				if (rows`select id from flotilla_log where position is not null`.length === 0) return;
+			world.always('the holder dies before it applies the first event', 'orders', (rows) => {
+				const [lease] = rows`select holder from flotilla_leases where name = 'view by_customer@1'`;
+				if (lease === undefined) return;
+				holder ||= String(lease.holder).replace(/\/.*/, '');
 				crash ??= world.sleep(0).then(() => world.faults.crash(holder));
 			});
 			const lines = [{ sku: 'COF-002', quantity: 1 }];

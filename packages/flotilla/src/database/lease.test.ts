@@ -21,7 +21,11 @@ interface Instance {
 }
 
 /** Instances that compete for one lease in one database, each with its own clock. */
-async function compete(opened: AsyncDisposableStack, count: number): Promise<readonly Instance[]> {
+async function compete(
+	opened: AsyncDisposableStack,
+	count: number,
+	isBusy?: (number: number) => boolean,
+): Promise<readonly Instance[]> {
 	const host = nodeHost();
 	const directory = await mkdtemp(join(tmpdir(), 'lease-'));
 	opened.defer(() => rm(directory, { recursive: true }));
@@ -38,6 +42,7 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 			name: 'delivery',
 			holder: `instance ${number}`,
 			leaseMs: defaultLimits.leaseMs,
+			isBusy: isBusy && (() => isBusy(number)),
 		});
 		const pass = async (ms: number): Promise<void> => {
 			clock.advance(ms);
@@ -93,4 +98,36 @@ test('an instance that lost its lease unnoticed releases nothing when it closes'
 	await first.lease.close();
 	await third.pass(databaseLimits.pollIntervalMs);
 	assert.deepEqual(holders(instances), [false, true, false]);
+});
+
+test('a lease on demand is held from a claim until the work has ended, and is then free for all', async () => {
+	await using opened = new AsyncDisposableStack();
+	let busy = 0;
+	const instances = await compete(opened, 2, (number) => number === busy);
+	const [first, second] = instances as [Instance, Instance];
+	const pass = async (ms: number): Promise<void> => {
+		for (let passed = 0; passed < ms; passed += 500)
+			for (const one of instances) await one.pass(500);
+	};
+	assert.deepEqual(holders(instances), [false, false]);
+	assert.deepEqual([await first.lease.claim(), await second.lease.claim()], [true, false]);
+	busy = 1;
+	await pass(3 * defaultLimits.leaseMs);
+	assert.deepEqual(holders(instances), [true, false]);
+	busy = 0;
+	await pass(databaseLimits.idleLeaseMs);
+	assert.deepEqual(holders(instances), [false, false]);
+	assert.deepEqual([first.reported, second.reported], [['gained'], ['gained', 'lost', 'gained']]);
+	assert.ok(await second.lease.claim());
+});
+
+test('a lease on demand is taken from a stalled holder without a claim, and released again', async () => {
+	await using opened = new AsyncDisposableStack();
+	const [first, second] = (await compete(opened, 2, () => false)) as [Instance, Instance];
+	await first.lease.claim();
+	await second.pass(databaseLimits.pollIntervalMs);
+	await second.pass(defaultLimits.leaseMs);
+	assert.ok(second.lease.held);
+	for (const _ of [1, 2]) await second.pass(databaseLimits.idleLeaseMs);
+	assert.ok(!second.lease.held);
 });

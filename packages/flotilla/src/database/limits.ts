@@ -2,6 +2,8 @@
 export const databaseLimits = {
 	/** Interval at which a service polls for events, jobs and changes, in case a notification was lost. */
 	pollIntervalMs: 1_000,
+	/** How long an instance keeps the lease of jobs, sagas, a projection or a connector after its last work. */
+	idleLeaseMs: 3_000,
 	/**
 	 * After the wall clock jumps forward by more than this, nothing expires until it has stayed there for as long: a
 	 * day.

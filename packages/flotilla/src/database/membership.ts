@@ -20,6 +20,8 @@ export interface MembershipParts {
 	readonly name: string;
 	/** How long the lease of a member must go without a renewal before it counts as gone. */
 	readonly leaseMs: number;
+	/** Makes this a member on demand, which leaves when it has had no work for a while. See `Lease.claim`. */
+	readonly isBusy?: () => boolean;
 }
 
 /**
@@ -44,22 +46,19 @@ export class Membership {
 	}
 
 	/**
-	 * Resolves when others can see that this member is alive.
+	 * Resolves when others can see that this member is alive. A member on demand calls it before each piece of work, and
+	 * does not wait for a database that is unavailable.
 	 *
 	 * @param description The description that other members see. Default: its name.
 	 */
-	enter(description?: string): Promise<void> {
-		if (this.#lease !== undefined) return this.#entered.promise;
-		const { database, clock, name, leaseMs } = this.#parts;
-		this.#lease = new Lease({
-			database,
-			clock,
-			leaseMs,
-			name: `${this.#prefix}${name}`,
-			holder: description ?? name,
-		});
-		this.#lease.start(() => this.#entered.resolve());
-		return this.#entered.promise;
+	async enter(description?: string): Promise<void> {
+		const { database, clock, name, leaseMs, isBusy } = this.#parts;
+		if (this.#lease === undefined) {
+			const grant = { name: `${this.#prefix}${name}`, holder: description ?? name };
+			this.#lease = new Lease({ database, clock, leaseMs, isBusy, ...grant });
+			this.#lease.start(() => this.#entered.resolve());
+		}
+		await (isBusy === undefined ? this.#entered.promise : this.#lease.claim());
 	}
 
 	/** Leaves the group, so that the others learn of it at once. */

@@ -1,4 +1,4 @@
-import { taskLease } from '../../database/lease.ts';
+import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { BrokerClient, BrokerMessage } from '../../host/broker.ts';
@@ -23,16 +23,18 @@ const policy: Required<RetryPolicy> = {
 };
 
 /**
- * Follows the topic of an inbound connector, and starts again at the stored cursor after any failure. Only the instance that
- * holds a lease reads. A former holder does no harm: the inbox takes only messages that follow its cursor.
+ * Follows the topic of an inbound connector, and starts again at the stored cursor after any failure. While no messages
+ * come, all instances wait for them; then only the one that gets a lease continues. A former holder does no harm: the inbox takes only messages that follow its cursor.
  */
 export class InboundReader {
 	readonly inbox: Inbox;
 	readonly #parts: InboundReaderParts;
 	readonly #outage: Outage;
+	readonly #lease: Lease | undefined;
 	readonly #task: BackgroundTask;
 	/** Whether the next batch has crashed a process. */
 	#hasCrashed = false;
+	#isTaking = false;
 
 	constructor(parts: InboundReaderParts) {
 		const { unit, host, instance } = parts;
@@ -40,10 +42,12 @@ export class InboundReader {
 		this.#parts = parts;
 		this.inbox = new Inbox(parts);
 		this.#outage = new Outage(database.name, parts.telemetry);
+		const competitor = { database, host, instance, limits: unit.limits };
+		// The stored name of the lease must not change.
+		this.#lease = onDemandLease('feed', competitor, () => this.#isTaking);
 		this.#task = new BackgroundTask({
 			clock: host.clock,
-			// The stored name of the lease must not change.
-			lease: taskLease('feed', { database, host, instance, limits: parts.unit.limits }),
+			lease: this.#lease,
 			run: async () => {
 				await this.#follow();
 				this.#task.wakeIn(this.#delayAfter(undefined) ?? 0);
@@ -75,8 +79,10 @@ export class InboundReader {
 		for await (const messages of client().follow(inbound.topic, { after, count })) {
 			if (!this.#task.isActive) return;
 			if (messages.length > 0) {
+				if ((await this.#lease?.claim()) === false) return;
+				this.#isTaking = true;
 				const taking = mayHaveRun ? this.#retry(after, messages) : this.inbox.take(after, messages);
-				if (!(await taking)) return;
+				if (!(await taking.finally(() => (this.#isTaking = false)))) return;
 				mayHaveRun = false;
 				after = messages.at(-1)?.cursor;
 			}

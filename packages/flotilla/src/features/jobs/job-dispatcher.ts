@@ -1,5 +1,5 @@
 import { sleep } from '../../call/sleep.ts';
-import { taskLease } from '../../database/lease.ts';
+import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
@@ -15,7 +15,13 @@ import { type JobLimits, JobQueue } from './job-queue.ts';
 import { newestEntry, readDueJobs, recordDecision, retryFailed } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
 import { jobLimits } from './limits.ts';
-import { declareSchedules, isScheduled, recordRun, type Schedule } from './schedule.ts';
+import {
+	declareSchedules,
+	findRescheduled,
+	isScheduled,
+	recordRun,
+	type Schedule,
+} from './schedule.ts';
 
 export interface JobDispatcherParts {
 	/** The database of the sending service. */
@@ -36,11 +42,13 @@ export interface JobDispatcherParts {
 /**
  * Runs the jobs of one service. Where several instances share the database, only the holder of a lease runs
  * them. After a crash its successor repeats the calls that were in flight, under the same idempotency keys.
+ * While no job is due, nobody holds the lease, and all instances poll.
  */
 export class JobDispatcher {
 	readonly #parts: JobDispatcherParts;
 	readonly #clock: Clock;
 	readonly #queue: JobQueue;
+	readonly #lease: Lease | undefined;
 	readonly #task: BackgroundTask;
 	readonly #inFlight = new Set<Promise<void>>();
 	/**
@@ -53,6 +61,10 @@ export class JobDispatcher {
 	#offsetMs: number | undefined;
 	/** The newest job and the time when this instance took over. A predecessor may have started the jobs that were due. */
 	#takeover = { entry: 0, atMs: 0 };
+	/** When the stored schedules were last compared with those of this version, on the monotonic clock. */
+	#comparedAtMs = Number.NEGATIVE_INFINITY;
+	/** Until when it keeps the lease without due jobs, on the monotonic clock. */
+	#keepsUntilMs = Number.NEGATIVE_INFINITY;
 	#closing: Promise<void> | undefined;
 
 	constructor(parts: JobDispatcherParts) {
@@ -60,9 +72,14 @@ export class JobDispatcher {
 		this.#parts = parts;
 		this.#clock = host.clock;
 		this.#queue = new JobQueue(paceOf, parts.limits.jobConcurrency);
+		this.#lease = onDemandLease(
+			'jobs',
+			parts,
+			() => this.#queue.isBusy || this.#clock.monotonicMs() < this.#keepsUntilMs,
+		);
 		this.#task = new BackgroundTask({
 			clock: host.clock,
-			lease: taskLease('jobs', parts),
+			lease: this.#lease,
 			run: () => this.#dispatch(),
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => {
@@ -70,10 +87,13 @@ export class JobDispatcher {
 				telemetry.log('warn', 'jobs could not be read', fields);
 			},
 			onActive: () => {
-				this.#readAtMs = Infinity;
+				// A free lease was released in good order, and must not cut the delays of failed jobs short.
+				if (this.#lease?.held !== false) this.#readAtMs = Infinity;
+				this.#comparedAtMs = Number.NEGATIVE_INFINITY;
 			},
 			onInactive: () => {
 				this.#queue.clear();
+				this.#keepsUntilMs = Number.NEGATIVE_INFINITY;
 				return Promise.all(this.#inFlight);
 			},
 		});
@@ -101,6 +121,7 @@ export class JobDispatcher {
 
 	async #dispatch(): Promise<void> {
 		try {
+			await this.#compareSchedules();
 			const waitMs = await this.#read();
 			await this.#parts.count.refresh();
 			this.#task.wakeIn(waitMs);
@@ -108,6 +129,27 @@ export class JobDispatcher {
 			// Jobs in memory may be waiting for a rate limit.
 			if (this.#task.isActive) this.#task.wakeIn(this.#run());
 		}
+	}
+
+	/**
+	 * Instances of two versions take turns with the lease, and each plans the next run by its own times. So an idle instance
+	 * corrects the schedules. It then keeps the lease until they have run, or the two could postpone a run forever.
+	 */
+	async #compareSchedules(): Promise<void> {
+		const { database, schedules } = this.#parts;
+		const nowMs = this.#clock.monotonicMs();
+		const hasBegun = this.#readAtMs < Infinity;
+		if (this.#lease?.held !== false || schedules.size === 0 || !hasBegun) return;
+		if (nowMs - this.#comparedAtMs < jobLimits.countIntervalMs) return;
+		const now = sharedNow(database, this.#clock);
+		const delayMs = await database.snapshot(
+			(session) => findRescheduled(session, schedules, now),
+			'read-committed',
+		);
+		this.#comparedAtMs = nowMs;
+		if (delayMs === 0 || !(await this.#lease.claim())) return;
+		this.#keepsUntilMs = nowMs + delayMs + databaseLimits.idleLeaseMs;
+		this.#readAtMs = Infinity;
 	}
 
 	/** Reads due jobs until there are no more, or enough of each command. Returns the time until the next one is due. */
@@ -122,6 +164,13 @@ export class JobDispatcher {
 			);
 			if (!this.#task.isActive) return 0;
 			this.#reportJump(nowMs - this.#clock.monotonicMs());
+			const hasWork = nowMs < this.#readAtMs || jobs.length + leaders.length > 0 || nextMs <= 0;
+			if (hasWork && this.#lease !== undefined) {
+				const wasHeld = this.#lease.held;
+				if (!(await this.#lease.claim()) || !this.#task.isActive) return 0;
+				// Another instance may have run these jobs in the meantime.
+				if (!wasHeld) continue;
+			}
 			if (nowMs < this.#readAtMs) {
 				await this.#begin(nowMs);
 				this.#readAtMs = nowMs;

@@ -57,6 +57,11 @@ export class JobQueue {
 		};
 	}
 
+	/** Whether any job is running, or waits in memory. */
+	get isBusy(): boolean {
+		return this.#held.size > 0;
+	}
+
 	/** Whether reading the database again may let more jobs run. */
 	get isLow(): boolean {
 		return [...this.#lanes.values()].some(

@@ -1,5 +1,5 @@
 import { madeKeys } from '../../call/made-keys.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job } from './job.ts';
@@ -88,6 +88,27 @@ export async function declareSchedules(
 			update flotilla_jobs set idempotency_key = ${key}, due_ms = ${dueMs}
 			where id = ${id} and attempts = 0`);
 	}
+}
+
+/**
+ * Finds schedules whose next run was planned by a version with other times.
+ *
+ * @param now The present, as a piece of SQL.
+ * @returns The time until this version would have run each of them once; 0 if there are none.
+ */
+export async function findRescheduled(
+	session: SqlSession,
+	schedules: ReadonlyMap<string, Schedule>,
+	now: Sql,
+): Promise<number> {
+	const { rows } = await session.query(sql`
+		select id, due_ms, ${now} as now from flotilla_jobs
+		where id in (${list([...schedules.keys()])}) and attempts = 0 and due_ms > ${now}`);
+	const delays = rows.map((row) => {
+		const dueMs = (schedules.get(String(row.id)) as Schedule).next(Number(row.now));
+		return dueMs === Number(row.due_ms) ? 0 : dueMs - Number(row.now);
+	});
+	return Math.max(0, ...delays);
 }
 
 /** Records the next run of a schedule, unless another instance has done so. */

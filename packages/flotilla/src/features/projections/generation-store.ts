@@ -132,9 +132,9 @@ export class GenerationStore {
 	/** Claims the generations of this process, and drops those that no process needs. */
 	async sweep(running: readonly Projection[]): Promise<void> {
 		const { database } = this;
-		for (const projection of running) {
-			await singleStatement(database, 'transaction', (session) => this.#claim(session, projection));
-		}
+		await singleStatement(database, 'transaction', (session) =>
+			Promise.all(running.map((projection) => this.#claim(session, projection))),
+		);
 		const find = (session: SqlSession) => this.#disposable(session, running);
 		if ((await database.snapshot(find, 'read-committed')).length === 0) return;
 		await database.exclusive(async (session) => {

@@ -48,6 +48,11 @@ export class PacedLog {
 		this.#rest.wake();
 	}
 
+	/** Forgets a head that nobody has watched, and that may therefore be old. */
+	refresh(): void {
+		if (this.#poll === undefined) this.#head = undefined;
+	}
+
 	/** Reads the next events up to `head`. */
 	async page({ after, events, count }: Omit<PageRequest, 'key'>): Promise<Page> {
 		const { log, events: all } = this.#parts;

@@ -1,6 +1,6 @@
-import { taskLease } from '../../database/lease.ts';
+import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { BackgroundTask, type TaskLease } from '../../host/background-task.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { eventLimits } from '../events/limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
@@ -11,12 +11,12 @@ import type { ProjectionRuntime, Source } from './runtime.ts';
  * Keeps one version of a projection up to date. Each round gives a batch to the live generation and then one to the
  * generation that builds, so the second catches up with the first however fast events come.
  *
- * Instances that share a database elect one of them for each version. That only saves work: the cursor decides
- * whose batch commits.
+ * Instances that share a database elect one of them for each version, while it has events to apply. That only saves
+ * work: the cursor decides whose batch commits.
  */
 export class Projector {
 	readonly #runtime: ProjectionRuntime;
-	readonly #lease: TaskLease | undefined;
+	readonly #lease: Lease | undefined;
 	/** Has no lease itself, because an instance may stand in for the holder. */
 	readonly #task: BackgroundTask;
 	readonly #watched = new Set<Source>();
@@ -26,7 +26,8 @@ export class Projector {
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
 	/** Until when it works without the lease, on the monotonic clock. */
 	#standsInUntilMs = Number.NEGATIVE_INFINITY;
-	#holdsLease = false;
+	/** Whether the lease is free, or held by this instance. */
+	#isEligible = false;
 
 	/** @param instance The name of this instance. */
 	constructor(runtime: ProjectionRuntime, instance: string) {
@@ -34,12 +35,11 @@ export class Projector {
 		const { name, version } = projection;
 		this.#runtime = runtime;
 		// The stored name of the lease must not change.
-		this.#lease = taskLease(`view ${name}@${version}`, {
-			database: store.database,
-			host,
-			instance,
-			limits: runtime.limits,
-		});
+		this.#lease = onDemandLease(
+			`view ${name}@${version}`,
+			{ database: store.database, host, instance, limits: runtime.limits },
+			() => this.#isEligible && this.#dueInMs < Number.POSITIVE_INFINITY,
+		);
 		this.#task = new BackgroundTask({
 			clock: host.clock,
 			intervalMs: projectionLimits.rebuildPollIntervalMs,
@@ -56,8 +56,8 @@ export class Projector {
 	}
 
 	start(): void {
-		this.#lease?.start((isHeld) => {
-			this.#holdsLease = isHeld;
+		this.#lease?.start((isEligible) => {
+			this.#isEligible = isEligible;
 			this.reload();
 		});
 		this.#task.start();
@@ -77,10 +77,18 @@ export class Projector {
 	}
 
 	get #isInCharge(): boolean {
-		return (
-			this.#lease === undefined ||
-			this.#holdsLease ||
-			this.#runtime.host.clock.monotonicMs() < this.#standsInUntilMs
+		return this.#lease === undefined || this.#isEligible || this.#standsIn;
+	}
+
+	get #standsIn(): boolean {
+		return this.#runtime.host.clock.monotonicMs() < this.#standsInUntilMs;
+	}
+
+	/** The time until the next batch is due; `Infinity` when there is none. */
+	get #dueInMs(): number {
+		const { sources } = this.#runtime;
+		return Math.min(
+			...this.#writers.flatMap((writer) => sources.map((source) => writer.dueInMs(source))),
 		);
 	}
 
@@ -94,10 +102,7 @@ export class Projector {
 		if (this.#isInCharge) await this.#round();
 		else this.#writers = [];
 		this.#measure();
-		const { sources } = this.#runtime;
-		const delayMs = Math.min(
-			...this.#writers.flatMap((writer) => sources.map((source) => writer.dueInMs(source))),
-		);
+		const delayMs = this.#dueInMs;
 		if (delayMs > 0) this.#task.wakeIn(Math.ceil(delayMs));
 		else this.#task.wake();
 	}
@@ -114,12 +119,21 @@ export class Projector {
 		const rewound: string[] = [];
 		for (const writer of this.#writers) {
 			for (const source of sources) {
-				if (writer.dueInMs(source) <= 0 && !(await writer.step(source))) this.reload();
+				if (writer.dueInMs(source) <= 0) {
+					if (!(await this.#claim())) return;
+					if (!(await writer.step(source))) this.reload();
+				}
 				if (await writer.isAheadOf(source).catch(() => false)) rewound.push(source.name);
 			}
 			const { state, cursors } = writer.generation;
 			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer, rewound);
 		}
+	}
+
+	/** Takes the lease for a batch. Returns whether this instance may apply it. */
+	async #claim(): Promise<boolean> {
+		if (this.#isEligible) await this.#lease?.claim();
+		return this.#isInCharge;
 	}
 
 	async #rebuildAsFault(): Promise<void> {
@@ -131,8 +145,9 @@ export class Projector {
 	}
 
 	async #load(): Promise<void> {
-		const { store, projection, host } = this.#runtime;
+		const { store, projection, host, sources } = this.#runtime;
 		this.#loadedAtMs = host.clock.monotonicMs();
+		if (this.#writers.length === 0) for (const { paced } of sources) paced.refresh();
 		this.#writers = maintained(await store.list(), projection).map((generation) => {
 			const known = this.#writers.find((one) => one.generation.number === generation.number);
 			known?.reloaded(generation);

@@ -157,6 +157,7 @@ class SagasFeature implements FeatureInstance {
 					group: 'sagas',
 					name: owner,
 					leaseMs: limits.leaseMs,
+					isBusy: (): boolean => keeper.isBusy,
 				})
 			: undefined;
 		const runner = new SagaRunner({
@@ -182,7 +183,7 @@ class SagasFeature implements FeatureInstance {
 			log,
 			limits,
 		};
-		const keeper = new SagaKeeper(parts);
+		const keeper: SagaKeeper = new SagaKeeper(parts);
 		unit.join(new Signalling(unit, host.clock, wake));
 		return { unit, runner, keeper, commands };
 	}

@@ -56,6 +56,11 @@ export class SagaKeeper {
 		});
 	}
 
+	/** Whether this instance owns sagas, or may be taking some. */
+	get isBusy(): boolean {
+		return this.#parts.runner.isBusy || this.#task.isRunning;
+	}
+
 	start(): void {
 		this.#task.start();
 	}
@@ -89,7 +94,6 @@ export class SagaKeeper {
 		const { database, owner, owners, runner, commands, clock, limits } = this.#parts;
 		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
 		if (!hasSagas) return sagaLimits.countIntervalMs;
-		await owners?.enter();
 		const living = (await owners?.find()) ?? [];
 		const { taken } = runner;
 		const room = (depth: number): number => limits.sagaConcurrency - (taken.get(depth) ?? 0);
@@ -111,7 +115,13 @@ export class SagaKeeper {
 		const sagas = [...Map.groupBy(idle, ({ depth }) => depth)].flatMap(([depth, ofDepth]) =>
 			ofDepth.slice(0, room(depth)),
 		);
+		if (sagas.some(({ isOrphan }) => isOrphan)) {
+			// An idle instance is no member. It may have entered and begun a saga between the two reads.
+			const members = (await owners?.find()) ?? [];
+			if (members.some((one) => !living.includes(one))) return 0;
+		}
 		if (sagas.length > 0) {
+			await owners?.enter();
 			const owned = await database.transaction(
 				(session) => takeSagas(session, sagas, owner),
 				'read-committed',

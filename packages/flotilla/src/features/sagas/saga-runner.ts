@@ -85,6 +85,11 @@ export class SagaRunner {
 		return this.#taken;
 	}
 
+	/** Whether any saga runs here, or is about to. */
+	get isBusy(): boolean {
+		return this.#running.size + this.#beginning.size > 0;
+	}
+
 	/** Whether a saga runs here, or is about to. */
 	isRunning(id: string): boolean {
 		return this.#running.has(id) || this.#beginning.has(id);

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate } from '@flotilla/simulator';
+import { Orders } from '@shop/contracts';
+
+const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
+
+test('idle instances hold no lease for jobs, sagas or projections, and take them again for work', async () => {
+	const one = { users: 1, products: 1, payments: 1, cards: 1, wallets: 1, visits: 1 };
+	const options = { seed: 1, instances: { ...one, orders: 2 }, faults: 'none' } as const;
+	const { failures } = await simulate(shop, options, async (world) => {
+		const principal = { subject: 'ada', issuer: 'shop', scopes: ['user'] };
+		const orders = world.client(Orders, { principal });
+		const held = (): readonly string[] => {
+			const rows = world.rows('orders')`
+				select name from flotilla_leases
+				where name = 'jobs' or name like 'sagas/%' or name like 'view %' order by name`;
+			return rows.map(({ name }) => String(name).replace(/\/.*/, ''));
+		};
+		// Each instance takes the lease of jobs once after its start, to declare its schedules.
+		await world.sleep(10_000);
+		for (const count of [1, 2]) {
+			await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
+			await world.sleep(2_000);
+			assert.deepEqual(held(), ['jobs', 'sagas', 'view by_customer@1', 'view sales@1']);
+			await world.sleep(6_000);
+			assert.deepEqual(held(), []);
+			const { items } = await orders.list({});
+			assert.equal(items.filter(({ status }) => status === 'confirmed').length, count);
+		}
+	});
+	assert.deepEqual(failures, []);
+});

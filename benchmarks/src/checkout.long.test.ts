@@ -24,12 +24,15 @@ test('a smoke run of the checkout opens each form of our shop, and each keeps th
 	assert.equal(rows.length, present.length * bench.concurrencies.length);
 	for (const row of rows) {
 		const processes = row.processes ?? 0;
-		if (/PostgreSQL/.test(row.variant)) assert.ok(processes > 5, JSON.stringify(row));
-		else assert.equal(processes, /each/.test(row.variant) ? 5 : 1, row.variant);
+		if (/PostgreSQL/.test(row.variant)) {
+			assert.ok(processes > 5 && (row.serverCpuUsPerOp ?? 0) > 0, JSON.stringify(row));
+		} else assert.equal(processes, /each/.test(row.variant) ? 5 : 1, row.variant);
 		assert.ok((row.linesOfCode ?? 0) > 500, JSON.stringify(row));
 		assert.ok((row.coldStartMs ?? 0) > 0, JSON.stringify(row));
 		assert.ok(row.value > 0 && row.cpuUsPerOp > 0 && row.rssMiB > 0, JSON.stringify(row));
 	}
+	const counted: readonly Observation[] = all.filter((line) => 'statements' in line);
+	assert.equal(counted.length, rows.filter(({ variant }) => /PostgreSQL/.test(variant)).length);
 	const crashed: readonly Observation[] = all.filter((line) => 'kills' in line);
 	assert.equal(crashed.length, present.filter(({ variant }) => /each/.test(variant)).length);
 	for (const observation of crashed) {

@@ -1,4 +1,4 @@
-// `npm run bench -- NAME [--json] [--alone] [--smoke | --write]`; NAME is a bench or `all`.
+// `npm run bench -- NAME [--json] [--alone] [--brief] [--smoke | --write]`; NAME is a bench or `all`.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -9,7 +9,7 @@ import { bench as consensus } from './consensus.ts';
 import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
-import { type Bench, withoutPeers } from './harness/bench.ts';
+import { type Bench, withBudgetsOnly, withoutPeers } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
@@ -25,12 +25,15 @@ import { bench as proxy } from './proxy.ts';
 import { bench as queue } from './queue.ts';
 import { bench as remoteCall } from './remote-call.ts';
 import { bench as saga } from './saga.ts';
+import { bench as scale } from './scale.ts';
 import { bench as simulator } from './simulator.ts';
 import { bench as subscribe } from './subscribe.ts';
 import { bench as telemetry } from './telemetry.ts';
 import { bench as twoPhase } from './two-phase.ts';
 
 const benches: readonly Bench[] = [
+	checkout,
+	scale,
 	localCall,
 	remoteCall,
 	policies,
@@ -41,7 +44,6 @@ const benches: readonly Bench[] = [
 	graphql,
 	grpc,
 	telemetry,
-	checkout,
 	saga,
 	twoPhase,
 	consensus,
@@ -56,12 +58,13 @@ const benches: readonly Bench[] = [
 
 const DOCUMENT = 'docs/reference/benchmarks.md';
 
-const usage = `npm run bench -- NAME [--json] [--alone] [--smoke | --write]
+const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--smoke | --write]
 
 NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
 --alone   leaves out other systems
+--brief   leaves out the subjects that no budget needs, and measures one cold start instead of five
 --smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces the chapter in ${DOCUMENT}
 
@@ -70,6 +73,7 @@ With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other 
 interface Asked {
 	readonly chosen: readonly Bench[];
 	readonly json: boolean;
+	readonly brief: boolean;
 	readonly smoke: boolean;
 	/** Whether to write the results into the document. */
 	readonly write: boolean;
@@ -80,7 +84,7 @@ function parse(): Asked | 'help' {
 	const flag = { type: 'boolean', default: false } as const;
 	const { values, positionals } = parseArgs({
 		allowPositionals: true,
-		options: { json: flag, alone: flag, smoke: flag, write: flag, help: flag },
+		options: { json: flag, alone: flag, brief: flag, smoke: flag, write: flag, help: flag },
 	});
 	if (values.help) return 'help';
 	const [name, ...more] = positionals;
@@ -89,13 +93,14 @@ function parse(): Asked | 'help' {
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
 	if (values.smoke && values.write) throw new Error('A smoke run has no results to write.');
 	if (values.alone && values.write) throw new Error('A chapter needs the other systems.');
-	return { ...values, chosen: values.alone ? chosen.map(withoutPeers) : chosen };
+	const needed = values.brief ? chosen.map(withBudgetsOnly) : chosen;
+	return { ...values, chosen: values.alone ? needed.map(withoutPeers) : needed };
 }
 
 function show(result: BenchResult, json: boolean): void {
 	if (json) {
 		for (const { row } of result.measured) console.log(JSON.stringify(row));
-		for (const observation of result.observations) {
+		for (const observation of [...result.counts, ...result.observations]) {
 			console.log(JSON.stringify({ bench: result.bench.name, ...observation }));
 		}
 		console.log(JSON.stringify(result.comparison));
@@ -105,8 +110,9 @@ function show(result: BenchResult, json: boolean): void {
 	const versionText = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
 	console.log(`${result.bench.name}: ${machine}\n${versionText.join(', ')}\n`);
 	console.log(`${plainText(metricsTable(result))}\n\n${plainText(ratiosTable(result))}`);
-	if (result.observations.length === 0) return;
-	console.log(`\n${plainText(observationsTable(result.observations))}`);
+	for (const rows of [result.counts, result.observations]) {
+		if (rows.length > 0) console.log(`\n${plainText(observationsTable(rows))}`);
+	}
 }
 
 /** Prints to standard error, so that the output of `--json` stays valid. */
@@ -122,7 +128,7 @@ function showVerified({ bench, measured, absent }: BenchResult): void {
 	}
 }
 
-async function main({ chosen, json, smoke, write }: Asked): Promise<void> {
+async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void> {
 	// A smoke run starts no engines, because it must work on any machine.
 	const wanted = new Set(smoke ? [] : chosen.flatMap((bench) => bench.engines ?? []));
 	const status = runWithEngines([...wanted]);
@@ -131,7 +137,8 @@ async function main({ chosen, json, smoke, write }: Asked): Promise<void> {
 		return;
 	}
 	for (const bench of chosen) {
-		const result = await runBench(bench, smoke ? smokePlan : { ...fullPlan, ...bench.plan });
+		const plan = smoke ? smokePlan : { ...fullPlan, ...bench.plan };
+		const result = await runBench(bench, { ...plan, isBrief: brief });
 		showVerified(result);
 		show(result, json);
 		if (write) writeChapter(result);

@@ -12,7 +12,7 @@ export default {
 		verifier: (fleet) => {
 			const keys = () => fleet.client(Users).prepareKeys();
 			const customers = jwt({ issuer, keys, scopes: ['user'] });
-			const token = process.env.OPERATOR_TOKEN;
+			const token = process.env.STORE_OPERATOR_TOKEN;
 			if (token === undefined) return customers;
 			return credentials(bearerToken({ token, principal: operator }), customers);
 		},

@@ -3,22 +3,22 @@ import { treeSize } from '../harness/process-tree.ts';
 import { median } from '../harness/statistics.ts';
 import type { Footprint, Subject } from '../harness/subject.ts';
 import type { HttpResponse } from '../load/http-connection.ts';
-import { basketOf } from './basket.ts';
 import { observeCrashes } from './crashes.ts';
-import { Customers, type Order } from './customers.ts';
+import { Customers, isConfirmed } from './customers.ts';
 import { linesOfCode } from './lines-of-code.ts';
+import { countOrders } from './order-counts.ts';
 import { startShop } from './running-shop.ts';
 import type { ShopKind } from './shop-kind.ts';
 
 /** Starts a shop in separate processes. This process simulates its customers. */
 export async function checkoutSubject(
 	kind: ShopKind,
-	{ trials }: Plan,
+	{ trials, isBrief }: Plan,
 ): Promise<Subject<HttpResponse>> {
 	await using opened = new AsyncDisposableStack();
 	const coldStartsMs: number[] = [];
 	let shop = await startShop(kind);
-	while (coldStartsMs.push(shop.coldStartMs) < trials) {
+	while (coldStartsMs.push(shop.coldStartMs) < (isBrief ? 1 : trials)) {
 		await shop.stop();
 		shop = await startShop(kind);
 	}
@@ -31,15 +31,14 @@ export async function checkoutSubject(
 			return { processes: treeSize(shop.processes()), ...constant };
 		},
 		operate: (n) => customers.order(n),
-		isRight: (n, response) => {
-			if (response.status !== 201) return false;
-			const { status, lines, total } = JSON.parse(response.body) as Order;
-			const { totalMinor } = basketOf(n);
-			return status === 'confirmed' && lines.length === 2 && total.amountMinor === totalMinor;
-		},
+		isRight: isConfirmed,
 		handlerRuns: () => customers.paidOrders(),
 		processes: () => shop.processes(),
 		prove: () => customers.prove(),
+		...(kind.onPostgres && {
+			serverProcesses: () => shop.serverProcesses(),
+			count: () => countOrders(kind, trials),
+		}),
 		...(kind.processes.length > 1 && {
 			observe: () => observeCrashes(shop, customers, { ...kind, trials }),
 		}),

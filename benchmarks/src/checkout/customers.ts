@@ -20,6 +20,15 @@ export interface Order {
 	readonly createdAt: string;
 }
 
+/** Whether this is the response to order `n` after its confirmation. */
+export function isConfirmed(n: number, response: HttpResponse): boolean {
+	if (response.status !== 201) return false;
+	const { status, lines, total } = JSON.parse(response.body) as Order;
+	return (
+		status === 'confirmed' && lines.length === 2 && total.amountMinor === basketOf(n).totalMinor
+	);
+}
+
 /** The customers, and an operator who reads the ledger. */
 export class Customers {
 	readonly #client: HttpClient;

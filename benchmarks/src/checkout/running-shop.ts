@@ -25,6 +25,8 @@ export interface RunningShop {
 	readonly coldStartMs: number;
 	/** The processes of the shop and of its database server. */
 	processes(): ProcessTree;
+	/** The processes of its database server; none for SQLite. */
+	serverProcesses(): ProcessTree;
 	/** Kills the process of this service, and starts it again. */
 	restart(service: string): Promise<void>;
 	/** Reads the tables of a service that has its own process. */
@@ -33,11 +35,18 @@ export interface RunningShop {
 	stop(): Promise<void>;
 }
 
-/** @throws {Error} The shop does not respond in time, or one of its processes ends. */
-export async function startShop(kind: ShopKind): Promise<RunningShop> {
+/**
+ * @param databaseUrl An empty database. Default: a new one on the shared server, if the shop needs one.
+ * @throws {Error} The shop does not respond in time, or one of its processes ends.
+ */
+export async function startShop(kind: ShopKind, databaseUrl?: string): Promise<RunningShop> {
 	await using opened = new AsyncDisposableStack();
-	const { scratch, database } = await openScratch(opened, kind.onPostgres ?? false);
-	const { directory } = scratch;
+	const { scratch, database } = await openScratch(
+		opened,
+		kind.onPostgres === true && databaseUrl === undefined,
+	);
+	const { directory, databaseUrl: url = databaseUrl } = scratch;
+	const serverProcesses = (): ProcessTree => database?.processes() ?? { roots: [] };
 	const names = [...services, 'gateway'].flatMap((name) => [name, `${name}-node`]);
 	const ports = await freePorts(names.length);
 	const port = ports[names.indexOf('gateway')] ?? 0;
@@ -50,7 +59,7 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 			STORE_SERVE: serve.join(','),
 			STORE_PORTS: names.map((name, index) => `${name}=${ports[index]}`).join(','),
 			STORE_DATA: join(directory, serve.join('-')),
-			...(database && { STORE_DATABASE: database.url }),
+			...(url !== undefined && { STORE_DATABASE: url }),
 			STORE_CATALOGUE: catalogueFile,
 			STORE_OPERATOR_TOKEN: operatorToken,
 			...kind.environment,
@@ -73,9 +82,10 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 		operatorToken,
 		coldStartMs: performance.now() - startMs,
 		processes: () => {
-			const { roots = [], without = [] } = database?.processes() ?? {};
+			const { roots, without = [] } = serverProcesses();
 			return { roots: [...children.map(({ pid }) => pid ?? 0), ...roots], without };
 		},
+		serverProcesses,
 		restart: async (service) => {
 			const index = kind.processes.findIndex((serve) => serve.includes(service));
 			const [child, serve] = [children[index], kind.processes[index]];
@@ -84,7 +94,7 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 			children[index] = start(serve);
 		},
 		rows: async (service, sql) => {
-			if (database !== undefined) return rowsAt(database.url, service, sql);
+			if (url !== undefined) return rowsAt(url, service, sql);
 			const file = join(directory, service, `${service}.sqlite`);
 			using sqlite = new DatabaseSync(file, { readOnly: true });
 			return sqlite.prepare(sql).all();

@@ -13,6 +13,8 @@ export interface ShopKind {
 	/** Selects `id` and `status` of all orders, if no table `orders` has them. */
 	readonly ordersSql?: string;
 	readonly onPostgres?: true;
+	/** Whether `orderBudgets` apply to it. */
+	readonly hasCountBudgets?: true;
 }
 
 export const services: readonly string[] = ['users', 'products', 'orders', 'payments'];

@@ -17,6 +17,19 @@ const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');
 const ofSources = [process.execPath, '--conditions=flotilla-src'];
 
+export const plainOneProcess: ShopKind = {
+	processes: oneProcess,
+	sources: [
+		sourcesOf('@examples/plain-shop'),
+		here(import.meta.resolve('@examples/plain-shop/config')),
+	],
+	command: [...ofSources, here('./plain-process.ts')],
+	environment: { STORE_FLEET_TOKEN: fleetToken },
+	resumesAfterMs: PARKED_DELAY_MS,
+};
+export const plainProcesses: ShopKind = { ...plainOneProcess, processes: processEach };
+export const plainPostgres: ShopKind = { ...plainProcesses, onPostgres: true };
+
 export const flotillaOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: [...flotillaSources, flotillaMain],
@@ -33,7 +46,11 @@ export const flotillaSaga: ShopKind = {
 };
 export const flotillaProcesses: ShopKind = { ...flotillaOneProcess, processes: processEach };
 
-export const flotillaPostgres: ShopKind = { ...flotillaProcesses, onPostgres: true };
+export const flotillaPostgres: ShopKind = {
+	...flotillaProcesses,
+	onPostgres: true,
+	hasCountBudgets: true,
+};
 
 /** Returns the sources for one of the two databases, because a real team would support only one. */
 const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly string[] =>

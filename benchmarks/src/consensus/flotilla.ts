@@ -3,8 +3,8 @@ import { nodeHost } from 'flotilla/engine';
 import { inspectMembers } from 'flotilla/replication';
 import { run, staticRegistry } from 'flotilla/run';
 import connect from 'postgres';
-import type * as TestingServer from '../../../packages/engines/postgres/src/testing-server.ts';
 import type { Subject } from '../harness/subject.ts';
+import { privateServers } from '../load/counted-postgres.ts';
 import { freePorts } from '../load/ports.ts';
 import { forkServer, type ServerChild } from '../load/server-child.ts';
 import { Store, stores, token } from './store.ts';
@@ -72,11 +72,7 @@ async function startGroup(start: (name: string, options: object) => Promise<Serv
 }
 
 async function withStandby(opened: AsyncDisposableStack): Promise<string> {
-	// The package does not export the servers of its tests.
-	const url = new URL('./testing-server.ts', import.meta.resolve('@flotilla/postgres'));
-	const { testServers }: typeof TestingServer = await import(url.href);
-	const servers = opened.use(await testServers(process.env.FLOTILLA_POSTGRES_URL ?? ''));
-	assert.ok(servers, 'a standby needs the PostgreSQL binaries on this machine');
+	const servers = await privateServers(opened);
 	const primary = await servers.start(['synchronous_standby_names=*']);
 	await servers.follow(primary);
 	const admin = connect(primary.url, { max: 1 });

@@ -19,6 +19,11 @@ export interface Bench {
 	/** The ids of the subjects that are Flotilla's, one for each group of subjects. */
 	readonly own: readonly string[];
 	readonly ratios: readonly Ratio[];
+	/**
+	 * Whether each subject ends before the next one starts, because idle ones would disturb it. By default
+	 * their rounds are interleaved.
+	 */
+	readonly isSequential?: boolean;
 	/** Overrides parts of `fullPlan`. */
 	readonly plan?: Partial<Plan>;
 	/** The unit of latencies in the table. Default: `us`. */
@@ -28,11 +33,18 @@ export interface Bench {
 	/** Creates missing prerequisites once, before the subjects start. */
 	readonly prepare?: () => void;
 	/** The title and the paragraphs of the table with observations, if the subjects make any. */
-	readonly observed?: { readonly title: string; readonly about: readonly string[] };
+	readonly observed?: Section;
+	/** The same for the table with counts. */
+	readonly counted?: Section;
 	/** Packages whose installed versions are listed with the results. */
 	readonly packages: readonly string[];
 	/** Returns the versions of other software, without what is not installed. */
 	readonly otherVersions?: () => Promise<Readonly<Record<string, string | undefined>>>;
+}
+
+export interface Section {
+	readonly title: string;
+	readonly about: readonly string[];
 }
 
 /**
@@ -55,4 +67,17 @@ export interface Ratio {
 export function withoutPeers(bench: Bench): Bench {
 	const subjects = bench.subjects.filter(({ subject }) => subject.startsWith('Flotilla'));
 	return { ...bench, subjects };
+}
+
+/** The same benchmark with only the subjects of ratios that have a budget, if there are any. */
+export function withBudgetsOnly(bench: Bench): Bench {
+	const budgeted = bench.ratios.filter(({ atLeast }) => atLeast !== undefined);
+	if (budgeted.length === 0) return bench;
+	const ids = new Set(budgeted.flatMap(({ of, against }) => [of, against]));
+	const isKept = (id: string | number): boolean => typeof id === 'number' || ids.has(id);
+	return {
+		...bench,
+		subjects: bench.subjects.filter(({ id }) => isKept(id)),
+		ratios: bench.ratios.filter(({ of, against }) => isKept(of) && isKept(against)),
+	};
 }

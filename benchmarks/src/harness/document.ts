@@ -1,6 +1,7 @@
-import type { Bench } from './bench.ts';
+import type { Bench, Section } from './bench.ts';
 import { fullPlan } from './plan.ts';
 import type { BenchResult } from './run-bench.ts';
+import type { Observation } from './subject.ts';
 import {
 	losses,
 	markdown,
@@ -66,10 +67,10 @@ function summaryRows(text: string): string[][] {
 }
 
 function chapter(result: BenchResult): string[] {
-	const { bench, absent } = result;
+	const { bench, plan, absent, counts, observations } = result;
 	return [
 		`## ${bench.name}`,
-		`\`npm run bench -- ${bench.name}\``,
+		`\`npm run bench -- ${bench.name}${plan.isBrief ? ' --brief' : ''}\``,
 		conditions(result),
 		...bench.about,
 		...(bench.plan === undefined ? [] : [`Here: ${planText(bench.plan)}.`]),
@@ -77,6 +78,14 @@ function chapter(result: BenchResult): string[] {
 		markdown(metricsTable(result)),
 		'### Reading it',
 		markdown(ratiosTable(result)),
+		...(losses(result).length === 0 ? [] : rivals(result)),
+		...section(bench.counted, counts),
+		...section(bench.observed, observations),
+	];
+}
+
+function rivals(result: BenchResult): string[] {
+	return [
 		'Faster than Flotilla in this run:',
 		losses(result)
 			.map((line) => `- ${line}`)
@@ -85,7 +94,6 @@ function chapter(result: BenchResult): string[] {
 		savings(result)
 			.map((line) => `- ${line}`)
 			.join('\n'),
-		...observed(result),
 	];
 }
 
@@ -94,16 +102,19 @@ function conditions({ comparison: { machine, versions, date } }: BenchResult): s
 	return `- Machine: ${machine}\n- Versions: ${versionText.join(', ')}\n- Started: ${date}`;
 }
 
-function observed({ bench, observations }: BenchResult): string[] {
-	if (bench.observed === undefined || observations.length === 0) return [];
-	const { title, about } = bench.observed;
-	return [`### ${title}`, ...about, markdown(observationsTable(observations))];
+function section(text: Section | undefined, rows: readonly Observation[]): string[] {
+	if (text === undefined || rows.length === 0) return [];
+	return [`### ${text.title}`, ...text.about, markdown(observationsTable(rows))];
 }
 
 function planText(plan: NonNullable<Bench['plan']>): string {
-	const { rounds, roundMs, warmUpMs, leadInMs } = { ...fullPlan, ...plan };
+	const { rounds, roundMs, warmUpMs, warmUpOperations, leadInMs } = { ...fullPlan, ...plan };
 	const leadIn = leadInMs === undefined ? '' : `, each after ${leadInMs} ms that do not count`;
-	return `${warmUpMs / 1_000} s of warm-up for each number of callers, then ${rounds} rounds of ${roundMs} ms${leadIn}`;
+	const counted =
+		warmUpOperations === undefined
+			? ''
+			: `${warmUpOperations.toLocaleString('en')} operations and a further `;
+	return `${counted}${warmUpMs / 1_000} s of warm-up for each number of callers, then ${rounds} rounds of ${roundMs} ms${leadIn}`;
 }
 
 function missing(absent: BenchResult['absent']): string {

@@ -11,6 +11,8 @@ export interface Round {
 	 * collector; or of the processes that the subject names, with their descendants.
 	 */
 	readonly cpuUs: number;
+	/** The part of `cpuUs` that a database server took, if the subject names one. */
+	readonly serverCpuUs: number | undefined;
 	/** The durations of the sampled operations. */
 	readonly samplesMs: Float64Array;
 	readonly rssBytes: number;
@@ -23,6 +25,8 @@ const SAMPLE_EVERY_MS = 0.1;
 
 /** The length of a warm-up round. Each determines the sampling rate of the next. */
 const WARM_UP_SLICE_MS = 50;
+/** Longer, because subjects that warm up by count have slow operations. */
+const COUNTED_SLICE_MS = 500;
 
 /**
  * The event loop turns at this interval. Calls that only use microtasks would otherwise prevent all
@@ -45,16 +49,26 @@ export class Meter {
 		while (performance.now() < endMs) await this.round(concurrency, WARM_UP_SLICE_MS);
 	}
 
+	/** Runs at least this many operations, because the compiler optimises by count and not by time. */
+	async warmUpBy(concurrency: number, operations: number): Promise<void> {
+		for (let done = 0; done < operations; ) {
+			done += (await this.round(concurrency, COUNTED_SLICE_MS)).operations;
+		}
+	}
+
 	/** @throws {Error} The handler did not run once per operation, or a response was wrong. */
 	async round(concurrency: number, durationMs: number): Promise<Round> {
 		const runsBefore = await this.#subject.handlerRuns();
 		const sampleEvery = this.#sampleEvery.get(concurrency) ?? 1;
 		const stretch = new Stretch(this.#subject, this.#n, sampleEvery, durationMs);
+		const { serverProcesses } = this.#subject;
+		const serverUsage = serverProcesses && measureTree(serverProcesses);
 		const usage = this.#measure();
 		const startMs = performance.now();
 		await Promise.all(Array.from({ length: concurrency }, () => stretch.caller()));
 		const elapsedMs = performance.now() - startMs;
 		const { cpuUs, rssBytes } = usage();
+		const serverCpuUs = serverUsage?.().cpuUs;
 		const operations = (stretch.n - this.#n) * (this.#subject.operationsAtOnce ?? 1);
 		this.#n = stretch.n;
 		const handlerRuns = (await this.#subject.handlerRuns()) - runsBefore;
@@ -68,7 +82,7 @@ export class Meter {
 		const next = Math.round((operations / elapsedMs) * SAMPLE_EVERY_MS) | 1;
 		this.#sampleEvery.set(concurrency, next);
 		const samplesMs = Float64Array.from(stretch.samplesMs);
-		return { operations, handlerRuns, elapsedMs, cpuUs, samplesMs, rssBytes };
+		return { operations, handlerRuns, elapsedMs, cpuUs, serverCpuUs, samplesMs, rssBytes };
 	}
 
 	#measure(): () => Usage {

@@ -18,6 +18,8 @@ export interface Row extends Partial<Footprint> {
 	readonly p50Ms: number;
 	readonly p99Ms: number;
 	readonly cpuUsPerOp: number;
+	/** The part of it that a database server took. */
+	readonly serverCpuUsPerOp?: number;
 	/** The maximum after any round. The process is the same for all numbers of callers. */
 	readonly rssMiB: number;
 }
@@ -48,6 +50,9 @@ export function measuredOf(
 ): Measured {
 	const perSecond = rounds.map(({ operations, elapsedMs }) => (operations / elapsedMs) * 1_000);
 	const samplesMs = rounds.flatMap((round) => [...round.samplesMs]);
+	const serverCpuUs = rounds.flatMap(({ serverCpuUs, operations }) =>
+		serverCpuUs === undefined ? [] : [serverCpuUs / operations],
+	);
 	const row: Row = {
 		bench: bench.name,
 		subject,
@@ -60,6 +65,7 @@ export function measuredOf(
 		p50Ms: roundTo(quantile(samplesMs, 0.5), 6),
 		p99Ms: roundTo(quantile(samplesMs, 0.99), 6),
 		cpuUsPerOp: roundTo(median(rounds.map(({ cpuUs, operations }) => cpuUs / operations)), 3),
+		...(serverCpuUs.length > 0 && { serverCpuUsPerOp: roundTo(median(serverCpuUs), 3) }),
 		rssMiB: roundTo(Math.max(...rounds.map(({ rssBytes }) => rssBytes)) / 2 ** 20, 1),
 		...footprint,
 	};

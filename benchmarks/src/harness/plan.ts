@@ -4,13 +4,17 @@ export interface Plan {
 	readonly roundMs: number;
 	/** The warm-up for each number of callers, before the first round. */
 	readonly warmUpMs: number;
+	/** The least number of operations before that warm-up, with the most callers. Default: none. */
+	readonly warmUpOperations?: number;
 	/**
 	 * The load before each round that does not count. Default: none. Idle HTTP connections close between
 	 * the rounds of a subject, and a round would measure their opening.
 	 */
 	readonly leadInMs?: number;
-	/** How often slow measurements are repeated, such as the start of a system. */
+	/** How often slow measurements are repeated, such as the kill of a process. */
 	readonly trials: number;
+	/** Whether the run is limited to the subjects with a budget, and measures one cold start of each. */
+	readonly isBrief?: boolean;
 }
 
 export const fullPlan: Plan = { rounds: 11, roundMs: 300, warmUpMs: 1_500, trials: 5 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Bench } from './bench.ts';
+import { type Bench, withBudgetsOnly } from './bench.ts';
 import { documentText } from './document.ts';
 import { smokePlan } from './plan.ts';
 import { runBench } from './run-bench.ts';
@@ -133,6 +133,43 @@ test('observations of subjects get a separate table, with their names', async ()
 	);
 	assert.match(text, /^\| seeing \| only one \| 1,500 \| 0 \|$/m);
 	assert.equal(result.observations.length, 1);
+});
+
+test('a warm-up by count runs that many operations before the first round', async () => {
+	const operate =
+		'async (n) => { runs++; await new Promise((done) => setTimeout(done, 1)); return n + 1; }';
+	const bench = benchOf({ slow: source(operate, 'count: async () => [{ runs }]') });
+	const { measured, counts } = await runBench(bench, { ...smokePlan, warmUpOperations: 1_500 });
+	const timed = measured.reduce((sum, { operations }) => sum + operations, 0);
+	assert.ok(Number(counts[0]?.runs) - timed >= 1_500, JSON.stringify(counts));
+});
+
+test('sequential subjects do not run at the same time', async () => {
+	const lifetime = 'observe: async () => ({ from: performance.timeOrigin, to: Date.now() })';
+	const subject = source('async (n) => { runs++; return n + 1; }', lifetime);
+	const bench = { ...benchOf({ first: subject, second: subject }), isSequential: true };
+	const [first, second] = (await runBench(bench, smokePlan)).observations;
+	assert.ok(Number(first?.to) <= Number(second?.from));
+});
+
+test('a brief run keeps the subjects that a budget needs, and their other ratios', () => {
+	const ratio = { of: 'ours', concurrency: 1 };
+	const { subjects, ratios } = withBudgetsOnly({
+		...benchOf({ ours: honest, peer: honest, other: honest }),
+		ratios: [
+			{ ...ratio, name: 'budget', against: 'peer', atLeast: 1 },
+			{ ...ratio, name: 'same subjects', against: 'peer', concurrency: 3 },
+			{ ...ratio, name: 'other subject', against: 'other' },
+		],
+	});
+	assert.deepEqual(
+		subjects.map(({ id }) => id),
+		['ours', 'peer'],
+	);
+	assert.deepEqual(
+		ratios.map(({ name }) => name),
+		['budget', 'same subjects'],
+	);
 });
 
 const neverRan = /^increment: liar \(only one\): \d+ operations ended but handlers ran 0 times/;

@@ -11,13 +11,18 @@ import type { Plan } from './plan.ts';
 import type { BenchSubject, Footprint, Observation } from './subject.ts';
 import { forkSubject, type SubjectChild } from './subject-child.ts';
 
-export interface BenchResult {
+export interface BenchResult extends Findings {
 	readonly bench: Bench;
-	readonly measured: readonly Measured[];
+	readonly plan: Plan;
 	/** The subjects that could not take part, and the reasons. */
 	readonly absent: readonly Absent[];
 	readonly comparison: Comparison;
-	/** The observations of the subjects, with their names. */
+}
+
+interface Findings {
+	readonly measured: readonly Measured[];
+	/** The counts and the observations of the subjects, with their names. */
+	readonly counts: readonly Observation[];
 	readonly observations: readonly Observation[];
 }
 
@@ -30,34 +35,55 @@ export interface Absent {
 export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
 	const machine = await machineText();
 	const date = new Date().toISOString();
-	const children: SubjectChild[] = [];
+	const present: BenchSubject[] = [];
 	const absent: Absent[] = [];
 	bench.prepare?.();
+	for (const listed of bench.subjects) {
+		const reason = listed.missing?.();
+		if (reason === undefined) present.push(listed);
+		else absent.push({ listed, reason });
+	}
+	const parts: Findings[] = [];
+	for (const subjects of bench.isSequential ? present.map((listed) => [listed]) : [present]) {
+		parts.push(await runTogether(bench, plan, subjects));
+	}
+	const measured = parts.flatMap((part) => part.measured);
+	const counts = parts.flatMap((part) => part.counts);
+	const observations = parts.flatMap((part) => part.observations);
+	const ratios: Record<string, number> = {};
+	for (const ratio of bench.ratios) {
+		const value = ratioOf(measured, ratio);
+		if (value !== undefined) ratios[ratio.name] = value;
+	}
+	const versions = await versionsOf(bench);
+	const comparison = { bench: bench.name, ratios, machine, versions, date };
+	return { bench, plan, measured, absent, comparison, counts, observations };
+}
+
+async function runTogether(
+	bench: Bench,
+	plan: Plan,
+	subjects: readonly BenchSubject[],
+): Promise<Findings> {
+	const children: SubjectChild[] = [];
 	try {
-		for (const listed of bench.subjects) {
-			const reason = listed.missing?.();
-			if (reason === undefined) {
-				children.push(forkSubject(bench, listed, plan));
-				await children.at(-1)?.ask('start');
-			} else absent.push({ listed, reason });
+		for (const listed of subjects) {
+			children.push(forkSubject(bench, listed, plan));
+			await children.at(-1)?.ask('start');
 		}
 		const measured = await measure(bench, plan, children);
+		console.error(`${bench.name}: the timed rounds are over`);
+		const counts: Observation[] = [];
 		const observations: Observation[] = [];
 		for (const child of children) {
-			await child.ask('prove');
-			const observation = await child.ask('observe');
 			const { subject, variant } = child.listed;
+			await child.ask('prove');
+			for (const row of await child.ask('count')) counts.push({ subject, variant, ...row });
+			const observation = await child.ask('observe');
 			if (observation !== undefined) observations.push({ subject, variant, ...observation });
 			await child.ask('close');
 		}
-		const ratios: Record<string, number> = {};
-		for (const ratio of bench.ratios) {
-			const value = ratioOf(measured, ratio);
-			if (value !== undefined) ratios[ratio.name] = value;
-		}
-		const versions = await versionsOf(bench);
-		const comparison = { bench: bench.name, ratios, machine, versions, date };
-		return { bench, measured, absent, comparison, observations };
+		return { measured, counts, observations };
 	} finally {
 		await Promise.all(children.map((child) => child.stop()));
 	}
@@ -81,6 +107,9 @@ async function measure(
 		children.map((child) => ({ child, concurrency, rounds: [] as Round[] })),
 	);
 	const footprints = new Map<SubjectChild, Footprint | undefined>();
+	for (const child of children) {
+		await child.ask('warmUpBy', Math.max(...bench.concurrencies), plan.warmUpOperations ?? 0);
+	}
 	for (const { child, concurrency } of series)
 		await child.ask('warmUp', concurrency, plan.warmUpMs);
 	for (let round = 0; round < plan.rounds; round++) {

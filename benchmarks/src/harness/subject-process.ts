@@ -30,11 +30,13 @@ async function open() {
 	return {
 		start: () => {},
 		warmUp: (concurrency: number, durationMs: number) => meter.warmUp(concurrency, durationMs),
+		warmUpBy: (concurrency: number, operations: number) => meter.warmUpBy(concurrency, operations),
 		round: async (concurrency: number, durationMs: number) => {
 			await meter.round(concurrency, durationMs * LEAD_IN);
 			return { round: await meter.round(concurrency, durationMs), footprint: subject.footprint };
 		},
 		prove: () => subject.prove?.(),
+		count: async () => (await subject.count?.()) ?? [],
 		observe: () => subject.observe?.(),
 		close: () => {
 			isClosed = true;

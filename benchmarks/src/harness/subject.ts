@@ -24,6 +24,9 @@ export interface Subject<Result = unknown> {
 	 */
 	processes?(): ProcessTree;
 
+	/** Returns those of `processes` that belong to a database server, whose CPU time is also shown apart. */
+	serverProcesses?(): ProcessTree;
+
 	/** The footprint of the system, if it is measured. Read after each round. */
 	readonly footprint?: Footprint;
 
@@ -33,7 +36,10 @@ export interface Subject<Result = unknown> {
 	 */
 	prove?(): Promise<void>;
 
-	/** Makes observations besides speed, after `prove`. Only `close` follows. */
+	/** Counts the work behind an operation, after `prove`. Returns the rows of a table. */
+	count?(): Promise<readonly Observation[]>;
+
+	/** Makes observations besides speed, after `count`. Only `close` follows. */
 	observe?(): Promise<Observation>;
 
 	close?(): void | Promise<void>;

@@ -25,6 +25,7 @@ export function metricsTable({ bench, measured }: BenchResult): Table {
 		{ title: `p50 ${latencyUnit}`, of: ({ p50Ms }) => (p50Ms * scale).toFixed(2) },
 		{ title: `p99 ${latencyUnit}`, of: ({ p99Ms }) => (p99Ms * scale).toFixed(2) },
 		{ title: 'CPU us/op', of: ({ cpuUsPerOp }) => cpuText(cpuUsPerOp) },
+		...(measured.some(({ row }) => row.serverCpuUsPerOp !== undefined) ? [serverColumn] : []),
 		{ title: 'RSS MiB', of: ({ rssMiB }) => count.format(Math.round(rssMiB)) },
 		...(measured.some(({ row }) => row.processes !== undefined) ? footprintColumns : []),
 	];
@@ -40,6 +41,11 @@ interface Column {
 	readonly isText?: true;
 	readonly of: (row: Row) => string;
 }
+
+const serverColumn: Column = {
+	title: 'of it, database server',
+	of: ({ serverCpuUsPerOp }) => cell(serverCpuUsPerOp),
+};
 
 const footprintColumns: readonly Column[] = [
 	{ title: 'processes', of: ({ processes }) => cell(processes) },

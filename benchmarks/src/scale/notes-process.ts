@@ -1,0 +1,86 @@
+// One instance of the smallest app with events: `node notes-process.ts DATABASE_URL DATA_DIR`.
+import { randomUUID } from 'node:crypto';
+import { postgres } from '@flotilla/postgres';
+import { app, contract, service } from 'flotilla';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { serveParent } from '../harness/child-process.ts';
+
+const Id = z.object({ id: z.string() });
+const Total = z.object({ total: z.int() });
+const Notes = contract('notes', {
+	version: 1,
+	commands: { add: { input: Id }, increment: { input: Id } },
+	events: { added: { data: Id, key: 'id' } },
+});
+const Copies = contract('copies', { version: 1 });
+
+const migrations = [
+	{
+		name: '0001-notes',
+		sql: `
+			create table notes (id text primary key);
+			create table counter (id bigint primary key, total bigint not null);
+			insert into counter values (1, 0)`,
+	},
+];
+
+const notes = service(Notes, { migrations }, ({ tx }) => ({
+	commands: {
+		add: ({ id }) =>
+			tx(async (t) => {
+				await t.run`insert into notes values (${id})`;
+				t.emit.added({ id });
+			}),
+		increment: ({ id }) =>
+			tx(async (t) => {
+				const { total } = await t.one(Total)`select total from counter where id = 1`;
+				await t.run`update counter set total = ${total + 1} where id = 1`;
+				t.emit.added({ id });
+			}),
+	},
+}));
+
+/** A set, because a handler may run again. */
+const handled = new Set<string>();
+
+const copies = service(Copies, { needs: { notes: Notes }, migrations }, () => ({
+	on: {
+		notes: {
+			added: async ({ id }, { t }) => {
+				await t.run`insert into notes values (${id})`;
+				handled.add(id);
+			},
+		},
+	},
+}));
+
+export interface Load {
+	/** `add` inserts a row; `increment` reads and updates the same row in every call. */
+	readonly command: 'add' | 'increment';
+	readonly commands: number;
+	/** The concurrent callers in each instance. */
+	readonly callers: number;
+}
+
+export type NotesCalls = Awaited<ReturnType<typeof open>>;
+
+async function open() {
+	const [url = '', dataDir = ''] = process.argv.slice(2);
+	const databases = postgres({ url, layout: 'schema' });
+	const fleet = await run(app('notes', [notes, copies]), { dataDir, databases, logLevel: 'error' });
+	const client = fleet.client(Notes);
+	return {
+		handled: () => handled.size,
+		send: async ({ command, commands, callers }: Load) => {
+			let left = commands;
+			const caller = async (): Promise<void> => {
+				while (left-- > 0) await client[command]({ id: randomUUID() });
+			};
+			await Promise.all(Array.from({ length: callers }, caller));
+		},
+	};
+}
+
+serveParent(open);
+process.on('disconnect', () => process.exit());

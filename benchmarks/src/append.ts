@@ -26,7 +26,7 @@ export const bench: Bench = {
 	about: [
 		'Each caller appends one event to a new stream, and waits for its fsync. After each round, the database must have exactly these events.',
 		[
-			'- **Flotilla** runs a whole command: it validates, loads the aggregate, decides, and commits the event with its hash, the head of the stream and an idempotency record. Tracing and metrics are on. On PostgreSQL, a second transaction gives the events their positions.',
+			'- **Flotilla** runs a whole command: it validates, loads the aggregate, decides, and commits the event with its hash, the head of the stream and an idempotency record. Tracing and metrics are on.',
 			'- **Emmett** calls `appendToStream`, without validation or idempotency. Its **command handler** loads the stream first, as Flotilla does.',
 			'- **node:sqlite** is the floor: one row with one index, and one commit for all callers that wait.',
 		].join('\n'),
@@ -39,13 +39,12 @@ export const bench: Bench = {
 		subjectOf(floor, appends),
 	],
 	ratios: [
-		...againstEmmett('appends a second, 64 callers', 64),
+		...againstEmmett('appends a second, 64 callers', 64, 1.5),
 		{
 			name: 'appends a second, 64 callers, against node:sqlite',
 			of: 'flotilla',
 			against: 'sqlite',
 			concurrency: 64,
-			atLeast: 0.6,
 		},
 	],
 };

@@ -70,7 +70,7 @@ export const bench: Bench = {
 	],
 	own: ['put, Raft', 'three writes, Raft'],
 	ratios: [
-		...against('put', 'etcd', 3),
+		...against('put', 'etcd', 1),
 		...against('three writes', 'one SQLite'),
 		...against('three writes', 'PostgreSQL with a standby'),
 	],

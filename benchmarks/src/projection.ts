@@ -13,5 +13,5 @@ export const bench: Bench = {
 	],
 	concurrencies: [1],
 	subjects: systems.map((system) => subjectOf(system, rebuilds)),
-	ratios: againstEmmett('events a second into a projection', 1),
+	ratios: againstEmmett('events a second into a projection', 1, 3),
 };

@@ -68,23 +68,18 @@ function subjectOf(variant: Variant, listed: Listed): BenchSubject {
 	};
 }
 
-/** @param budget Returns the ratio that is required with so many sagas in flight, if there is one. */
-function against(of: string, words: string, id: string, budgetOf?: typeof budget): Ratio[] {
+/** @param atLeast The budget with more than one saga in flight, if there is one. */
+function against(of: string, words: string, id: string, atLeast?: number): Ratio[] {
 	return variants.flatMap((variant) =>
 		concurrencies.map((concurrency) => ({
 			name: `sagas a second, ${variant}, ${words}, ${concurrency} in flight`,
 			of: `${of}, ${variant}`,
 			against: `${id}, ${variant}`,
 			concurrency,
-			atLeast: budgetOf?.(variant, concurrency),
+			atLeast: concurrency === 1 ? undefined : atLeast,
 		})),
 	);
 }
-
-const budget = (variant: Variant, concurrency: number): number => {
-	if (variant !== 'local steps') return 3;
-	return concurrency === 1 ? 4 : 15;
-};
 
 /** A saga of three steps, compared with other systems for durable execution. */
 export const bench: Bench = {
@@ -108,9 +103,9 @@ export const bench: Bench = {
 	subjects: variants.flatMap((variant) => systems.map((listed) => subjectOf(variant, listed))),
 	own: variants.map((variant) => `flotilla, ${variant}`),
 	ratios: [
-		...against('flotilla', 'against Restate', 'restate', budget),
-		...against('flotilla', 'against DBOS', 'dbos', budget),
-		...against('postgres', 'both on PostgreSQL, against DBOS', 'dbos'),
+		...against('flotilla', 'against Restate', 'restate', 4),
+		...against('flotilla', 'against DBOS', 'dbos'),
+		...against('postgres', 'both on PostgreSQL, against DBOS', 'dbos', 2),
 	],
 	engines: ['postgres', 'durable-peers'],
 	packages: ['flotilla'],

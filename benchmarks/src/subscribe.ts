@@ -29,5 +29,5 @@ export const bench: Bench = {
 		),
 	],
 	own: ['flotilla', 'flotilla, live'],
-	ratios: againstEmmett('replayed events a second', 1),
+	ratios: againstEmmett('replayed events a second', 1, 3),
 };

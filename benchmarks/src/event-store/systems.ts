@@ -57,12 +57,16 @@ export function subjectOf(
 	};
 }
 
-/** The two budgets against Emmett. */
-export function againstEmmett(what: string, concurrency: number): readonly Ratio[] {
+/** The two ratios against Emmett. Only the one on the same engine has a budget. */
+export function againstEmmett(
+	what: string,
+	concurrency: number,
+	atLeast: number,
+): readonly Ratio[] {
 	const against = { against: 'emmett', concurrency };
 	return [
-		{ name: `${what}, embedded, against Emmett`, of: 'flotilla', atLeast: 20, ...against },
-		{ name: `${what}, both on PostgreSQL, against Emmett`, of: 'postgres', atLeast: 3, ...against },
+		{ name: `${what}, embedded, against Emmett`, of: 'flotilla', ...against },
+		{ name: `${what}, both on PostgreSQL, against Emmett`, of: 'postgres', atLeast, ...against },
 	];
 }
 

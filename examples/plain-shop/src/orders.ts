@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { json, type Reader, service, type Writer } from 'flotilla';
+import { json, type Reader, service, sql, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { euros, Order, Orders, Payments, Products, userOf } from './contracts.ts';
 
@@ -35,16 +35,16 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 			return order;
 		},
 		list: async ({ limit, cursor }, { principal, errors }) => {
-			const after =
-				cursor === undefined
-					? `${Number.MAX_SAFE_INTEGER} `
-					: Buffer.from(cursor, 'base64url').toString();
-			const [, ms, id = ''] = /^(\d{1,16}) ([\w-]*)$/.exec(after) ?? [];
-			if (!Number.isSafeInteger(Number(ms))) throw errors.invalidCursor({ cursor: cursor ?? '' });
+			let older = sql``;
+			if (cursor !== undefined) {
+				const text = Buffer.from(cursor, 'base64url').toString();
+				const [, createdAtMs, id] = /^(\d{1,15}) ([\w-]+)$/.exec(text) ?? [];
+				if (id === undefined) throw errors.invalidCursor({ cursor });
+				older = sql`and (created_at_ms, id) < (${Number(createdAtMs)}, ${id})`;
+			}
 			const rows = await read(
 				(t) => t.all(Row)`
-					select * from orders
-					where user_id = ${userOf(principal)} and (created_at_ms, id) < (${Number(ms)}, ${id})
+					select * from orders where user_id = ${userOf(principal)} ${older}
 					order by created_at_ms desc, id desc limit ${limit + 1}`,
 			);
 			const last = rows.length > limit ? rows[limit - 1] : undefined;

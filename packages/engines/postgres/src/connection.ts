@@ -225,6 +225,10 @@ export class PostgresConnection implements ServerConnection {
 		return this.#send([this.#control('savepoint member')]);
 	}
 
+	releaseSavepoint(): Promise<void> {
+		return this.#send([this.#control('release member')]);
+	}
+
 	rollBackToSavepoint(): Promise<void> {
 		return this.#send([this.#control('rollback to member', 'recover')]);
 	}

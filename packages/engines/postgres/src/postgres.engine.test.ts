@@ -256,8 +256,8 @@ function ownScenarios(url: string): void {
 			});
 		});
 		await assert.rejects(outcome, { code: 'FLOTILLA_DATABASE_CONTENTION', effect: 'none' });
-		// From the fourth conflict on it runs alone, twice each time.
-		assert.equal(runs, 3 + 8 * 2);
+		// From the seventh conflict on it runs alone, twice each time. One run ends early, to leave a group.
+		assert.equal(runs, 6 + 5 * 2 + 1);
 		await subject.close();
 	});
 

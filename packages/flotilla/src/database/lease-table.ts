@@ -54,14 +54,18 @@ export function expiryOf({ name, renewal }: ObservedGrant): Sql {
 
 /** Runs a statement, and says whether it changed a grant. */
 export async function changeGrant(database: Database, statement: Sql): Promise<boolean> {
-	const { changes } = await singleStatement(database, 'transaction', (session) =>
-		session.query(statement),
+	const { changes } = await singleStatement(
+		database.reserved ?? database,
+		'transaction',
+		(session) => session.query(statement),
 	);
 	return changes > 0;
 }
 
 /** Runs a query for grants. */
 export async function readGrants(database: Database, query: Sql): Promise<readonly SqlRow[]> {
-	const { rows } = await singleStatement(database, 'snapshot', (session) => session.query(query));
+	const { rows } = await singleStatement(database.reserved ?? database, 'snapshot', (session) =>
+		session.query(query),
+	);
 	return rows;
 }

@@ -17,7 +17,13 @@ type Read<R> = (result: SqlResult, strings: TemplateStringsArray) => R;
 function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R> {
 	return (strings, ...parameters) => {
 		const whole = sql(strings, ...parameters);
-		const issued = session.query({ strings: whole.strings, values: whole.values, hasSchema });
+		const issued = session.query({
+			strings: whole.strings,
+			values: whole.values,
+			hasSchema,
+			isWrite: !hasSchema,
+			batch: whole.batch,
+		});
 		const response = issued.then((result) => read(result, strings));
 		issued.then(
 			() => void reported(response),
@@ -62,7 +68,16 @@ export function reader(session: SqlSession, { rowsPerQuery }: Limits): Reader {
 
 /** Makes the handle of a transaction. */
 export function writer(session: SqlSession, limits: Limits): Writer {
-	return { ...reader(session, limits), run: tag(session, ({ changes }) => ({ changes }), false) };
+	return { ...reader(session, limits), run: tag(session, changesOf, false) };
+}
+
+function changesOf(result: SqlResult): { readonly changes: number } {
+	if (result.isLazy !== true) return { changes: result.changes };
+	return {
+		get changes() {
+			return result.changes;
+		},
+	};
 }
 
 /** Formats a statement on one line. Omits the values, which may be secret. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../host/clock.ts';
-import type { Database } from '../host/database.ts';
+import type { Database, Dialect } from '../host/database.ts';
 import { type Sql, sql } from './sql.ts';
 
 const postgresNow = sql`cast(floor(extract(epoch from statement_timestamp()) * 1000) as bigint)`;
@@ -15,5 +15,10 @@ export function sharedNow(
 ): Sql {
 	if (database.nowMs !== undefined) return sql`${database.nowMs()}`;
 	if (!database.shared) return sql`${clock.wallMs()}`;
-	return database.dialect === 'postgres' ? postgresNow : sqliteNow;
+	return serverNow(database.dialect);
+}
+
+/** The present by the clock of a database server. */
+export function serverNow(dialect: Dialect): Sql {
+	return dialect === 'postgres' ? postgresNow : sqliteNow;
 }

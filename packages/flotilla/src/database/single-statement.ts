@@ -1,4 +1,4 @@
-import type { Database, SqlSession } from '../host/database.ts';
+import type { SqlSession, Transactions } from '../host/database.ts';
 import { reported } from './reported.ts';
 
 /**
@@ -6,7 +6,7 @@ import { reported } from './reported.ts';
  * tables of the platform. A server gets the statement and COMMIT at once, because nothing waits between them.
  */
 export async function singleStatement<T>(
-	database: Database,
+	database: Transactions,
 	kind: 'transaction' | 'snapshot',
 	work: (session: SqlSession) => Promise<T>,
 ): Promise<T> {

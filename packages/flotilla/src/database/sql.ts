@@ -27,6 +27,8 @@ export function sql(strings: TemplateStringsArray, ...parameters: readonly SqlPa
 			values: parameters.map((value) => (value as SqlValue) ?? null),
 		};
 	}
+	const [only] = parameters;
+	if (parameters.length === 1 && strings[0] === '' && strings[1] === '') return only as Sql;
 	const values: SqlValue[] = [];
 	const pieces = parameters.map((parameter) => {
 		if (!isSql(parameter)) {

@@ -21,6 +21,11 @@ export interface Database {
 	readonly shared: boolean;
 	/** A copy for `causal` and `eventual` reads; absent if there is none, so that all reads are strong. */
 	readonly replica?: ReadReplica | undefined;
+	/**
+	 * A connection that ordinary work cannot occupy, for the short `read-committed` transactions of leases and health checks.
+	 * Absent if the engine has no connections to run out of.
+	 */
+	readonly reserved?: Transactions | undefined;
 
 	/**
 	 * Runs `work` in one read-write transaction. Commits it, or rolls it back if `work` rejects.
@@ -88,6 +93,9 @@ export interface Database {
 	/** Rejects new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
 }
+
+/** The part of a database that runs transactions. */
+export type Transactions = Pick<Database, 'transaction' | 'snapshot'>;
 
 /**
  * A copy of a database that may be behind. It applies the commits in their order. A position is a whole number that
@@ -166,6 +174,35 @@ export interface SqlStatement {
 	 * 2^53 - 1, each JSON column and each name that several columns have.
 	 */
 	readonly hasSchema?: boolean | undefined;
+	/** Whether its caller reads at most `changes`. The engine may then return a lazy result without waiting for it. */
+	readonly isWrite?: boolean | undefined;
+	/** The rows that it inserts. Instead of running it, the engine may write them later, together with others. */
+	readonly batch?: BatchedRows | undefined;
+	/** The only key of batched rows that it reads or changes, if it names their table. By default it may use any. */
+	readonly batchKey?: string | undefined;
+}
+
+/** Rows of the platform that one statement can insert for all transactions that share a commit. */
+export interface BatchedRows<Row = unknown> {
+	readonly kind: BatchKind<Row>;
+	readonly rows: readonly Row[];
+	/** See `SqlStatement.batchKey`. */
+	readonly key?: string;
+}
+
+/** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate. */
+export interface BatchKind<Row = unknown> {
+	/** Matches the statements before which the rows must be written. */
+	readonly tables: RegExp;
+	/** Inserts rows. */
+	insert(rows: readonly Row[], dialect: Dialect): SqlStatement;
+	/**
+	 * Replaces `insert` directly before the COMMIT, after all other kinds, even if no rows are left. Such a kind is always
+	 * batched. A prepared transaction uses `insert`.
+	 */
+	insertLast?(rows: readonly Row[], dialect: Dialect): readonly SqlStatement[];
+	/** Gets the result of each statement of `insertLast`. */
+	inserted?(rows: readonly Row[], result: SqlResult): void;
 }
 
 /**
@@ -190,6 +227,8 @@ export interface SqlResult {
 	readonly rows: readonly SqlRow[];
 	/** The number of inserted, updated or deleted rows; 0 for a query. */
 	readonly changes: number;
+	/** Whether reading `changes` may make the function run again, so it must be read only on demand. See `isWrite`. */
+	readonly isLazy?: boolean;
 }
 
 /** Opens databases by name. The caller closes them. */

@@ -77,7 +77,9 @@ export class HealthCheck {
 	}
 
 	async #databaseHealth(database: Database, disk: Promise<void> | undefined): Promise<Part> {
-		const read = database.snapshot((session) => session.query(sql`select 1`));
+		const read = (database.reserved ?? database).snapshot((session) =>
+			session.query(sql`select 1`),
+		);
 		const checks = database.shared ? [read] : [read, disk];
 		// A write may have to wait for others: a busy database is no broken one.
 		const [state, written] = await Promise.all([
@@ -91,7 +93,7 @@ export class HealthCheck {
 	#write(database: Database): Promise<unknown> {
 		const { host, peers } = this.#parts;
 		const expiredMs = host.clock.wallMs() - 1;
-		return database.transaction(
+		return (database.reserved ?? database).transaction(
 			(session) =>
 				session.query(sql`
 					insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms)

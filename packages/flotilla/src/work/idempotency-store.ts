@@ -1,7 +1,8 @@
+import { batched, rowSource } from '../database/batched-rows.ts';
 import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
 import { type Sql, sql } from '../database/sql.ts';
-import type { SqlRow, SqlSession } from '../host/database.ts';
+import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
 import { workLimits } from './limits.ts';
 
 /**
@@ -134,16 +135,22 @@ export interface RecordTimes {
 
 /**
  * Inserts a record, or replaces an expired one. Returns false when a valid record exists.
+ *
+ * @param times.isExpectedNew Whether a record is so unlikely that it may make the transaction run again.
  */
 export async function insertRecord(
 	session: SqlSession,
 	key: RecordKey,
 	record: IdempotencyRecord,
-	times: RecordTimes,
+	times: RecordTimes & { readonly isExpectedNew?: boolean | undefined },
 ): Promise<boolean> {
-	const { changes } = await session.query(sql`
-		${insertion(key, record, times)} excluded.expires_at_ms
-		where flotilla_once.expires_at_ms < ${key.untilSwept ? 0 : times.nowMs}`);
+	const row = rowOf(key, record, times.expiresAtMs);
+	const statement = sql`
+		${insertion(row)} excluded.expires_at_ms
+		where flotilla_once.expires_at_ms < ${key.untilSwept ? 0 : times.nowMs}`;
+	const { changes } = await session.query(
+		times.isExpectedNew ? batched(statement, { kind: newRecords, rows: [row] }) : statement,
+	);
 	return changes > 0;
 }
 
@@ -154,7 +161,7 @@ export async function replaceRecord(
 	record: IdempotencyRecord,
 	expiresAtMs: number,
 ): Promise<void> {
-	await session.query(sql`${insertion(key, record, { expiresAtMs })} excluded.expires_at_ms`);
+	await session.query(sql`${insertion(rowOf(key, record, expiresAtMs))} excluded.expires_at_ms`);
 }
 
 /**
@@ -167,30 +174,59 @@ export function insertOnlyRecord(
 	record: IdempotencyRecord,
 	times: RecordTimes,
 ): void {
+	const row = rowOf(key, record, times.expiresAtMs);
 	// The column rejects null.
-	issue(
-		session,
-		sql`
-		${insertion(key, record, times)}
+	const statement = sql`
+		${insertion(row)}
 		case when flotilla_once.expires_at_ms < ${key.untilSwept ? 0 : times.nowMs}
-			then excluded.expires_at_ms end`,
-	);
+			then excluded.expires_at_ms end`;
+	issue(session, batched(statement, { kind: newRecords, rows: [row] }));
+}
+
+interface RecordRow {
+	readonly scope: string;
+	readonly key: string;
+	readonly digest: string;
+	readonly outcome: string;
+	readonly result: string;
+	readonly expiry: number;
+}
+
+function rowOf(
+	{ scope, key }: RecordKey,
+	{ inputDigest, outcome, value }: IdempotencyRecord,
+	expiry: number,
+): RecordRow {
+	return { scope, key, digest: inputDigest, outcome, result: JSON.stringify(value) ?? '', expiry };
 }
 
 /** The statement up to the new expiry time of an existing record. */
-function insertion(
-	{ scope, key }: RecordKey,
-	{ inputDigest, outcome, value }: IdempotencyRecord,
-	{ expiresAtMs }: Pick<RecordTimes, 'expiresAtMs'>,
-): Sql {
+function insertion({ scope, key, digest, outcome, result, expiry }: RecordRow): Sql {
 	return sql`
 		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
-		values (${scope}, ${scopeVersion}, ${key}, ${inputDigest}, ${outcome}, ${JSON.stringify(value) ?? ''},
-			${expiresAtMs})
+		values (${scope}, ${scopeVersion}, ${key}, ${digest}, ${outcome}, ${result}, ${expiry})
 		on conflict (scope, key) do update set scope_version = excluded.scope_version,
 			input_digest = excluded.input_digest,
 			outcome = excluded.outcome, value = excluded.value, expires_at_ms =`;
 }
+
+const recordRows = rowSource<RecordRow>({
+	scope: 'text',
+	key: 'text',
+	digest: 'text',
+	outcome: 'text',
+	result: 'text',
+	expiry: 'bigint',
+});
+
+/** The primary key proves that the records of a batch are new. */
+const newRecords: BatchKind<RecordRow> = {
+	// Mentions have a foreign key.
+	tables: /flotilla_once|flotilla_mentions/,
+	insert: (rows, dialect) => sql`
+		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
+		select scope, ${scopeVersion}, key, digest, outcome, result, expiry from ${recordRows(rows, dialect)}`,
+};
 
 /**
  * Keeps a guest from sending the command of a signed-in caller again. Returns false if the caller sent it as
@@ -205,8 +241,8 @@ export async function claimFromGuests(
 	const { key, asGuest, untilSwept = false } = recordKey;
 	if (asGuest === undefined) return true;
 	const claim = { inputDigest, outcome: signedIn, value: undefined };
-	if (await insertRecord(session, { scope: asGuest.scope, key, untilSwept }, claim, times))
-		return true;
+	const ofGuests = { scope: asGuest.scope, key, untilSwept };
+	if (await insertRecord(session, ofGuests, claim, { ...times, isExpectedNew: true })) return true;
 	return (await findRecord(session, recordKey, times.nowMs)) === undefined;
 }
 

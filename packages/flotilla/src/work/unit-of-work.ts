@@ -47,6 +47,8 @@ export interface Idempotency<T> {
 		| IdempotencyRecord
 		| ((result: T) => IdempotencyRecord | Promise<IdempotencyRecord>);
 	readonly expiresAtMs: number;
+	/** For a record that is inserted first: whether this is very likely the first attempt. The work may then start at once. */
+	readonly isExpectedNew?: boolean;
 }
 
 /** How a transaction ends. */
@@ -203,7 +205,7 @@ export class UnitOfWork {
 	): Promise<{ readonly outcome: Outcome<T>; readonly parts: readonly TransactionRun[] }> {
 		const nowMs = this.expiry.nowMs();
 		if (once !== undefined && typeof once.record !== 'function') {
-			const times = { nowMs, expiresAtMs: once.expiresAtMs };
+			const times = { nowMs, expiresAtMs: once.expiresAtMs, isExpectedNew: once.isExpectedNew };
 			const isFirst = await insertRecord(session, once.key, once.record, times);
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}

@@ -29,6 +29,7 @@ import {
 } from './database-protocol.ts';
 import { RowIds, type TakenIds } from './row-ids.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
+import { Turns } from './turns.ts';
 
 export interface DatabaseMachineOptions {
 	readonly kernel: Kernel;
@@ -77,6 +78,7 @@ export class DatabaseMachine {
 	/** The session that blocks all others, and the waiting ones in order. */
 	#holder: Session | undefined;
 	readonly #queue: Session[] = [];
+	readonly #turns = new Turns<Session>();
 	/** The transactions that wait for `decide`, also after a crash. */
 	readonly #prepared = new Map<string, Prepared>();
 	/** Responds to the transactions that wait for a lock held by a prepared one. */
@@ -131,6 +133,7 @@ export class DatabaseMachine {
 		this.#sessions.clear();
 		this.#queue.length = 0;
 		this.#locked.clear();
+		this.#turns.clear();
 		this.#holder = undefined;
 		this.#resident = undefined;
 		this.#sqlite.losePower(this.#random);
@@ -201,8 +204,21 @@ export class DatabaseMachine {
 		session.heardAtMs = this.#options.kernel.nowMs;
 		switch (request.type) {
 			case 'run':
-				if (request.start !== undefined) session.begin(accessOf(request.start), this.#commits);
+				if (request.start !== undefined) this.#begin(session, request.start);
 				this.#continue(session, () => this.#run(session, request.statement));
+				break;
+			case 'take turn':
+				this.#takeTurn(session, request.start);
+				break;
+			case 'savepoint':
+				this.#continue(session, () => this.#control(session, 'savepoint member'));
+				break;
+			case 'release savepoint':
+				this.#continue(session, () => this.#control(session, 'release member'));
+				break;
+			case 'roll back to savepoint':
+				if (session.access !== undefined) session.rejection = undefined;
+				this.#continue(session, () => this.#control(session, 'rollback to member'));
 				break;
 			case 'lock':
 				session.begin('exclusive', this.#commits);
@@ -212,6 +228,7 @@ export class DatabaseMachine {
 				this.#continue(session, () => this.#script(session, request.sql));
 				break;
 			case 'commit':
+				if (session.rejection !== undefined) this.#end(session);
 				this.#continue(session, () => this.#commit(session, request.preparedAs));
 				break;
 			case 'decide':
@@ -233,6 +250,29 @@ export class DatabaseMachine {
 					other.result({ type: 'notified', messages: request.messages });
 				}
 		}
+	}
+
+	#begin(session: Session, start: TransactionStart): void {
+		session.begin(accessOf(start), this.#commits, start.statementTimeoutMs);
+	}
+
+	#takeTurn(session: Session, start: TransactionStart): void {
+		this.#begin(session, start);
+		const limit = this.#after(start.statementTimeoutMs ?? LOCK_LIMIT_MS, () =>
+			this.#reject(session, timeout()),
+		);
+		session.busy = limit;
+		this.#turns.request(session, () => {
+			limit.cancel();
+			session.heardAtMs = this.#options.kernel.nowMs;
+			this.#respond(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
+		});
+	}
+
+	#control(session: Session, sql: string): void {
+		this.#engine.connection.exec(sql);
+		session.steps.push({ control: sql });
+		session.result({ type: 'done' });
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */
@@ -287,7 +327,9 @@ export class DatabaseMachine {
 			if (access !== 'write') this.#holder = session;
 		}
 		const isDisturbed = session.seenCommits !== this.#commits;
-		const steps = isDisturbed ? session.steps : session.steps.filter(({ changes }) => changes > 0);
+		const steps = isDisturbed
+			? session.steps
+			: session.steps.filter((step) => 'control' in step || step.changes > 0);
 		if (!this.#repeat(steps, access)) return false;
 		session.seenCommits = this.#commits;
 		return true;
@@ -302,7 +344,12 @@ export class DatabaseMachine {
 
 	/** Runs the statements of a transaction again. Returns whether their results are the same. */
 	#repeat(steps: readonly Step[], access: Access = 'write'): boolean {
-		return steps.every(({ statement, changes, rows, ids }) => {
+		return steps.every((step) => {
+			if ('control' in step) {
+				this.#engine.connection.exec(step.control);
+				return true;
+			}
+			const { statement, changes, rows, ids } = step;
 			try {
 				const run = (): SqlResult => this.#engine.statementsOf[access].execute(statement);
 				const again = ids === undefined ? run() : this.#engine.rowIds.takeAgain(ids, run);
@@ -322,13 +369,17 @@ export class DatabaseMachine {
 		session.busy?.cancel();
 		session.access = undefined;
 		session.steps.length = 0;
-		if (this.#resident === session) {
-			this.#resident = undefined;
-			if (this.#engine.connection.inTransaction) this.#engine.rollBack();
-		}
+		this.#evict(session);
+		this.#turns.release(session);
 		if (this.#holder !== session) return;
 		this.#holder = undefined;
 		while (this.#holder === undefined && this.#queue.length > 0) this.#queue.shift()?.waiting();
+	}
+
+	#evict(session: Session): void {
+		if (this.#resident !== session) return;
+		this.#resident = undefined;
+		if (this.#engine.connection.inTransaction) this.#engine.rollBack();
 	}
 
 	/** @throws The error of SQLite, or a lost conflict. Nothing has been committed then. */
@@ -403,6 +454,10 @@ export class DatabaseMachine {
 		}
 		const slow = this.#strikes('database.slow-statement', number, SLOW_STATEMENT);
 		const slowMs = slow ? SLOW_MS_MAX * this.#draw(slowSalt, number) : 0;
+		if (slowMs > session.statementTimeoutMs) {
+			session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
+			return;
+		}
 		let result: SqlResult;
 		let ids: TakenIds | undefined;
 		try {
@@ -410,7 +465,7 @@ export class DatabaseMachine {
 			if (session.access === 'write') ({ result, ids } = this.#engine.rowIds.take(statement, run));
 			else result = run();
 		} catch (error) {
-			this.#reject(session, sqliteError(this.#options.service, error));
+			this.#fail(session, sqliteError(this.#options.service, error));
 			return;
 		}
 		const rows = JSON.stringify(result.rows);
@@ -476,6 +531,17 @@ export class DatabaseMachine {
 				? lockedOut
 				: rejected(sqliteError(this.#options.service, error));
 		}
+	}
+
+	/** Rejects a statement. The transaction can continue from its savepoint, if it has one. */
+	#fail(session: Session, error: unknown): void {
+		if (!session.steps.some((step) => 'control' in step)) {
+			this.#reject(session, error);
+			return;
+		}
+		this.#evict(session);
+		session.rejection = rejected(error);
+		this.#respond(session, session.rejection, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
 	}
 
 	#reject(session: Session, error: unknown): void {
@@ -562,8 +628,11 @@ interface Engine {
 	readonly statementsOf: Readonly<Record<Access, StatementCache>>;
 }
 
-/** A statement of an open transaction, with the result that its client got. */
-interface Step {
+/** A statement of an open transaction, or a command that sets or restores a savepoint. */
+type Step = StatementStep | { readonly control: string };
+
+/** A statement, with the result that its client got. */
+interface StatementStep {
 	readonly statement: SqlStatement;
 	readonly changes: number;
 	/** As JSON. */
@@ -591,6 +660,7 @@ class Session {
 	readonly #behind: Request[] = [];
 	#isResponding = false;
 	listens = false;
+	statementTimeoutMs = Infinity;
 	/** The reply to all further requests of a transaction that has failed. */
 	rejection: DatabaseReply | undefined;
 	/** The access of the open transaction; `undefined` if none is open. */
@@ -625,7 +695,8 @@ class Session {
 		});
 	}
 
-	begin(access: Access, commits: number): void {
+	begin(access: Access, commits: number, statementTimeoutMs = Infinity): void {
+		this.statementTimeoutMs = statementTimeoutMs;
 		this.access = access;
 		this.rejection = undefined;
 		this.steps.length = 0;
@@ -666,7 +737,7 @@ class Session {
 
 /** Whether a commit of the session's transaction would be visible to others. */
 function hasWritten({ access, steps }: Session): boolean {
-	return access === 'exclusive' || steps.some(({ changes }) => changes > 0);
+	return access === 'exclusive' || steps.some((step) => 'changes' in step && step.changes > 0);
 }
 
 function rejected(error: unknown): DatabaseReply {
@@ -675,6 +746,12 @@ function rejected(error: unknown): DatabaseReply {
 
 function contention(reason: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_DATABASE_CONTENTION', `A transaction ${reason}.`);
+}
+
+function timeout(): FlotillaError {
+	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', 'A statement timed out.', {
+		details: { isTimeout: true },
+	});
 }
 
 /** The reply to a transaction that has waited for a prepared one. */

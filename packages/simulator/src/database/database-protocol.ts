@@ -25,8 +25,8 @@ export type Request =
 	| { readonly type: 'script'; readonly sql: string }
 	/** Begins a transaction after the others that began like this have ended. Gets `done`. */
 	| { readonly type: 'take turn'; readonly start: TransactionStart }
-	/** Both get `done`. */
-	| { readonly type: 'savepoint' | 'roll back to savepoint' }
+	/** Each gets `done`. */
+	| { readonly type: 'savepoint' | 'release savepoint' | 'roll back to savepoint' }
 	/** Begins an exclusive transaction. Gets `done`. */
 	| { readonly type: 'lock' }
 	/** Commits, or prepares the transaction under an id. Gets `done`. */

@@ -80,6 +80,10 @@ export class SimulatedConnection implements ServerConnection {
 		await this.#ask({ type: 'savepoint' });
 	}
 
+	async releaseSavepoint(): Promise<void> {
+		await this.#ask({ type: 'release savepoint' });
+	}
+
 	async rollBackToSavepoint(): Promise<void> {
 		await this.#ask({ type: 'roll back to savepoint' });
 	}

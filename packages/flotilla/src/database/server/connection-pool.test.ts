@@ -71,6 +71,7 @@ class World {
 			execute: unused,
 			takeTurn: unused,
 			savepoint: unused,
+			releaseSavepoint: unused,
 			rollBackToSavepoint: unused,
 			lock: unused,
 			script: unused,

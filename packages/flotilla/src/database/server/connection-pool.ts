@@ -20,6 +20,7 @@ export class ConnectionPool {
 	readonly #opening: Set<Promise<void>> = new Set();
 	/** The number of connections: idle, in use, or being opened. */
 	#count = 0;
+	#isClosed = false;
 
 	/** @param database The name for error messages. */
 	constructor(
@@ -46,8 +47,22 @@ export class ConnectionPool {
 		return waiting.promise;
 	}
 
+	/** Acquires a connection for the duration of `work`. */
+	async use<R>(work: (connection: ServerConnection) => Promise<R>): Promise<R> {
+		const connection = await this.acquire();
+		try {
+			return await work(connection);
+		} finally {
+			this.release(connection);
+		}
+	}
+
 	/** Call it once for each acquired connection. */
 	release(connection: ServerConnection): void {
+		if (this.#isClosed) {
+			void connection.close();
+			return;
+		}
 		if (connection.isLost) {
 			this.#count -= 1;
 			this.#openForWaiting();
@@ -58,9 +73,10 @@ export class ConnectionPool {
 		else next.resolve(connection);
 	}
 
-	/** Closes all connections. None may be in use. */
+	/** Closes all connections; those in use when they are released. */
 	async close(): Promise<void> {
 		while (this.#opening.size > 0) await Promise.all(this.#opening);
+		this.#isClosed = true;
 		const idle = this.#idle;
 		this.#idle = [];
 		await Promise.all(idle.map((connection) => connection.close()));

@@ -52,6 +52,16 @@ export class Contention {
 		}
 	}
 
+	/** Runs a group of transactions beside others, when none runs alone. Rejects with `FLOTILLA_OVERLOADED`. */
+	async together(group: () => Promise<void>): Promise<void> {
+		await this.#enter(false);
+		try {
+			await group();
+		} finally {
+			this.#leave();
+		}
+	}
+
 	async #enter(alone: boolean): Promise<void> {
 		if (this.#waiting.length === 0 && this.#admits(alone)) {
 			this.#count(alone);

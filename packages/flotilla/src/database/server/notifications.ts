@@ -9,51 +9,112 @@ import type { ServerConnection } from './server-connection.ts';
 const AGAIN_FIRST_MS = 100;
 const AGAIN_MAX_MS = 10_000;
 
+/** Behind a pooler no messages arrive. The listeners get an empty one at this interval instead. */
+const POLL_INTERVAL_MS = 250;
+
+/** The least time between two sends. Each costs the server a transaction, and every listener a wake-up. */
+const SEND_INTERVAL_MS = 10;
+
+/** Asks whether other processes listen, and their response. Listeners get neither. */
+const HELLO = '\u0001hello';
+const HERE = '\u0001here';
+
+/** After this time without a message from another process, this one asks whether any is left. */
+const ASK_AFTER_MS = 30_000;
+/** How long a response may take. A process that seems alone keeps its messages as long, for one that is just starting. */
+const RESPONSE_MS = 1_000;
+const KEPT_MAX = 256;
+
+type NotificationClock = Pick<Clock, 'setTimer' | 'defer' | 'monotonicMs'>;
+
 /**
  * Messages between the processes that have a database open, over a separate connection. While it is
  * lost, messages are lost, too. The listeners then get an empty message: anything may have changed.
+ *
+ * A process that is alone sends nothing, and a busy one sends the messages of many commits together.
  */
 export class Notifications {
 	readonly #connect: () => Promise<ServerConnection>;
-	readonly #clock: Pick<Clock, 'setTimer' | 'defer'>;
+	readonly #clock: NotificationClock;
 	readonly #outgoing: Set<string> = new Set();
 	readonly #listeners: ((message: string) => void)[] = [];
 	#connection: ServerConnection | undefined;
+	/** The latest messages that were not sent because nobody seemed to listen, with their times. */
+	readonly #kept = new Map<string, number>();
+	/** The times, on the monotonic clock, of the last message from another process, question to them, and send. */
+	#heardAtMs = -Infinity;
+	#askedAtMs = -Infinity;
+	#sentAtMs = -Infinity;
 	#isSending = false;
+	#sending: Promise<void> | undefined;
 	#isClosed = false;
 	#again: Timer | undefined;
 
 	/** Resolves once messages arrive. */
 	static async open(
 		connect: () => Promise<ServerConnection>,
-		clock: Pick<Clock, 'setTimer' | 'defer'>,
+		clock: NotificationClock,
 	): Promise<Notifications> {
 		const notifications = new Notifications(connect, clock);
 		await notifications.#listen();
 		return notifications;
 	}
 
-	private constructor(
-		connect: () => Promise<ServerConnection>,
-		clock: Pick<Clock, 'setTimer' | 'defer'>,
-	) {
+	private constructor(connect: () => Promise<ServerConnection>, clock: NotificationClock) {
 		this.#connect = connect;
 		this.#clock = clock;
 	}
 
 	/** @throws {TypeError} The message is too long. */
 	notify(message: string): void {
-		if (new TextEncoder().encode(message).length > formatLimits.notificationBytes) {
+		if (Buffer.byteLength(message) > formatLimits.notificationBytes) {
 			throw new TypeError(`a notification has at most ${formatLimits.notificationBytes} bytes`);
 		}
+		const nowMs = this.#clock.monotonicMs();
+		if (nowMs - Math.max(this.#heardAtMs, this.#askedAtMs) > ASK_AFTER_MS) this.#ask();
+		if (nowMs - this.#heardAtMs <= ASK_AFTER_MS) this.#enqueue(message);
+		else this.#keep(message, nowMs);
+	}
+
+	#ask(): void {
+		this.#askedAtMs = this.#clock.monotonicMs();
+		this.#enqueue(HELLO);
+	}
+
+	#keep(message: string, nowMs: number): void {
+		this.#kept.delete(message);
+		if (this.#kept.size >= KEPT_MAX) {
+			// The empty message stands for all others.
+			this.#kept.clear();
+			this.#kept.set('', nowMs);
+		}
+		this.#kept.set(message, nowMs);
+	}
+
+	#enqueue(message: string): void {
 		this.#outgoing.add(message);
-		if (this.#isSending) return;
+		if (!this.#isSending) this.#sendSoon();
+	}
+
+	#sendSoon(): void {
 		this.#isSending = true;
-		this.#clock.defer(() => void this.#send());
+		const delayMs = this.#sentAtMs + SEND_INTERVAL_MS - this.#clock.monotonicMs();
+		if (delayMs > 0) this.#clock.setTimer(delayMs, () => void this.#send());
+		else this.#clock.defer(() => void this.#send());
 	}
 
 	onNotify(listener: (message: string) => void): void {
 		this.#listeners.push(listener);
+	}
+
+	#received(message: string): void {
+		this.#heardAtMs = this.#clock.monotonicMs();
+		for (const [kept, atMs] of this.#kept) {
+			if (this.#heardAtMs - atMs <= RESPONSE_MS) this.#enqueue(kept);
+		}
+		this.#kept.clear();
+		if (message === HELLO) this.#enqueue(HERE);
+		else if (message !== HERE) this.#heard(message);
 	}
 
 	#heard(message: string): void {
@@ -63,37 +124,59 @@ export class Notifications {
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		this.#again?.cancel();
+		// The last messages say that this process has left.
+		if (this.#outgoing.size > 0) void this.#send();
+		await this.#inTime(this.#sending);
 		await this.#connection?.close();
 	}
 
-	/** Sends the messages of one turn together, without duplicates. */
+	/** Sends the waiting messages together, without duplicates. */
 	async #send(): Promise<void> {
-		while (this.#outgoing.size > 0) {
-			const messages = [...this.#outgoing];
-			this.#outgoing.clear();
-			try {
-				await this.#connection?.notify(messages);
-			} catch {
-				// Messages may get lost, so their receivers also poll.
-			}
-		}
+		const messages = [...this.#outgoing];
+		this.#outgoing.clear();
+		this.#sentAtMs = this.#clock.monotonicMs();
+		// Messages may get lost, so their receivers also poll.
+		if (messages.length > 0) this.#sending = this.#connection?.notify(messages).catch(() => {});
+		await this.#sending;
 		this.#isSending = false;
+		if (this.#outgoing.size > 0) this.#sendSoon();
+	}
+
+	#inTime(work: Promise<void> | undefined): Promise<void> {
+		return new Promise((resolve) => {
+			const timer = this.#clock.setTimer(RESPONSE_MS, resolve);
+			void Promise.resolve(work).then(() => {
+				timer.cancel();
+				resolve();
+			});
+		});
 	}
 
 	async #listen(): Promise<void> {
 		const connection = await this.#connect();
+		let isListening: boolean;
 		try {
-			await connection.listen((message) => this.#heard(message));
+			isListening = await connection.listen((message) => this.#received(message));
 		} catch (error) {
 			await connection.close();
 			throw error;
 		}
-		if (this.#isClosed) {
+		if (this.#isClosed || !isListening) {
 			await connection.close();
+			this.#pollLater();
 			return;
 		}
 		this.#connection = connection;
 		connection.onLost(() => this.#listenAgain(1));
+		this.#ask();
+	}
+
+	#pollLater(): void {
+		if (this.#isClosed) return;
+		this.#again = this.#clock.setTimer(POLL_INTERVAL_MS, () => {
+			this.#pollLater();
+			this.#heard('');
+		});
 	}
 
 	#listenAgain(failures: number): void {

@@ -37,6 +37,9 @@ export interface ServerConnection {
 	/** Marks the present state of the open transaction. */
 	savepoint(): Promise<void>;
 
+	/** Forgets the latest savepoint, and keeps the changes since then. */
+	releaseSavepoint(): Promise<void>;
+
 	/** Returns to the latest savepoint, which stays. The transaction continues, also if a statement had failed. */
 	rollBackToSavepoint(): Promise<void>;
 

@@ -1,3 +1,4 @@
+import { bindAsyncContext } from '../../context/async-context.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type {
@@ -8,7 +9,7 @@ import type {
 	ReadReplica,
 	ScriptSession,
 	SqlSession,
-	SqlStatement,
+	Transactions,
 } from '../../host/database.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
@@ -17,13 +18,18 @@ import { retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
+import { DeferredConstraints } from './deferred-constraints.ts';
+import { GroupPolicy } from './group-policy.ts';
+import { GroupQueue, type GroupQueueParts } from './group-queue.ts';
 import { Notifications } from './notifications.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
-import { type Commit, ServerTransaction } from './server-transaction.ts';
+import { ServerTransaction } from './server-transaction.ts';
+import { SnapshotQueue, type SnapshotQueueParts } from './snapshot-queue.ts';
+import { WriteHistory } from './write-history.ts';
 
-/** A closed connection fails within this time. Only a server that does not respond takes longer. */
-const DEAD_SHOWS_WITHIN_MS = 1_000;
+/** The reads of leases and health checks are so short that they can share their one connection from the start. */
+const reservedSnapshots = 8;
 
 export interface ServerDatabaseOptions {
 	/** The name of the service. */
@@ -31,7 +37,7 @@ export interface ServerDatabaseOptions {
 	readonly dialect: Dialect;
 	/** Opens a connection. Rejects with the errors of `Database`. */
 	readonly connect: () => Promise<ServerConnection>;
-	/** The maximum number of connections for transactions. Notifications use one more. */
+	/** The maximum number of connections for transactions. From 3 on, one of them is reserved. Notifications use one more. */
 	readonly connectionsMax: number;
 	/** The limit `queuedTransactions`. */
 	readonly queuedMax?: number;
@@ -48,20 +54,22 @@ export interface ServerDatabaseOptions {
 }
 
 /**
- * A database on a server, for many processes. Retries serializable transactions after conflicts.
+ * A database on a server, for many processes. Concurrent transactions share their commits, and run again after conflicts.
  * This is the common client of all servers; `ServerConnection` has the differences.
  */
 export class ServerDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect;
 	readonly shared: boolean = true;
+	readonly reserved: Transactions | undefined;
 	readonly #options: ServerDatabaseOptions;
 	readonly #pool: ConnectionPool;
+	readonly #reservedPool: ConnectionPool | undefined;
 	readonly #notifications: Notifications;
-	readonly #detector: ExternalAwaitDetector;
-	readonly #contention: Contention;
+	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
+	readonly #snapshots: SnapshotQueue;
+	readonly #constraints: DeferredConstraints;
 	readonly #replica: ServerReplica | undefined;
-	readonly #continuedSnapshots: WeakSet<SqlStatement['strings']> = new WeakSet();
 	readonly #inFlight: Set<Promise<unknown>> = new Set();
 	#closed: Promise<void> | undefined;
 
@@ -78,12 +86,50 @@ export class ServerDatabase implements Database {
 		this.#options = options;
 		this.#notifications = notifications;
 		const { queuedMax = defaultLimits.queuedTransactions } = options;
-		this.#pool = new ConnectionPool(name, { connectionsMax, queuedMax }, connect);
+		const hasReserve = connectionsMax >= 3;
+		const size = { connectionsMax: connectionsMax - Number(hasReserve), queuedMax };
+		this.#pool = new ConnectionPool(name, size, connect);
+		this.#constraints = new DeferredConstraints(this, clock);
+		const detector = new ExternalAwaitDetector(name, endOfTurn);
+		const common = {
+			database: name,
+			dialect,
+			detector,
+			history: new WriteHistory(),
+			queuedMax,
+			clock,
+		};
 		// Those that write may wait for a prepared transaction, so they leave a connection for its decision.
-		const runningMax = Math.max(1, connectionsMax - 1);
-		this.#contention = new Contention({ database: name, runningMax, queuedMax, clock });
-		this.#detector = new ExternalAwaitDetector(name, endOfTurn);
-		const parts = { primary: this, connectionsMax, queuedMax, clock, detector: this.#detector };
+		const runningMax = Math.max(1, size.connectionsMax - 1);
+		const policy = new GroupPolicy(runningMax);
+		const platformPolicy = new GroupPolicy(runningMax);
+		const contention = new Contention({ database: name, runningMax, queuedMax, clock });
+		const shared = { ...common, pool: this.#pool, forbidsGroups: () => this.#constraints.exist() };
+		this.#writes = {
+			serializable: new GroupQueue({ ...shared, isolation: 'serializable', policy, contention }),
+			// Others may be waiting for the platform, which does not conflict with them.
+			'read-committed': new GroupQueue({
+				...shared,
+				isolation: 'read-committed',
+				policy: platformPolicy,
+			}),
+		};
+		const measured = (ms: number): void => {
+			policy.measured(ms);
+			platformPolicy.measured(ms);
+		};
+		const timing = { measured, roundTripMs: () => policy.roundTripMs };
+		this.#snapshots = new SnapshotQueue({ ...shared, ...size, ...timing });
+		if (hasReserve) {
+			this.#reservedPool = new ConnectionPool(name, { connectionsMax: 1, queuedMax }, connect);
+			this.reserved = this.#reserve({
+				...common,
+				...timing,
+				pool: this.#reservedPool,
+				connectionsMax: reservedSnapshots,
+			});
+		}
+		const parts = { primary: this, connectionsMax, queuedMax, clock, detector };
 		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
 	}
 
@@ -91,59 +137,77 @@ export class ServerDatabase implements Database {
 		return this.#options.openSession;
 	}
 
+	#reserve(parts: SnapshotQueueParts & Pick<GroupQueueParts, 'dialect' | 'history'>): Transactions {
+		const snapshots = new SnapshotQueue(parts);
+		const writes = new GroupQueue({
+			...parts,
+			isolation: 'read-committed',
+			policy: new GroupPolicy(1),
+			forbidsGroups: async () => false,
+			overflow: this.#pool,
+		});
+		return {
+			transaction: (work) => this.#write(writes, work),
+			snapshot: (work, isolation) => this.#read(snapshots, work, isolation),
+		};
+	}
+
 	get replica(): ReadReplica | undefined {
 		return this.#replica;
 	}
 
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
-		return this.#write(work, 'commit', isolation);
+		return this.#write(this.#writes[isolation ?? 'serializable'], work);
 	}
 
 	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-		return this.#write(work, { preparedAs: id });
+		return this.#write(this.#writes.serializable, work, id);
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
-		return this.#track(() => this.#using((connection) => connection.decide(id, outcome)));
+		return this.#track(() => this.#pool.use((connection) => connection.decide(id, outcome)));
 	}
 
 	prepared(): Promise<readonly PreparedTransaction[]> {
-		return this.#track(() => this.#using((connection) => connection.prepared()));
+		return this.#track(() => this.#pool.use((connection) => connection.prepared()));
 	}
 
 	#write<T>(
-		work: (session: SqlSession) => Promise<T>,
-		finish: Commit,
-		isolation?: Isolation,
+		queue: GroupQueue,
+		given: (session: SqlSession) => Promise<T>,
+		preparedAs?: string,
 	): Promise<T> {
 		const { random, rerunShare } = this.#options;
+		const work = bindAsyncContext(given);
 		return this.#track(() =>
 			this.#retryOnConflict((losses) => {
-				const start: TransactionStart = { readOnly: false, losses, isolation };
-				const attempt = async (): Promise<RunOutcome<T>> => {
-					if (losses === 0 && random.next() < rerunShare) {
-						const outcome = await this.#run(start, work, 'roll back');
-						if (outcome.type === 'awaited-outside') return outcome;
-					}
-					return this.#run(start, work, finish);
-				};
-				// Others may be waiting for the platform, which does not conflict with them.
-				if (isolation === 'read-committed') return attempt();
-				return this.#contention.run(losses, attempt);
+				const isTrial = losses === 0 && rerunShare > 0 && random.next() < rerunShare;
+				return queue.run({ work, losses, isTrial, preparedAs }) as Promise<RunOutcome<T>>;
 			}),
 		);
 	}
 
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
+		return this.#read(this.#snapshots, work, isolation);
+	}
+
+	#read<T>(
+		queue: SnapshotQueue,
+		given: (session: SqlSession) => Promise<T>,
+		isolation: Isolation | undefined,
+	): Promise<T> {
+		const work = bindAsyncContext(given);
 		return this.#track(() =>
-			this.#retryOnConflict((losses) =>
-				this.#run({ readOnly: true, endsAtOnce: true, losses, isolation }, work, 'commit'),
+			this.#retryOnConflict(
+				(losses) =>
+					queue.run(work, { readOnly: true, losses, isolation }) as Promise<RunOutcome<T>>,
 			),
 		);
 	}
 
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
-		return this.#track(() => this.#using((connection) => this.#runExclusive(connection, work)));
+		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work));
+		return this.#track(() => run().finally(() => this.#constraints.forget()));
 	}
 
 	/** @throws {TypeError} The message is too long. */
@@ -162,7 +226,12 @@ export class ServerDatabase implements Database {
 
 	async #close(): Promise<void> {
 		await Promise.allSettled(this.#inFlight);
-		await Promise.all([this.#pool.close(), this.#notifications.close(), this.#replica?.close()]);
+		await Promise.all([
+			this.#pool.close(),
+			this.#reservedPool?.close(),
+			this.#notifications.close(),
+			this.#replica?.close(),
+		]);
 	}
 
 	/** Rejects new work after `close`, and lets `close` wait for earlier work. */
@@ -187,43 +256,12 @@ export class ServerDatabase implements Database {
 		return retryOnConflict(options, attempt);
 	}
 
-	/**
-	 * Runs a transaction once. The server may have closed an idle connection, which shows only at the
-	 * first statement. So a transaction that never began moves to another connection once, unless it
-	 * waited long for the server.
-	 */
-	async #run<T>(
-		start: TransactionStart,
-		work: (session: SqlSession) => Promise<T>,
-		finish: Commit | 'roll back',
-	): Promise<RunOutcome<T>> {
-		const { clock } = this.#options;
-		const startMs = clock.monotonicMs();
-		for (let isAgain = false; ; isAgain = true) {
-			const { outcome, neverBegan, endedEarly } = await this.#using(async (connection) => {
-				const transaction = new ServerTransaction(connection, start, this.#continuedSnapshots);
-				let outcome = await this.#detector.run(
-					(statement) => transaction.execute(statement),
-					work,
-					() => finish !== 'roll back' && void transaction.commit(finish),
-				);
-				if (finish !== 'roll back') outcome = await transaction.end(outcome, finish);
-				else await transaction.rollBack();
-				const { neverBegan, endedEarly } = transaction;
-				return { outcome, neverBegan, endedEarly };
-			});
-			if (endedEarly) return this.#run({ ...start, endsAtOnce: false }, work, finish);
-			if (outcome.type === 'returned' || !neverBegan || isAgain) return outcome;
-			if (clock.monotonicMs() - startMs >= DEAD_SHOWS_WITHIN_MS) return outcome;
-		}
-	}
-
 	async #runExclusive<T>(
 		connection: ServerConnection,
 		work: (session: ScriptSession) => Promise<T>,
 	): Promise<T> {
 		const start: TransactionStart = { readOnly: false, losses: 0 };
-		const transaction = new ServerTransaction(connection, start, this.#continuedSnapshots);
+		const transaction = new ServerTransaction(connection, start);
 		await transaction.lock();
 		const outcome = await new Promise<RunOutcome<T>>((resolve) => {
 			const run = new ScriptRun<T>(
@@ -237,14 +275,5 @@ export class ServerDatabase implements Database {
 		const ended = await transaction.end(outcome);
 		if (ended.type === 'returned') return ended.value;
 		throw ended.error;
-	}
-
-	async #using<R>(use: (connection: ServerConnection) => Promise<R>): Promise<R> {
-		const connection = await this.#pool.acquire();
-		try {
-			return await use(connection);
-		} finally {
-			this.#pool.release(connection);
-		}
 	}
 }

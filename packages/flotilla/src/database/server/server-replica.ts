@@ -97,17 +97,13 @@ export class ServerReplica implements ReadReplica {
 		// Not inside the snapshot: there the position may be newer than the rows.
 		const before = await this.#progressOf(connection);
 		if (before.position < atLeast) return undefined;
-		const transaction = new ServerTransaction(
-			connection,
-			{ readOnly: true, losses: 0 },
-			new WeakSet(),
-		);
+		const transaction = new ServerTransaction(connection, { readOnly: true, losses: 0 });
 		const ran = await this.#parts.detector.run(
 			(statement) => transaction.execute(statement),
 			work,
-			() => void transaction.commit('commit'),
+			() => void transaction.commit(),
 		);
-		const outcome = await transaction.end(ran, 'commit');
+		const outcome = await transaction.end(ran);
 		if (outcome.type !== 'returned' && mayBeOfReplica(outcome.error)) return undefined;
 		saw((await this.#progressOf(connection)).position, before.ageMs);
 		return outcome;

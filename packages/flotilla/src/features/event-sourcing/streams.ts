@@ -1,6 +1,7 @@
+import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
-import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../events/log.ts';
 import { aggregateLimits } from './limits.ts';
 
@@ -9,7 +10,7 @@ export type Head = Pick<StreamEvent, 'stream' | 'version' | 'hash' | 'emittedAtM
 
 export async function readHead(session: SqlSession, stream: string): Promise<Head> {
 	const { rows } = await session.query(
-		sql`select version, hash, at_ms from flotilla_streams where stream = ${stream}`,
+		forKey(stream, sql`select version, hash, at_ms from flotilla_streams where stream = ${stream}`),
 	);
 	return toHead(stream, rows[0]);
 }
@@ -19,26 +20,50 @@ export async function readHead(session: SqlSession, stream: string): Promise<Hea
  * serializable `select` by pages of the index, on which the writers of neighbouring streams would conflict too.
  */
 export async function lockHead(session: SqlSession, stream: string): Promise<Head> {
-	const { rows } = await session.query(sql`
+	const statement = sql`
 		insert into flotilla_streams (stream, version, hash, at_ms) values (${stream}, 0, '', 0)
 		on conflict (stream) do update set version = flotilla_streams.version
-		returning version, hash, at_ms`);
+		returning version, hash, at_ms`;
+	const { rows } = await session.query(forKey(stream, statement));
 	return toHead(stream, rows[0]);
 }
 
 /** Removes the row that `lockHead` has made for a stream that got no event. */
 export function dropEmptyHead(session: SqlSession, stream: string): void {
-	issue(session, sql`delete from flotilla_streams where stream = ${stream} and version = 0`);
+	issue(
+		session,
+		forKey(stream, sql`delete from flotilla_streams where stream = ${stream} and version = 0`),
+	);
 }
 
 export function moveHead(session: SqlSession, { stream, version, hash, emittedAtMs }: Head): void {
-	issue(
-		session,
-		sql`
+	const statement = sql`
 		insert into flotilla_streams (stream, version, hash, at_ms) values (${stream}, ${version}, ${hash}, ${emittedAtMs})
-		on conflict (stream) do update set version = excluded.version, hash = excluded.hash, at_ms = excluded.at_ms`,
-	);
+		${replacingHead}`;
+	const rows = [{ stream, version, hash, at_ms: emittedAtMs }];
+	issue(session, batched(statement, { kind: movedHeads, rows, key: stream }));
 }
+
+const replacingHead = sql`
+	on conflict (stream) do update set version = excluded.version, hash = excluded.hash, at_ms = excluded.at_ms`;
+
+type HeadRow = Omit<Head, 'emittedAtMs'> & { readonly at_ms: number };
+
+const headRows = rowSource<HeadRow>({
+	stream: 'text',
+	version: 'bigint',
+	hash: 'text',
+	at_ms: 'bigint',
+});
+
+/** A batch has each stream once, because its head is read before it moves again. */
+const movedHeads: BatchKind<HeadRow> = {
+	tables: /flotilla_streams/,
+	// Without `where`, SQLite would take `on` for a join condition.
+	insert: (rows, dialect) => sql`
+		insert into flotilla_streams (stream, version, hash, at_ms)
+		select stream, version, hash, at_ms from ${headRows(rows, dialect)} where true ${replacingHead}`,
+};
 
 export function toHead(stream: string, { version = 0, hash = '', at_ms = 0 }: SqlRow = {}): Head {
 	return { stream, version: Number(version), hash: String(hash), emittedAtMs: Number(at_ms) };
@@ -50,9 +75,10 @@ export async function readStream(
 	stream: string,
 	{ after, until }: { readonly after: number; readonly until: number },
 ): Promise<readonly StreamEvent[]> {
-	const { rows } = await session.query(sql`
+	const statement = sql`
 		select ${columns}, stream, version, hash
-		from flotilla_log where stream = ${stream} and version > ${after} and version <= ${until} order by version`);
+		from flotilla_log where stream = ${stream} and version > ${after} and version <= ${until} order by version`;
+	const { rows } = await session.query(forKey(stream, statement));
 	return rows.map(toStreamEvent);
 }
 

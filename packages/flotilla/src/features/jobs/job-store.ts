@@ -1,7 +1,9 @@
 import { madeKeys } from '../../call/made-keys.ts';
+import { batched, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
+import { serverNow } from '../../database/shared-clock.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
-import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { longestRetryDelayMs, storablePolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job, NewJob } from './job.ts';
 import { admitNext, firstState, leaderOfJob } from './key-order.ts';
@@ -21,30 +23,72 @@ const priorities = ['normal', 'background'] as const;
 /** Inserts jobs in the transaction that sends them. @param now The present, as a piece of SQL. */
 export function insertJobs(session: SqlSession, jobs: readonly NewJob[], now: Sql): void {
 	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
-		const rows = jobs.slice(first, first + rowsAtOnce).map((job) => rowOf(job, now));
-		issue(
-			session,
-			sql`
-			insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry)
-			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
-		);
+		const rows = jobs.slice(first, first + rowsAtOnce).map(rowOf);
+		const values = rows.map((row) => valuesOf(row, now));
+		const statement = sql`${intoJobs} values ${values.reduce((left, row) => sql`${left}, ${row}`)}`;
+		issue(session, batched(statement, { kind: newJobs, rows }));
 	}
 }
 
-function rowOf(job: NewJob, now: Sql): Sql {
-	const { id, service, operation, orderingKey, input, context, due, sentAtMs } = job;
-	const priority = priorities.indexOf(job.priority);
-	return sql`(${id}, ${service}, ${operation}, ${orderingKey}, ${input}, ${context},
-		${`${madeKeys.job}${id}`}, ${priority}, ${firstState(job)}, ${dueMsOf(due, now)}, 0, '', ${sentAtMs},
-		${job.schemaVersion}, ${job.retry && JSON.stringify(storablePolicy(job.retry))})`;
+const intoJobs = sql`
+	insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
+		idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry)`;
+
+function rowOf(job: NewJob) {
+	const { id, service, operation, input, context, due } = job;
+	return {
+		id,
+		service,
+		operation,
+		ordering_key: job.orderingKey,
+		input,
+		context,
+		idempotency_key: `${madeKeys.job}${id}`,
+		priority: priorities.indexOf(job.priority),
+		state: firstState(job),
+		// 0 for a job that is due at once: then it is due even if a clock is set back.
+		at_ms: due === 'now' ? 0 : 'atMs' in due ? due.atMs : undefined,
+		after_ms: due !== 'now' && 'afterMs' in due ? due.afterMs : undefined,
+		sent_at_ms: job.sentAtMs,
+		schema_version: job.schemaVersion,
+		retry: job.retry && JSON.stringify(storablePolicy(job.retry)),
+	};
 }
 
-/** 0 for a job that is due at once: then it is due even if a clock is set back. */
-function dueMsOf(due: NewJob['due'], now: Sql): Sql {
-	if (due === 'now') return sql`0`;
-	return 'atMs' in due ? sql`${due.atMs}` : sql`${now} + ${due.afterMs}`;
+type JobRow = ReturnType<typeof rowOf>;
+
+function valuesOf(row: JobRow, now: Sql): Sql {
+	const dueMs = row.at_ms ?? sql`${now} + ${row.after_ms}`;
+	return sql`(${row.id}, ${row.service}, ${row.operation}, ${row.ordering_key}, ${row.input}, ${row.context},
+		${row.idempotency_key}, ${row.priority}, ${row.state}, ${dueMs}, 0, '', ${row.sent_at_ms},
+		${row.schema_version}, ${row.retry})`;
 }
+
+const jobRows = rowSource<JobRow>({
+	id: 'text',
+	service: 'text',
+	operation: 'text',
+	ordering_key: 'text',
+	input: 'text',
+	context: 'text',
+	idempotency_key: 'text',
+	priority: 'bigint',
+	state: 'text',
+	at_ms: 'bigint',
+	after_ms: 'bigint',
+	sent_at_ms: 'bigint',
+	schema_version: 'bigint',
+	retry: 'text',
+});
+
+const newJobs: BatchKind<JobRow> = {
+	tables: /flotilla_jobs/,
+	insert: (rows, dialect) => sql`
+		${intoJobs}
+		select id, service, operation, ordering_key, input, context, idempotency_key, priority, state,
+			coalesce(at_ms, ${serverNow(dialect)} + after_ms), 0, '', sent_at_ms, schema_version, retry
+		from ${jobRows(rows, dialect)}`,
+};
 
 const columns = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key,
 	priority, due_ms, attempts, sent_at_ms, schema_version, retry`;

@@ -1,6 +1,8 @@
+import { batched, rowSource } from '../../database/batched-rows.ts';
+import { serverNow } from '../../database/shared-clock.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Changes, Entry } from './journal.ts';
 import { sagaLimits } from './limits.ts';
 import type { Progress, Rejection } from './saga.ts';
@@ -128,16 +130,54 @@ export async function writeSaga(
 			delete from flotilla_saga_signals where saga = ${id} and number in (${list(taken)})`);
 	}
 	if (entries.length === 0) return;
-	const rows = entries.map(
-		({ step, state, value, isCompensable, number }) => sql`
-			(${id}, ${step}, ${storedState(state)}, ${value}, ${isCompensable ? 1 : 0}, ${number}, ${now})`,
+	const rows = entries.map(({ step, state, value, isCompensable, number }) => ({
+		saga: id,
+		step,
+		state: storedState(state),
+		result: value,
+		is_undoable: isCompensable ? 1 : 0,
+		number,
+	}));
+	const values = rows.map(
+		(row) =>
+			sql`(${id}, ${row.step}, ${row.state}, ${row.result}, ${row.is_undoable}, ${row.number}, ${now})`,
 	);
-	await session.query(sql`
-		insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, at_ms)
-		values ${rows.reduce((left, row) => sql`${left}, ${row}`)}
-		on conflict (saga, step) do update set state = excluded.state, value = excluded.value,
-			is_undoable = excluded.is_undoable, number = excluded.number, at_ms = excluded.at_ms`);
+	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
+	await session.query(batched(statement, { kind: journalEntries, rows }));
 }
+
+const intoJournal = sql`insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, at_ms)`;
+
+const replacingEntry = sql`
+	on conflict (saga, step) do update set state = excluded.state, value = excluded.value,
+		is_undoable = excluded.is_undoable, number = excluded.number, at_ms = excluded.at_ms`;
+
+interface EntryRow {
+	readonly saga: string;
+	readonly step: string;
+	readonly state: string;
+	readonly result: string;
+	readonly is_undoable: number;
+	readonly number: number;
+}
+
+const entryRows = rowSource<EntryRow>({
+	saga: 'text',
+	step: 'text',
+	state: 'text',
+	result: 'text',
+	is_undoable: 'bigint',
+	number: 'bigint',
+});
+
+const journalEntries: BatchKind<EntryRow> = {
+	tables: /flotilla_saga_steps/,
+	// Without `where`, SQLite would take `on` for a join condition.
+	insert: (rows, dialect) => sql`
+		${intoJournal}
+		select saga, step, state, result, is_undoable, number, ${serverNow(dialect)}
+		from ${entryRows(rows, dialect)} where true ${replacingEntry}`,
+};
 
 function nextColumns(next: NextState, now: Sql): Sql {
 	const { state, outcome, isOwned = false, delayMs = 0, untilMs, signalled } = next;

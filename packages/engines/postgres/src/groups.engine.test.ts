@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { sql } from 'flotilla';
+import type { SqlSession, SqlStatement } from 'flotilla/engine';
+import connect from 'postgres';
+import { postgres } from './postgres-databases.ts';
+
+const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
+
+async function open(opened: AsyncDisposableStack, tables = '') {
+	const name = `groups_${randomUUID().slice(0, 8)}`;
+	const admin = opened.adopt(connect(url, { max: 1, onnotice: () => {} }), (one) => one.end());
+	opened.defer(async () => void (await admin.unsafe(`drop schema ${name} cascade`)));
+	const database = await postgres({ url, layout: 'schema' }).open(name.replace('_', '-'), {
+		directory: '',
+	});
+	opened.defer(() => database.close());
+	await database.exclusive((t) =>
+		t.script(`
+			create table flotilla_turn ();
+			create table notes (id text primary key, turn bigint);
+			create table counter (value bigint); insert into counter values (0);
+			${tables}`),
+	);
+	const rows = async (query: SqlStatement) => (await database.snapshot((t) => t.query(query))).rows;
+	return { database, rows };
+}
+
+/** Runs a statement as `t.run` does. */
+function write(t: SqlSession, statement: SqlStatement) {
+	return t.query({ ...statement, isWrite: true });
+}
+
+function note(t: SqlSession, id: string) {
+	return write(t, sql`insert into notes select ${id}, value from counter`);
+}
+
+function times<T>(count: number, work: (index: number) => Promise<T>): Promise<T[]> {
+	return Promise.all(Array.from({ length: count }, (_, index) => work(index)));
+}
+
+/** The steps of a function after it has taken its number. */
+const steps = {
+	async read(t: SqlSession) {
+		return (await t.query(sql`select value from counter`)).rows[0]?.value;
+	},
+	async count(t: SqlSession, isRead: boolean) {
+		const result = await write(t, sql`update counter set value = value`);
+		return isRead ? result.changes : undefined;
+	},
+	violate: (t: SqlSession) => note(t, 'taken').catch(() => Promise.reject(new Error('caught'))),
+	throw: () => Promise.reject(new Error('thrown')),
+	awaitOutside: () => new Promise((resolve) => setTimeout(resolve, 1)),
+};
+
+const failureOf = {
+	violate: /^caught$/,
+	throw: /^thrown$/,
+	awaitOutside: /other than its own statements/,
+};
+
+const step = fc.oneof(
+	{ weight: 12, arbitrary: fc.constantFrom('read' as const, 'count' as const) },
+	{
+		weight: 1,
+		arbitrary: fc.constantFrom(
+			'violate' as const,
+			'throw' as const,
+			'awaitOutside' as const,
+			'changes' as const,
+		),
+	},
+);
+
+test('functions that share commits behave as if each ran alone, in some order', {
+	skip,
+}, async () => {
+	const programs = fc.array(fc.array(step, { maxLength: 3 }), { minLength: 20, maxLength: 40 });
+	const property = fc.asyncProperty(programs, async (all) => {
+		await using opened = new AsyncDisposableStack();
+		const { database, rows } = await open(opened, "insert into notes values ('taken', null)");
+		const run = (id: string, program: (typeof all)[number]) =>
+			database.transaction(async (t) => {
+				await write(t, sql`update counter set value = value + 1`);
+				await note(t, id);
+				const seen: unknown[] = [];
+				for (const name of program) {
+					seen.push(await (name === 'changes' ? steps.count(t, true) : steps[name](t, false)));
+				}
+				return seen;
+			});
+		// After these, the groups neither wait for the writes nor use savepoints.
+		await times(20, (index) => run(`first ${index}`, ['count']));
+		const results = await Promise.allSettled(all.map((program, index) => run(`${index}`, program)));
+		const turns = new Map(
+			(await rows(sql`select id, turn from notes where turn > 0`)).map((row) => [row.id, row.turn]),
+		);
+		assert.deepEqual(new Set(turns.values()), new Set(Array.from(turns, (_, index) => index + 1)));
+		assert.deepEqual(await rows(sql`select value from counter`), [{ value: turns.size }]);
+		for (const [index, result] of results.entries()) {
+			const program = all[index] ?? [];
+			const failing = program.find((name): name is keyof typeof failureOf => name in failureOf);
+			const turn = turns.get(`${index}`);
+			assert.equal(turn === undefined, failing !== undefined);
+			const expected = program.map((name) => ({ read: turn, changes: 1 })[name as string]);
+			if (failing === undefined) assert.deepEqual(result, { status: 'fulfilled', value: expected });
+			else assert.match((result as PromiseRejectedResult).reason.message, failureOf[failing]);
+		}
+	});
+	await fc.assert(property, { numRuns: 8 });
+});
+
+test('a slow function delays its neighbors only briefly, and completes itself', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, rows } = await open(
+		opened,
+		'create table gate (is_open boolean); insert into gate values (false)',
+	);
+	const locked = Promise.withResolvers<void>();
+	const gatekeeper = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
+	const [{ schema } = {}] = await rows(sql`select current_schema()::text as schema`);
+	const opening = Promise.withResolvers<void>();
+	const closed = gatekeeper.begin(async (t) => {
+		await t.unsafe(`update ${schema}.gate set is_open = false`);
+		locked.resolve();
+		await opening.promise;
+	});
+	await locked.promise;
+	const before = times(5, (index) => database.transaction((t) => note(t, `before ${index}`)));
+	const slow = database.transaction((t) => write(t, sql`update gate set is_open = true`));
+	await Promise.all([
+		before,
+		times(5, (index) => database.transaction((t) => note(t, `after ${index}`))),
+	]);
+	opening.resolve();
+	await Promise.all([closed, slow]);
+	assert.deepEqual(
+		await rows(sql`select is_open, (select count(*) from notes) as notes from gate`),
+		[{ is_open: true, notes: 10 }],
+	);
+});
+
+test('a setting of one function does not reach its neighbors', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(opened);
+	const tenants = await times(10, (index) =>
+		database.transaction(async (t) => {
+			if (index === 3) await t.query(sql`select set_config('app.tenant', 'ann', true)`);
+			const { rows } = await t.query(
+				sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
+			);
+			return rows[0]?.tenant;
+		}),
+	);
+	assert.deepEqual(tenants, ['', '', '', 'ann', '', '', '', '', '', '']);
+});
+
+test('a neighbor cannot repair a deferred constraint', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(
+		opened,
+		'create table links (note text references notes deferrable initially deferred)',
+	);
+	const link = database.transaction(async (t) => {
+		await write(t, sql`insert into links values ('late')`);
+	});
+	const repair = database.transaction(async (t) => {
+		await t.query(sql`insert into notes select note from links`);
+	});
+	await assert.rejects(link, { code: 'FLOTILLA_DATABASE_CONSTRAINT' });
+	await repair;
+});
+
+test('slow queries delay neither a snapshot beside them nor the reserved connection', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, rows } = await open(opened);
+	const key = Math.floor(Math.random() * 2 ** 31);
+	const gatekeeper = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
+	await gatekeeper`select pg_advisory_lock(${key})`;
+	const wait = () => rows(sql`select pg_advisory_xact_lock_shared(${key})::text`);
+	const first = wait();
+	await rows(sql`select 1`);
+	const others = times(30, wait);
+	await database.reserved?.transaction((t) => note(t, 'lease'));
+	const read = await database.reserved?.snapshot((t) => t.query(sql`select id from notes`));
+	assert.deepEqual(read?.rows, [{ id: 'lease' }]);
+	await gatekeeper`select pg_advisory_unlock(${key})`;
+	await Promise.all([first, others]);
+});

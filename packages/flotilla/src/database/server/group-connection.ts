@@ -1,0 +1,122 @@
+import type { SqlResult, SqlStatement } from '../../host/database.ts';
+import type { Failure } from './group-verdicts.ts';
+import type { ServerConnection, TransactionStart } from './server-connection.ts';
+
+/** On whose behalf a request is sent. */
+export type Origin = Omit<Failure, 'error'>;
+
+const ofGroup: Origin = { member: undefined, wasAssumed: false };
+
+/** The requests of one group. None waits for another, so this remembers the first that fails. */
+export class GroupConnection {
+	failure: Failure | undefined;
+	readonly #connection: ServerConnection;
+	readonly #start: TransactionStart;
+	readonly #onResponse: () => void;
+	#isOpen = false;
+	#hasResponded = false;
+	#hasSentCommit = false;
+	#inFlight = 0;
+	#onSettled: (() => void) | undefined;
+
+	constructor(connection: ServerConnection, start: TransactionStart, onResponse: () => void) {
+		this.#connection = connection;
+		this.#start = start;
+		this.#onResponse = onResponse;
+	}
+
+	/** Whether a server transaction has begun. */
+	get isOpen(): boolean {
+		return this.#isOpen;
+	}
+
+	get isLost(): boolean {
+		return this.#connection.isLost;
+	}
+
+	/** Whether the connection was lost before its first response, and nothing can have committed. */
+	get neverBegan(): boolean {
+		return this.isLost && !this.#hasResponded && !this.#hasSentCommit;
+	}
+
+	get inFlight(): number {
+		return this.#inFlight;
+	}
+
+	/** Begins the transaction when it is its turn. Returns `false`, and begins none, if that fails. */
+	async takeTurn(): Promise<boolean> {
+		this.#isOpen = true;
+		try {
+			await this.#connection.takeTurn(this.#start);
+			this.#hasResponded = true;
+			return true;
+		} catch {
+			await this.rollBack();
+			return false;
+		}
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`, at once: the statement was not sent. */
+	execute(statement: SqlStatement, origin: Origin): Promise<SqlResult> {
+		const result = this.#connection.execute(statement, this.#isOpen ? undefined : this.#start);
+		this.#isOpen = true;
+		this.#watch(result, origin);
+		return result;
+	}
+
+	savepoint(): void {
+		this.#watch(this.#connection.savepoint(), ofGroup);
+	}
+
+	releaseSavepoint(): void {
+		this.#watch(this.#connection.releaseSavepoint(), ofGroup);
+	}
+
+	rollBackToSavepoint(): void {
+		this.#watch(this.#connection.rollBackToSavepoint(), ofGroup);
+	}
+
+	/** Resolves when no request is in flight. */
+	async settled(): Promise<void> {
+		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onSettled = resolve));
+	}
+
+	/** Commits or prepares the transaction. Returns the error if that fails. */
+	async commit(preparedAs: string | undefined): Promise<{ readonly error: unknown } | undefined> {
+		if (!this.#isOpen) return undefined;
+		this.#hasSentCommit = true;
+		try {
+			const connection = this.#connection;
+			await (preparedAs === undefined ? connection.commit() : connection.prepare(preparedAs));
+			return undefined;
+		} catch (error) {
+			return { error };
+		}
+	}
+
+	/** Ends the transaction. The next statement begins another one. */
+	async rollBack(): Promise<void> {
+		if (!this.#isOpen) return;
+		this.#isOpen = false;
+		// Closing the connection rolls back too, and keeps others from using it.
+		await this.#connection.rollBack().catch(() => this.#connection.close());
+	}
+
+	#watch(request: Promise<unknown>, origin: Origin): void {
+		this.#inFlight++;
+		request.then(this.#succeeded, (error: unknown) => {
+			this.failure ??= { error, ...origin };
+			this.#completed();
+		});
+	}
+
+	readonly #succeeded = (): void => {
+		this.#hasResponded = true;
+		this.#completed();
+	};
+
+	#completed(): void {
+		this.#onResponse();
+		if (--this.#inFlight === 0) this.#onSettled?.();
+	}
+}

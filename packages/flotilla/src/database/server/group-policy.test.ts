@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { GroupPolicy } from './group-policy.ts';
+
+/** The number of members with one read each that a group takes while others could start. */
+function sizeAt(roundTripMs: number): number {
+	const policy = new GroupPolicy(8);
+	policy.measured(roundTripMs);
+	let members = 1;
+	while (policy.mayGrow({ members, roundTrips: members, ageMs: 0 }, 1, 0)) members++;
+	return members;
+}
+
+test('groups shrink with the distance to the server', () => {
+	assert.deepEqual([0.05, 0.5, 2, 20].map(sizeAt), [60, 12, 3, 1]);
+});
+
+test('near the server a transaction waits for the running group, unless that is stalled', () => {
+	const policy = new GroupPolicy(8);
+	policy.measured(0.1);
+	// A busy process does not make the server seem far.
+	for (let count = 0; count < 100; count++) policy.measured(50);
+	assert.equal(policy.mayStart({ waiting: 15, running: 1, stalled: 0 }, 0), false);
+	assert.equal(policy.mayStart({ waiting: 16, running: 1, stalled: 0 }, 0), true);
+	assert.equal(policy.mayStart({ waiting: 1, running: 1, stalled: 1 }, 0), true);
+	assert.equal(policy.mayStart({ waiting: 99, running: 8, stalled: 8 }, 0), false);
+});
+
+test('after repeated conflicts groups take turns for a while, but do not wait twice for a paused process', () => {
+	const policy = new GroupPolicy(8);
+	policy.lost(1, 0);
+	assert.equal(policy.takesTurn(0), false);
+	policy.lost(2, 0);
+	assert.deepEqual([policy.takesTurn(1), policy.hasRoom(1, 1)], [true, false]);
+	policy.missedTurn(1);
+	assert.deepEqual([policy.takesTurn(2), policy.hasRoom(1, 2)], [false, false]);
+	assert.equal(policy.hasRoom(1, 2_000), true);
+});

@@ -1,0 +1,98 @@
+/** Fixed bounds of group commit on a server. */
+export const groupLimits = {
+	/** Members of one group. Each may have a savepoint, and PostgreSQL slows down beyond 64 of them in a transaction. */
+	members: 60,
+	/** How long one statement, one function or the functions before it may delay the members of a group. */
+	delayMs: 250,
+	/** The time that a group may spend on round trips for its members, which wait for their reads one after another. */
+	roundTripsMs: 6,
+	/** Near the server, another group starts beside the running ones when this many transactions wait. */
+	waitingPerGroup: 16,
+	/** A group without a response for this long no longer keeps others from starting. */
+	stalledMs: 10,
+	/** Statements that one function may have in flight without waiting for them. */
+	statementsAhead: 1_000,
+	/** Conflicts of one transaction after which all groups take turns, and for how long. */
+	lossesBeforeTurns: 2,
+	turnsMs: 2_000,
+	/** Conflicts, and reruns because of a neighbor, after which a transaction gets a server transaction of its own. */
+	lossesInGroups: 5,
+	rerunsInGroups: 2,
+} as const;
+
+/** The groups that are running, and the transactions that wait. */
+export interface GroupLoad {
+	readonly waiting: number;
+	readonly running: number;
+	/** How many of the running groups are stalled. */
+	readonly stalled: number;
+}
+
+/** The progress of one group. */
+export interface GroupProgress {
+	readonly members: number;
+	/** The number of round trips that its functions have waited for. */
+	readonly roundTrips: number;
+	readonly ageMs: number;
+}
+
+/**
+ * Decides when a group starts, and how large it gets. Near the server, one large group at a time is cheapest. Far from it,
+ * many small ones are faster. On a hot row, groups take turns. Pure.
+ */
+export class GroupPolicy {
+	readonly #groupsMax: number;
+	/** The shortest recent round trip. A busy process measures longer ones, and needs large groups all the more. */
+	#roundTripMs = Infinity;
+	#turnsUntilMs = -Infinity;
+	#noLockUntilMs = -Infinity;
+
+	/** @param groupsMax The number of groups that may run at once. */
+	constructor(groupsMax: number) {
+		this.#groupsMax = groupsMax;
+	}
+
+	get roundTripMs(): number {
+		return this.#roundTripMs === Infinity ? 0 : this.#roundTripMs;
+	}
+
+	/** Notes how long a response took. */
+	measured(ms: number): void {
+		this.#roundTripMs = Math.min(this.#roundTripMs * 1.001 + 0.000_1, ms);
+	}
+
+	/** Notes a transaction that runs again after conflicts. */
+	lost(losses: number, nowMs: number): void {
+		if (losses >= groupLimits.lossesBeforeTurns) this.#turnsUntilMs = nowMs + groupLimits.turnsMs;
+	}
+
+	/** Notes that another process has kept the turn for too long. It may be paused. */
+	missedTurn(nowMs: number): void {
+		this.#noLockUntilMs = nowMs + groupLimits.turnsMs;
+	}
+
+	/** Whether a group waits for those of other processes. */
+	takesTurn(nowMs: number): boolean {
+		return nowMs < this.#turnsUntilMs && nowMs >= this.#noLockUntilMs;
+	}
+
+	hasRoom(running: number, nowMs: number): boolean {
+		return running < (nowMs < this.#turnsUntilMs ? 1 : this.#groupsMax);
+	}
+
+	mayStart({ waiting, running, stalled }: GroupLoad, nowMs: number): boolean {
+		if (waiting === 0 || !this.hasRoom(running, nowMs)) return false;
+		const { waitingPerGroup, roundTripsMs } = groupLimits;
+		return (
+			running === stalled || waiting >= Math.min(waitingPerGroup, roundTripsMs / this.roundTripMs)
+		);
+	}
+
+	/** Whether a group takes another member, rather than leave it to the next group. */
+	mayGrow({ members, roundTrips, ageMs }: GroupProgress, running: number, nowMs: number): boolean {
+		if (members >= groupLimits.members || ageMs >= groupLimits.delayMs) return false;
+		return (
+			roundTrips * this.roundTripMs < groupLimits.roundTripsMs || !this.hasRoom(running, nowMs)
+		);
+	}
+}

@@ -1,0 +1,212 @@
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Isolation } from '../../host/database.ts';
+import type { RunOutcome } from '../session-run.ts';
+import { type ConnectionPool, overloaded } from './connection-pool.ts';
+import type { Contention } from './contention.ts';
+import { GroupConnection } from './group-connection.ts';
+import { groupLimits } from './group-policy.ts';
+import { failed, type Verdict } from './group-verdicts.ts';
+import type { ServerConnection } from './server-connection.ts';
+import { type Member, TransactionGroup, type TransactionGroupParts } from './transaction-group.ts';
+
+export interface GroupQueueParts extends TransactionGroupParts {
+	/** The name for error messages. */
+	readonly database: string;
+	readonly isolation: Isolation;
+	readonly pool: ConnectionPool;
+	/** The pool for transactions that run alone, if a slow one must not occupy `pool`. */
+	readonly overflow?: ConnectionPool;
+	/** Absent if its transactions do not conflict. */
+	readonly contention?: Contention;
+	/** Whether the schema forbids groups. Never rejects. */
+	readonly forbidsGroups: () => Promise<boolean>;
+	/** The limit `queuedTransactions`. */
+	readonly queuedMax: number;
+	readonly clock: Pick<Clock, 'monotonicMs' | 'defer' | 'setTimer'>;
+}
+
+/** One attempt at a transaction. */
+export interface TransactionRequest extends Pick<Member, 'work' | 'isTrial'> {
+	/** The number of conflicts that it has lost. */
+	readonly losses: number;
+	/** The id under which it is prepared instead of committed. */
+	readonly preparedAs?: string | undefined;
+}
+
+interface Waiting extends Member {
+	resolve(verdict: Verdict): void;
+}
+
+/** A group from the decision to start it until it has ended. */
+interface Slot {
+	responses: number;
+	isStalled: boolean;
+}
+
+/** Forms groups from the transactions that wait, and runs a transaction again if its group asks for that. */
+export class GroupQueue {
+	readonly #parts: GroupQueueParts;
+	readonly #waiting: Waiting[] = [];
+	readonly #slots = new Set<Slot>();
+	/** Whether a group has yet to take its first member. */
+	#isStarting = false;
+	#stallTimer: Timer | undefined;
+
+	constructor(parts: GroupQueueParts) {
+		this.#parts = parts;
+	}
+
+	/** Runs a transaction until it has an outcome, which may be a conflict. Rejects with `FLOTILLA_OVERLOADED`. */
+	async run(request: TransactionRequest): Promise<RunOutcome<unknown>> {
+		const { policy, clock, contention, database, queuedMax } = this.#parts;
+		const { work, losses, preparedAs } = request;
+		if (this.#waiting.length >= queuedMax) throw overloaded(database, queuedMax);
+		if (contention !== undefined && preparedAs === undefined)
+			policy.lost(losses, clock.monotonicMs());
+		let member: Member = { work, isTrial: request.isTrial, isCautious: false };
+		let isAlone = preparedAs !== undefined || losses > groupLimits.lossesInGroups;
+		for (let reruns = 0; !isAlone; reruns++) {
+			const verdict = await this.#inGroup(member, reruns > 0);
+			if (typeof verdict !== 'string') return verdict;
+			isAlone =
+				verdict === 'alone' || verdict === 'reconnect' || reruns >= groupLimits.rerunsInGroups;
+			member = { work, isTrial: false, isCautious: member.isCautious || verdict === 'cautious' };
+		}
+		const attempt = () => this.#alone(member, request);
+		return contention?.run(losses, attempt) ?? attempt();
+	}
+
+	#inGroup(member: Member, isRerun: boolean): Promise<Verdict> {
+		return new Promise((resolve) => {
+			if (isRerun) this.#waiting.unshift({ ...member, resolve });
+			else this.#waiting.push({ ...member, resolve });
+			this.#plan();
+		});
+	}
+
+	async #alone(
+		first: Member,
+		{ losses, preparedAs }: TransactionRequest,
+	): Promise<RunOutcome<unknown>> {
+		const { isolation, policy, clock } = this.#parts;
+		const pool = this.#parts.overflow ?? this.#parts.pool;
+		const start = { readOnly: false, isolation, losses };
+		for (let member = first, mayReconnect = true; ; ) {
+			const [verdict, error] = await pool.use(async (server) => {
+				const connection = new GroupConnection(server, start, ignore);
+				// A prepared transaction would keep the turn until its outcome is known.
+				const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
+				if (hasLost && policy.takesTurn(clock.monotonicMs())) await this.#takeTurn(connection);
+				const group = new TransactionGroup(connection, false, this.#parts);
+				await group.add(member);
+				const [only] = await group.end(preparedAs);
+				return [only as Verdict, connection.failure?.error] as const;
+			});
+			if (typeof verdict !== 'string') return verdict;
+			if (verdict === 'reconnect' && !mayReconnect) return failed(error);
+			mayReconnect &&= verdict !== 'reconnect';
+			member = {
+				...member,
+				isTrial: false,
+				isCautious: member.isCautious || verdict === 'cautious',
+			};
+		}
+	}
+
+	#plan(): void {
+		if (this.#isStarting || this.#waiting.length === 0) return;
+		const { policy, clock } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		const running = this.#slots.size;
+		let stalled = 0;
+		for (const { isStalled } of this.#slots) stalled += Number(isStalled);
+		if (policy.mayStart({ waiting: this.#waiting.length, running, stalled }, nowMs)) {
+			this.#isStarting = true;
+			// The transactions that arrive in the same turn share the group.
+			clock.defer(() => void this.#runSlot());
+		} else if (policy.hasRoom(running, nowMs)) this.#watchForStalls();
+	}
+
+	#watchForStalls(): void {
+		if (this.#stallTimer !== undefined) return;
+		const { clock } = this.#parts;
+		const before = [...this.#slots].map((slot) => ({ slot, responses: slot.responses }));
+		const check = (): void => {
+			this.#stallTimer = undefined;
+			for (const { slot, responses } of before) slot.isStalled ||= slot.responses === responses;
+			this.#plan();
+		};
+		// A busy process reads its sockets only after its timers.
+		this.#stallTimer = clock.setTimer(groupLimits.stalledMs, () => clock.defer(check));
+	}
+
+	async #runSlot(): Promise<void> {
+		const { pool, contention, forbidsGroups } = this.#parts;
+		const slot: Slot = { responses: 0, isStalled: false };
+		this.#slots.add(slot);
+		const count = this.#waiting.length;
+		let hasStarted = false;
+		const run = (server: ServerConnection): Promise<void> => {
+			hasStarted = true;
+			return this.#runGroup(server, slot, count > 1);
+		};
+		try {
+			if (count > 1 && (await forbidsGroups())) this.#dismiss(count, 'alone');
+			else await (contention?.together(() => pool.use(run)) ?? pool.use(run));
+		} catch (error) {
+			// While other groups have connections, the remaining transactions can wait for those.
+			this.#dismiss(this.#slots.size > 1 ? 1 : count, failed(error));
+		}
+		if (!hasStarted) this.#isStarting = false;
+		this.#slots.delete(slot);
+		this.#plan();
+	}
+
+	#dismiss(count: number, verdict: Verdict): void {
+		for (const { resolve } of this.#waiting.splice(0, count)) resolve(verdict);
+	}
+
+	/** @param mayShare Whether the schema is known to allow groups. */
+	async #runGroup(server: ServerConnection, slot: Slot, mayShare: boolean): Promise<void> {
+		const { isolation, policy, clock, contention, overflow } = this.#parts;
+		const takesTurn = contention !== undefined && policy.takesTurn(clock.monotonicMs());
+		const isShared = takesTurn || overflow !== undefined || (mayShare && this.#waiting.length > 1);
+		const statementTimeoutMs = isShared ? groupLimits.delayMs : undefined;
+		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs };
+		const connection = new GroupConnection(server, start, () => void slot.responses++);
+		if (takesTurn) await this.#takeTurn(connection);
+		// By then this group has taken all that it can without waiting.
+		clock.defer(() => {
+			this.#isStarting = false;
+			this.#plan();
+		});
+		const group = new TransactionGroup(connection, isShared, this.#parts);
+		const members = await this.#fill(group, isShared && mayShare ? this.#waiting.length : 1);
+		const verdicts = await group.end();
+		for (const [index, { resolve }] of members.entries()) resolve(verdicts[index] as Verdict);
+	}
+
+	/** Members stay in the queue until they start, so that another group can take them if this one is slow. */
+	async #fill(group: TransactionGroup, most: number): Promise<readonly Waiting[]> {
+		const { policy, clock } = this.#parts;
+		const members: Waiting[] = [];
+		do {
+			const member = this.#waiting.shift();
+			if (member === undefined) break;
+			members.push(member);
+			await group.add(member);
+		} while (
+			members.length < most &&
+			!group.hasFailed &&
+			policy.mayGrow(group.progress, this.#slots.size, clock.monotonicMs())
+		);
+		return members;
+	}
+
+	async #takeTurn(connection: GroupConnection): Promise<void> {
+		const { policy, clock } = this.#parts;
+		if (!(await connection.takeTurn())) policy.missedTurn(clock.monotonicMs());
+	}
+}
+
+function ignore(): void {}

@@ -1,0 +1,335 @@
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
+import type { ExternalAwaitDetector } from '../external-await.ts';
+import { rejectUnportableValues } from '../portable-statement.ts';
+import { isConflict } from '../retry-on-conflict.ts';
+import type { RunOutcome } from '../session-run.ts';
+import { type BatchWrite, DeferredRows } from './deferred-rows.ts';
+import type { GroupConnection } from './group-connection.ts';
+import { type GroupPolicy, type GroupProgress, groupLimits } from './group-policy.ts';
+import {
+	type FailedGroup,
+	type Failure,
+	type Rerun,
+	unusable,
+	type Verdict,
+	verdictAfterFailure,
+	verdictAfterOwnFailure,
+} from './group-verdicts.ts';
+import { LazyResult } from './lazy-result.ts';
+import { beginsWithWrite, outlivesFunction } from './statement-traits.ts';
+import type { WriteHistory } from './write-history.ts';
+
+/** A closed connection fails within this time. Only a server that does not respond takes longer. */
+const deadShowsWithinMs = 1_000;
+
+const oneInsert: SqlResult = { rows: [], changes: 1 };
+
+/** A transaction that runs in a group. */
+export interface Member {
+	readonly work: (session: SqlSession) => Promise<unknown>;
+	/** Whether it waits for each of its statements. */
+	readonly isCautious: boolean;
+	/** Whether this run is rolled back on purpose, to find side effects. */
+	readonly isTrial: boolean;
+}
+
+export interface TransactionGroupParts {
+	readonly dialect: Dialect;
+	readonly detector: ExternalAwaitDetector;
+	readonly history: WriteHistory;
+	readonly policy: GroupPolicy;
+	readonly clock: Pick<Clock, 'monotonicMs'>;
+}
+
+/** One run of a member's function. */
+interface MemberRun {
+	readonly index: number;
+	readonly member: Member;
+	readonly startMs: number;
+	/** The writes that it has waited for. */
+	readonly awaited: SqlStatement['strings'][];
+	/**
+	 * What must be rolled back to undo its statements: to its savepoint, the transaction that it has begun, or the whole
+	 * group. `undefined` before its first statement.
+	 */
+	undo: 'savepoint' | 'transaction' | 'group' | undefined;
+	firstWrite: SqlStatement['strings'] | undefined;
+	hasReturned: boolean;
+	isUndone: boolean;
+	/** Replaces the outcome of its function. */
+	verdict: Verdict | undefined;
+}
+
+/**
+ * Runs transactions one after another in one transaction of the server, and commits them together. It assumes that what has
+ * succeeded lately will succeed again: a function does not wait for such a write, and needs no savepoint from there on.
+ * The rows of the platform are written once for all. If an assumption turns out wrong, functions run again.
+ *
+ * Invariants:
+ * - No member has a verdict before the COMMIT has returned, not even one that threw: it may have read a neighbor's changes.
+ * - A function starts only after the one before has issued its last statement, so their order is a serial order.
+ * - A member gets only errors that it would have got alone, except when the outcome of the COMMIT is unknown.
+ */
+export class TransactionGroup {
+	readonly #parts: TransactionGroupParts;
+	readonly #connection: GroupConnection;
+	readonly #isShared: boolean;
+	readonly #rows: DeferredRows;
+	readonly #startMs: number;
+	readonly #runs: MemberRun[] = [];
+	readonly #outcomes: Promise<RunOutcome<unknown>>[] = [];
+	readonly #assumed = new Set<SqlStatement['strings']>();
+	#roundTrips = 0;
+
+	/** @param isShared Whether its statements have the short timeout, because others wait for them. */
+	constructor(connection: GroupConnection, isShared: boolean, parts: TransactionGroupParts) {
+		this.#parts = parts;
+		this.#connection = connection;
+		this.#isShared = isShared;
+		this.#rows = new DeferredRows(parts.dialect);
+		this.#startMs = parts.clock.monotonicMs();
+	}
+
+	get hasFailed(): boolean {
+		return this.#connection.failure !== undefined;
+	}
+
+	get progress(): GroupProgress {
+		const ageMs = this.#parts.clock.monotonicMs() - this.#startMs;
+		return { members: this.#runs.length, roundTrips: this.#roundTrips, ageMs };
+	}
+
+	/** Runs a function, and resolves when the next one may start. */
+	async add(member: Member): Promise<void> {
+		const { detector, history, clock } = this.#parts;
+		const run: MemberRun = {
+			index: this.#runs.length,
+			member,
+			startMs: clock.monotonicMs(),
+			awaited: [],
+			undo: undefined,
+			firstWrite: undefined,
+			hasReturned: false,
+			isUndone: false,
+			verdict: undefined,
+		};
+		this.#runs.push(run);
+		this.#rows.savepoint();
+		const returned = Promise.withResolvers<RunOutcome<unknown> | undefined>();
+		const execute = (statement: SqlStatement) => this.#execute(run, statement);
+		const outcome = detector.run(
+			execute,
+			member.work,
+			member.isCautious ? undefined : () => returned.resolve(undefined),
+		);
+		this.#outcomes.push(outcome);
+		void outcome.then(returned.resolve);
+		const type = (await returned.promise)?.type ?? 'returned';
+		run.hasReturned = true;
+		if (member.isTrial && type !== 'awaited-outside') run.verdict ??= 'again';
+		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run);
+		if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
+		if (run.firstWrite !== undefined) history.functionSucceeded(run.firstWrite);
+		for (const template of run.awaited) history.succeeded(template);
+	}
+
+	/** Commits the group, or prepares it under an id. Returns a verdict for each member, in order. */
+	async end(preparedAs?: string): Promise<readonly Verdict[]> {
+		const failure = await this.#commit(preparedAs);
+		const outcomes = await Promise.all(this.#outcomes);
+		const group = failure && this.#describe(failure);
+		return this.#runs.map(({ index, member, isUndone, verdict }) => {
+			const outcome = outcomes[index] as RunOutcome<unknown>;
+			if (verdict !== undefined) return verdict;
+			if (group !== undefined)
+				return verdictAfterFailure(group, {
+					index,
+					outcome,
+					isUndone,
+					isCautious: member.isCautious,
+				});
+			return outcome.type === 'returned' || isUndone ? outcome : unusable(outcome.error);
+		});
+	}
+
+	/** Returns `undefined` if it has committed. */
+	async #commit(preparedAs: string | undefined): Promise<Failure | undefined> {
+		const { clock, history } = this.#parts;
+		const connection = this.#connection;
+		if (connection.failure !== undefined) {
+			await connection.rollBack();
+			return connection.failure;
+		}
+		const sentAtMs = clock.monotonicMs();
+		this.#write(preparedAs === undefined ? this.#rows.beforeCommit() : this.#rows.beforePrepare());
+		const rejected = await connection.commit(preparedAs);
+		await connection.settled();
+		// Slow writes must not pile up in one group unnoticed.
+		if (clock.monotonicMs() - sentAtMs > groupLimits.delayMs + this.#parts.policy.roundTripMs) {
+			for (const template of this.#assumed) history.failed(template);
+		}
+		if (rejected === undefined) return undefined;
+		const ofCommit = { error: rejected.error, member: undefined, wasAssumed: false };
+		const isUnknown = isFlotillaError(rejected.error, 'FLOTILLA_COMMIT_UNKNOWN');
+		return isUnknown ? ofCommit : (connection.failure ?? ofCommit);
+	}
+
+	#describe(failure: Failure): FailedGroup {
+		const { isLost, neverBegan } = this.#connection;
+		const { members, ageMs } = this.progress;
+		const lost = neverBegan && ageMs < deadShowsWithinMs ? 'lost while idle' : 'lost';
+		return { failure, members, isShared: this.#isShared, connection: isLost ? lost : 'open' };
+	}
+
+	/** Rolls back the last member, unless the whole group has failed. */
+	async #undo(run: MemberRun): Promise<void> {
+		const connection = this.#connection;
+		await connection.settled();
+		const { failure } = connection;
+		const isOwn =
+			failure === undefined || (failure.member === run.index && !isConflict(failure.error));
+		if (!isOwn || connection.isLost) return;
+		if (run.firstWrite !== undefined && !run.member.isTrial)
+			this.#parts.history.functionFailed(run.firstWrite);
+		if (run.undo === 'group') {
+			connection.failure ??= { error: noSavepoint(), member: run.index, wasAssumed: true };
+			return;
+		}
+		if (failure !== undefined) {
+			run.verdict ??= verdictAfterOwnFailure(failure, {
+				isShared: this.#isShared,
+				isCautious: run.member.isCautious,
+			});
+			connection.failure = undefined;
+		}
+		run.isUndone = true;
+		this.#rows.rollBackToSavepoint();
+		if (run.undo === 'transaction') await connection.rollBack();
+		if (run.undo !== 'savepoint') return;
+		connection.rollBackToSavepoint();
+		connection.releaseSavepoint();
+	}
+
+	#execute(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
+		rejectUnportableValues(statement);
+		const { batch, strings } = statement;
+		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
+			this.#rows.add(batch);
+			return oneInsert;
+		}
+		if (this.#isShared && (outlivesFunction(strings) || this.#isOverdue(run))) {
+			throw interrupt(run, 'alone');
+		}
+		this.#protect(run, statement);
+		this.#write(this.#rows.before(statement));
+		if (statement.isWrite !== true || this.#parts.history.isRead(strings))
+			return this.#await(run, statement);
+		const isAssumed =
+			!run.member.isCautious &&
+			this.#parts.history.isPredictable(strings) &&
+			this.#connection.inFlight < groupLimits.statementsAhead;
+		return isAssumed ? this.#assume(run, statement) : this.#observe(run, statement);
+	}
+
+	/** Makes the statements of a member undoable. Reads always are, because their savepoint costs little. */
+	#protect(run: MemberRun, { strings, isWrite }: SqlStatement): void {
+		const isFirstWrite =
+			run.firstWrite === undefined && (isWrite === true || beginsWithWrite(strings));
+		if (isFirstWrite) run.firstWrite = strings;
+		if (!this.#connection.isOpen) run.undo = 'transaction';
+		if (run.undo === 'transaction') return;
+		const { isCautious, isTrial } = run.member;
+		if (isFirstWrite && !isCautious && !isTrial && !this.#parts.history.needsSavepoint(strings)) {
+			if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
+			run.undo = 'group';
+		} else if (run.undo === undefined) {
+			this.#connection.savepoint();
+			run.undo = 'savepoint';
+		}
+	}
+
+	#isOverdue({ startMs }: MemberRun): boolean {
+		const { clock, policy } = this.#parts;
+		return clock.monotonicMs() - startMs > groupLimits.delayMs + 16 * policy.roundTripMs;
+	}
+
+	#await({ index }: MemberRun, statement: SqlStatement): Promise<SqlResult> {
+		const { clock, policy } = this.#parts;
+		const sentAtMs = clock.monotonicMs();
+		const result = this.#connection.execute(statement, { member: index, wasAssumed: false });
+		const measure = (): void => {
+			// Statements that were sent together count once.
+			if (this.#connection.inFlight === 0) this.#roundTrips++;
+			policy.measured(clock.monotonicMs() - sentAtMs);
+		};
+		result.then(measure, ignore);
+		return result;
+	}
+
+	/** Waits for a write, and finds out whether its function needs to. */
+	async #observe(run: MemberRun, statement: SqlStatement): Promise<SqlResult> {
+		const { changes } = await this.#await(run, statement);
+		run.awaited.push(statement.strings);
+		return new LazyResult(() => {
+			this.#parts.history.wasRead(statement.strings);
+			return changes;
+		});
+	}
+
+	/** Sends a write, and lets its function continue. */
+	#assume(run: MemberRun, statement: SqlStatement): SqlResult {
+		const { history } = this.#parts;
+		const { strings } = statement;
+		let changes: number | undefined;
+		this.#assumed.add(strings);
+		this.#connection.execute(statement, { member: run.index, wasAssumed: true }).then(
+			(result) => {
+				changes = result.changes;
+			},
+			(error: unknown) => {
+				if (error === this.#connection.failure?.error && !isConflict(error))
+					history.failed(strings);
+			},
+		);
+		return new LazyResult(() => {
+			history.wasRead(strings);
+			if (changes !== undefined) return changes;
+			// After its function has returned, a member can no longer be undone.
+			throw run.hasReturned ? unknownChanges() : interrupt(run, 'cautious');
+		});
+	}
+
+	#write(writes: readonly BatchWrite[]): void {
+		for (const { statement, onResult } of writes) {
+			const result = this.#connection.execute(statement, { member: undefined, wasAssumed: true });
+			if (onResult !== undefined) result.then(onResult, ignore);
+		}
+	}
+}
+
+/** Returns an error that ends a function early. Whatever the function does with it, it runs again. */
+function interrupt(run: MemberRun, rerun: Rerun): FlotillaError {
+	run.verdict = rerun;
+	return new FlotillaError(
+		'FLOTILLA_DATABASE_CONTENTION',
+		'The transaction was interrupted, and runs again.',
+	);
+}
+
+function noSavepoint(): FlotillaError {
+	return new FlotillaError(
+		'FLOTILLA_DATABASE_STATEMENT',
+		'A transaction failed after a write without a savepoint.',
+	);
+}
+
+function unknownChanges(): FlotillaError {
+	return new FlotillaError(
+		'FLOTILLA_TX_CLOSED',
+		'`changes` was read by code that its transaction did not await.',
+	);
+}
+
+function ignore(): void {}

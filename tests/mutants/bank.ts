@@ -1,6 +1,7 @@
 import { blindBugs } from './blind-bugs.ts';
 import { consistencyBugs } from './consistency-bugs.ts';
 import { coreBugs } from './core-bugs.ts';
+import { groupBugs } from './group-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
@@ -48,6 +49,7 @@ export const bank: readonly Mutant[] = [
 	...consistencyBugs,
 	...blindBugs,
 	...tenantBugs,
+	...groupBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a separate transaction.',
@@ -145,11 +147,13 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'position given at the insert',
 		story: 'An event gets its position when it is written, although another one may commit first.',
-		file: 'packages/flotilla/src/features/events/log.ts',
+		file: 'packages/flotilla/src/features/events/append.ts',
 		changes: [
+			['selectRows(position, rows, dialect)', 'selectRows(pending, rows, dialect)'],
+			['return [numbering.sqlite, ', 'return [...['],
 			[
-				'	if (isShared) return [];',
-				'	issue(session, sql`update flotilla_log set position = entry where position is null`);\n	if (isShared) return [];',
+				'dialect)}`];\n	},\n	inserted',
+				'dialect)}`], sql`update flotilla_log set position = entry where position is null`];\n	},\n	inserted',
 			],
 		],
 		simulations: [choreography],
@@ -793,7 +797,7 @@ export const bank: readonly Mutant[] = [
 		name: 'decisions wait for a connection like all others',
 		story: 'A database has ten connections, so ten transactions may write at once.',
 		file: 'packages/flotilla/src/database/server/server-database.ts',
-		changes: [['Math.max(1, connectionsMax - 1)', 'connectionsMax']],
+		changes: [['Math.max(1, size.connectionsMax - 1)', 'size.connectionsMax']],
 		simulations: [crowd],
 	},
 	{

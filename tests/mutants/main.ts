@@ -39,6 +39,7 @@ const files = [
 	'../simulation/replicated-list.sim.ts',
 	'../simulation/scores.sim.ts',
 	'../simulation/replicated.sim.ts',
+	'../simulation/tallies.sim.ts',
 	'../simulation/tills.sim.ts',
 	'../simulation/trips.sim.ts',
 	'../simulation/wallets.sim.ts',

@@ -132,42 +132,105 @@ test('events that wait survive a dump and a restore into other databases', { ski
 	assert.deepEqual(await restored.arrived('a', 'b'), ['a', 'b']);
 });
 
+/** A shop that has stopped, with a connection to the database of its log. */
+async function openStopped(opened: AsyncDisposableStack) {
+	const prefix = `log_${randomUUID().slice(0, 8)}_`;
+	opened.defer(dropDatabases(prefix));
+	const shop = await openShop(opened, prefix);
+	await shop.place(prefix);
+	await shop.arrived(prefix);
+	await shop.close();
+	const log = opened.adopt(connect(server ?? '', { max: 1, database: `${prefix}orders` }), (one) =>
+		one.end(),
+	);
+	return { prefix, log };
+}
+
 test('numbering a burst takes linear work, whatever the log had when the server made its plan', {
 	skip,
 }, async () => {
 	await using opened = new AsyncDisposableStack();
-	const prefix = `burst_${randomUUID().slice(0, 8)}_`;
-	opened.defer(dropDatabases(prefix));
-	const shop = await openShop(opened, prefix);
-	const log = opened.adopt(connect(server ?? '', { max: 1, database: `${prefix}orders` }), (one) =>
-		one.end(),
-	);
-	// Records the statement that numbers events, and plans it as the platform's connections do.
-	await log.unsafe(`
-		create table said (statement text);
-		create function say() returns trigger language plpgsql
-			as 'begin insert into said values (current_query()); return null; end';
-		create trigger say after update on flotilla_log execute function say();
-		set enable_seqscan = off`);
-	await shop.place(prefix);
-	await shop.arrived(prefix);
-	await shop.close();
-	await log.unsafe(`prepare numbering as ${(await log`select statement from said`)[0]?.statement}`);
-	const insert = (count: number, first: number | null) => log`
-		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms)
-		select n + ${first}::bigint, n, 'other', n, '{}', '{}', 0 from generate_series(1, ${count}) as n`;
+	const { log } = await openStopped(opened);
+	await log`set enable_seqscan = off`;
+	const insert = (count: number, isPending: boolean) => log`
+		insert into flotilla_log (position, is_pending, id, event, ordering_key, data, context, emitted_at_ms)
+		select case when not ${isPending} then nextval('flotilla_log_positions') end, case when ${isPending} then 1 end,
+			n, 'other', n, '{}', '{}', 0
+		from generate_series(1, ${count}) as n`;
 	const [settled, burst] = [20_000, 1_000];
 	for (const known of [0, 1, 20, settled]) {
 		await log`truncate flotilla_log`;
-		await insert(known, 0);
-		await log.unsafe(`${known > 0 ? 'analyze flotilla_log;' : ''} execute numbering`);
-		await insert(settled - known, known);
-		await insert(burst, null);
-		const plan = (
-			await log.unsafe('explain (analyze, timing off) execute numbering').values()
-		).join('\n');
-		const steps = [...plan.matchAll(/(?:actual rows=|Filter: )([\d.]+)(?: loops=(\d+))?/g)];
-		const most = Math.max(...steps.map(([, rows, loops = 1]) => Number(rows) * Number(loops)));
-		assert.equal(most, burst, `planned with ${known} events:\n${plan}`);
+		await insert(known, false);
+		if (known > 0) await log`analyze flotilla_log`;
+		// The server keeps a generic plan after five runs.
+		await insert(6, true);
+		for (let run = 0; run < 6; run++) await log`select flotilla_lock_log()`;
+		await insert(settled - known, false);
+		await insert(burst, true);
+		const rowsRead = await log.begin(async (t) => {
+			const count = async () => {
+				const [row] =
+					await t`select seq_tup_read + idx_tup_fetch as n from pg_stat_xact_user_tables where relname = 'flotilla_log'`;
+				return Number(row?.n);
+			};
+			const before = await count();
+			await t`select flotilla_lock_log()`;
+			return (await count()) - before;
+		});
+		// Each pending event is found once, and updated by its key.
+		assert.equal(rowsRead, 2 * burst, `planned with ${known} events`);
 	}
+});
+
+test('a pending event is not overtaken, and a copy without its sequence continues the log', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { prefix, log } = await openStopped(opened);
+	await log`update flotilla_log set position = 50`;
+	const shop = await openShop(opened, prefix);
+	opened.defer(shop.close);
+	// As a prepared transaction leaves it, if its process crashes after the decision.
+	await log`
+		insert into flotilla_log (is_pending, id, event, ordering_key, data, context, emitted_at_ms)
+		values (1, 'pending', 'other', 'first', '{}', '{}', 0)`;
+	await shop.place('second');
+	const rows =
+		await log`select ordering_key, position from flotilla_log order by position offset 1`;
+	assert.deepEqual(
+		rows.map((row) => `${row.ordering_key} ${row.position}`),
+		['first 51', 'second 52'],
+	);
+});
+
+test('an earlier version rejects the start while it runs, and cannot write events afterwards', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { prefix, log } = await openStopped(opened);
+	await log.unsafe(`
+		delete from flotilla_migrations where name in ('flotilla-0030-positions-at-commit', 'flotilla-0031-pending-events');
+		alter table flotilla_log drop is_pending, drop key_hash;
+		alter table flotilla_parked drop key_hash;
+		drop table flotilla_shares, flotilla_turn;
+		drop sequence flotilla_log_positions;
+		drop function flotilla_lock_log;
+		insert into flotilla_leases values ('delivery', 'old', 1)`);
+	const emit = (id: string) => log`
+		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms)
+		values (null, ${id}, 'orders@1/placed', ${id}, ${JSON.stringify({ id })}, '{}', 0)`;
+	await emit('unnumbered');
+	const renew = () =>
+		log`update flotilla_leases set renewal = renewal + 1 where name = 'delivery'`.execute();
+	const renewals = opened.use(setInterval(renew, 500));
+	await assert.rejects(openShop(opened, prefix), {
+		code: 'FLOTILLA_MIGRATION_FAILED',
+		message: /an earlier version of Flotilla is running/,
+	});
+	clearInterval(renewals);
+	await log`delete from flotilla_leases`;
+	const shop = await openShop(opened, prefix);
+	opened.defer(shop.close);
+	await shop.arrived('unnumbered');
+	await assert.rejects(emit('late'), /flotilla_log_needs_a_newer_version/);
 });

@@ -3,8 +3,8 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';
+import { hasPending } from '../events/append.ts';
 import { eventLimits } from '../events/limits.ts';
-import { hasUnnumbered } from '../events/log.ts';
 import { extended, toChainHead } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 
@@ -17,7 +17,7 @@ export class Sealer {
 
 	constructor(database: Database, { host, telemetry }: Pick<FeatureParts, 'host' | 'telemetry'>) {
 		const seal = async (session: SqlSession): Promise<boolean> => {
-			if (await hasUnnumbered(session)) this.wake();
+			if (await hasPending(session)) this.wake();
 			return sealNext(session, host.crypto);
 		};
 		this.#task = new BackgroundTask({

@@ -5,6 +5,7 @@ import { list, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';
+import { type Claim, claimShare } from './shares.ts';
 import { findStart, removeStartPoints } from './start-points.ts';
 
 /** The events behind the cursor that a new subscription gets. */
@@ -29,12 +30,14 @@ export interface Cursor {
  * Makes the cursor of a reader valid for its current subscriptions. A queue with other subscriptions can no longer
  * move it.
  *
+ * @param claim The share to claim. The position is then that of the share.
  * @returns `undefined` when the reader does not exist.
  */
 export async function alignCursor(
 	session: SqlSession,
 	reader: string,
 	nowMs: number,
+	claim?: Claim,
 ): Promise<
 	(Cursor & { readonly head: number; readonly backfills: readonly Backfill[] }) | undefined
 > {
@@ -50,7 +53,11 @@ export async function alignCursor(
 	const { rows } = await session.query(sql`
 		update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}
 		returning ${newestPosition} as head`);
-	return { position, events, backfills, head: Number(rows[0]?.head) };
+	const hasChanged = events.join() !== cursorEvents.join();
+	const start = claim
+		? await claimShare(session, reader, claim, { position, hasChanged })
+		: position;
+	return { position: start, events, backfills, head: Number(rows[0]?.head) };
 }
 
 async function backfill(

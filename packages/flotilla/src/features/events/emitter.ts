@@ -8,7 +8,6 @@ import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal } from './change-signal.ts';
 import { Emission } from './emission.ts';
-import type { LogEvent, StoredEvent } from './log.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
 import { Mentions } from './mentions.ts';
@@ -59,7 +58,7 @@ export class Emitter implements TransactionPart {
 			committed: (wasPrepared) => {
 				this.broadcaster?.send(emission.broadcasts);
 				if (log.hasErased) unit.database.purge?.();
-				if (log.events.length > 0) this.#committed(log.events, wasPrepared ? [] : log.stored);
+				if (log.events.length > 0) this.#committed(log, wasPrepared);
 			},
 		};
 	}
@@ -71,11 +70,12 @@ export class Emitter implements TransactionPart {
 		return { [logMember]: log };
 	}
 
-	#committed(events: readonly LogEvent[], stored: readonly StoredEvent[]): void {
-		const keys = [...new Set(events.map(({ orderingKey }) => orderingKey))];
+	#committed(log: LogWriter, wasPrepared: boolean): void {
+		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
 		this.#parts.unit.onAppended();
-		this.dispatcher?.wake(stored);
+		if (wasPrepared) this.dispatcher?.number();
+		else this.dispatcher?.wake(log.stored);
 		this.#parts.unit.database.notify(messageOf(keys));
 	}
 

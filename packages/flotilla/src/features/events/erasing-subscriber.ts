@@ -25,7 +25,8 @@ export function revealingTo(
 	};
 	return {
 		...subscriber,
-		deliver: (event) => (event.personal === undefined ? subscriber.deliver(event) : reveal(event)),
+		deliver: (event, isFirst) =>
+			event.personal === undefined ? subscriber.deliver(event, isFirst) : reveal(event),
 	};
 }
 

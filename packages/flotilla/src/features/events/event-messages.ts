@@ -26,6 +26,8 @@ export interface EventMessage {
 	readonly schemaVersion?: number | undefined;
 	/** The trace and principal of the emitting call, as JSON. */
 	readonly context: string;
+	/** A hint that the subscriber has not seen the event. */
+	readonly isFirst?: boolean | undefined;
 }
 
 /** Registers a service as a subscriber with an emitter. */
@@ -47,8 +49,17 @@ export type RetryPolicies = Readonly<Record<string, RetryPolicy>>;
 
 /** Encodes an event. Copies data and context as they are, because they are JSON already. */
 export function encodeEvent(message: EventMessage): string {
-	const { event, subscriber, id, orderingKey, emittedAtMs, schemaVersion, data, context } = message;
-	const head = JSON.stringify({ event, subscriber, id, orderingKey, emittedAtMs, schemaVersion });
+	const { event, subscriber, id, orderingKey, emittedAtMs, schemaVersion, isFirst, data, context } =
+		message;
+	const head = JSON.stringify({
+		event,
+		subscriber,
+		id,
+		orderingKey,
+		emittedAtMs,
+		schemaVersion,
+		isFirst,
+	});
 	return `${head.slice(0, -1)},"context":${context},"data":${data}}`;
 }
 
@@ -64,6 +75,7 @@ export function decodeEvent(body: Uint8Array): EventMessage {
 		orderingKey: text(fields, 'orderingKey'),
 		emittedAtMs: number(fields, 'emittedAtMs'),
 		schemaVersion: optional(fields, 'schemaVersion', positive),
+		...(fields.isFirst === true && { isFirst: true }),
 		data: JSON.stringify(fields.data),
 		context: JSON.stringify(fields.context),
 	};

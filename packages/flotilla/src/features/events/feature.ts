@@ -52,7 +52,7 @@ class Messaging implements FeatureInstance {
 			// A captured emitter would not apply the rules.
 			if (peer.certified !== undefined && this.#subscriptions.has(event.subscriber))
 				checkReads(this.#parts.peers.mesh, event.subscriber, event.event);
-			await this.#deliverHere(event.subscriber, { ...event, position: 0 });
+			await this.#deliverHere(event.subscriber, { ...event, position: 0 }, event.isFirst);
 			return '';
 		}),
 		subscribe: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
@@ -144,6 +144,7 @@ class Messaging implements FeatureInstance {
 			if (emitter === undefined) continue;
 			await this.#checkLog(contract);
 			emitter.dispatcher = this.#dispatcherOf(contract.name);
+			await emitter.dispatcher.prepare();
 			emitter.broadcaster = this.#broadcasterOf(contract);
 			await emitter.broadcaster?.readSubscribers();
 			await this.#expectSubscriptions(contract);
@@ -305,26 +306,30 @@ class Messaging implements FeatureInstance {
 	#subscriberOf(service: string): Subscriber {
 		const { peers } = this.#parts;
 		const deliver = peers.serves(service)
-			? (event: StoredEvent) => this.#deliverHere(service, event)
-			: async ({ position: _, ...event }: StoredEvent) => {
-					await peers.request({ service }, 'event', encodeEvent({ subscriber: service, ...event }));
+			? (event: StoredEvent, isFirst?: boolean) => this.#deliverHere(service, event, isFirst)
+			: async ({ position: _, ...event }: StoredEvent, isFirst?: boolean) => {
+					await peers.request(
+						{ service },
+						'event',
+						encodeEvent({ subscriber: service, isFirst, ...event }),
+					);
 				};
 		if (peers.mesh === undefined) return { service, deliver };
 		// A rule may be withdrawn after the subscription. The events are parked until it is back.
-		const ifAllowed = async (event: StoredEvent): Promise<void> => {
+		const ifAllowed = async (event: StoredEvent, isFirst?: boolean): Promise<void> => {
 			checkReads(peers.mesh, service, event.event);
-			await deliver(event);
+			await deliver(event, isFirst);
 		};
 		return { service, deliver: ifAllowed };
 	}
 
-	async #deliverHere(service: string, event: StoredEvent): Promise<void> {
+	async #deliverHere(service: string, event: StoredEvent, isFirst?: boolean): Promise<void> {
 		const subscriber = this.#subscriptions.get(service)?.get(event.event);
 		if (subscriber === undefined) {
 			const message = `This instance of ${service} does not subscribe to ${event.event}.`;
 			throw new FlotillaError('FLOTILLA_NOT_LISTENING', message);
 		}
-		await subscriber.deliver(event);
+		await subscriber.deliver(event, isFirst);
 	}
 }
 

@@ -15,8 +15,9 @@ import { Telemetry } from '../../telemetry/telemetry.ts';
 import { AttemptLog } from '../../work/attempt-log.ts';
 import { attemptsMigration } from '../../work/attempt-store.ts';
 import { Quarantine } from '../../work/quarantine.ts';
+import { appendEvents, positioned } from './append.ts';
 import { eventLimits } from './limits.ts';
-import { appendEvents, type StoredEvent } from './log.ts';
+import type { StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from './migrations.ts';
 import { listParked } from './parked.ts';
@@ -322,7 +323,7 @@ class World {
 			return { id, event: address, orderingKey, data: '{}', context: '{}', emittedAtMs };
 		});
 		const stored = await this.#database.transaction((session) =>
-			appendEvents(session, events, false),
+			appendEvents(session, events, false).then(positioned),
 		);
 		this.#dispatcher?.wake(stored);
 	}

@@ -1,3 +1,4 @@
+import { uuidV7 } from '../../context/identifiers.ts';
 import { taskLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
@@ -7,13 +8,16 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
+import { catchUpSequence, hasPending, numberPending } from './append.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
+import { Deliverers, type Poll } from './deliverers.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
-import { hasUnnumbered, numberEvents, type StoredEvent } from './log.ts';
+import type { StoredEvent } from './log.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { listReaders } from './readers.ts';
 import { Retention } from './retention.ts';
+import type { Claim, Share } from './shares.ts';
 
 export interface LogDispatcherParts {
 	/** The database of the emitting service. */
@@ -29,9 +33,9 @@ export interface LogDispatcherParts {
 }
 
 /**
- * Delivers the log of one service to its readers, each at its own pace. If several instances share
- * the database, only the holder of a lease delivers. A successor continues at the saved cursors;
- * subscribers ignore events that they have already seen.
+ * Delivers the log of one service to its readers, each at its own pace. On a database server, each instance delivers a
+ * share of the ordering keys; on a replicated database, the holder of a lease delivers all. A successor continues at the
+ * saved cursors, and subscribers ignore events that they have already seen.
  */
 export class LogDispatcher {
 	readonly #parts: LogDispatcherParts;
@@ -39,29 +43,43 @@ export class LogDispatcher {
 	/** The readers whose queues are being opened or replaced. */
 	readonly #replacing = new Map<string, Promise<void>>();
 	readonly #retention: Retention;
-	/** Keeps a queue for each reader. It holds the lease, and so decides whether this instance delivers. */
+	/** Keeps a queue for each reader. It is active while this instance delivers. */
 	readonly #readers: BackgroundTask;
-	/** Assigns positions to the committed events of a shared database. */
+	/** Assigns positions to pending events. */
 	readonly #numbering: BackgroundTask;
-	/** Whether events are known to wait for their positions. */
-	#hasUnnumbered = false;
+	/** Whether events are known to be pending. */
+	#hasPending = false;
+	/** Set on a database server. */
+	readonly #deliverers: Deliverers | undefined;
+	#lastPoll: Poll | undefined;
+	/** Whether a queue waits for the next poll to be replaced. */
+	#hasLostClaim = false;
 	#policies: ReadonlyMap<string, RetryPolicies> = new Map();
 
 	constructor(parts: LogDispatcherParts) {
 		const { database, host, telemetry } = parts;
 		const { clock } = host;
 		this.#parts = parts;
+		if (database.shared && database.nowMs === undefined) {
+			this.#deliverers = new Deliverers({
+				database,
+				clock,
+				holder: this.#uniqueName(),
+				leaseMs: parts.limits.leaseMs,
+				onPoll: (poll) => this.#polled(poll),
+			});
+		}
 		this.#retention = new Retention({
 			database,
 			clock,
 			telemetry,
 			limits: parts.limits,
-			isInCharge: () => this.#delivers,
+			isInCharge: () => this.#delivers && (this.#lastPoll?.share.index ?? 0) === 0,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
 		this.#readers = new BackgroundTask({
 			clock,
-			lease: taskLease('delivery', parts),
+			lease: this.#deliverers ? undefined : taskLease('delivery', parts),
 			// Another instance may have added a reader.
 			intervalMs: eventLimits.subscriptionPollIntervalMs,
 			run: () => this.#findReaders(),
@@ -78,10 +96,17 @@ export class LogDispatcher {
 		});
 	}
 
+	/** Call it before the service emits its first event. */
+	async prepare(): Promise<void> {
+		const { database } = this.#parts;
+		if (database.dialect === 'postgres') await catchUpSequence(database);
+	}
+
 	start(): void {
 		this.#retention.start();
 		this.#numbering.start(Infinity);
-		this.#readers.start();
+		if (this.#deliverers === undefined) this.#readers.start();
+		else this.#deliverers.start();
 	}
 
 	/**
@@ -90,13 +115,15 @@ export class LogDispatcher {
 	 * @param events Committed events that have positions, which saves reading them.
 	 */
 	wake(events: readonly StoredEvent[] = []): void {
-		if (!this.#delivers) return;
-		if (!this.#parts.database.shared) {
-			this.#offer(events);
-			return;
-		}
-		this.#hasUnnumbered = true;
-		this.#numbering.wake();
+		if (this.#isReplicated) this.number();
+		else this.#offer(events);
+	}
+
+	/** Called when events may have been committed without positions. */
+	number(): void {
+		this.#hasPending = true;
+		if (this.#parts.database.shared) this.#numbering.wake();
+		else this.#offer([]);
 	}
 
 	/** Called when parked keys may have become due. */
@@ -115,6 +142,27 @@ export class LogDispatcher {
 		this.#readers.stop();
 		await Promise.all([this.#numbering.close(), this.#retention.close()]);
 		await this.#readers.close();
+		await this.#deliverers?.close();
+	}
+
+	get #isReplicated(): boolean {
+		return this.#parts.database.shared && this.#deliverers === undefined;
+	}
+
+	#uniqueName(): string {
+		const { instance, host } = this.#parts;
+		return `${instance}/${uuidV7(host.clock, host.random)}`;
+	}
+
+	/** Notifications may be lost, so a poll also finds the events of other instances. */
+	#polled(poll: Poll): void {
+		const last = this.#lastPoll;
+		this.#lastPoll = poll;
+		if (poll.hasPending) this.number();
+		if (last === undefined) this.#readers.start();
+		else if (!isSameShare(last.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
+		else if (last.head !== poll.head) this.#offer([]);
+		this.#hasLostClaim = false;
 	}
 
 	get #delivers(): boolean {
@@ -137,19 +185,22 @@ export class LogDispatcher {
 		for (const queue of this.#queues.values()) queue.offer(events);
 	}
 
-	/** Assigns positions to committed events, and hands them to the readers. */
+	/** Assigns positions to pending events, and hands them to the readers. */
 	async #number(): Promise<void> {
 		const { database } = this.#parts;
-		if (!this.#delivers) return;
-		const isKnown = this.#hasUnnumbered;
-		this.#hasUnnumbered = false;
-		if (isKnown || (await singleStatement(database, 'snapshot', hasUnnumbered))) {
-			const numbered = await singleStatement(database, 'transaction', numberEvents);
-			if (numbered.length > 0) this.#offer(numbered);
-			if (numbered.length === eventLimits.numberingBatchSize) this.wake();
+		if (this.#isReplicated && !this.#delivers) return;
+		const isKnown = this.#hasPending;
+		this.#hasPending = false;
+		if (isKnown || (await singleStatement(database, 'snapshot', hasPending))) {
+			const numbered = await singleStatement(database, 'transaction', (session) =>
+				numberPending(session, database.dialect),
+			);
+			if (numbered.length > 0 || !this.#isReplicated) this.#offer(numbered);
+			if (numbered.length === eventLimits.numberingBatchSize) this.number();
+			if (!this.#isReplicated) database.notify('[]');
 		}
 		// A notification of another instance may be lost.
-		this.#numbering.wakeIn(databaseLimits.pollIntervalMs);
+		if (this.#isReplicated) this.#numbering.wakeIn(databaseLimits.pollIntervalMs);
 	}
 
 	async #findReaders(): Promise<void> {
@@ -157,8 +208,11 @@ export class LogDispatcher {
 		if (!this.#delivers) return;
 		this.#policies = new Map(readers.map(({ reader, retry }) => [reader, retry]));
 		for (const { reader, events = [] } of readers) {
-			const current = this.#queues.get(reader)?.events ?? [];
-			if (current.join() === events.join() || this.#replacing.has(reader)) continue;
+			const queue = this.#queues.get(reader);
+			const isCurrent =
+				(queue?.events ?? []).join() === events.join() &&
+				(queue === undefined || isSameShare(queue.claim, this.#lastPoll?.share));
+			if (isCurrent || this.#replacing.has(reader)) continue;
 			this.#replacing.set(reader, this.#replaceQueue(reader));
 		}
 	}
@@ -171,8 +225,10 @@ export class LogDispatcher {
 		try {
 			await this.#closeQueue(reader);
 			if (!this.#delivers) return;
+			const share = this.#lastPoll?.share;
+			const claim: Claim | undefined = share && { ...share, holder: this.#uniqueName() };
 			const cursor = await database.transaction(
-				(session) => alignCursor(session, reader, clock.wallMs()),
+				(session) => alignCursor(session, reader, clock.wallMs(), claim),
 				'read-committed',
 			);
 			for (const backfill of cursor?.backfills ?? []) this.#report(reader, backfill);
@@ -185,6 +241,8 @@ export class LogDispatcher {
 				events,
 				position,
 				head,
+				claim,
+				onClaimLost: () => this.#claimLost(reader, queue),
 				attempts,
 				policies: () => this.#policies.get(reader) ?? {},
 				clock,
@@ -193,7 +251,7 @@ export class LogDispatcher {
 				faults,
 				limits,
 			};
-			const queue = new ReaderQueue(parts);
+			const queue: ReaderQueue = new ReaderQueue(parts);
 			this.#queues.set(reader, queue);
 			queue.start();
 		} catch (error) {
@@ -204,6 +262,17 @@ export class LogDispatcher {
 			// The subscriptions may have changed again in the meantime.
 			this.#readers.wakeIn(delayMs);
 		}
+	}
+
+	/** Claiming again before the members are known would take the keys from their rightful holder. */
+	#claimLost(reader: string, queue: ReaderQueue): void {
+		if (this.#queues.get(reader) !== queue) return;
+		const closing = this.#closeQueue(reader).then(() => {
+			this.#replacing.delete(reader);
+			this.#hasLostClaim = true;
+			this.#deliverers?.refresh();
+		});
+		this.#replacing.set(reader, closing);
 	}
 
 	#report(subscriber: string, { event, missed, overtaken, hasExpired }: Backfill): void {
@@ -231,4 +300,8 @@ export class LogDispatcher {
 		const { database, telemetry } = this.#parts;
 		telemetry.log('warn', message, { service: database.name, ...fields });
 	}
+}
+
+function isSameShare(left: Share | undefined, right: Share | undefined): boolean {
+	return left?.index === right?.index && left?.count === right?.count;
 }

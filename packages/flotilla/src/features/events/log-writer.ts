@@ -2,8 +2,9 @@ import { base64url } from '../../context/base64url.ts';
 import type { Context } from '../../context/context.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { type Appended, appendEvents, positioned } from './append.ts';
 import type { Emission, EmittedEvent } from './emission.ts';
-import { appendEvents, type LogEvent, type StoredEvent } from './log.ts';
+import type { LogEvent, StoredEvent } from './log.ts';
 import { erasePerson, type Mentions } from './mentions.ts';
 import { encryptText, ensureSecret, erasedSecret, splitPersonal } from './personal-fields.ts';
 
@@ -31,10 +32,9 @@ export class LogWriter implements LogHandle {
 	readonly access: LogAccess;
 	readonly emission: Emission;
 	readonly events: LogEvent[] = [];
-	/** The events with their positions; none on a shared database. */
-	readonly stored: StoredEvent[] = [];
 	/** Whether the transaction deletes personal data, which must then leave the files too. */
 	hasErased = false;
+	readonly #appended: Appended[] = [];
 	readonly #isShared: boolean;
 	#lastTurn: Promise<unknown> | undefined;
 
@@ -42,6 +42,11 @@ export class LogWriter implements LogHandle {
 		this.access = access;
 		this.emission = emission;
 		this.#isShared = isShared;
+	}
+
+	/** See `positioned`. */
+	get stored(): readonly StoredEvent[] {
+		return positioned(this.#appended);
 	}
 
 	/** Runs `work` after all earlier work, and after the events that were emitted so far. `Promise.all` is then safe. */
@@ -92,7 +97,7 @@ export class LogWriter implements LogHandle {
 	/** Appends concealed events. */
 	async append(events: readonly LogEvent[]): Promise<void> {
 		this.events.push(...events);
-		this.stored.push(...(await appendEvents(this.access.session, events, this.#isShared)));
+		this.#appended.push(...(await appendEvents(this.access.session, events, this.#isShared)));
 	}
 
 	async #appendEmitted(emitted: readonly EmittedEvent[]): Promise<void> {

@@ -7,8 +7,9 @@ import { migrate } from '../../database/migrate.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
+import { appendEvents, numberPending } from './append.ts';
 import { eventLimits } from './limits.ts';
-import { appendEvents, deleteOldEvents, numberEvents, readEvents } from './log.ts';
+import { deleteOldEvents, readEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
 import { parkKey } from './parked.ts';
 import { declareReaders, listReaders, moveReader, renewReader } from './readers.ts';
@@ -66,7 +67,8 @@ test('positions are dense, also after a transaction that failed', async () => {
 test('on a shared database, events get their positions after the commit', async () => {
 	await using opened = new AsyncDisposableStack();
 	const database = await openLog(opened);
-	const number = async () => (await database.transaction(numberEvents)).map(({ id }) => id);
+	const number = async () =>
+		(await database.transaction((session) => numberPending(session, 'sqlite'))).map(({ id }) => id);
 	const ids = Array.from({ length: eventLimits.numberingBatchSize + 1 }, (_, index) => `e${index}`);
 	await append(database, ids, true);
 	assert.deepEqual(await idsAfter(database, 0), { ids: [], position: 0 });

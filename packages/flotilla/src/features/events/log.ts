@@ -1,8 +1,8 @@
-import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import { deleteUntil } from './log-start.ts';
+import { type Claim, ClaimLost, isClaimed, isInShare, mayBeInShare } from './shares.ts';
 
 /** An event as emitted by its transaction. */
 export interface LogEvent {
@@ -33,10 +33,8 @@ export interface StreamEvent extends LogEvent {
 	readonly hash: string;
 }
 
-type AppendedEvent = LogEvent & Partial<StreamEvent>;
-
 export interface StoredEvent extends LogEvent {
-	/** The position in commit order: 1, 2, 3 and so on, without gaps. */
+	/** Positions increase in commit order, from 1. They may have gaps. */
 	readonly position: number;
 }
 
@@ -52,88 +50,13 @@ const schemaVersion = sql`coalesce(schema_version, (
 	select min(first_version) from flotilla_schema_versions where flotilla_log.event like address and first_version = 1
 )) as schema_version`;
 
-/** Rows per insert statement, to save round trips. */
-const rowsAtOnce = 100;
-
-/**
- * Appends events in the transaction that emits them. If a statement fails, the transaction fails.
- *
- * @param isShared Whether other processes write to the same database: then the events get their positions
- *   after the commit, from `numberEvents`.
- * @returns The events with their positions; none on a shared database.
- */
-export async function appendEvents(
-	session: SqlSession,
-	events: readonly AppendedEvent[],
-	isShared: boolean,
-): Promise<readonly StoredEvent[]> {
-	// The statement computes the position, because that of a prepared transaction runs again later.
-	const [position, atOnce] = isShared ? [sql`null`, rowsAtOnce] : [sql`${newestPosition} + 1`, 1];
-	for (let first = 0; first < events.length; first += atOnce) {
-		const rows = events.slice(first, first + atOnce).map((event) => rowOf(position, event));
-		issue(
-			session,
-			sql`
-			insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms,
-				stream, version, hash, person, personal, schema_version)
-			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
-		);
-	}
-	if (isShared) return [];
-	// SQLite builds a table for `returning`, which costs more than this statement.
-	const { rows } = await session.query(sql`select ${newestPosition} as newest`);
-	const first = Number(rows[0]?.newest) - events.length + 1;
-	return events.map((event, index) => ({ ...event, position: first + index }));
-}
-
-function rowOf(position: Sql, event: AppendedEvent): Sql {
-	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
-	return sql`(${position}, ${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
-		${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal}, ${event.schemaVersion})`;
-}
-
 /** A limit as text. SQLite compiles a statement again each time that a parameter limits it. */
-function limitTo(count: number): Sql {
+export function limitTo(count: number): Sql {
 	const text = [`limit ${count}`];
 	return sql(Object.assign(text, { raw: text }));
 }
 
-const numberedAtOnce = limitTo(eventLimits.numberingBatchSize);
 const readAtOnce = limitTo(eventLimits.readBatchSize);
-
-/** Whether committed events have no position yet. This read is cheaper than a needless transaction. */
-export async function hasUnnumbered(session: SqlSession): Promise<boolean> {
-	const { rows } = await session.query(
-		sql`select 1 as found from flotilla_log where position is null limit 1`,
-	);
-	return rows.length > 0;
-}
-
-/**
- * Gives positions to the events that have committed since the last time. Transactions may commit in
- * another order than they wrote, so a position that is given at the insert could appear after a higher
- * one, and a reader would skip it.
- *
- * Two instances that do this at once number the same rows from the same start. One of them then waits for
- * the other, and skips those rows or fails on the unique index; neither leaves a gap.
- *
- * @returns These events in order; `eventLimits.numberingBatchSize` of them: there may be more.
- */
-export async function numberEvents(session: SqlSession): Promise<readonly StoredEvent[]> {
-	// PostgreSQL plans for a single event, and would compare each one of a burst with 512 others. `materialized`, `+ 0`,
-	// `between` and `coalesce` make it find the events once, and then each row by its key. An engine test checks the plan.
-	const { rows } = await session.query(sql`
-		with next as materialized (
-			select entry, row_number() over (order by entry)
-				+ (select coalesce(max(position), 0) from flotilla_log) as position
-			from (select entry from flotilla_log where position is null order by entry + 0 ${numberedAtOnce}) as first
-		)
-		update flotilla_log set position = next.position from next
-		where flotilla_log.entry between next.entry and next.entry and coalesce(flotilla_log.position, 0) = 0
-		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms, person, personal,
-			${schemaVersion}`);
-	return rows.map(toEvent).sort((left, right) => left.position - right.position);
-}
 
 export interface ReadRange {
 	/** The name of the reader, whose parked keys are left out. */
@@ -142,33 +65,44 @@ export interface ReadRange {
 	readonly events: readonly string[];
 	readonly after: number;
 	readonly count: number;
+	/** Limits the keys. A claim that another instance has taken over reads nothing. */
+	readonly claim?: Claim | undefined;
 }
 
 /** Events, and the position up to which the log was read, which may be beyond the last of them. */
 export interface ReadEvents {
 	readonly events: readonly StoredEvent[];
 	readonly position: number;
+	/** Whether more may follow. */
+	readonly isFull: boolean;
 }
 
-/** Reads the next events for a reader, in order. */
+/**
+ * Reads the next events for a reader, in order.
+ *
+ * @throws {ClaimLost}
+ */
 export async function readEvents(
 	session: SqlSession,
-	{ reader, events, after, count }: ReadRange,
+	{ reader, events, after, count, claim }: ReadRange,
 ): Promise<ReadEvents> {
 	const { rows } = await session.query(sql`
 		select newest.position as newest, next.* from
 			(select coalesce(max(position), 0) as position from flotilla_log) as newest
 			left join (
 				select ${columns} from flotilla_log
-				where position > ${after} and event in (${list(events)}) and not exists (
+				where position > ${after} and event in (${list(events)}) and ${mayBeInShare(claim)} and not exists (
 					select 1 from flotilla_parked
 					where reader = ${reader} and ordering_key = flotilla_log.ordering_key)
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
+		where ${isClaimed(reader, claim)}
 		order by next.position`);
+	if (rows.length === 0) throw new ClaimLost();
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
 	const last = found.length < count ? Number(rows[0]?.newest) : found.at(-1)?.position;
-	return { events: found, position: Math.max(after, last ?? 0) };
+	const own = found.filter(({ orderingKey }) => isInShare(claim, orderingKey));
+	return { events: own, isFull: found.length === count, position: Math.max(after, last ?? 0) };
 }
 
 /** Reads the events of one ordering key from `from` to `until`, both included, in order. */

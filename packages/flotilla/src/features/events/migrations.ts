@@ -57,9 +57,8 @@ create table flotilla_leases (
 };
 
 /**
- * The log: every event of a service once, with a dense position in commit order, and a cursor for each
- * reader. On an embedded database the position is the number of the row. On a shared one it is null
- * until `numberEvents` has seen the commit.
+ * The log: every event of a service once, with a position in commit order, and a cursor for each
+ * reader. `append.ts` assigns the positions.
  */
 const log: Migration = {
 	name: 'flotilla-0004-log',
@@ -184,6 +183,67 @@ const retryPolicies: Migration = {
 	sql: 'alter table flotilla_readers add column retry text;',
 };
 
+const shareTables = `
+alter table flotilla_log add column is_pending bigint;
+alter table flotilla_log add column key_hash bigint;
+alter table flotilla_parked add column key_hash bigint;
+create table flotilla_shares (
+	reader text not null,
+	share_count bigint not null,
+	share_index bigint not null,
+	holder text not null,
+	position bigint not null,
+	primary key (reader, share_count, share_index)
+);`;
+
+/**
+ * Positions are assigned in the committing transaction, and instances share the delivery: see `append.ts` and
+ * `shares.ts`. `key_hash` is null in earlier rows. `flotilla_turn` has no rows: groups of transactions lock it.
+ *
+ * On PostgreSQL, earlier versions would number the log differently. One that runs renews the lease `delivery` every
+ * second, which rejects the migration. One that is paused fails at the constraint.
+ */
+const positionsAtCommit: Migration = {
+	name: 'flotilla-0030-positions-at-commit',
+	sql: {
+		sqlite: shareTables,
+		postgres: `
+do $$
+declare
+	seen text := (select holder || renewal from flotilla_leases where name = 'delivery');
+begin
+	if seen is null then return; end if;
+	perform pg_sleep(3);
+	if exists (select from flotilla_leases where name = 'delivery' and holder || renewal <> seen) then
+		raise exception 'an earlier version of Flotilla is running, and would number the events differently. Stop all its instances, then start this one';
+	end if;
+end $$;
+${shareTables}
+create table flotilla_turn ();
+update flotilla_log set is_pending = 1 where position is null;
+alter table flotilla_log add constraint flotilla_log_needs_a_newer_version
+	check ((position is null) = (is_pending is not null)) not valid;
+create sequence flotilla_log_positions owned by flotilla_log.position;
+select setval('flotilla_log_positions', max(position)) from flotilla_log having max(position) > 0;
+create function flotilla_lock_log() returns void language plpgsql as $$
+declare
+	next bigint;
+begin
+	perform pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int);
+	for next in select entry from flotilla_log where is_pending is not null order by entry + 0 loop
+		update flotilla_log set position = nextval('flotilla_log_positions'), is_pending = null where entry = next;
+	end loop;
+end $$;`,
+	},
+};
+
+/** Serializable transactions search it. In the index of positions they would conflict with every append. */
+const pendingIndex: Migration = {
+	name: 'flotilla-0031-pending-events',
+	transaction: false,
+	sql: 'create index concurrently if not exists flotilla_log_pending on flotilla_log (entry) where is_pending is not null;',
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
@@ -194,4 +254,6 @@ export const messagingMigrations: readonly Migration[] = [
 	schemaVersions,
 	retryPolicies,
 	logStartMigration,
+	positionsAtCommit,
+	pendingIndex,
 ];

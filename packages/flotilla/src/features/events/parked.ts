@@ -1,6 +1,7 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
+import { keyHash, mayBeInShare, type Share } from './shares.ts';
 
 /** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
 export interface ParkedKey {
@@ -30,23 +31,24 @@ export async function parkKey(
 	{ key, position, attempts, nextAtMs, error }: ParkedKey,
 ): Promise<void> {
 	await session.query(sql`
-		insert into flotilla_parked (reader, ordering_key, position, attempts, next_at_ms, error)
-		values (${reader}, ${key}, ${position}, ${attempts}, ${nextAtMs}, ${error})
+		insert into flotilla_parked (reader, ordering_key, key_hash, position, attempts, next_at_ms, error)
+		values (${reader}, ${key}, ${keyHash(key)}, ${position}, ${attempts}, ${nextAtMs}, ${error})
 		on conflict (reader, ordering_key) do update set
 			position = excluded.position, attempts = excluded.attempts, next_at_ms = excluded.next_at_ms,
-			error = excluded.error
+			error = excluded.error, key_hash = excluded.key_hash
 		where excluded.position >= flotilla_parked.position`);
 }
 
-/** Lists the parked keys of a reader in the order in which they are due. */
+/** Lists the parked keys of a reader in the order in which they are due. Some may be outside the share: see `mayBeInShare`. */
 export async function listParked(
 	session: SqlSession,
 	reader: string,
 	count: number,
+	share?: Share,
 ): Promise<readonly ParkedKey[]> {
 	const { rows } = await session.query(sql`
 		select ordering_key, position, attempts, next_at_ms, error from flotilla_parked
-		where reader = ${reader} order by next_at_ms, ordering_key limit ${count}`);
+		where reader = ${reader} and ${mayBeInShare(share)} order by next_at_ms, ordering_key limit ${count}`);
 	return rows.map(toParkedKey);
 }
 

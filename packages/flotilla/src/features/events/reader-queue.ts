@@ -31,12 +31,17 @@ import {
 } from './parked.ts';
 import { Progress } from './progress.ts';
 import { moveReader } from './readers.ts';
+import { type Claim, ClaimLost, holdClaim, isInShare, moveShare } from './shares.ts';
 
 /** A service that subscribes to events of another one. */
 export interface Subscriber {
 	readonly service: string;
-	/** Resolves when the event has taken effect, now or earlier. Rejects when it must be delivered again. */
-	deliver(event: StoredEvent): Promise<void>;
+	/**
+	 * Resolves when the event has taken effect, now or earlier. Rejects when it must be delivered again.
+	 *
+	 * @param isFirst A hint that the subscriber has not seen it, which saves a round trip to its database.
+	 */
+	deliver(event: StoredEvent, isFirst?: boolean): Promise<void>;
 }
 
 export interface ReaderQueueParts {
@@ -49,6 +54,10 @@ export interface ReaderQueueParts {
 	readonly position: number;
 	/** The end of the log when this queue opened. A predecessor may have started to deliver the events up to it. */
 	readonly head: number;
+	/** The keys to deliver, if instances share them. */
+	readonly claim?: Claim | undefined;
+	/** Called when another queue has claimed them. This one has stopped by then. */
+	readonly onClaimLost?: () => void;
 	readonly attempts: AttemptLog;
 	/** Returns the current retry policies of the subscriber. */
 	readonly policies: () => RetryPolicies;
@@ -157,8 +166,19 @@ export class ReaderQueue {
 			clock: parts.clock,
 			run: () => this.#round(),
 			retryDelayMs: databaseLimits.pollIntervalMs,
-			onError: (error) => this.#log('events could not be read', { error: String(error) }),
+			onError: (error) => this.#roundFailed(error),
 		});
+	}
+
+	get claim(): Claim | undefined {
+		return this.#parts.claim;
+	}
+
+	#roundFailed(error: unknown): void {
+		if (error instanceof ClaimLost) {
+			this.#task.stop();
+			this.#parts.onClaimLost?.();
+		} else this.#log('events could not be read', { error: String(error) });
 	}
 
 	start(): void {
@@ -178,7 +198,10 @@ export class ReaderQueue {
 		const wasIdle = !this.#isBusy;
 		this.#take(
 			last,
-			events.filter(({ event }) => this.events.includes(event)),
+			events.filter(
+				({ event, orderingKey }) =>
+					this.events.includes(event) && isInShare(this.claim, orderingKey),
+			),
 		);
 		if (wasIdle) this.#task.wakeIn(this.#idleMs());
 	}
@@ -242,12 +265,13 @@ export class ReaderQueue {
 			events: this.events,
 			after: this.#progress.read,
 			count,
+			claim: this.claim,
 		};
-		const { events, position } = await singleStatement(database, 'snapshot', (session) =>
+		const { events, position, isFull } = await singleStatement(database, 'snapshot', (session) =>
 			readEvents(session, range),
 		);
 		this.#take(position, events);
-		if (events.length === count) this.#task.wake();
+		if (isFull) this.#task.wake();
 	}
 
 	/** Takes the wanted events of the log up to `position`. */
@@ -290,7 +314,8 @@ export class ReaderQueue {
 		this.#inFlight++;
 		try {
 			await this.#attempt(queue, event);
-			if (faults?.strikes('point.delivery-repeated') === true) await subscriber.deliver(event);
+			if (faults?.strikes('point.delivery-repeated') === true)
+				await subscriber.deliver(event, true);
 			if (event.position < queue.next) {
 				await singleStatement(database, 'transaction', (session) =>
 					removeMissed(session, subscriber.service, event),
@@ -307,7 +332,7 @@ export class ReaderQueue {
 
 	#attempt({ isRetry }: KeyQueue, event: StoredEvent): Promise<void> {
 		const { subscriber, attempts, head } = this.#parts;
-		if (!isRetry && event.position > head) return subscriber.deliver(event);
+		if (!isRetry && event.position > head) return subscriber.deliver(event, true);
 		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
 		return attempts.run(work, () => subscriber.deliver(event), {
 			request: 'event',
@@ -389,13 +414,11 @@ export class ReaderQueue {
 		const isDone = attempts === 0 && isParked;
 		const nextAtMs = delayMs === undefined ? neverMs : clock.wallMs() + delayMs;
 		const position = Math.max(queue.waiting[0]?.position ?? queue.left[0] ?? 0, queue.next);
-		await database.transaction(
-			(session) =>
-				isDone
-					? releaseKey(session, { reader, key, events: this.events })
-					: parkKey(session, reader, { key, position, attempts, nextAtMs, error }),
-			'read-committed',
-		);
+		await database.transaction(async (session) => {
+			await holdClaim(session, reader, this.claim);
+			if (isDone) await releaseKey(session, { reader, key, events: this.events });
+			else await parkKey(session, reader, { key, position, attempts, nextAtMs, error });
+		}, 'read-committed');
 		this.#queues.delete(key);
 		this.#held -= queue.waiting.length;
 		if (isDone) return;
@@ -455,15 +478,18 @@ export class ReaderQueue {
 		const most = Math.ceil(this.#parts.limits.subscriberConcurrency / 2);
 		if (taken >= most) return;
 		const parked = await database.snapshot(
-			(session) => listParked(session, subscriber.service, most + 1),
+			(session) => listParked(session, subscriber.service, most + 1, this.claim),
 			'read-committed',
 		);
 		this.#mayHaveParked = parked.length > 0;
-		const others = parked.filter(({ key }) => !this.#queues.has(key));
+		const own = parked.filter(({ key }) => isInShare(this.claim, key));
+		const others = own.filter(({ key }) => !this.#queues.has(key));
+		// Keys without a stored hash may hide those of this share until their instances have taken them.
+		const mayBeHidden = parked.length > most && own.length < parked.length;
 		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
 		this.#parkedDueMs = Math.min(
 			others.find((one) => !due.includes(one))?.nextAtMs ?? Infinity,
-			pollAtMs,
+			mayBeHidden ? nowMs + databaseLimits.pollIntervalMs : pollAtMs,
 		);
 		for (const { key, position, attempts } of due) {
 			const queue = { ...newQueue(key, true, position), attempts, isRetry: attempts > 0 };
@@ -506,8 +532,11 @@ export class ReaderQueue {
 		this.#savedAtMs = clock.monotonicMs();
 		if (position === this.#savedPosition || faults?.strikes('point.cursor-unsaved') === true)
 			return;
+		const { claim } = this;
 		await singleStatement(database, 'transaction', (session) =>
-			moveReader(session, subscriber.service, position, this.events),
+			claim
+				? moveShare(session, subscriber.service, claim, position)
+				: moveReader(session, subscriber.service, position, this.events),
 		);
 		this.#savedPosition = position;
 	}

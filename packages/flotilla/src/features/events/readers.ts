@@ -210,6 +210,7 @@ export async function dropReader(session: SqlSession, reader: string): Promise<v
 	await session.query(sql`delete from flotilla_missed where reader = ${reader}`);
 	await session.query(sql`delete from flotilla_start_points where reader = ${reader}`);
 	await session.query(sql`delete from flotilla_readers where reader = ${reader}`);
+	await session.query(sql`delete from flotilla_shares where reader = ${reader}`);
 }
 
 function toReader({ reader, events, position, renewed_at_ms, retry }: SqlRow): Reader {

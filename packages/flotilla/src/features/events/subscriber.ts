@@ -154,10 +154,10 @@ function subscriberOf(
 	let broadcastsInFlight = 0;
 	return {
 		service,
-		deliver: async (event) => {
+		deliver: async (event, isFirst = false) => {
 			const one = subscribed.get(event.event) as Subscribed;
 			const run = (): Promise<void> =>
-				parts.host.clock.detach(() => deliver(parts, parts.unit as UnitOfWork, one, event));
+				parts.host.clock.detach(() => deliver(parts, one, event, isFirst));
 			if (one.type.reach === 'durable') return run();
 			// No emitter waits for these, so nothing else bounds them.
 			if (broadcastsInFlight >= eventLimits.broadcastsInFlight) {
@@ -172,11 +172,13 @@ function subscriberOf(
 }
 
 async function deliver(
-	{ service, host, logger }: SubscriptionParts,
-	unit: UnitOfWork,
+	parts: SubscriptionParts,
 	{ type, handler, activity }: Subscribed,
 	event: StoredEvent,
+	isFirst: boolean,
 ): Promise<void> {
+	const { service, host, logger } = parts;
+	const unit = parts.unit as UnitOfWork;
 	const startMs = host.clock.monotonicMs();
 	const { trace, principal } = readOrigin(event.context);
 	const cause = trace ?? TraceContext.root(host.random);
@@ -201,6 +203,7 @@ async function deliver(
 			{
 				key: { scope: `event ${type.address}`, key: id, untilSwept: true },
 				record: seen,
+				isExpectedNew: isFirst,
 				expiresAtMs: recordExpiry(host.clock.wallMs(), unit.limits),
 			},
 			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),

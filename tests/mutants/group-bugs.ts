@@ -1,0 +1,63 @@
+import type { Mutant } from './mutant.ts';
+
+const server = 'packages/flotilla/src/database/server';
+const events = 'packages/flotilla/src/features/events';
+const tallies = ['bursts are counted once and mirrored in order'];
+
+/** Bugs in group commit on a database server, and in the delivery that instances share. */
+export const groupBugs: readonly Mutant[] = [
+	{
+		name: 'group: a function that threw keeps its writes',
+		story: 'Every member has a savepoint, so the group may commit after one has thrown.',
+		file: `${server}/transaction-group.ts`,
+		changes: [["if (run.undo === 'group') {", 'if (false) {']],
+		simulations: tallies,
+	},
+	{
+		name: 'group: no return to the savepoint',
+		story: 'Releasing a savepoint discards what came after it.',
+		file: `${server}/transaction-group.ts`,
+		changes: [['		connection.rollBackToSavepoint();\n', '']],
+		simulations: tallies,
+	},
+	{
+		name: 'group: rows of an undone member are written',
+		story: 'A function that was rolled back has not got as far as its events and its record.',
+		file: `${server}/deferred-rows.ts`,
+		changes: [['this.#entries.length = this.#savedLength;', '']],
+		simulations: tallies,
+	},
+	{
+		name: 'group: only the culprit runs again',
+		story: 'A failed statement concerns only its own function.',
+		file: `${server}/group-verdicts.ts`,
+		changes: [
+			["culprit !== member.index) return 'again';", 'culprit !== member.index) return outcome;'],
+		],
+		simulations: tallies,
+	},
+	{
+		name: 'shares: the cursor follows the fastest share',
+		story: 'All instances read the same log, so they are equally far.',
+		file: `${events}/shares.ts`,
+		changes: [
+			['case when count(*) = ', 'case when 0 < '],
+			['min(position) end', 'max(position) end'],
+		],
+		simulations: tallies,
+	},
+	{
+		name: 'shares: a crashed instance keeps its share',
+		story: 'An instance that leaves deletes its lease.',
+		file: `${events}/deliverers.ts`,
+		changes: [['overdueMs >= leaseMs || ', '']],
+		simulations: tallies,
+	},
+	{
+		name: 'shares: a share outlives a change of their number',
+		story: 'An instance keeps its index when another one leaves, so its queue can stay.',
+		file: `${events}/log-dispatcher.ts`,
+		changes: [[' && left?.count === right?.count', '']],
+		simulations: tallies,
+	},
+];

@@ -6,7 +6,7 @@ import { startShop } from './running-shop.ts';
 import type { ShopKind } from './shop-kind.ts';
 
 /** The most that an order of the full shop may take, by the number of customers. */
-const orderBudgets = {
+export const orderBudgets = {
 	[CUSTOMERS]: { writingTransactions: 1.5, statements: 26, roundTrips: 10 },
 	1: { writingTransactions: 6, roundTrips: 22 },
 } as const satisfies Record<number, Partial<Counts>>;
@@ -18,7 +18,10 @@ export interface CountedShop {
 }
 
 /** Starts a shop on a private server. Both last as long as `opened`. */
-async function countedShop(opened: AsyncDisposableStack, kind: ShopKind): Promise<CountedShop> {
+export async function countedShop(
+	opened: AsyncDisposableStack,
+	kind: ShopKind,
+): Promise<CountedShop> {
 	const server = await countedPostgres(opened);
 	const shop = opened.adopt(await startShop(kind, server.url), (started) => started.stop());
 	const customers = await Customers.of(shop);

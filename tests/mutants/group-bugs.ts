@@ -54,10 +54,12 @@ export const groupBugs: readonly Mutant[] = [
 		simulations: tallies,
 	},
 	{
-		name: 'shares: a share outlives a change of their number',
-		story: 'An instance keeps its index when another one leaves, so its queue can stay.',
-		file: `${events}/log-dispatcher.ts`,
-		changes: [[' && left?.count === right?.count', '']],
+		name: 'shares: a new share starts at the end of the log',
+		story: 'The former holders of its keys finish what they have begun.',
+		file: `${events}/backfill.ts`,
+		changes: [
+			['position: start,', 'position: (claim?.count ?? 1) > 1 ? Number(rows[0]?.head) : start,'],
+		],
 		simulations: tallies,
 	},
 ];

@@ -24,7 +24,8 @@ export class ProjectionMoves {
 		this.#signal = new ChangeSignal(clock);
 		this.#hurry = hurry;
 		database.onNotify((message) => {
-			if (message === messages.moved) this.wake();
+			// An empty message means that any other one may have been lost.
+			if (message === messages.moved || message === '') this.wake();
 			if (message !== messages.awaited) return;
 			// The batch for which it waits may have committed while the request was in flight.
 			if (this.#hasNews) this.#notify();

@@ -544,10 +544,10 @@ export const bank: readonly Mutant[] = [
 		file: 'examples/shop/orders/src/new-order.ts',
 		changes: [
 			[
-				"import { randomUUID } from 'node:crypto';\n",
-				"import { randomUUID } from 'node:crypto';\nimport { threadId } from 'node:worker_threads';\n",
+				"import { randomUUIDv7 } from 'node:crypto';\n",
+				"import { randomUUIDv7 } from 'node:crypto';\nimport { threadId } from 'node:worker_threads';\n",
 			],
-			['		id: randomUUID(),', "		id: threadId + '-' + randomUUID(),"],
+			['		id: randomUUIDv7(),', "		id: threadId + '-' + randomUUIDv7(),"],
 		],
 		simulations: [fleet],
 		isUnrepeatable: true,

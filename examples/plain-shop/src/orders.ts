@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { randomUUIDv7 } from 'node:crypto';
 import { json, type Reader, service, sql, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { euros, Order, Orders, Payments, Products, userOf } from './contracts.ts';
@@ -75,7 +75,7 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 				(sum, line) => sum + line.quantity * line.price.amountMinor,
 				0,
 			);
-			const [id, createdAtMs] = [randomUUID(), Date.now()];
+			const [id, createdAtMs] = [randomUUIDv7(), Date.now()];
 			return tx(async (t) => {
 				await t.run`
 					insert into orders (id, user_id, status, lines, total_minor, created_at_ms)

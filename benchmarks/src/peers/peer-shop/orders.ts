@@ -1,4 +1,4 @@
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash, randomUUIDv7 } from 'node:crypto';
 import type { Database } from '../peer-databases/database.ts';
 import { openDatabase } from './database.ts';
 import {
@@ -218,7 +218,7 @@ function pendingOrder(wanted: readonly Line[], prices: readonly Price[]): Order 
 	const lines = wanted.map((line) => ({ ...line, price: priceOf.get(line.sku) ?? euros(0) }));
 	const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.price.amountMinor, 0);
 	const createdAt = new Date().toISOString();
-	return { id: randomUUID(), status: 'pending', lines, total: euros(totalMinor), createdAt };
+	return { id: randomUUIDv7(), status: 'pending', lines, total: euros(totalMinor), createdAt };
 }
 
 function toOrder({ id, status, reason, lines, total_minor, created_at_ms }: OrderRow): Order {

@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { randomUUIDv7 } from 'node:crypto';
 import { euros, type Money, type NewOrder, type Order } from '@shop/contracts';
 
 /** Adds up the quantities of each sku. */
@@ -23,7 +23,7 @@ export function pendingOrder(
 	});
 	const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.price.amountMinor, 0);
 	return {
-		id: randomUUID(),
+		id: randomUUIDv7(),
 		status: 'pending',
 		lines,
 		total: euros(totalMinor),

@@ -6,7 +6,7 @@ import type { Limits } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { NewJob } from './job.ts';
-import { JobBatch } from './job-batch.ts';
+import { commandsByNeed, JobBatch, type JobBatchParts } from './job-batch.ts';
 import type { JobCount } from './job-count.ts';
 import { insertJobs } from './job-store.ts';
 
@@ -26,9 +26,11 @@ export const jobsMessage = 'jobs';
 /** Adds `t.enqueue` to the transactions of one service, and announces the jobs after the commit. */
 export class Enqueuer implements TransactionPart {
 	readonly #parts: EnqueuerParts;
+	readonly #commands: JobBatchParts['commands'];
 
 	constructor(parts: EnqueuerParts) {
 		this.#parts = parts;
+		this.#commands = commandsByNeed(parts.service.needs);
 		parts.database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
 			if (message === jobsMessage || message === '') parts.wake();
@@ -39,10 +41,9 @@ export class Enqueuer implements TransactionPart {
 		const { service, database, count, host, limits } = this.#parts;
 		const { clock, random } = host;
 		const isFull = (): boolean => count.isFull;
-		const { needs, contract } = service;
 		const batch = new JobBatch({
-			sender: contract.name,
-			needs,
+			sender: service.contract.name,
+			commands: this.#commands,
 			context,
 			clock,
 			random,

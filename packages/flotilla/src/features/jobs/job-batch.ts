@@ -10,14 +10,15 @@ import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
+import { boundMembers } from '../../work/bound-members.ts';
 import { problemOfOptions } from './enqueue-options.ts';
 import type { NewJob } from './job.ts';
 
 export interface JobBatchParts {
 	/** The name of the enqueuing service. */
 	readonly sender: string;
-	/** The contracts of the needed services, by their names in `needs`. */
-	readonly needs: Readonly<Record<string, Contract>>;
+	/** The result of `commandsByNeed`. */
+	readonly commands: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 	readonly context: Context;
 	readonly clock: Clock;
 	readonly random: RandomSource;
@@ -27,6 +28,18 @@ export interface JobBatchParts {
 }
 
 type Enqueue = (input?: unknown, options?: EnqueueOptions) => void;
+
+/** The commands of the needed services: by the name in `needs`, and then by their own names. */
+export function commandsByNeed(
+	needs: Readonly<Record<string, Contract>>,
+): JobBatchParts['commands'] {
+	return Object.fromEntries(
+		Object.entries(needs).map(([need, { operations }]) => {
+			const commands = [...operations.values()].filter(({ kind }) => kind === 'command');
+			return [need, Object.fromEntries(commands.map((command) => [command.name, command]))];
+		}),
+	);
+}
 
 /** The jobs of one run of a transaction. */
 export class JobBatch {
@@ -38,11 +51,13 @@ export class JobBatch {
 
 	constructor(parts: JobBatchParts) {
 		this.#parts = parts;
-		this.enqueue = Object.fromEntries(
-			Object.entries(parts.needs).map(([need, { operations }]) => [
-				need,
-				this.#commands(operations),
-			]),
+		this.enqueue = boundMembers(parts.commands, (commands) =>
+			boundMembers(
+				commands,
+				(command): Enqueue =>
+					(input, options) =>
+						this.#add(command, input, options),
+			),
 		);
 	}
 
@@ -50,16 +65,6 @@ export class JobBatch {
 	close(): readonly NewJob[] {
 		this.#closed = true;
 		return this.#jobs;
-	}
-
-	#commands(operations: ReadonlyMap<string, Operation>): Readonly<Record<string, Enqueue>> {
-		const commands = [...operations.values()].filter(({ kind }) => kind === 'command');
-		return Object.fromEntries(
-			commands.map((command) => [
-				command.name,
-				(input, options) => this.#add(command, input, options),
-			]),
-		);
 	}
 
 	#add(command: Operation, input: unknown, options: EnqueueOptions = {}): void {

@@ -27,6 +27,8 @@ export interface InvokeOptions {
 	readonly schemaVersion?: number | undefined;
 	/** Set only by a gateway: the command must already have a result, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
+	/** Set only by a gateway, for a streaming query: see `CallOrigin.followsCommand`. */
+	readonly followsCommand?: boolean | undefined;
 	/** Called before the result or declared error, if it was recorded for an earlier attempt. */
 	readonly onReplay?: (() => void) | undefined;
 	/** Set only by a gateway: the authenticated caller. Otherwise that of the calling context applies. */
@@ -76,6 +78,8 @@ export class CallContext implements Context {
 	readonly hasNewKey: boolean;
 	/** Whether the caller may only get the result of an earlier attempt, because its token has expired. */
 	readonly onlyRecorded: boolean;
+	/** Whether the caller of a streaming query has the result of a command of the same trace, and waits for a change. */
+	readonly followsCommand: boolean;
 	/** Set when the handler of another command calls this one without a key. */
 	readonly inner: InnerCommand | undefined;
 	/** Set for a command that takes part in a transaction of another service. */
@@ -108,6 +112,7 @@ export class CallContext implements Context {
 		this.input = parts.input;
 		this.sent = parts.sent;
 		this.onlyRecorded = parts.onlyRecorded;
+		this.followsCommand = parts.followsCommand === true;
 		this.inner = parts.inner;
 		this.branch = parts.branch;
 		this.#idempotencyKey = parts.idempotencyKey ?? parts.inner?.idempotencyKey;
@@ -227,6 +232,7 @@ export interface CallContextParts {
 	readonly sent: SentInput;
 	readonly idempotencyKey: string | undefined;
 	readonly onlyRecorded: boolean;
+	readonly followsCommand?: boolean | undefined;
 	readonly inner: InnerCommand | undefined;
 	readonly branch: Branch | undefined;
 	readonly consistency?: Consistency | undefined;

@@ -340,6 +340,7 @@ export class CallPipeline {
 			sent,
 			idempotencyKey: options?.idempotencyKey,
 			onlyRecorded: options?.onlyRecorded ?? false,
+			followsCommand: options?.followsCommand,
 			inner,
 			branch: branchOf(operation, parent, options),
 			consistency,

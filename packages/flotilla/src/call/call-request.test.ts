@@ -46,6 +46,7 @@ test('a request arrives as it was sent', () => {
 			priority: perhaps(fc.constantFrom('normal', 'background')),
 			idempotencyKey: perhaps(fc.string()),
 			onlyRecorded: perhaps(fc.constant(true)),
+			followsCommand: perhaps(fc.constant(true)),
 			consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
 			schemaVersion: perhaps(fc.integer({ min: 1 })),
 			seen: perhaps(fc.string()),

@@ -36,6 +36,8 @@ export interface CallRequest {
 	readonly idempotencyKey: string | undefined;
 	/** Whether the command must already have a result, and does not run. */
 	readonly onlyRecorded: boolean | undefined;
+	/** Whether the caller of a streaming query has the result of a command of the same trace. */
+	readonly followsCommand: boolean | undefined;
 	/** The transaction of the calling service in which the command takes part: see `Branch`. */
 	readonly transaction: string | undefined;
 	/** For a streaming result: the number of items that may be sent before the caller requests more. */
@@ -73,6 +75,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		priority: optional(fields, 'priority', priority),
 		idempotencyKey: optional(fields, 'idempotencyKey', text),
 		onlyRecorded: fields.onlyRecorded === true || undefined,
+		followsCommand: fields.followsCommand === true || undefined,
 		transaction: optional(fields, 'transaction', transactionId),
 		credit: optional(fields, 'credit', whole),
 		consistency: isConsistency(fields.consistency) ? fields.consistency : undefined,

@@ -118,6 +118,7 @@ function optionsOf(
 		idempotencyKey: request.idempotencyKey,
 		schemaVersion: request.schemaVersion ?? 1,
 		onlyRecorded: request.onlyRecorded,
+		followsCommand: request.followsCommand,
 		consistency: request.consistency,
 		seen: sessionOf(request, incoming),
 		cancellation,

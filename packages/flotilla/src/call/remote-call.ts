@@ -67,6 +67,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		priority: call.priority === 'normal' ? undefined : call.priority,
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
+		followsCommand: call.followsCommand || undefined,
 		transaction: call.branch?.transaction,
 		credit: operation.streaming ? formatLimits.streamItemsAhead : undefined,
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,

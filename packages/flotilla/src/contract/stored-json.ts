@@ -6,14 +6,14 @@ import { wireForm } from './wire-form.ts';
  * Validates a value that a transaction stores, and turns it into JSON in wire form.
  *
  * @param limit The name of the limit on the characters of the JSON.
- * @returns The JSON, or the reason why the value cannot be stored.
+ * @returns The JSON and the output of the schema, or the reason why the value cannot be stored.
  */
 export function storedJson<Limit extends keyof Limits>(
 	schema: WireSchema,
 	value: unknown,
 	limits: Pick<Limits, Limit>,
 	limit: Limit,
-): { readonly json: string } | { readonly problem: string } {
+): { readonly json: string; readonly value: unknown } | { readonly problem: string } {
 	const checked = schema.check(value);
 	if (checked instanceof Promise) {
 		checked.catch(() => {});
@@ -28,5 +28,5 @@ export function storedJson<Limit extends keyof Limits>(
 		return {
 			problem: `its data has ${json.length} characters, more than ${limits[limit]} (limit '${limit}')`,
 		};
-	return { json };
+	return { json, value: checked.value };
 }

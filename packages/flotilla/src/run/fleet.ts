@@ -85,6 +85,11 @@ export interface CallOrigin {
 	 * has expired since their first try.
 	 */
 	readonly onlyRecorded?: boolean | undefined;
+	/**
+	 * For a streaming query that watches the outcome of a command with `awaitOutcome`, which has just returned in the same
+	 * trace. If its ordering key has had no event since that commit, `live` waits up to a second for one before it reads.
+	 */
+	readonly followsCommand?: boolean | undefined;
 	/** Called before the result, or the declared error, when it was recorded for an earlier attempt. */
 	readonly onReplay?: (() => void) | undefined;
 	/** The level of a query. Default: `strong`. */

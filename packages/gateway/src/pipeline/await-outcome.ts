@@ -46,7 +46,9 @@ export async function awaitOutcome(
 	if (!isPending(latest, condition.while)) return latest;
 	const endMs = clock.monotonicMs() + waitMs;
 	try {
-		const values = fleet.stream(watch, inputOf(watch, response), caller)[Symbol.asyncIterator]();
+		// Only a long wait leaves time for the poll that finds a change without an event.
+		const origin = { ...caller, followsCommand: waitMs >= 2 * fixedLimits.presentStateMs };
+		const values = fleet.stream(watch, inputOf(watch, response), origin)[Symbol.asyncIterator]();
 		try {
 			let leftMs = Math.max(waitMs, fixedLimits.presentStateMs);
 			do {

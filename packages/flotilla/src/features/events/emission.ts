@@ -2,7 +2,6 @@ import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
 import type { EventType, LoggedType } from '../../contract/compile-events.ts';
-import type { Contract } from '../../contract/contract.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -10,10 +9,13 @@ import type { Clock } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
+import { boundMembers } from '../../work/bound-members.ts';
+import { CheckedData, checkedData, type WithCheckedData } from './checked-data.ts';
 import type { LogEvent } from './log.ts';
 
 export interface EmissionParts {
-	readonly contract: Contract;
+	/** The events of the contract, by name. */
+	readonly types: Readonly<Record<string, EventType>>;
 	readonly context: Context;
 	readonly clock: Clock;
 	readonly random: RandomSource;
@@ -39,12 +41,7 @@ export class Emission {
 
 	constructor(parts: EmissionParts) {
 		this.#parts = parts;
-		this.emit = Object.fromEntries(
-			[...parts.contract.events.values()].map((type) => [
-				type.name,
-				(data: unknown) => this.#add(type, data),
-			]),
-		);
+		this.emit = boundMembers(parts.types, (type) => (data: unknown) => this.#add(type, data));
 	}
 
 	/** The id of the last event that has not been taken. */
@@ -87,7 +84,12 @@ export class Emission {
 	}
 }
 
-function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionParts): LogEvent {
+function eventOf(
+	type: LoggedType,
+	data: unknown,
+	key: string,
+	parts: EmissionParts,
+): LogEvent & WithCheckedData {
 	const { context, clock, random, limits } = parts;
 	const stored = storedJson(type.data, data, limits, 'eventLength');
 	if ('problem' in stored) throw rejection(type, stored.problem);
@@ -114,6 +116,9 @@ function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionPa
 		schemaVersion: schemaVersionOf(type),
 		context: originOf(context),
 		emittedAtMs: clock.wallMs(),
+		[checkedData]: type.personal
+			? undefined
+			: new CheckedData(type.data, stored.json, stored.value),
 	};
 }
 

@@ -5,9 +5,10 @@ import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal } from './change-signal.ts';
-import { Emission } from './emission.ts';
+import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
 import { Mentions } from './mentions.ts';
@@ -25,16 +26,20 @@ export interface EmitterParts {
 export class Emitter implements TransactionPart {
 	/** Signals the changed ordering keys to live queries. */
 	readonly changes: ChangeSignal;
+	readonly outcomes: AwaitedOutcomes;
 	/** Must be set before the first transaction. */
 	dispatcher: LogDispatcher | undefined;
 	/** Set with `dispatcher` if the contract has events for every instance. */
 	broadcaster: Broadcaster | undefined;
 	readonly #parts: EmitterParts;
+	readonly #types: EmissionParts['types'];
 	readonly #mentions = new Mentions();
 
 	constructor(parts: EmitterParts) {
 		this.#parts = parts;
+		this.#types = Object.fromEntries(parts.contract.events);
 		this.changes = new ChangeSignal(parts.host.clock);
+		this.outcomes = new AwaitedOutcomes(this.changes);
 		parts.unit.join(this);
 		parts.unit.database.onNotify((message) => this.#notified(message));
 	}
@@ -42,7 +47,13 @@ export class Emitter implements TransactionPart {
 	begin(context: Context, session: SqlSession): TransactionRun {
 		const { contract, host, unit } = this.#parts;
 		const { clock, random, crypto } = host;
-		const emission = new Emission({ contract, context, clock, random, limits: unit.limits });
+		const emission = new Emission({
+			types: this.#types,
+			context,
+			clock,
+			random,
+			limits: unit.limits,
+		});
 		const mentions = this.#mentions;
 		const isShared = unit.database.shared;
 		const log = new LogWriter({ session, context, crypto, mentions }, emission, isShared);
@@ -59,6 +70,7 @@ export class Emitter implements TransactionPart {
 				this.broadcaster?.send(emission.broadcasts);
 				if (log.hasErased) unit.database.purge?.();
 				if (log.events.length > 0) this.#committed(log, wasPrepared);
+				this.outcomes.committed(context, log.events);
 			},
 		};
 	}

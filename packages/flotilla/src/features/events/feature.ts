@@ -91,12 +91,12 @@ class Messaging implements FeatureInstance {
 
 	environmentOf({ contract: { name } }: Service): object {
 		const unit = this.#parts.units.get(name);
-		const changes = this.#emitters.get(name)?.changes;
+		const emitter = this.#emitters.get(name);
 		return {
 			live: (key: string, work: never) =>
 				live(
 					requireDatabase(unit, name),
-					changes as never,
+					emitter as Emitter,
 					callingContext(name, 'live'),
 					key,
 					work,

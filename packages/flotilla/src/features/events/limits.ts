@@ -12,6 +12,8 @@ export const eventLimits = {
 	queuedBroadcastLength: 4_194_304,
 	/** Broadcasts that the subscribers of a service handle concurrently in one process; further ones are lost. */
 	broadcastsInFlight: 10_000,
+	/** Commands with `awaitOutcome` whose live query has not begun; beyond it, that of the oldest reads once more. */
+	awaitedOutcomes: 1_024,
 	/** Interval at which parked keys are polled, in case an operator has retried one through another instance. */
 	parkedPollIntervalMs: 30_000,
 	/** Consecutive failures of an event after which its ordering key is parked. */

@@ -6,6 +6,7 @@ import type { Context } from '../../context/context.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import { ChangeSignal } from './change-signal.ts';
 import { live } from './live.ts';
 
@@ -18,7 +19,13 @@ function open<T>(read: () => Promise<T>) {
 	const signal = new ChangeSignal(stillClock as Clock);
 	const cancellation = new Cancellation();
 	const unit = { read } as unknown as UnitOfWork;
-	const values = live<T>(unit, signal, { cancellation } as Context, 'k', read);
+	const values = live<T>(
+		unit,
+		{ changes: signal, outcomes: new AwaitedOutcomes(signal) },
+		{ cancellation } as Context,
+		'k',
+		read,
+	);
 	return { signal, cancellation, values };
 }
 

@@ -6,6 +6,7 @@ import { type StoredType, schemaVersionOf, type Upcast, upcast } from '../../con
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { limitTable } from '../../limits.ts';
+import { checkedData, type WithCheckedData } from './checked-data.ts';
 import { firstWaiting, type StoredEvent } from './log.ts';
 import { listReaders, subscribedInAdvance } from './readers.ts';
 import { upcastUnversioned } from './unversioned.ts';
@@ -30,8 +31,11 @@ export function upcastEvent(type: StoredType, { data, schemaVersion }: StoredDat
  */
 export async function readData(
 	type: EventType,
-	event: StoredData & Pick<StoredEvent, 'id'>,
+	event: StoredData & Pick<StoredEvent, 'id'> & WithCheckedData,
 ): Promise<unknown> {
+	const isCurrent = event.schemaVersion === schemaVersionOf(type);
+	const handedOn = isCurrent ? event[checkedData]?.take(type.data, event.data) : undefined;
+	if (handedOn !== undefined) return handedOn;
 	const value = upcastOrThrow(type, event);
 	const checked = await type.data.check(value);
 	if (checked.issues === undefined) return checked.value;

@@ -14,6 +14,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/database/sql-templates.ts templates':
 		'a pure function of a template, kept',
+	'packages/flotilla/src/database/server/statement-traits.ts known':
+		'a pure function of a template, kept',
 	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
 	'packages/flotilla/src/call/error-makers.ts made': 'a pure function of an operation, kept',
 };

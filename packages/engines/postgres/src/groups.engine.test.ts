@@ -78,39 +78,55 @@ const step = fc.oneof(
 test('functions that share commits behave as if each ran alone, in some order', {
 	skip,
 }, async () => {
-	const programs = fc.array(fc.array(step, { maxLength: 3 }), { minLength: 20, maxLength: 40 });
-	const property = fc.asyncProperty(programs, async (all) => {
+	const scripts = fc.array(fc.array(step, { maxLength: 3 }), { minLength: 20, maxLength: 40 });
+	const property = fc.asyncProperty(scripts, async (all) => {
 		await using opened = new AsyncDisposableStack();
 		const { database, rows } = await open(opened, "insert into notes values ('taken', null)");
-		const run = (id: string, program: (typeof all)[number]) =>
+		const run = (id: string, script: (typeof all)[number]) =>
 			database.transaction(async (t) => {
 				await write(t, sql`update counter set value = value + 1`);
 				await note(t, id);
 				const seen: unknown[] = [];
-				for (const name of program) {
+				for (const name of script) {
 					seen.push(await (name === 'changes' ? steps.count(t, true) : steps[name](t, false)));
 				}
 				return seen;
 			});
 		// After these, the groups neither wait for the writes nor use savepoints.
 		await times(20, (index) => run(`first ${index}`, ['count']));
-		const results = await Promise.allSettled(all.map((program, index) => run(`${index}`, program)));
+		const results = await Promise.allSettled(all.map((script, index) => run(`${index}`, script)));
 		const turns = new Map(
 			(await rows(sql`select id, turn from notes where turn > 0`)).map((row) => [row.id, row.turn]),
 		);
 		assert.deepEqual(new Set(turns.values()), new Set(Array.from(turns, (_, index) => index + 1)));
 		assert.deepEqual(await rows(sql`select value from counter`), [{ value: turns.size }]);
 		for (const [index, result] of results.entries()) {
-			const program = all[index] ?? [];
-			const failing = program.find((name): name is keyof typeof failureOf => name in failureOf);
+			const script = all[index] ?? [];
+			const failing = script.find((name): name is keyof typeof failureOf => name in failureOf);
 			const turn = turns.get(`${index}`);
 			assert.equal(turn === undefined, failing !== undefined);
-			const expected = program.map((name) => ({ read: turn, changes: 1 })[name as string]);
+			const expected = script.map((name) => ({ read: turn, changes: 1 })[name as string]);
 			if (failing === undefined) assert.deepEqual(result, { status: 'fulfilled', value: expected });
 			else assert.match((result as PromiseRejectedResult).reason.message, failureOf[failing]);
 		}
 	});
 	await fc.assert(property, { numRuns: 8 });
+});
+
+test('a write that has always changed one row is not believed to change another', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, rows } = await open(opened, 'update counter set value = 400');
+	const taken = await times(450, (index) =>
+		database.transaction(async (t) => {
+			const { changes } = await write(t, sql`update counter set value = value - 1 where value > 0`);
+			if (changes === 1) await note(t, `${index}`);
+			return changes;
+		}),
+	);
+	assert.equal(taken.filter((changes) => changes === 1).length, 400);
+	assert.deepEqual(await rows(sql`select count(*) as notes from notes`), [{ notes: 400 }]);
 });
 
 test('a slow function delays its neighbors only briefly, and completes itself', {

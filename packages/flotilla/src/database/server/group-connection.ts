@@ -56,10 +56,18 @@ export class GroupConnection {
 		}
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`, at once: the statement was not sent. */
-	execute(statement: SqlStatement, origin: Origin): Promise<SqlResult> {
+	/**
+	 * @param onResult Called before the request counts as settled.
+	 * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`, at once: the statement was not sent.
+	 */
+	execute(
+		statement: SqlStatement,
+		origin: Origin,
+		onResult?: (result: SqlResult) => void,
+	): Promise<SqlResult> {
 		const result = this.#connection.execute(statement, this.#isOpen ? undefined : this.#start);
 		this.#isOpen = true;
+		if (onResult !== undefined) result.then(onResult, () => {});
 		this.#watch(result, origin);
 		return result;
 	}

@@ -15,7 +15,7 @@ export const groupLimits = {
 	/** Conflicts of one transaction after which all groups take turns, and for how long. */
 	lossesBeforeTurns: 2,
 	turnsMs: 2_000,
-	/** Conflicts, and reruns because of a neighbor, after which a transaction gets a server transaction of its own. */
+	/** Conflicts, and reruns because of a neighbor, after which a transaction gets its own server transaction. */
 	lossesInGroups: 5,
 	rerunsInGroups: 2,
 } as const;

@@ -8,12 +8,12 @@ export type Rerun =
 	| 'again'
 	/** Waiting for each of its statements, so that it sees their results and errors. */
 	| 'cautious'
-	/** In a server transaction of its own, with the full timeout. */
+	/** In its own server transaction, with the full timeout. */
 	| 'alone'
 	/** On another connection: the server had closed this one while it was idle. */
 	| 'reconnect';
 
-/** What becomes of a member of a group. */
+/** The outcome of a member of a group, or how it runs again. */
 export type Verdict = RunOutcome<unknown> | Rerun;
 
 /** The first request of a group that has failed. */
@@ -76,7 +76,7 @@ export function verdictAfterOwnFailure(
 ): Verdict | undefined {
 	if (isShared && isFlotillaError(error) && error.details.isTimeout === true) return 'alone';
 	if (!wasAssumed) return undefined;
-	// The function may catch the error, and throw one of its own.
+	// The function may catch the error, and throw another one.
 	return !isCautious && isRejection(error) ? 'cautious' : failed(error);
 }
 

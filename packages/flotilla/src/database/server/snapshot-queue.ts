@@ -38,7 +38,7 @@ export interface SnapshotQueueParts {
 interface Snapshot {
 	readonly work: (session: SqlSession) => Promise<unknown>;
 	readonly start: TransactionStart;
-	/** `undefined` asks for a transaction on a connection of its own. */
+	/** `undefined` asks for a transaction on its own connection. */
 	readonly resolve: (outcome: RunOutcome<unknown> | undefined) => void;
 	/** Called when it has run there. */
 	onRerun?: () => void;

@@ -51,7 +51,7 @@ interface MemberRun {
 	/** The writes that it has waited for. */
 	readonly awaited: SqlStatement['strings'][];
 	/**
-	 * What must be rolled back to undo its statements: to its savepoint, the transaction that it has begun, or the whole
+	 * The rollback that undoes its statements: to its savepoint, of the transaction that it has begun, or of the whole
 	 * group. `undefined` before its first statement.
 	 */
 	undo: 'savepoint' | 'transaction' | 'group' | undefined;
@@ -82,6 +82,7 @@ export class TransactionGroup {
 	readonly #outcomes: Promise<RunOutcome<unknown>>[] = [];
 	readonly #assumed = new Set<SqlStatement['strings']>();
 	#roundTrips = 0;
+	#hasPredicted = false;
 
 	/** @param isShared Whether its statements have the short timeout, because others wait for them. */
 	constructor(connection: GroupConnection, isShared: boolean, parts: TransactionGroupParts) {
@@ -158,6 +159,7 @@ export class TransactionGroup {
 	async #commit(preparedAs: string | undefined): Promise<Failure | undefined> {
 		const { clock, history } = this.#parts;
 		const connection = this.#connection;
+		if (this.#hasPredicted) await connection.settled();
 		if (connection.failure !== undefined) {
 			await connection.rollBack();
 			return connection.failure;
@@ -188,13 +190,12 @@ export class TransactionGroup {
 		const connection = this.#connection;
 		await connection.settled();
 		const { failure } = connection;
-		const isOwn =
-			failure === undefined || (failure.member === run.index && !isConflict(failure.error));
-		if (!isOwn || connection.isLost) return;
+		const isOwn = failure?.member === run.index && !isConflict(failure.error) && !connection.isLost;
+		if (failure !== undefined && !isOwn) return;
 		if (run.firstWrite !== undefined && !run.member.isTrial)
 			this.#parts.history.functionFailed(run.firstWrite);
 		if (run.undo === 'group') {
-			connection.failure ??= { error: noSavepoint(), member: run.index, wasAssumed: true };
+			connection.failure ??= wrongAssumption(run, 'had no savepoint');
 			return;
 		}
 		if (failure !== undefined) {
@@ -224,13 +225,20 @@ export class TransactionGroup {
 		}
 		this.#protect(run, statement);
 		this.#write(this.#rows.before(statement));
-		if (statement.isWrite !== true || this.#parts.history.isRead(strings))
-			return this.#await(run, statement);
-		const isAssumed =
-			!run.member.isCautious &&
-			this.#parts.history.isPredictable(strings) &&
-			this.#connection.inFlight < groupLimits.statementsAhead;
-		return isAssumed ? this.#assume(run, statement) : this.#observe(run, statement);
+		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
+	}
+
+	#executeWrite(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
+		const { history } = this.#parts;
+		const { strings } = statement;
+		const mayAssume =
+			!run.member.isCautious && this.#connection.inFlight < groupLimits.statementsAhead;
+		if (mayAssume && history.isIgnored(strings)) return this.#assume(run, statement);
+		// The check takes a round trip before the COMMIT, which pays only if members share it.
+		const changes = mayAssume && this.#isShared ? history.usualChanges(strings) : undefined;
+		return changes === undefined
+			? this.#observe(run, statement)
+			: this.#predict(run, statement, changes);
 	}
 
 	/** Makes the statements of a member undoable. Reads always are, because their savepoint costs little. */
@@ -272,6 +280,7 @@ export class TransactionGroup {
 	async #observe(run: MemberRun, statement: SqlStatement): Promise<SqlResult> {
 		const { changes } = await this.#await(run, statement);
 		run.awaited.push(statement.strings);
+		this.#parts.history.changed(statement.strings, changes);
 		return new LazyResult(() => {
 			this.#parts.history.wasRead(statement.strings);
 			return changes;
@@ -280,31 +289,43 @@ export class TransactionGroup {
 
 	/** Sends a write, and lets its function continue. */
 	#assume(run: MemberRun, statement: SqlStatement): SqlResult {
-		const { history } = this.#parts;
-		const { strings } = statement;
 		let changes: number | undefined;
-		this.#assumed.add(strings);
-		this.#connection.execute(statement, { member: run.index, wasAssumed: true }).then(
-			(result) => {
-				changes = result.changes;
-			},
-			(error: unknown) => {
-				if (error === this.#connection.failure?.error && !isConflict(error))
-					history.failed(strings);
-			},
-		);
+		this.#sendAhead(run, statement, (result) => {
+			changes = result.changes;
+		});
 		return new LazyResult(() => {
-			history.wasRead(strings);
+			this.#parts.history.wasRead(statement.strings);
 			if (changes !== undefined) return changes;
 			// After its function has returned, a member can no longer be undone.
 			throw run.hasReturned ? unknownChanges() : interrupt(run, 'cautious');
 		});
 	}
 
+	/** Sends a write, and lets its function continue with the usual result. The group commits only if that was right. */
+	#predict(run: MemberRun, statement: SqlStatement, changes: number): SqlResult {
+		this.#hasPredicted = true;
+		this.#sendAhead(run, statement, (result) => {
+			if (result.changes === changes) return;
+			this.#parts.history.changed(statement.strings, result.changes);
+			this.#connection.failure ??= wrongAssumption(run, 'got an unusual result');
+		});
+		return { rows: [], changes };
+	}
+
+	#sendAhead(run: MemberRun, statement: SqlStatement, onResult: (result: SqlResult) => void): void {
+		const connection = this.#connection;
+		this.#assumed.add(statement.strings);
+		connection
+			.execute(statement, { member: run.index, wasAssumed: true }, onResult)
+			.catch((error: unknown) => {
+				const isCause = error === connection.failure?.error && !isConflict(error);
+				if (isCause) this.#parts.history.failed(statement.strings);
+			});
+	}
+
 	#write(writes: readonly BatchWrite[]): void {
 		for (const { statement, onResult } of writes) {
-			const result = this.#connection.execute(statement, { member: undefined, wasAssumed: true });
-			if (onResult !== undefined) result.then(onResult, ignore);
+			void this.#connection.execute(statement, { member: undefined, wasAssumed: true }, onResult);
 		}
 	}
 }
@@ -318,11 +339,13 @@ function interrupt(run: MemberRun, rerun: Rerun): FlotillaError {
 	);
 }
 
-function noSavepoint(): FlotillaError {
-	return new FlotillaError(
+/** No caller gets its error, because the function runs again. */
+function wrongAssumption({ index }: MemberRun, problem: string): Failure {
+	const error = new FlotillaError(
 		'FLOTILLA_DATABASE_STATEMENT',
-		'A transaction failed after a write without a savepoint.',
+		`A transaction in a group ${problem}.`,
 	);
+	return { error, member: index, wasAssumed: true };
 }
 
 function unknownChanges(): FlotillaError {

@@ -4,54 +4,85 @@ type Template = SqlStatement['strings'];
 
 /** How often a write that has failed or was slow must succeed before its function stops waiting for it again. */
 const successesAfterFailure = 32;
-
+/** How often in a row a write must change the same number of rows before that number is predicted. */
+const equalResults = 128;
 /** How many functions must succeed after a write before it needs no savepoint: at first, and after one has failed. */
 const successesAtFirst = 16;
 const successesAfterUndo = 1_000;
 
+/** The past of one write. */
+class Past {
+	/** Whether a caller has ever read its `changes`. */
+	isRead = false;
+	owedSuccesses = 1;
+	/** The same for the functions whose first write it is. */
+	owedByFunctions = successesAtFirst;
+	changes = 0;
+	equalResults = 0;
+}
+
 /**
- * Predicts which writes their functions need not wait for: those that have succeeded lately, and whose `changes`
- * nobody has ever read. Also predicts which functions will not fail after their first write: a savepoint with a write
- * costs the server a transaction id. A wrong prediction only makes functions run again.
+ * Predicts which writes their functions need not wait for: those that have succeeded lately, and whose `changes` nobody
+ * reads or that always have the same. Also predicts which functions will not fail after their first write: a savepoint with
+ * a write costs the server a transaction id. A wrong prediction only makes functions run again.
  */
 export class WriteHistory {
-	/** The number of successes that each template still has to show. */
-	readonly #owed = new WeakMap<Template, number>();
-	/** The same for the functions whose first write it is. */
-	readonly #owedByFunctions = new WeakMap<Template, number>();
+	readonly #pasts = new WeakMap<Template, Past>();
+
+	/** Whether the write usually succeeds, and nobody reads its result. */
+	isIgnored(template: Template): boolean {
+		const { isRead, owedSuccesses } = this.#pastOf(template);
+		return !isRead && owedSuccesses === 0;
+	}
+
+	/** The number of rows that the write has always changed lately. */
+	usualChanges(template: Template): number | undefined {
+		const past = this.#pastOf(template);
+		return past.equalResults >= equalResults ? past.changes : undefined;
+	}
 
 	needsSavepoint(firstWrite: Template): boolean {
-		return this.#owedByFunctions.get(firstWrite) !== 0;
+		return this.#pastOf(firstWrite).owedByFunctions > 0;
 	}
 
-	functionSucceeded(firstWrite: Template): void {
-		const owed = this.#owedByFunctions.get(firstWrite) ?? successesAtFirst;
-		this.#owedByFunctions.set(firstWrite, Math.max(0, owed - 1));
+	/** Called with the result of a write. */
+	changed(template: Template, changes: number): void {
+		const past = this.#pastOf(template);
+		past.equalResults = changes === past.changes ? past.equalResults + 1 : 1;
+		past.changes = changes;
 	}
 
-	functionFailed(firstWrite: Template): void {
-		this.#owedByFunctions.set(firstWrite, successesAfterUndo);
-	}
-
-	isPredictable(template: Template): boolean {
-		return this.#owed.get(template) === 0;
-	}
-
-	/** Whether callers are known to read its result. */
-	isRead(template: Template): boolean {
-		return this.#owed.get(template) === Infinity;
-	}
-
-	/** Called when a function that has waited for the write has ended. */
+	/** Called when a function that has waited for the write has returned. */
 	succeeded(template: Template): void {
-		this.#owed.set(template, Math.max(0, (this.#owed.get(template) ?? 1) - 1));
+		const past = this.#pastOf(template);
+		past.owedSuccesses = Math.max(0, past.owedSuccesses - 1);
 	}
 
 	failed(template: Template): void {
-		if (!this.isRead(template)) this.#owed.set(template, successesAfterFailure);
+		const past = this.#pastOf(template);
+		past.owedSuccesses = successesAfterFailure;
+		past.equalResults = 0;
 	}
 
 	wasRead(template: Template): void {
-		this.#owed.set(template, Infinity);
+		this.#pastOf(template).isRead = true;
+	}
+
+	functionSucceeded(firstWrite: Template): void {
+		const past = this.#pastOf(firstWrite);
+		past.owedByFunctions = Math.max(0, past.owedByFunctions - 1);
+	}
+
+	functionFailed(firstWrite: Template): void {
+		this.#pastOf(firstWrite).owedByFunctions = successesAfterUndo;
+	}
+
+	#pastOf(template: Template): Past {
+		let past = this.#pasts.get(template);
+		if (past === undefined) {
+			past = new Past();
+			this.#pasts.set(template, past);
+		}
+		return past;
 	}
 }

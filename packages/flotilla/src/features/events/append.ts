@@ -4,7 +4,7 @@
 // - On a server, a transaction takes positions from a sequence in the packet of its COMMIT, under a lock that lasts
 //   until then. A COMMIT that fails leaves a gap.
 // - Where that lock would be held for long, events are inserted as pending, without a position: in a prepared
-//   transaction, before a statement that reads them, and on a replicated database. Whoever takes the lock next numbers
+//   transaction, before a statement that reads them, and on a replicated database. The next holder of the lock numbers
 //   them first, so no later event overtakes them.
 
 import { batched, rowSource } from '../../database/batched-rows.ts';

@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import type { Context } from './context.ts';
 
 // The only one: each further AsyncLocalStorage adds about 200 ns to every call.
@@ -17,5 +17,18 @@ export function currentTenant(): string | undefined {
 
 /** Runs `work`, with everything that it awaits, in `context`. `Clock.detach` leaves it. */
 export function runInContext<A, B, R>(context: Context, work: (a: A, b: B) => R, a: A, b: B): R {
-	return storage.run(context, work, a, b);
+	// `storage.run` copies the stores of all storages twice. A scope restores them without the second copy.
+	return new AsyncResource('flotilla').runInAsyncScope(
+		enter<A, B, R>,
+		undefined,
+		context,
+		work,
+		a,
+		b,
+	);
+}
+
+function enter<A, B, R>(context: Context, work: (a: A, b: B) => R, a: A, b: B): R {
+	storage.enterWith(context);
+	return work(a, b);
 }

@@ -9,6 +9,12 @@
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { rejectReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.
+export {
+	connectionShortage,
+	connectionsPerService,
+	type PlannedInstances,
+	peakConnections,
+} from './database/server/connection-budget.ts';
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
@@ -53,6 +59,7 @@ export type {
 	ReadReplica,
 	ReplicaRead,
 	ScriptSession,
+	ServerCapacity,
 	SqlJson,
 	SqlResult,
 	SqlRow,

@@ -66,6 +66,15 @@ test('up and deploy reject two instances on SQLite with the line of the file, an
 		assert.ok(!existsSync(join(directory, 'k8s')) && !existsSync(join(directory, '.flotilla')));
 	}));
 
+test('deploy warns if the most instances need more connections than the server allows', () => {
+	const config = CONFIG.replace('[2, 4]', '[2, 9]');
+	return inDirectory({ 'flotilla.config.ts': config }, async (directory) => {
+		const { code, stderr } = await flotilla(directory, ...KUBERNETES, '--storage', 'postgres');
+		assert.equal(code, 0);
+		assert.match(stderr, /may open 129 connections to .* which allows 97/);
+	});
+});
+
 test('two runs make the same files, without secrets, and --check finds a change', () => {
 	const secrets =
 		"databases: 'postgres://a:hunter2@db/a', transport: { token: 'hunter2-hunter2-hunter2' },";

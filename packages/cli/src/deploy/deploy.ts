@@ -10,7 +10,12 @@ import {
 	table,
 	UsageError,
 } from '@flotilla/server/cli';
-import { type OpenProject, openProject, type Storage } from '@flotilla/server/project';
+import {
+	type OpenProject,
+	openProject,
+	type Storage,
+	warnOfConnectionTotal,
+} from '@flotilla/server/project';
 import { loadPolicy } from '../mesh/load-policy.ts';
 import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
@@ -74,6 +79,7 @@ export async function deploy(
 	};
 	const files = syncFiles(await makers[target](release), { out, target, app: release.app, check });
 	printRows(files, json, () => table(files.map(({ path: file, state }) => [state, file])));
+	if (release.storage === 'postgres') await warnOfConnectionTotal(opened, release.groups);
 	if (files.some(({ state }) => state === 'yours')) {
 		console.error(
 			"Files marked 'yours' were neither changed nor checked. Delete one to get the generated version.",

@@ -4,12 +4,14 @@ import { FlotillaError } from 'flotilla';
 import pg from 'pg';
 
 /** The default timeout for connecting to a server that does not respond. */
-const CONNECT_TIMEOUT_MS = 10_000;
+export const CONNECT_TIMEOUT_MS = 10_000;
 
 export interface ClientOptions {
 	/** The URL of one server, with checked parameters. Its database is used unless `database` names another. */
 	readonly url: string;
 	readonly database?: string;
+	/** The database if neither names one. Default: the name of the user. */
+	readonly fallbackDatabase?: string;
 	/** The name of the service. */
 	readonly name: string;
 }
@@ -62,7 +64,7 @@ function sslModeOf(parameters: URLSearchParams): string {
 	return mode || (parameters.has('sslcert') ? 'prefer' : 'allow');
 }
 
-function configOf(url: URL, { database, name }: ClientOptions): pg.ClientConfig {
+function configOf(url: URL, { database, fallbackDatabase, name }: ClientOptions): pg.ClientConfig {
 	const get = (parameter: string) => url.searchParams.get(parameter) ?? undefined;
 	const timeoutS = get('connect_timeout');
 	return {
@@ -70,7 +72,8 @@ function configOf(url: URL, { database, name }: ClientOptions): pg.ClientConfig 
 		port: Number(url.port),
 		user: get('user') ?? decodeURIComponent(url.username),
 		password: get('password') ?? decodeURIComponent(url.password),
-		database: database ?? get('dbname') ?? decodeURIComponent(url.pathname.slice(1)),
+		database:
+			database ?? get('dbname') ?? (decodeURIComponent(url.pathname.slice(1)) || fallbackDatabase),
 		application_name: get('application_name') ?? `flotilla ${name}`,
 		options: get('options'),
 		connectionTimeoutMillis: timeoutS === undefined ? CONNECT_TIMEOUT_MS : Number(timeoutS) * 1_000,

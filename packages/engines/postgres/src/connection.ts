@@ -8,7 +8,8 @@ import type {
 	TransactionStart,
 } from 'flotilla/engine';
 import type { Client } from 'pg';
-import { openClient } from './client.ts';
+import { claim } from './capacity.ts';
+import { type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
 import { decodeRows } from './decoding.ts';
 import { toParameter } from './encoding.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
@@ -18,6 +19,9 @@ import { type PostgresStatement, type StatementTexts, unprepared } from './state
 
 /** How long to wait for the response after the server should have ended a statement. */
 const RESPONSE_GRACE_MS = 5_000;
+
+/** How long a test notification may take. */
+const PROBE_TIMEOUT_MS = 5_000;
 
 /** The protocol counts parameters in 16 bits. */
 const PARAMETERS_MAX = 65_533;
@@ -52,22 +56,21 @@ const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
 /** The command tag of a statement that changes rows, with their number. */
 const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) (\d+)$/;
 
-export interface ConnectionOptions {
-	/** The name of the service, for error messages. */
-	readonly name: string;
+export interface ConnectionOptions extends ClientOptions {
 	/**
 	 * Identifies the lock and the notifications of this database on the server: `a-z`, `0-9` and `_`.
 	 */
 	readonly physicalName: string;
-	/** The URL of one server. Its database is used unless `database` names another. */
-	readonly url: string;
-	readonly database?: string;
 	readonly schema?: string;
 	/** Whether it only reads, from a standby. */
 	readonly isReplica?: boolean;
 	readonly statementTimeoutMs: number;
 	/** Shared by the connections of a database, so that all prepare what one of them has used before. */
 	readonly texts: StatementTexts;
+	/** The most connections that this process opens to the database. The one that listens announces it. */
+	readonly poolSize?: number;
+	/** Opens a connection that keeps its session, for a client of a pooler that wants to listen. */
+	readonly connectListener?: (() => Promise<PostgresConnection>) | undefined;
 }
 
 /**
@@ -87,6 +90,8 @@ export class PostgresConnection implements ServerConnection {
 	/** Whether the requests so far leave a transaction open. */
 	#isInTransaction = false;
 	#onLost: () => void = () => {};
+	/** Listens in the place of this connection. Each is closed with the other. */
+	#listening: PostgresConnection | undefined;
 	/** The id of the open transaction if it holds the lock. Its statements have no timeout. */
 	#locked: unknown;
 
@@ -99,6 +104,10 @@ export class PostgresConnection implements ServerConnection {
 			throw connectionError(options.name, error);
 		});
 		const connection = new PostgresConnection(client, options);
+		const timer = setTimeout(
+			() => connection.#pipeline.lose(noSession(options.name)),
+			CONNECT_TIMEOUT_MS,
+		);
 		try {
 			await connection.#configure(processId);
 			await connection.#verify();
@@ -106,6 +115,8 @@ export class PostgresConnection implements ServerConnection {
 		} catch (error) {
 			await connection.close();
 			throw error;
+		} finally {
+			clearTimeout(timer);
 		}
 	}
 
@@ -116,7 +127,10 @@ export class PostgresConnection implements ServerConnection {
 		this.#pipeline = new Pipeline(client, {
 			name: options.name,
 			responseTimeoutMs: options.statementTimeoutMs + RESPONSE_GRACE_MS,
-			onLost: () => this.#onLost(),
+			onLost: () => {
+				void this.#listening?.close();
+				this.#onLost();
+			},
 		});
 	}
 
@@ -162,6 +176,11 @@ export class PostgresConnection implements ServerConnection {
 
 	get isLost(): boolean {
 		return this.#pipeline.isLost;
+	}
+
+	/** Whether the peer is a pooler. */
+	get isPooled(): boolean {
+		return this.#localSettings !== undefined;
 	}
 
 	onLost(listener: () => void): void {
@@ -285,9 +304,7 @@ export class PostgresConnection implements ServerConnection {
 			throw endedByStatement(this.#options.name);
 		}
 		// A script may have changed the settings of the session.
-		const settings = unprepared(
-			applying(this.#sessionSettings(), this.#localSettings !== undefined),
-		);
+		const settings = unprepared(applying(this.#sessionSettings(), this.isPooled));
 		await this.#send([new Step(settings, 'inner')]);
 		await this.#end(this.#control('commit', 'commit'));
 	}
@@ -334,13 +351,40 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	async listen(listener: (message: string) => void): Promise<boolean> {
-		// LISTEN would stay in a session that the pooler gives to other clients.
-		if (this.#localSettings !== undefined) return false;
-		this.#client.on('notification', ({ payload = '' }) => {
+		const { name, poolSize, connectListener } = this.#options;
+		const receive = (payload: string): void => {
 			if (!payload.startsWith(this.#sender)) listener(payload.slice(this.#sender.length));
-		});
-		await this.script(`listen "${this.#options.physicalName}"`);
+		};
+		if (!this.isPooled) {
+			await this.#subscribe(this.#options.physicalName, receive);
+			if (poolSize !== undefined) await this.execute(claim(poolSize));
+			return true;
+		}
+		// LISTEN would stay in a session that the pooler gives to other clients.
+		if (connectListener === undefined) return false;
+		const listening = await connectListener();
+		this.#listening = listening;
+		listening.onLost(() => void this.close());
+		if (this.isLost) await listening.close();
+		await listening.#subscribe(this.#options.physicalName, receive);
+		if (!(await this.#reaches(listening))) throw unheard(name);
 		return true;
+	}
+
+	async #subscribe(channel: string, receive: (payload: string) => void): Promise<void> {
+		this.#client.on('notification', (notification) => {
+			if (notification.channel === channel) receive(notification.payload ?? '');
+		});
+		await this.script(`listen "${channel}"`);
+	}
+
+	/** Whether another connection gets the notifications of this one. */
+	async #reaches(other: PostgresConnection): Promise<boolean> {
+		const heard = Promise.withResolvers<boolean>();
+		await other.#subscribe(this.#sender, () => heard.resolve(true));
+		await this.execute(sql`select pg_notify(${this.#sender}, '')`);
+		const timer = setTimeout(heard.resolve, PROBE_TIMEOUT_MS, false);
+		return heard.promise.finally(() => clearTimeout(timer));
 	}
 
 	/**
@@ -406,6 +450,26 @@ function lostSetting(name: string, value: unknown): Error {
 	return new Error(
 		`its connections have ${name} = ${value}, which is not what Flotilla has set. Remove that parameter from the URL. If a pooler loses it, add pgbouncer=true`,
 	);
+}
+
+/** A pooler accepts a client at once, and lets its first query wait for a server connection. */
+function noSession(database: string): FlotillaError {
+	const cause = new Error(
+		`a new connection got no response within ${CONNECT_TIMEOUT_MS} ms. If a pooler is in between, raise its pool size, use its transaction mode, or lower the limit 'databaseConnections'`,
+	);
+	return new FlotillaError(
+		'FLOTILLA_DATABASE_UNAVAILABLE',
+		`Database ${database}: ${cause.message}.`,
+		{
+			details: { isCrowded: true },
+			cause,
+		},
+	);
+}
+
+function unheard(database: string): FlotillaError {
+	const message = `Database ${database}: no notification arrives through 'listenUrl'. It must lead to the same database as 'url', directly or through a pooler in session mode.`;
+	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function isStandby(database: string): FlotillaError {

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, mkdtempDisposable, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
+import { type LogRecord, nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { PostgresConnection } from './connection.ts';
 import { postgres } from './postgres-databases.ts';
 import { StatementTexts } from './statement-texts.ts';
+import { testServers } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
@@ -54,6 +56,28 @@ test('busy services of one process stay within its connections', { skip }, async
 	const [row] = await admin`
 		select count(*)::int as count from pg_stat_activity where application_name in ${admin(names)}`;
 	assert.equal(row?.count, CONNECTIONS);
+});
+
+test('a start warns if the pools of all processes exceed the connections of the server', {
+	skip,
+}, async (t) => {
+	await using servers = await testServers(server ?? '');
+	if (servers === undefined) return t.skip('the server binaries are elsewhere');
+	const { url } = await servers.start(['max_connections=20']);
+	await using opened = new AsyncDisposableStack();
+	const problems: unknown[] = [];
+	const logs = {
+		write: ({ fields }: LogRecord) => void (fields.problem && problems.push(fields.problem)),
+		flush: async () => {},
+	};
+	const notes = service(contract('notes', { version: 1 }), { migrations: [] }, () => ({}));
+	for (const instance of ['first', 'second']) {
+		assert.deepEqual(problems, []);
+		const options = { databases: postgres({ url }), host: { ...nodeHost(), logs } };
+		const { path: dataDir } = opened.use(await mkdtempDisposable(join(tmpdir(), instance)));
+		opened.use(await run(app('notes', [notes]), { ...options, dataDir, operations: false }));
+	}
+	assert.match(String(problems), /may open 22 connections to 127\.0\.0\.1:\d+, which allows 17/);
 });
 
 test('a process that stalls in a transaction loses its locks while others still wait', {

@@ -3,5 +3,6 @@ export {
 	PostgresDatabases,
 	type PostgresLayout,
 	type PostgresOptions,
+	type PostgresUrl,
 	postgres,
 } from './postgres-databases.ts';

@@ -1,7 +1,7 @@
 import { sql } from 'flotilla';
 import type { DatabaseInspection } from 'flotilla/engine';
 import type { PostgresConnection } from './connection.ts';
-import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
+import type { Servers } from './servers.ts';
 
 /** A database of the server, or a schema in the database of the URL. */
 export type Place = { readonly database: string } | { readonly schema: string };
@@ -10,9 +10,9 @@ export interface Inspected {
 	readonly place: Place;
 	/** The place of the same service in the other layout. */
 	readonly other: Place;
-	/** The addresses of the server, without user and password. */
-	readonly addresses: string;
-	connect(place: Place): Promise<PostgresConnection>;
+	readonly servers: Pick<Servers, 'addresses'>;
+	/** Resolves with `undefined` if the database does not exist. */
+	connect(place: Place): Promise<PostgresConnection | undefined>;
 }
 
 /** Finds out which data a place holds, and creates nothing. */
@@ -24,15 +24,12 @@ export async function inspect(inspected: Inspected): Promise<DatabaseInspection>
 	return other?.id === undefined ? found : { ...found, otherLocation: other.location };
 }
 
-async function look(place: Place, { addresses, connect }: Inspected): Promise<DatabaseInspection> {
+async function look(place: Place, { servers, connect }: Inspected): Promise<DatabaseInspection> {
 	const locationIn = (database: unknown): string =>
-		`${'schema' in place ? `the schema ${place.schema} of ` : ''}the PostgreSQL database ${database} at ${addresses}`;
-	let connection: PostgresConnection;
-	try {
-		connection = await connect(place);
-	} catch (error) {
-		if ('schema' in place || codeOf(error) !== NO_SUCH_DATABASE) throw error;
-		return { location: locationIn(place.database), id: undefined };
+		`${'schema' in place ? `the schema ${place.schema} of ` : ''}the PostgreSQL database ${database} at ${servers.addresses}`;
+	const connection = await connect(place);
+	if (connection === undefined) {
+		return { location: locationIn('database' in place && place.database), id: undefined };
 	}
 	try {
 		const { rows } = await connection.execute(sql`

@@ -1,6 +1,7 @@
-import { FlotillaError } from 'flotilla';
+import { FlotillaError, isFlotillaError, sql } from 'flotilla';
 import {
 	type AutocommitSession,
+	connectionsPerService,
 	type Database,
 	type DatabaseInspection,
 	type Databases,
@@ -11,9 +12,11 @@ import {
 	type OpenDatabaseOptions,
 	type RandomSource,
 	rejectUnknownOptions,
+	type ServerCapacity,
 	ServerDatabase,
 	type ServerDatabaseOptions,
 } from 'flotilla/engine';
+import { capacityOf } from './capacity.ts';
 import { type ConnectionOptions, PostgresConnection } from './connection.ts';
 import { inspect, type Place } from './inspection.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
@@ -30,20 +33,31 @@ import { walPositions } from './wal-positions.ts';
  */
 export type PostgresLayout = 'database' | 'schema';
 
+/**
+ * A URL, or a function that returns the URL for a service. The function is called for each new connection, so
+ * credentials can rotate, and may take 10 seconds. It gets the name of the service, `flotilla-registry` for the list of
+ * instances, or `flotilla-rates` for the `rateStore` of gateways.
+ */
+export type PostgresUrl = string | ((service: string) => string | Promise<string>);
+
 /** The address of the server, and how services use it. Pool sizes and the statement timeout are among the `limits` of `run`. */
 export interface PostgresOptions {
 	/**
 	 * `postgres://USER:PASSWORD@HOST:PORT/DATABASE`; add `?sslmode=verify-full` for verified TLS. Several hosts,
-	 * `HOST:PORT,HOST:PORT`, are a primary and its standbys: services use the one that accepts writes. A function
-	 * returns the URL for each service, so that each has its own role. It gets the name of the service,
-	 * `flotilla-registry` for the list of instances, or `flotilla-rates` for the `rateStore` of gateways.
+	 * `HOST:PORT,HOST:PORT`, are a primary and its standbys: services use the one that accepts writes. It may lead to a
+	 * pooler in session or transaction mode.
 	 */
-	readonly url: string | ((service: string) => string);
+	readonly url: PostgresUrl;
 	/**
 	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary serves them while the
 	 * standby is unavailable, or behind the caller's session. By default, all queries are strong.
 	 */
-	readonly replicaUrl?: string | ((service: string) => string) | undefined;
+	readonly replicaUrl?: PostgresUrl | undefined;
+	/**
+	 * If `url` leads to a pooler: a direct or session-mode URL of the same server, for one connection of each service that
+	 * receives notifications. Without it, instances behind a pooler poll for each other's events and jobs.
+	 */
+	readonly listenUrl?: PostgresUrl | undefined;
 	/** Default: `database`. */
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`. Default: none. */
@@ -62,9 +76,6 @@ const ALREADY_THERE: ReadonlySet<unknown> = new Set(['42P04', '42P06', '23505'])
 
 /** PostgreSQL truncates longer names. */
 const NAME_BYTES_MAX = 63;
-
-const URL_SUBJECT = 'The url of a PostgreSQL server';
-const REPLICA_SUBJECT = 'The replicaUrl of a PostgreSQL server';
 
 type ServiceConnection = Omit<ConnectionOptions, 'url'>;
 
@@ -86,16 +97,25 @@ export class PostgresDatabases implements Databases {
 		name: string,
 		{ rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
 	): Promise<Database> {
-		const servers = this.#serversOf(name);
-		const replicas = this.#replicasOf(name);
+		const { url, replicaUrl, listenUrl } = this.#options;
+		const servers = serversOf(url, 'url', name);
+		const replicas =
+			replicaUrl === undefined ? undefined : serversOf(replicaUrl, 'replicaUrl', name);
+		const direct = listenUrl === undefined ? undefined : serversOf(listenUrl, 'listenUrl', name);
 		const { clock, random } = nodeHost();
 		const connection = this.#connectionTo(name, this.#placesOf(name).place, limits);
+		const connectionsMax = connectionsPerService(limits, among);
+		const primary = {
+			...connection,
+			poolSize: connectionsMax + 1,
+			connectListener: direct && (() => connectTo(direct, connection)),
+		};
 		const options: ServerDatabaseOptions = {
 			name,
 			dialect: 'postgres',
-			connect: () => connectTo(servers, connection),
+			connect: () => connectTo(servers, primary),
 			openSession: () => openSession(servers, connection),
-			connectionsMax: connectionsPerService(limits, among),
+			connectionsMax,
 			queuedMax: limits.queuedTransactions,
 			clock,
 			random: this.#options.random ?? random,
@@ -117,14 +137,38 @@ export class PostgresDatabases implements Databases {
 
 	async inspect(name: string): Promise<DatabaseInspection> {
 		const places = this.#placesOf(name);
-		const servers = this.#serversOf(name);
+		const servers = serversOf(this.#options.url, 'url', name);
 		const connect = (place: Place) =>
-			connectTo(servers, this.#connectionTo(name, place, defaultLimits));
+			unlessMissing(servers, this.#connectionTo(name, place, defaultLimits), (connection) =>
+				connectTo(servers, connection),
+			);
 		try {
-			return await inspect({ ...places, addresses: servers.addresses, connect });
+			return await inspect({ ...places, servers, connect });
 		} catch (error) {
 			throw unavailable(this.#physicalName(name), servers, error);
 		}
+	}
+
+	async capacities(names: readonly string[]): Promise<readonly ServerCapacity[]> {
+		const all = names.map((name) => ({ name, servers: serversOf(this.#options.url, 'url', name) }));
+		await Promise.all(all.map(({ servers }) => servers.refresh()));
+		const capacities: ServerCapacity[] = [];
+		for (const [address, sharing] of Map.groupBy(all, ({ servers }) => servers.addresses)) {
+			const { name, servers } = sharing[0] as (typeof all)[number];
+			const own = this.#connectionTo(name, this.#placesOf(name).place, defaultLimits);
+			// The role may have no access to the database of the URL.
+			const connection = await connectTo(servers, administrative(own)).catch(() =>
+				connectTo(servers, own),
+			);
+			try {
+				if (connection.isPooled) continue;
+				const services = sharing.map((one) => one.name);
+				capacities.push({ address, services, ...(await capacityOf(connection)) });
+			} finally {
+				await connection.close();
+			}
+		}
+		return capacities;
 	}
 
 	/** The place of a service in the configured layout, and in the other one. */
@@ -146,18 +190,6 @@ export class PostgresDatabases implements Databases {
 		};
 	}
 
-	#serversOf(name: string): Servers {
-		const { url } = this.#options;
-		if (typeof url === 'string') return new Servers(url, URL_SUBJECT);
-		return new Servers(url(name), `The url for ${name}`);
-	}
-
-	#replicasOf(name: string): Servers | undefined {
-		const { replicaUrl: url } = this.#options;
-		if (url === undefined) return undefined;
-		return new Servers(typeof url === 'string' ? url : url(name), REPLICA_SUBJECT);
-	}
-
 	#physicalName(name: string): string {
 		if (!/^[a-z0-9-]+$/.test(name)) {
 			throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
@@ -170,10 +202,10 @@ export class PostgresDatabases implements Databases {
 	}
 }
 
-/** The connections of one of several services, besides the one for notifications. */
-function connectionsPerService(limits: Limits, services: number): number {
-	const share = Math.floor(limits.databaseConnectionsPerProcess / services) - 1;
-	return Math.min(limits.databaseConnections, Math.max(2, share));
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a string is no valid URL. */
+function serversOf(url: PostgresUrl, option: string, service: string): Servers {
+	if (typeof url !== 'function') return new Servers(url, `The ${option} of a PostgreSQL server`);
+	return new Servers(() => url(service), `The ${option} for ${service}`);
 }
 
 async function openOrMake(
@@ -190,13 +222,41 @@ async function openOrMake(
 			`do $$ begin if to_regnamespace('${schema}') is null then create schema "${schema}"; end if; end $$`,
 		);
 	}
+	const open = () => ServerDatabase.open(options);
+	const database = await unlessMissing(servers, connection, open);
+	if (database !== undefined) return database;
+	await makeDatabase(servers, connection);
+	return open();
+}
+
+/**
+ * Returns `undefined` if the database of the service does not exist. Asks the server first: after a login to a missing
+ * database, PgBouncer rejects all clients of that database for 15 seconds.
+ */
+async function unlessMissing<T>(
+	servers: Servers,
+	connection: ServiceConnection,
+	open: (connection: ServiceConnection) => Promise<T>,
+): Promise<T | undefined> {
+	const { database } = connection;
+	if (database === undefined) return open(connection);
+	// The role may have no access to the database of the URL.
+	const server = await connectTo(servers, administrative(connection)).catch(() => undefined);
+	const found = await server
+		?.execute(sql`select from pg_database where datname = ${database}`)
+		.finally(() => server.close());
+	if (found?.rows.length === 0) return undefined;
 	try {
-		return await ServerDatabase.open(options);
+		return await open(connection);
 	} catch (error) {
-		if (schema !== undefined || codeOf(error) !== NO_SUCH_DATABASE) throw error;
-		await makeDatabase(servers, connection);
-		return ServerDatabase.open(options);
+		if (codeOf(error) !== NO_SUCH_DATABASE) throw error;
+		return undefined;
 	}
+}
+
+/** A connection to the database of the URL. */
+function administrative({ database, ...rest }: ServiceConnection): ServiceConnection {
+	return database === undefined ? rest : { ...rest, fallbackDatabase: 'postgres' };
 }
 
 function connectTo(servers: Servers, connection: ServiceConnection): Promise<PostgresConnection> {
@@ -211,19 +271,18 @@ async function openSession(
 }
 
 async function makeDatabase(servers: Servers, connection: ServiceConnection): Promise<void> {
-	const { database: _, ...elsewhere } = connection;
 	// Makes text sort and change to lower case as in SQLite.
 	await make(
 		servers,
-		{ ...elsewhere, ...(!servers.hasDatabase && { database: 'postgres' }) },
+		administrative(connection),
 		`create database "${connection.physicalName}" template template0 encoding 'UTF8' lc_collate 'C' lc_ctype 'C'`,
 	);
 }
 
-async function make(servers: Servers, connection: ServiceConnection, sql: string): Promise<void> {
+async function make(servers: Servers, connection: ServiceConnection, text: string): Promise<void> {
 	const session = await openSession(servers, connection);
 	try {
-		await session.run(sql);
+		await session.run(text);
 	} catch (error) {
 		if (!ALREADY_THERE.has(codeOf(error))) throw error;
 	} finally {
@@ -235,19 +294,24 @@ function checkOptions(options: PostgresOptions): void {
 	rejectUnknownOptions('postgres', options, {
 		url: true,
 		replicaUrl: true,
+		listenUrl: true,
 		layout: true,
 		prefix: true,
 		random: true,
 	});
-	const { url, prefix = '' } = options;
-	if (typeof url !== 'function') new Servers(url, URL_SUBJECT);
-	if (typeof options.replicaUrl === 'string') new Servers(options.replicaUrl, REPLICA_SUBJECT);
+	const { url, replicaUrl, listenUrl, prefix = '' } = options;
+	serversOf(url, 'url', '');
+	if (replicaUrl !== undefined) serversOf(replicaUrl, 'replicaUrl', '');
+	if (listenUrl !== undefined) serversOf(listenUrl, 'listenUrl', '');
 	if (!/^[a-z0-9_]*$/.test(prefix)) {
 		throw new TypeError(`a prefix has a-z, 0-9 and _, unlike ${prefix}`);
 	}
 }
 
 function unavailable(database: string, servers: Servers, error: unknown): FlotillaError {
+	// A function that has failed names no server.
+	if (isFlotillaError(error) && (error.code === 'FLOTILLA_CONFIGURATION' || !servers.addresses))
+		return error;
 	const { cause = error } = error as { readonly cause?: unknown };
 	const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
 	return new FlotillaError(

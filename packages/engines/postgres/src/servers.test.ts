@@ -37,6 +37,51 @@ test('the server that accepted the last connection is the first to be asked', as
 	assert.equal(asked.join(''), 'abbba');
 });
 
+test('the parameters host and port replace those of the URL, and may name a socket', () => {
+	const addresses = {
+		'postgres://ann:x@/shop?host=/cloudsql/p:r:i': '/cloudsql/p:r:i:5432',
+		'postgres://%2Frun%2Fpostgresql:6432/shop': '/run/postgresql:6432',
+		'postgres://a:1/shop?host=b,::1': 'b:1,[::1]:1',
+		'postgres:///shop?host=a,b&port=1,2': 'a:1,b:2',
+	};
+	for (const [url, expected] of Object.entries(addresses)) {
+		assert.equal(new Servers(url, subject).addresses, expected);
+	}
+});
+
+test('an unsupported parameter is rejected by name, with a remedy', () => {
+	const parameters = [
+		'gssencmode=require',
+		'sslmode=s3cret',
+		'schema=a',
+		'work_mem=1',
+		'constructor=1',
+	];
+	for (const parameter of parameters) {
+		assert.throws(
+			() => new Servers(`postgres://a/shop?${parameter}`, subject),
+			({ message }: Error) =>
+				new RegExp(`'${parameter.split('=')[0]}'\\. Remove`).test(message) &&
+				!message.includes('s3cret'),
+		);
+	}
+});
+
+test('a function is asked for each connection, and its failure is an outage', async () => {
+	const passwords = ['first', 'second'];
+	const servers = new Servers(
+		async () => `postgres://ann:${passwords.shift() ?? assert.fail('the vault is sealed')}@a`,
+		subject,
+	);
+	const passwordOf = async (url: string) => new URL(url).password;
+	assert.equal(await servers.connect(passwordOf), 'first');
+	assert.equal(await servers.connect(passwordOf), 'second');
+	await assert.rejects(servers.connect(passwordOf), {
+		code: 'FLOTILLA_DATABASE_UNAVAILABLE',
+		message: /the vault is sealed/,
+	});
+});
+
 test('a URL that names no server for services is rejected without its password', () => {
 	const wrong = [
 		'',

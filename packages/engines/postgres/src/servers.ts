@@ -1,36 +1,45 @@
-import { FlotillaError } from 'flotilla';
+import { FlotillaError, isFlotillaError } from 'flotilla';
+import { CONNECT_TIMEOUT_MS } from './client.ts';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import { checkParameters } from './url-parameters.ts';
 
 /** Three parts: all before the hosts, the hosts with their ports, the rest. */
 const PARTS = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)(.*)$/s;
 
+/** A URL, or a function that returns the one with the present credentials. */
+export type UrlSource = string | (() => string | Promise<string>);
+
 /**
  * The servers of a URL, which are a primary and its standbys: `postgres://ann@a:5432,b/shop` names `a:5432` and
  * `b:5432`.
  */
 export class Servers {
-	/** A URL for each server. The one that accepted the last connection comes first. */
-	#urls: readonly string[];
+	readonly #source: UrlSource;
+	readonly #subject: string;
+	/** A URL for each server, as of the last `refresh`. */
+	#urls: readonly string[] = [];
+	/** The address that accepted the last connection. */
+	#preferred: string | undefined;
 
 	/**
 	 * @param subject Names the URL in errors, which never contain it: it has a password.
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: it is no URL of a PostgreSQL server.
 	 */
-	constructor(url: string, subject: string) {
-		const [, start, hosts, rest] = PARTS.exec(url) ?? [];
-		if (hosts === undefined) throw rejection(`${subject} does not begin with postgres://`);
-		this.#urls = hosts.split(',').map((host) => oneServer(`${start}${host}${rest}`, subject));
+	constructor(source: UrlSource, subject: string) {
+		this.#source = source;
+		this.#subject = subject;
+		if (typeof source !== 'function') this.#urls = urlsOf(source, subject);
 	}
 
-	/** Whether the URL names a database. */
-	get hasDatabase(): boolean {
-		return new URL(this.#urls[0] as string).pathname.length > 1;
-	}
-
-	/** The addresses, without user and password. */
+	/** The addresses, without user and password. Those of a function are known after `refresh` or `connect`. */
 	get addresses(): string {
 		return this.#urls.map(addressOf).join(',');
+	}
+
+	/** Calls the function. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE` if it fails, or like the constructor. */
+	async refresh(): Promise<void> {
+		if (typeof this.#source !== 'function') return;
+		this.#urls = urlsOf(await request(this.#source, this.#subject), this.#subject);
 	}
 
 	/**
@@ -38,15 +47,17 @@ export class Servers {
 	 * back after a failover may not know yet that it was replaced.
 	 */
 	async connect<T>(open: (url: string) => Promise<T>): Promise<T> {
-		const urls = this.#urls;
+		await this.refresh();
+		const rank = (url: string): number => (addressOf(url) === this.#preferred ? 0 : 1);
+		const urls = this.#urls.toSorted((a, b) => rank(a) - rank(b));
 		const reasons: string[] = [];
 		for (const url of urls) {
 			try {
 				const connection = await open(url);
-				this.#urls = [url, ...urls.filter((other) => other !== url)];
+				this.#preferred = addressOf(url);
 				return connection;
 			} catch (error) {
-				if (urls.length === 1 || codeOf(error) === NO_SUCH_DATABASE) throw error;
+				if (urls.length === 1 || concernsAllServers(error)) throw error;
 				const { cause = error } = error as { readonly cause?: unknown };
 				reasons.push(`${addressOf(url)}: ${cause instanceof Error ? cause.message : cause}`);
 			}
@@ -58,6 +69,46 @@ export class Servers {
 	}
 }
 
+function concernsAllServers(error: unknown): boolean {
+	return codeOf(error) === NO_SUCH_DATABASE || isFlotillaError(error, 'FLOTILLA_CONFIGURATION');
+}
+
+async function request(source: () => string | Promise<string>, subject: string): Promise<string> {
+	const timeout = Promise.withResolvers<never>();
+	const timer = setTimeout(
+		() => timeout.reject(new Error(`no result within ${CONNECT_TIMEOUT_MS} ms`)),
+		CONNECT_TIMEOUT_MS,
+	);
+	try {
+		return await Promise.race([source(), timeout.promise]);
+	} catch (cause) {
+		const message = `${subject} is unavailable, because its function failed: ${cause instanceof Error ? cause.message : cause}.`;
+		throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message, { cause });
+	} finally {
+		clearTimeout(timer);
+	}
+}
+
+/** The parameters `host` and `port` replace the hosts and their ports. A host may be the directory of a socket. */
+function urlsOf(url: string, subject: string): readonly string[] {
+	const [, start, authority, rest = ''] = PARTS.exec(url) ?? [];
+	if (authority === undefined) throw rejection(`${subject} does not begin with postgres://`);
+	const parameters = new URLSearchParams(/\?([^#]*)/.exec(rest)?.[1]);
+	const written = authority.split(',').map((one) => /^(.*?)(?::(\d*))?$/s.exec(one) ?? []);
+	const hosts =
+		parameters.get('host')?.split(',').map(asUrlHost) ?? written.map(([, host]) => host);
+	const ports = parameters.get('port')?.split(',') ?? written.map(([, , port]) => port);
+	return hosts.map((host, index) => {
+		const port = ports.length === 1 ? ports[0] : ports[index];
+		const name = host || asUrlHost(process.env.PGHOST ?? 'localhost');
+		return oneServer(`${start}${name}${port ? `:${port}` : ''}${rest}`, subject);
+	});
+}
+
+function asUrlHost(host: string): string {
+	return host.includes(':') && !host.startsWith('/') ? `[${host}]` : encodeURIComponent(host);
+}
+
 /** Removes `target_session_attrs`, because services always need a server that accepts writes. */
 function oneServer(text: string, subject: string): string {
 	const url = URL.parse(text);
@@ -66,7 +117,7 @@ function oneServer(text: string, subject: string): string {
 			`${subject} has an invalid host or port. In a password, write / as %2F, ? as %3F and # as %23`,
 		);
 	}
-	if ([url.username, url.password, url.pathname].some((part) => !isEncoded(part))) {
+	if ([url.username, url.password, url.hostname, url.pathname].some((part) => !isEncoded(part))) {
 		throw rejection(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
 	}
 	checkParameters(url.searchParams, subject);
@@ -89,5 +140,5 @@ function rejection(problem: string): FlotillaError {
 
 function addressOf(url: string): string {
 	const { hostname, port } = new URL(url);
-	return `${hostname}:${port === '' ? 5_432 : port}`;
+	return `${decodeURIComponent(hostname)}:${port === '' ? 5_432 : port}`;
 }

@@ -260,6 +260,24 @@ export interface Databases {
 	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
 	 */
 	inspect?(name: string): Promise<DatabaseInspection>;
+
+	/**
+	 * Returns the connection limits of the servers of some services, and creates nothing. Omits servers behind a pooler.
+	 * Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
+	 */
+	capacities?(names: readonly string[]): Promise<readonly ServerCapacity[]>;
+}
+
+/** The connections of one database server. */
+export interface ServerCapacity {
+	/** Host and port, without credentials. */
+	readonly address: string;
+	/** The services that use it. */
+	readonly services: readonly string[];
+	/** How many connections it accepts from ordinary users. */
+	readonly allowed: number;
+	/** The sum of the pool sizes of all running processes, of any Flotilla app. */
+	readonly claimed: number;
 }
 
 /** A database on a server, before it is opened. */

@@ -1,7 +1,9 @@
+import { connectionShortage } from '../database/server/connection-budget.ts';
 import type { Database, Databases } from '../host/database.ts';
 import type { Limits } from '../limits.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type { Service } from '../service/service.ts';
+import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { DataDirectory } from './data-directory.ts';
 import type { Storage } from './storage.ts';
 
@@ -40,6 +42,20 @@ export async function openDatabases(
 	} catch (error) {
 		await closeDatabases(opened).catch(() => {});
 		throw error;
+	}
+}
+
+/** Logs each server that allows fewer connections than the pools of all running processes may open. */
+export async function warnOfConnections(
+	databases: Databases,
+	names: readonly string[],
+	telemetry: Telemetry,
+): Promise<void> {
+	// A server without a free connection must not fail a start that has its own already.
+	for (const server of (await databases.capacities?.(names).catch(() => [])) ?? []) {
+		const problem = connectionShortage(server, server.claimed);
+		if (problem === undefined) continue;
+		telemetry.log('warn', 'the database server allows too few connections', { problem });
 	}
 }
 

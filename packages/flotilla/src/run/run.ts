@@ -14,7 +14,7 @@ import { Telemetry } from '../telemetry/telemetry.ts';
 import { checkPolicies } from '../transport/discovery/policy.ts';
 import { planOf } from './features.ts';
 import type { Fleet } from './fleet.ts';
-import { closeDatabases, openDatabases } from './open-databases.ts';
+import { closeDatabases, openDatabases, warnOfConnections } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
@@ -127,6 +127,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		for (const { database, plan } of plans) await migrate(database, plan, host, waits);
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
+		if (engine?.capacities) await warnOfConnections(engine, [...databases.keys()], telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();
 		return fleet;

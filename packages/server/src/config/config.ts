@@ -36,8 +36,8 @@ export interface Config {
 	readonly dataDir?: string | undefined;
 	/** The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it. */
 	readonly appDir?: string | undefined;
-	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
-	readonly databases?: string | NonNullable<RunOptions['databases']> | undefined;
+	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. A function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
+	readonly databases?: string | ((service: string) => string | Promise<string>) | NonNullable<RunOptions['databases']> | undefined;
 	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;
 	/** The 3, 5 or 7 members of that group. Their ports serve only members. Variable: `FLOTILLA_MEMBERS`. */

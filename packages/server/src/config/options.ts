@@ -86,6 +86,7 @@ const storage: Options = {
 	databases: {
 		type: either(
 			string('a postgres:// URL', (text) => /^postgres(?:ql)?:\/\//.test(text)),
+			callback('((service: string) => string | Promise<string>)', 'a function that returns one'),
 			instance(
 				"NonNullable<RunOptions['databases']>",
 				'postgres({ url }) or replicated(...)',
@@ -94,7 +95,7 @@ const storage: Options = {
 			),
 		),
 		description:
-			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. Do not pass a password by flag, where other users can read it.',
+			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. A function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
 		variable: 'FLOTILLA_DATABASE',
 		flag: '--database <URL>',
 	},

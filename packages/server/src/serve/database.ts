@@ -12,7 +12,7 @@ export async function databasesOf(
 		const { replicated } = await import('flotilla/replication');
 		return replicated({ member, members, protocol });
 	}
-	if (typeof databases !== 'string') return databases;
+	if (databases === undefined || typeof databases === 'object') return databases;
 	try {
 		const { postgres } = await import('@flotilla/postgres');
 		return postgres({ url: databases, prefix: `${name.replaceAll('-', '_')}_` });

@@ -6,6 +6,7 @@ import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
 import { stopTimeoutOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { warnOfConnectionTotal } from '../project/connection-total.ts';
 import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
 import { appDirOf } from '../serve/data-directory.ts';
@@ -64,6 +65,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	const databases = await databasesOf(app, settings);
 	await admitFleet(app, settings, settings.dataDir ?? root);
 	await admitData(app, appDir, databases);
+	if (databases) await warnOfConnectionTotal(opened, [...new Set(plan.map(({ group }) => group))]);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services
 	// of external processes, if there are any.

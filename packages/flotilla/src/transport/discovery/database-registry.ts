@@ -3,6 +3,7 @@ import { databaseLimits } from '../../database/limits.ts';
 import { Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { Migration } from '../../database/migration.ts';
+import { REGISTRY_CONNECTIONS } from '../../database/server/connection-budget.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database, Databases } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
@@ -63,7 +64,11 @@ export class DatabaseRegistry implements Registry {
 	 */
 	static async open(parts: DatabaseRegistryParts): Promise<DatabaseRegistry> {
 		const { databases, directory, host, limits } = parts;
-		const database = await databases.open(NAME, { directory: directory.path, limits });
+		const databaseConnections = Math.min(limits.databaseConnections, REGISTRY_CONNECTIONS);
+		const database = await databases.open(NAME, {
+			directory: directory.path,
+			limits: { ...limits, databaseConnections },
+		});
 		try {
 			await migrate(database, { platform: [leases], service: [] }, host);
 			const registry = new DatabaseRegistry(parts, database);

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { databaseSuite } from '@flotilla/conformance';
+import { app, contract, service } from 'flotilla';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { postgres } from './postgres-databases.ts';
+import { drop, freshName, open } from './testing-databases.ts';
+import { startPooler, withoutPooler } from './testing-pooler.ts';
+import { runAsAdministrator } from './testing-server.ts';
+
+const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
+const skip = (server === '' && 'FLOTILLA_POSTGRES_URL is not set') || withoutPooler;
+
+const Note = z.object({ text: z.string() });
+const queries = { all: { output: z.array(Note) } };
+const Staff = contract('staff', {
+	version: 1,
+	queries,
+	commands: { put: { input: Note } },
+	events: { added: { data: Note, key: 'text' } },
+});
+const Guests = contract('guests', { version: 1, queries });
+
+// Both services have a table of this name.
+const migrations = [{ name: '0001', sql: 'create table notes (text text primary key)' }];
+const hotel = app('hotel', [
+	service(Staff, { migrations }, ({ tx, read }) => ({
+		queries: { all: () => read((t) => t.all(Note)`select text from notes`) },
+		commands: {
+			put: (note) =>
+				tx(async (t) => {
+					await t.run`insert into notes (text) values (${note.text})`;
+					t.emit.added(note);
+				}),
+		},
+	})),
+	service(Guests, { needs: { staff: Staff }, migrations }, ({ read }) => ({
+		queries: { all: () => read((t) => t.all(Note)`select text from notes`) },
+		on: {
+			staff: {
+				added: ({ text }, { t }) => t.run`insert into notes (text) values (${`re ${text}`})`,
+			},
+		},
+	})),
+]);
+
+if (skip) test('PostgreSQL behind PgBouncer', { skip }, () => {});
+else {
+	const { url, [Symbol.asyncDispose]: stop } = await startPooler(server, 'pool_mode = transaction');
+	after(stop);
+	databaseSuite('PgBouncer in transaction mode', () =>
+		open(url, { layout: 'schema', listenUrl: server }),
+	);
+}
+
+describe('PgBouncer', { skip, concurrency: true }, () => {
+	for (const mode of ['session', 'transaction']) {
+		for (const layout of ['database', 'schema'] as const) {
+			test(`services keep their own data in ${mode} mode, with a ${layout} each`, async () => {
+				await using opened = new AsyncDisposableStack();
+				const prefix = `${freshName().replace('-', '_')}_`;
+				opened.defer(async () => {
+					for (const name of ['staff', 'guests']) await drop(server, layout, `${prefix}${name}`);
+				});
+				const { url } = opened.use(await startPooler(server, `pool_mode = ${mode}`));
+				const { path } = opened.use(await mkdtempDisposable(join(tmpdir(), 'pooler-')));
+				const fleet = opened.use(
+					await run(hotel, {
+						dataDir: path,
+						operations: false,
+						logLevel: 'error',
+						databases: postgres({ url, layout, prefix }),
+						limits: { databaseConnections: 4 },
+					}),
+				);
+				const texts = Array.from({ length: 30 }, (_, index) => `note ${index}`).sort();
+				await Promise.all(texts.map((text) => fleet.client(Staff).put({ text })));
+				while ((await fleet.client(Guests).all()).length < texts.length) await sleep(20);
+				const sorted = (notes: readonly { text: string }[]) => notes.map(({ text }) => text).sort();
+				assert.deepEqual(sorted(await fleet.client(Staff).all()), texts);
+				assert.deepEqual(
+					sorted(await fleet.client(Guests).all()),
+					texts.map((text) => `re ${text}`),
+				);
+			});
+		}
+	}
+
+	test('a shared session gets no settings from a service, and gives it none', async () => {
+		await using pooler = await startPooler(
+			server,
+			'pool_mode = transaction',
+			'default_pool_size = 1',
+		);
+		const { url } = pooler;
+		await using opened = new AsyncDisposableStack();
+		const { database, close } = await open(url, { layout: 'schema', listenUrl: server });
+		opened.defer(close);
+		const state = `select current_setting('search_path') as path, current_setting('statement_timeout') as timeout,
+			current_setting('transaction_read_only') as read_only, current_setting('transaction_isolation') as isolation,
+			(select count(*)::int from pg_prepared_statements where statement ~ '^(begin|commit)') as prepared,
+			(select count(*)::int from pg_listening_channels()) as channels`;
+		await runAsAdministrator(url, "set search_path = 'other'; set statement_timeout = '1h'");
+		const before = await runAsAdministrator(url, state);
+		await database.exclusive((t) => t.script('create table notes (text text)'));
+		const statement = { strings: [state], values: [] };
+		for (let times = 0; times < 3; times++) {
+			const { rows } = await database.snapshot((t) => t.query(statement));
+			assert.partialDeepStrictEqual(rows[0], {
+				path: `"${database.name.replace('-', '_')}"`,
+				timeout: '30s',
+				read_only: 'on',
+				isolation: 'serializable',
+			});
+		}
+		assert.deepEqual([...(await runAsAdministrator(url, state))], [...before]);
+	});
+
+	test('a listenUrl through which no notification arrives is rejected', async () => {
+		await using pooler = await startPooler(server, 'pool_mode = transaction');
+		const name = freshName();
+		const databases = postgres({ url: pooler.url, listenUrl: pooler.url, layout: 'schema' });
+		await assert.rejects(databases.open(name, { directory: '' }), {
+			code: 'FLOTILLA_CONFIGURATION',
+			message: /'listenUrl'/,
+		});
+		await drop(server, 'schema', name.replace('-', '_'));
+	});
+});

@@ -1,0 +1,39 @@
+import { connectionShortage, peakConnections, type ServerCapacity } from 'flotilla/engine';
+import { resolveLimits } from 'flotilla/run';
+import { runLimitsOf } from '../config/limits.ts';
+import { databasesOf } from '../serve/database.ts';
+import { warn } from '../terminal/warn.ts';
+import type { OpenProject } from './open-project.ts';
+import type { ProcessGroup } from './process-groups.ts';
+
+/** `max_connections` less `superuser_reserved_connections`. */
+const DEFAULT_SERVER = { address: 'a PostgreSQL server with default settings', allowed: 97 };
+
+/**
+ * Prints a warning if the most instances of these processes may open more connections than their server allows. Assumes
+ * the default settings of a server that is not configured or not available.
+ */
+export async function warnOfConnectionTotal(
+	{ app, settings }: Pick<OpenProject, 'app' | 'settings'>,
+	groups: readonly ProcessGroup[],
+): Promise<void> {
+	const limits = resolveLimits(runLimitsOf(settings));
+	const hasRegistry =
+		groups.length > 1 && (settings.transport?.registry ?? settings.mesh?.url) === undefined;
+	const planned = groups.map(({ databases, max, cpus }) => ({
+		databases,
+		instances: max * cpus,
+		hasRegistry,
+	}));
+	const services = groups.flatMap(({ databases }) => databases);
+	const ask = async (): Promise<readonly ServerCapacity[] | undefined> => {
+		const databases = await databasesOf(app, settings);
+		return databases && 'open' in databases ? databases.capacities?.(services) : undefined;
+	};
+	const servers = (await ask().catch(() => undefined)) ?? [{ ...DEFAULT_SERVER, services }];
+	for (const server of servers) {
+		const needed = peakConnections(planned, { services: server.services, limits });
+		const shortage = connectionShortage(server, needed);
+		if (shortage !== undefined) warn(shortage);
+	}
+}

@@ -71,7 +71,8 @@ test('deploy warns if the most instances need more connections than the server a
 	return inDirectory({ 'flotilla.config.ts': config }, async (directory) => {
 		const { code, stderr } = await flotilla(directory, ...KUBERNETES, '--storage', 'postgres');
 		assert.equal(code, 0);
-		assert.match(stderr, /may open 129 connections to .* which allows 97/);
+		// Nine instances with a database of 11 connections, and eleven processes with 3 for the registry.
+		assert.match(stderr, /may open 132 connections to .* which allows 97/);
 	});
 });
 

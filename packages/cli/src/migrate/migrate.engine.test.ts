@@ -24,6 +24,16 @@ const FILES = {
 	'new.ts': appWith(ADD, 'alter table t drop column y'),
 };
 
+test('the setting databases may be an async function', { skip: url === undefined }, () => {
+	const config = `export default { databases: async () => ${JSON.stringify(url)} };`;
+	const files = { 'app.ts': appWith().replace(name, `${name}f`), 'flotilla.config.ts': config };
+	return inDirectory(files, async (directory) => {
+		assert.match((await flotilla(directory, 'migrate')).stdout, /\d+ migrations ran/);
+		const { stdout } = await flotilla(directory, 'migrate', '--database', `${url}`);
+		assert.equal(stdout, 'All databases are up to date.\n');
+	});
+});
+
 for (const [engine, args, skip] of [
 	['SQLite', ['--data', 'data'], false],
 	['PostgreSQL', ['--database', `${url}`], url === undefined && 'FLOTILLA_POSTGRES_URL is not set'],

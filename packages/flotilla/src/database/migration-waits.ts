@@ -87,7 +87,7 @@ export class MigrationWaits {
 				const { running, blocker } = this.#last;
 				const leftMs = startMs + waitMs - this.#clock.monotonicMs();
 				if (leftMs <= 0) {
-					const message = `The migration '${running.migration}' of '${running.database.name}' got no lock within ${waitMs} ms (limit 'migrationWaitMs'). ${describe(blocker)} End that transaction or wait for it, and start again.`;
+					const message = `The migration '${running.migration}' of '${running.database.name}' got no lock within ${waitMs} ms (limit 'migrationWaitMs'). ${describe(blocker)}`;
 					throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 				}
 				this.#log(running, blocker);

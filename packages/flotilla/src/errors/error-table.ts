@@ -291,7 +291,8 @@ export const errorTable = {
 		when: 'The database rejected a migration, or the migration got no lock in time.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Fix the migration. It was rolled back completely, unless it has `transaction: false`.',
+		remedy:
+			'Fix the cause, and start again. The migration was rolled back, unless it has `transaction: false`.',
 	},
 	FLOTILLA_MIGRATION_NOT_PORTABLE: {
 		when: 'A migration uses a feature that SQLite or PostgreSQL lacks.',

@@ -198,7 +198,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Who holds the lease gives it up when it stops, so nobody needs to take it away.',
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [[' || seen.stillMs >= leaseMs;', ';']],
-		simulations: [choreography],
+		simulations: [reminders],
 	},
 	{
 		name: 'retry without idempotency key',
@@ -354,7 +354,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			['		this.#task.wakeIn(this.held ?', '		if (this.held) this.#task.wakeIn(this.held ?'],
 		],
-		simulations: [choreography],
+		simulations: [reminders],
 	},
 	{
 		name: 'order per key broken',
@@ -442,9 +442,12 @@ export const bank: readonly Mutant[] = [
 	},
 	{
 		name: 'token ahead of its position',
-		story: 'An event has committed when its token comes back, so the newest position includes it.',
-		file: 'packages/flotilla/src/features/event-streaming/served-log.ts',
-		changes: [['unnumbered === undefined ? head : this.positionOf(unnumbered)', 'head']],
+		story:
+			'An event has committed when its token comes back, so the known head of the log includes it.',
+		file: 'packages/flotilla/src/features/projections/projection-reads.ts',
+		changes: [
+			['log.position({ place }),', 'Promise.resolve(log.head ?? log.position({ place })),'],
+		],
 		simulations: [projections],
 	},
 	{

@@ -149,11 +149,9 @@ export const bank: readonly Mutant[] = [
 		story: 'An event gets its position when it is written, although another one may commit first.',
 		file: 'packages/flotilla/src/features/events/append.ts',
 		changes: [
-			['selectRows(position, rows, dialect)', 'selectRows(pending, rows, dialect)'],
-			['return [numbering.sqlite, ', 'return [...['],
 			[
-				'dialect)}`];\n	},\n	inserted',
-				'dialect)}`], sql`update flotilla_log set position = entry where position is null`];\n	},\n	inserted',
+				'return [\n			numbering.sqlite,',
+				'return [newEvents.insert(rows, dialect), sql`update flotilla_log set position = entry where position is null`];\n		void [',
 			],
 		],
 		simulations: [choreography],

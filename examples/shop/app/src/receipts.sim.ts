@@ -87,7 +87,8 @@ export const lateReport: Simulation = simulation(
 		const mailer = world.client(Mailer);
 		await world.times(4, async () => void (await world.retry(() => mailer.reportCash())));
 		world.faults.pause('payments-1', 1_000);
-		const late = mailer.reportCash().catch(() => {});
+		// The call outlasts the pause, so only the fence can stop it.
+		const late = mailer.reportCash(undefined, { timeoutMs: 60_000 }).catch(() => {});
 		await world.sleep(500);
 		const [lock] = world.rows(
 			'mailer',

@@ -147,10 +147,13 @@ const newEvents: BatchKind<Appended> = {
 				returning position, id`,
 			];
 		}
-		// Only simulated servers have this dialect. They run a statement again at COMMIT, which has the effect of the lock.
+		// Only simulated servers have this dialect. They reject a COMMIT after another one has taken the positions.
 		// Readers must tolerate gaps there too, so one key in eight leaves one.
 		const position = sql`${newestPosition} + sum(1 + (key_hash % 8 = 0)) over (order by ordinal), null`;
-		return [numbering.sqlite, sql`${intoLog} ${selectRows(position, rows, dialect)}`];
+		return [
+			numbering.sqlite,
+			sql`${intoLog} ${selectRows(position, rows, dialect)} returning position, id`,
+		];
 	},
 	inserted(rows, result) {
 		const positions = new Map(result.rows.map(({ id, position }) => [id, Number(position)]));

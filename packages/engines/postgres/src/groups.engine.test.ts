@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import { sql } from 'flotilla';
 import type { SqlSession, SqlStatement } from 'flotilla/engine';
@@ -53,7 +54,7 @@ const steps = {
 	},
 	violate: (t: SqlSession) => note(t, 'taken').catch(() => Promise.reject(new Error('caught'))),
 	throw: () => Promise.reject(new Error('thrown')),
-	awaitOutside: () => new Promise((resolve) => setTimeout(resolve, 1)),
+	awaitOutside: () => setTimeout(1),
 };
 
 const failureOf = {
@@ -129,6 +130,28 @@ test('a write that has always changed one row is not believed to change another'
 	assert.deepEqual(await rows(sql`select count(*) as notes from notes`), [{ notes: 400 }]);
 });
 
+test('a transaction sees every commit that has returned before it began, also beside a slow group', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(opened);
+	const sleep = (t: SqlSession, seconds: number) => t.query(sql`select pg_sleep(${seconds})::text`);
+	for (const id of ['a', 'b', 'c']) {
+		// Another group takes the note from this one, which then has room for the reader.
+		const slow = database.transaction((t) => sleep(t, 0.15));
+		await database.transaction((t) => note(t, id));
+		const busy = database.transaction(async (t) => {
+			for (let count = 0; count < 100; count++) await sleep(t, 0.001);
+		});
+		await setTimeout(20);
+		const { rows } = await database.transaction((t) =>
+			t.query(sql`select id from notes where id = ${id}`),
+		);
+		assert.deepEqual(rows, [{ id }]);
+		await Promise.all([slow, busy]);
+	}
+});
+
 test('a slow function delays its neighbors only briefly, and completes itself', {
 	skip,
 }, async () => {
@@ -192,21 +215,62 @@ test('a neighbor cannot repair a deferred constraint', { skip }, async () => {
 	await repair;
 });
 
-test('slow queries delay neither a snapshot beside them nor the reserved connection', {
+/** Returns a query that waits until the lock is released. */
+async function holdLock(opened: AsyncDisposableStack) {
+	const key = Math.floor(Math.random() * 2 ** 20);
+	const holder = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
+	await holder`select pg_advisory_lock(${key})`;
+	return {
+		waiting: sql`select pg_advisory_lock_shared(${key})::text`,
+		release: () => holder`select pg_advisory_unlock(${key})`,
+	};
+}
+
+test('a slow snapshot delays none that shares its connection, wherever it stands', {
+	skip,
+}, async () => {
+	for (const place of [0, 2, 4]) {
+		await using opened = new AsyncDisposableStack();
+		const { rows } = await open(opened);
+		const lock = await holdLock(opened);
+		const reads = Array.from({ length: 5 }, (_, index) =>
+			rows(index === place ? lock.waiting : sql`select 1`),
+		);
+		const startMs = performance.now();
+		await Promise.all(reads.toSpliced(place, 1));
+		assert.ok(performance.now() - startMs < 4_000, 'they have waited for its lock timeout');
+		await lock.release();
+		await reads[place];
+	}
+});
+
+test('a hot row does not make transactions wait for a slow one that began before', {
 	skip,
 }, async () => {
 	await using opened = new AsyncDisposableStack();
+	const conflict = `create function conflict() returns int language plpgsql
+		as 'begin raise serialization_failure; end'`;
+	const { database } = await open(opened, conflict);
+	const lock = await holdLock(opened);
+	const slow = database.transaction((t) => t.query(lock.waiting));
+	await setTimeout(50);
+	let runs = 0;
+	await database.transaction(async (t) => {
+		if (++runs <= 2) await t.query(sql`select conflict()`);
+	});
+	await lock.release();
+	await slow;
+});
+
+test('slow queries cannot occupy the reserved connection', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
 	const { database, rows } = await open(opened);
-	const key = Math.floor(Math.random() * 2 ** 31);
-	const gatekeeper = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
-	await gatekeeper`select pg_advisory_lock(${key})`;
-	const wait = () => rows(sql`select pg_advisory_xact_lock_shared(${key})::text`);
-	const first = wait();
-	await rows(sql`select 1`);
-	const others = times(30, wait);
+	const lock = await holdLock(opened);
+	const slow = times(30, () => rows(lock.waiting));
+	await setTimeout(200);
 	await database.reserved?.transaction((t) => note(t, 'lease'));
 	const read = await database.reserved?.snapshot((t) => t.query(sql`select id from notes`));
 	assert.deepEqual(read?.rows, [{ id: 'lease' }]);
-	await gatekeeper`select pg_advisory_unlock(${key})`;
-	await Promise.all([first, others]);
+	await lock.release();
+	await slow;
 });

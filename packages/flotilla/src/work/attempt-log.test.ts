@@ -91,6 +91,19 @@ test('a crash just after a failure counts against work that is retried here, and
 	await assert.rejects(hang(second, 'just now'), crashed(1));
 });
 
+test('an attempt of a process that is still running is waited for, and is no crash', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const [first, second] = [start().log, start().log];
+	await hang(first, 'event');
+	const options = { isRunning: (worker: string) => worker === first.worker };
+	await assert.rejects(
+		second.run('event', async () => {}, options),
+		{ details: { notStarted: true } },
+	);
+	await assert.rejects(hang(second, 'event'), crashed(1));
+});
+
 test('a shutdown is not a crash', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { start } = await open(opened);

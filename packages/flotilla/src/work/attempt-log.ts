@@ -21,13 +21,14 @@ export interface AttemptLogParts {
 /** The decision about an attempt that asked to start, as the log has recorded it. */
 interface Admission {
 	/** `suspect`: the work was in flight during a crash, and must wait for its turn in the quarantine. */
-	readonly verdict: 'started' | 'suspect' | 'crashed';
+	readonly verdict: 'started' | 'suspect' | 'crashed' | 'elsewhere';
 	readonly crashes: number;
 }
 
 interface Request extends PromiseWithResolvers<Admission> {
 	readonly work: string;
 	readonly hasTurn: boolean;
+	readonly isRunning: AttemptOptions['isRunning'];
 }
 
 /** How an attempt is run and retried. */
@@ -42,6 +43,11 @@ export interface AttemptOptions {
 	 * throws often leaves a promise behind, whose rejection ends the process before the failure is stored.
 	 */
 	readonly isRetriedHere?: boolean;
+	/**
+	 * Whether the process with this `worker` is known to run. Its attempt may then still be in flight, so this one does not
+	 * start. By default it has crashed.
+	 */
+	readonly isRunning?: ((worker: string) => boolean) | undefined;
 }
 
 /** How long a failed attempt that is retried here still counts as in flight. */
@@ -78,6 +84,13 @@ export class AttemptLog {
 		this.#writer.start(Infinity);
 	}
 
+	/** Identifies this process in the records. */
+	get worker(): string {
+		const { clock, random } = this.#parts.host;
+		this.#worker ??= uuidV7(clock, random);
+		return this.#worker;
+	}
+
 	/**
 	 * Records an attempt, and then runs it.
 	 *
@@ -86,12 +99,12 @@ export class AttemptLog {
 	 *   one went away; `FLOTILLA_UNAVAILABLE` with `details.notStarted` if it could not be recorded; or its own error.
 	 */
 	async run<T>(work: string, attempt: () => Promise<T>, options: AttemptOptions = {}): Promise<T> {
-		const admission = await this.#admit(work, false);
+		const admission = await this.#admit(work, false, options);
 		if (admission.verdict !== 'suspect') return this.#run({ work, ...options }, admission, attempt);
 		const isLast = admission.crashes + 1 >= this.#parts.maxCrashes;
 		const turnMs = isLast ? lastTurnMs : crashDelayMs(admission.crashes);
 		return this.#parts.quarantine.run(turnMs, async () =>
-			this.#run({ work, ...options }, await this.#admit(work, true), attempt),
+			this.#run({ work, ...options }, await this.#admit(work, true, options), attempt),
 		);
 	}
 
@@ -112,6 +125,7 @@ export class AttemptLog {
 		{ verdict, crashes }: Admission,
 		attempt: () => Promise<T>,
 	): Promise<T> {
+		if (verdict === 'elsewhere') throw notStarted('another instance is still running it.');
 		if (verdict === 'crashed') throw this.#crashError(work, crashes);
 		this.#stopLingering(work);
 		this.#inFlight.set(work, crashes);
@@ -134,9 +148,9 @@ export class AttemptLog {
 		}
 	}
 
-	#admit(work: string, hasTurn: boolean): Promise<Admission> {
+	#admit(work: string, hasTurn: boolean, { isRunning }: AttemptOptions): Promise<Admission> {
 		if (!this.#writer.isActive) return Promise.reject(notStarted(stopping));
-		const request = { work, hasTurn, ...Promise.withResolvers<Admission>() };
+		const request = { work, hasTurn, isRunning, ...Promise.withResolvers<Admission>() };
 		// The attempts that start together share a transaction.
 		if (this.#requests.push(request) === 1) this.#parts.host.clock.defer(() => this.#writer.wake());
 		return request.promise;
@@ -174,9 +188,10 @@ export class AttemptLog {
 					requests.map(({ work }) => work),
 				);
 				const rows = new Map(unwritten);
-				const decided = requests.map(({ work, hasTurn }) => {
-					const { row, admission } = this.#decide(rows.get(work) ?? stored.get(work), hasTurn);
-					rows.set(work, row);
+				const decided = requests.map((request) => {
+					const { work } = request;
+					const { row, admission } = this.#decide(rows.get(work) ?? stored.get(work), request);
+					if (row !== undefined) rows.set(work, row);
 					return admission;
 				});
 				writeAttempts(session, rows, host.clock.wallMs());
@@ -193,19 +208,18 @@ export class AttemptLog {
 
 	#decide(
 		{ worker, crashes }: AttemptRow = noAttempt,
-		hasTurn: boolean,
-	): { readonly row: AttemptRow; readonly admission: Admission } {
-		const { clock, random } = this.#parts.host;
-		this.#worker ??= uuidV7(clock, random);
+		{ hasTurn, isRunning }: Request,
+	): { readonly row?: AttemptRow; readonly admission: Admission } {
 		// A row of this process comes from a commit whose response was lost.
-		if (worker !== '' && worker !== this.#worker) {
+		if (worker !== '' && worker !== this.worker) {
+			if (isRunning?.(worker)) return { admission: { verdict: 'elsewhere', crashes } };
 			const admission = { verdict: 'crashed', crashes: crashes + 1 } as const;
 			return { row: this.#rowAfter(crashes + 1), admission };
 		}
 		if (crashes > 0 && !hasTurn) {
 			return { row: { worker: '', crashes }, admission: { verdict: 'suspect', crashes } };
 		}
-		return { row: { worker: this.#worker, crashes }, admission: { verdict: 'started', crashes } };
+		return { row: { worker: this.worker, crashes }, admission: { verdict: 'started', crashes } };
 	}
 
 	/** Failed work keeps all but its last crash: an operator's retry then risks only one more. */

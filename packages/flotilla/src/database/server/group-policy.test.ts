@@ -2,12 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GroupPolicy } from './group-policy.ts';
 
+const crowd = { waiting: 99, running: 1, stalled: 0 };
+
 /** The number of members with one read each that a group takes while others could start. */
 function sizeAt(roundTripMs: number): number {
 	const policy = new GroupPolicy(8);
 	policy.measured(roundTripMs);
 	let members = 1;
-	while (policy.mayGrow({ members, roundTrips: members, ageMs: 0 }, 1, 0)) members++;
+	while (policy.mayGrow({ members, roundTrips: members, ageMs: 0 }, crowd, 0)) members++;
 	return members;
 }
 
@@ -31,8 +33,8 @@ test('after repeated conflicts groups take turns for a while, but do not wait tw
 	policy.lost(1, 0);
 	assert.equal(policy.takesTurn(0), false);
 	policy.lost(2, 0);
-	assert.deepEqual([policy.takesTurn(1), policy.hasRoom(1, 1)], [true, false]);
+	assert.deepEqual([policy.takesTurn(1), policy.mayStart(crowd, 1)], [true, false]);
 	policy.missedTurn(1);
-	assert.deepEqual([policy.takesTurn(2), policy.hasRoom(1, 2)], [false, false]);
-	assert.equal(policy.hasRoom(1, 2_000), true);
+	assert.deepEqual([policy.takesTurn(2), policy.mayStart(crowd, 2)], [false, false]);
+	assert.equal(policy.mayStart(crowd, 2_000), true);
 });

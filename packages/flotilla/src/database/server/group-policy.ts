@@ -76,12 +76,17 @@ export class GroupPolicy {
 		return nowMs < this.#turnsUntilMs && nowMs >= this.#noLockUntilMs;
 	}
 
-	hasRoom(running: number, nowMs: number): boolean {
-		return running < (nowMs < this.#turnsUntilMs ? 1 : this.#groupsMax);
+	isFull({ running }: GroupLoad): boolean {
+		return running >= this.#groupsMax;
 	}
 
-	mayStart({ waiting, running, stalled }: GroupLoad, nowMs: number): boolean {
-		if (waiting === 0 || !this.hasRoom(running, nowMs)) return false;
+	#hasRoom(load: GroupLoad, nowMs: number): boolean {
+		return !this.isFull(load) && (nowMs >= this.#turnsUntilMs || load.running === load.stalled);
+	}
+
+	mayStart(load: GroupLoad, nowMs: number): boolean {
+		const { waiting, running, stalled } = load;
+		if (waiting === 0 || !this.#hasRoom(load, nowMs)) return false;
 		const { waitingPerGroup, roundTripsMs } = groupLimits;
 		return (
 			running === stalled || waiting >= Math.min(waitingPerGroup, roundTripsMs / this.roundTripMs)
@@ -89,10 +94,8 @@ export class GroupPolicy {
 	}
 
 	/** Whether a group takes another member, rather than leave it to the next group. */
-	mayGrow({ members, roundTrips, ageMs }: GroupProgress, running: number, nowMs: number): boolean {
+	mayGrow({ members, roundTrips, ageMs }: GroupProgress, load: GroupLoad, nowMs: number): boolean {
 		if (members >= groupLimits.members || ageMs >= groupLimits.delayMs) return false;
-		return (
-			roundTrips * this.roundTripMs < groupLimits.roundTripsMs || !this.hasRoom(running, nowMs)
-		);
+		return roundTrips * this.roundTripMs < groupLimits.roundTripsMs || !this.#hasRoom(load, nowMs);
 	}
 }

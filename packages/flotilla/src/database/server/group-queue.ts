@@ -4,7 +4,7 @@ import type { RunOutcome } from '../session-run.ts';
 import { type ConnectionPool, overloaded } from './connection-pool.ts';
 import type { Contention } from './contention.ts';
 import { GroupConnection } from './group-connection.ts';
-import { groupLimits } from './group-policy.ts';
+import { type GroupLoad, groupLimits } from './group-policy.ts';
 import { failed, type Verdict } from './group-verdicts.ts';
 import type { ServerConnection } from './server-connection.ts';
 import { type Member, TransactionGroup, type TransactionGroupParts } from './transaction-group.ts';
@@ -34,6 +34,8 @@ export interface TransactionRequest extends Pick<Member, 'work' | 'isTrial'> {
 }
 
 interface Waiting extends Member {
+	/** Its number in the order of arrival. */
+	readonly arrival: number;
 	resolve(verdict: Verdict): void;
 }
 
@@ -41,6 +43,8 @@ interface Waiting extends Member {
 interface Slot {
 	responses: number;
 	isStalled: boolean;
+	/** Whether it has the turn. Its timeouts then bound the wait for it. */
+	hasTurn: boolean;
 }
 
 /** Forms groups from the transactions that wait, and runs a transaction again if its group asks for that. */
@@ -48,6 +52,7 @@ export class GroupQueue {
 	readonly #parts: GroupQueueParts;
 	readonly #waiting: Waiting[] = [];
 	readonly #slots = new Set<Slot>();
+	#arrivals = 0;
 	/** Whether a group has yet to take its first member. */
 	#isStarting = false;
 	#stallTimer: Timer | undefined;
@@ -63,10 +68,11 @@ export class GroupQueue {
 		if (this.#waiting.length >= queuedMax) throw overloaded(database, queuedMax);
 		if (contention !== undefined && preparedAs === undefined)
 			policy.lost(losses, clock.monotonicMs());
+		const arrival = ++this.#arrivals;
 		let member: Member = { work, isTrial: request.isTrial, isCautious: false };
 		let isAlone = preparedAs !== undefined || losses > groupLimits.lossesInGroups;
 		for (let reruns = 0; !isAlone; reruns++) {
-			const verdict = await this.#inGroup(member, reruns > 0);
+			const verdict = await this.#inGroup({ ...member, arrival }, reruns > 0);
 			if (typeof verdict !== 'string') return verdict;
 			isAlone =
 				verdict === 'alone' || verdict === 'reconnect' || reruns >= groupLimits.rerunsInGroups;
@@ -76,7 +82,7 @@ export class GroupQueue {
 		return contention?.run(losses, attempt) ?? attempt();
 	}
 
-	#inGroup(member: Member, isRerun: boolean): Promise<Verdict> {
+	#inGroup(member: Omit<Waiting, 'resolve'>, isRerun: boolean): Promise<Verdict> {
 		return new Promise((resolve) => {
 			if (isRerun) this.#waiting.unshift({ ...member, resolve });
 			else this.#waiting.push({ ...member, resolve });
@@ -116,15 +122,17 @@ export class GroupQueue {
 	#plan(): void {
 		if (this.#isStarting || this.#waiting.length === 0) return;
 		const { policy, clock } = this.#parts;
-		const nowMs = clock.monotonicMs();
-		const running = this.#slots.size;
-		let stalled = 0;
-		for (const { isStalled } of this.#slots) stalled += Number(isStalled);
-		if (policy.mayStart({ waiting: this.#waiting.length, running, stalled }, nowMs)) {
+		if (policy.mayStart(this.#load, clock.monotonicMs())) {
 			this.#isStarting = true;
 			// The transactions that arrive in the same turn share the group.
 			clock.defer(() => void this.#runSlot());
-		} else if (policy.hasRoom(running, nowMs)) this.#watchForStalls();
+		} else if (!policy.isFull(this.#load)) this.#watchForStalls();
+	}
+
+	get #load(): GroupLoad {
+		let stalled = 0;
+		for (const { isStalled, hasTurn } of this.#slots) stalled += Number(isStalled && !hasTurn);
+		return { waiting: this.#waiting.length, running: this.#slots.size, stalled };
 	}
 
 	#watchForStalls(): void {
@@ -142,7 +150,7 @@ export class GroupQueue {
 
 	async #runSlot(): Promise<void> {
 		const { pool, contention, forbidsGroups } = this.#parts;
-		const slot: Slot = { responses: 0, isStalled: false };
+		const slot: Slot = { responses: 0, isStalled: false, hasTurn: false };
 		this.#slots.add(slot);
 		const count = this.#waiting.length;
 		let hasStarted = false;
@@ -174,38 +182,45 @@ export class GroupQueue {
 		const statementTimeoutMs = isShared ? groupLimits.delayMs : undefined;
 		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs };
 		const connection = new GroupConnection(server, start, () => void slot.responses++);
-		if (takesTurn) await this.#takeTurn(connection);
+		if (takesTurn) slot.hasTurn = await this.#takeTurn(connection);
 		// By then this group has taken all that it can without waiting.
 		clock.defer(() => {
 			this.#isStarting = false;
 			this.#plan();
 		});
 		const group = new TransactionGroup(connection, isShared, this.#parts);
-		const members = await this.#fill(group, isShared && mayShare ? this.#waiting.length : 1);
+		const members = await this.#fill(group, isShared && mayShare);
 		const verdicts = await group.end();
 		for (const [index, { resolve }] of members.entries()) resolve(verdicts[index] as Verdict);
 	}
 
-	/** Members stay in the queue until they start, so that another group can take them if this one is slow. */
-	async #fill(group: TransactionGroup, most: number): Promise<readonly Waiting[]> {
+	/**
+	 * Members stay in the queue until they start, so that another group can take them if this one is slow. A transaction that
+	 * arrives later must not join: the snapshot of this group may lack a commit that has returned before it began.
+	 */
+	async #fill(group: TransactionGroup, mayGrow: boolean): Promise<readonly Waiting[]> {
 		const { policy, clock } = this.#parts;
+		const lastArrival = this.#arrivals;
 		const members: Waiting[] = [];
 		do {
-			const member = this.#waiting.shift();
-			if (member === undefined) break;
+			const [member] = this.#waiting;
+			if (member === undefined || member.arrival > lastArrival) break;
+			this.#waiting.shift();
 			members.push(member);
 			await group.add(member);
 		} while (
-			members.length < most &&
+			mayGrow &&
 			!group.hasFailed &&
-			policy.mayGrow(group.progress, this.#slots.size, clock.monotonicMs())
+			policy.mayGrow(group.progress, this.#load, clock.monotonicMs())
 		);
 		return members;
 	}
 
-	async #takeTurn(connection: GroupConnection): Promise<void> {
+	async #takeTurn(connection: GroupConnection): Promise<boolean> {
 		const { policy, clock } = this.#parts;
-		if (!(await connection.takeTurn())) policy.missedTurn(clock.monotonicMs());
+		const hasTurn = await connection.takeTurn();
+		if (!hasTurn) policy.missedTurn(clock.monotonicMs());
+		return hasTurn;
 	}
 }
 

@@ -4,6 +4,7 @@ import type { SqlResult, SqlSession, SqlStatement } from '../../host/database.ts
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
 import type { RunOutcome } from '../session-run.ts';
+import { sql } from '../sql.ts';
 import { type ConnectionPool, overloaded } from './connection-pool.ts';
 import { failed } from './group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
@@ -40,8 +41,6 @@ interface Snapshot {
 	readonly start: TransactionStart;
 	/** `undefined` asks for a transaction on its own connection. */
 	readonly resolve: (outcome: RunOutcome<unknown> | undefined) => void;
-	/** Called when it has run there. */
-	onRerun?: () => void;
 }
 
 /**
@@ -73,7 +72,7 @@ export class SnapshotQueue {
 		const snapshot: Snapshot = { work, start, resolve };
 		this.#waiting.push(snapshot);
 		this.#plan();
-		return (await promise) ?? this.#rerun(snapshot).finally(snapshot.onRerun);
+		return (await promise) ?? this.#rerun(snapshot);
 	}
 
 	async #rerun({ work, start }: Snapshot): Promise<RunOutcome<unknown>> {
@@ -120,7 +119,7 @@ export class SnapshotQueue {
 		const { clock, measured, roundTripMs } = this.#parts;
 		const startMs = clock.monotonicMs();
 		const running = new Set(snapshots);
-		const check = (): void => clock.defer(() => this.#overtake(running));
+		const check = (): void => clock.defer(() => void this.#separate(running));
 		const timer =
 			snapshots.length > 1 ? clock.setTimer(stalledMs + roundTripMs(), check) : undefined;
 		await Promise.all(
@@ -141,15 +140,22 @@ export class SnapshotQueue {
 		timer?.cancel();
 	}
 
-	/** Moves the snapshots behind a slow one to other connections: one first, to see whether the server responds at all. */
-	#overtake(running: ReadonlySet<Snapshot>): void {
-		const probe = [...running].slice(1).at(-1);
-		if (probe === undefined) return;
-		this.#unsharedUntilMs = this.#parts.clock.monotonicMs() + unsharedMs;
-		probe.onRerun = () => {
-			for (const { resolve } of [...running].slice(1)) resolve(undefined);
-		};
-		probe.resolve(undefined);
+	/**
+	 * Runs stalled snapshots again, each on its own connection: their responses come together, so any may be the slow one.
+	 * It first checks that the server responds at all.
+	 */
+	async #separate(running: ReadonlySet<Snapshot>): Promise<void> {
+		const { pool, clock } = this.#parts;
+		if (running.size === 0) return;
+		this.#unsharedUntilMs = clock.monotonicMs() + unsharedMs;
+		try {
+			await pool.use((connection) =>
+				connection.execute(sql`select 1`, { readOnly: true, endsAtOnce: true, losses: 0 }),
+			);
+			for (const { resolve } of running) resolve(undefined);
+		} catch {
+			// They keep waiting for their responses.
+		}
 	}
 
 	/** @param isAlone Whether it may open a transaction on the connection. */

@@ -81,6 +81,11 @@ export class Deliverers {
 		});
 	}
 
+	/** The holders of the other members, as of the last poll. */
+	get others(): readonly string[] {
+		return [...this.#others.values()].map(({ holder }) => holder);
+	}
+
 	start(): void {
 		this.#task.start();
 	}

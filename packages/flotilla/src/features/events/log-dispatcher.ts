@@ -64,7 +64,7 @@ export class LogDispatcher {
 			this.#deliverers = new Deliverers({
 				database,
 				clock,
-				holder: this.#uniqueName(),
+				holder: `${parts.instance}/${parts.attempts.worker}`,
 				leaseMs: parts.limits.leaseMs,
 				onPoll: (poll) => this.#polled(poll),
 			});
@@ -241,6 +241,8 @@ export class LogDispatcher {
 				events,
 				position,
 				head,
+				isRunning: (worker: string) =>
+					this.#deliverers?.others.some((one) => one.endsWith(`/${worker}`)) === true,
 				claim,
 				onClaimLost: () => this.#claimLost(reader, queue),
 				attempts,

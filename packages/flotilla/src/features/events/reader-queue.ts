@@ -59,6 +59,8 @@ export interface ReaderQueueParts {
 	/** Called when another queue has claimed them. This one has stopped by then. */
 	readonly onClaimLost?: () => void;
 	readonly attempts: AttemptLog;
+	/** See `AttemptOptions`. A former holder of the keys may still be delivering. */
+	readonly isRunning?: (worker: string) => boolean;
 	/** Returns the current retry policies of the subscriber. */
 	readonly policies: () => RetryPolicies;
 	readonly clock: Clock;
@@ -331,12 +333,13 @@ export class ReaderQueue {
 	}
 
 	#attempt({ isRetry }: KeyQueue, event: StoredEvent): Promise<void> {
-		const { subscriber, attempts, head } = this.#parts;
+		const { subscriber, attempts, head, isRunning } = this.#parts;
 		if (!isRetry && event.position > head) return subscriber.deliver(event, true);
 		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
 		return attempts.run(work, () => subscriber.deliver(event), {
 			request: 'event',
 			isRetriedHere: true,
+			isRunning,
 		});
 	}
 

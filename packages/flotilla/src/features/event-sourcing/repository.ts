@@ -4,6 +4,7 @@ import type { Context } from '../../context/context.ts';
 import { originOf, readOrigin } from '../../context/origin.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
 import type { AnyAggregate } from '../../service/service.ts';
@@ -24,7 +25,9 @@ import { aggregateLimits } from './limits.ts';
 import { Replay, type Until } from './replay.ts';
 import { readSnapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
 import { stateChanges } from './state-changes.ts';
-import { dropEmptyHead, type Head, lockHead, moveHead, readHead } from './streams.ts';
+import { dropEmptyHead, type Head, lockHead, lockNewHead, moveHead, readHead } from './streams.ts';
+
+const skipsAfterWrongGuess = 32;
 
 export interface RepositoryParts {
 	/** Its events are those of the contract where that has them. */
@@ -39,6 +42,8 @@ export interface RepositoryParts {
 /** The streams of one aggregate in one service. See `Aggregate` for the methods. */
 export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, keyof AnyAggregate> {
 	readonly #parts: RepositoryParts;
+	/** How many more streams are locked without first trying whether they are new. */
+	#skipsLeft = 0;
 
 	constructor(parts: RepositoryParts) {
 		this.#parts = parts;
@@ -59,7 +64,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		if (!('inTurn' in log)) throw new TypeError(`${stream} cannot change in \`read\`. Use \`tx\`.`);
 		const { session, context } = log.access;
 		return log.inTurn(async () => {
-			const head = await (isShared ? lockHead : readHead)(session, stream);
+			const head = await (isShared ? this.#lock(session, stream) : readHead(session, stream));
 			if (expect !== undefined) rejectStale(context, { id, version: head.version }, expect);
 			let replay = await this.#load(log.access, head);
 			const emitted = decidedEvents(model, decide(replay.state(), head.version)).map(
@@ -145,6 +150,18 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			if (isFlotillaError(error) && error.code !== 'FLOTILLA_OUTPUT_INVALID') throw error;
 			return true;
 		}
+	}
+
+	/** A stream that is not in memory is often new. A wrong guess costs a statement, so the next ones are left out. */
+	async #lock(session: SqlSession, stream: string): Promise<Head> {
+		if (this.#parts.cache.get(stream) !== undefined) return lockHead(session, stream);
+		if (this.#skipsLeft > 0) this.#skipsLeft--;
+		else {
+			const head = await lockNewHead(session, stream);
+			if (head !== undefined) return head;
+			this.#skipsLeft = skipsAfterWrongGuess;
+		}
+		return lockHead(session, stream);
 	}
 
 	#reading<T>(

@@ -28,6 +28,18 @@ export async function lockHead(session: SqlSession, stream: string): Promise<Hea
 	return toHead(stream, rows[0]);
 }
 
+/**
+ * Like `lockHead`, for a stream that is probably new; `undefined` if it exists. Only the number of rows is read, which a
+ * group of transactions can predict, so its members need not wait for a round trip each.
+ */
+export async function lockNewHead(session: SqlSession, stream: string): Promise<Head | undefined> {
+	const { strings, values } = sql`
+		insert into flotilla_streams (stream, version, hash, at_ms) values (${stream}, 0, '', 0)
+		on conflict (stream) do nothing`;
+	const { changes } = await session.query({ strings, values, isWrite: true, batchKey: stream });
+	return changes === 1 ? toHead(stream) : undefined;
+}
+
 /** Removes the row that `lockHead` has made for a stream that got no event. */
 export function dropEmptyHead(session: SqlSession, stream: string): void {
 	issue(

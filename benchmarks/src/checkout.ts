@@ -76,7 +76,7 @@ export const bench: Bench = {
 			'- **Lines of code** are neither blank nor comment, of the shop without tests, simulations and the goods of the catalogue; the same rule and the same formatter for all. The peers share their business code (`peers/peer-shop`), which counts in both, with the access to the database of the row (`peers/peer-databases`). The plain shop counts with its configuration file, and needs no code to run as several processes: `flotilla up` does that.',
 			'- **Cold start** is the time from the start of the processes, on an empty directory, until users, products and payments have responded through the gateway; the median of five, or a single start with `--brief`. Flotilla and Moleculer strip the types of their sources during that time; NestJS is compiled beforehand.',
 		].join('\n'),
-		'The warm-up is long because Flotilla has more code for the compiler to optimise than its peers. After only 1,000 orders, the better peer took 1.02x the CPU of the plain shop on PostgreSQL, 0.76x that of the full shop, and 0.72x that of the plain shop on SQLite.',
+		'Runs differ by a fifth or more on this machine. In one with a warm-up of 1,000 orders, the better peer took 1.02x the CPU of the plain shop on PostgreSQL, 0.76x that of the full shop, and 0.72x that of the plain shop on SQLite.',
 		'With one customer nothing comes together that could share a commit, so every step waits for its own; with 16 some do. The customers share the two cores with the shop.',
 	],
 	unit: 'orders/s',

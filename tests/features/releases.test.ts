@@ -12,6 +12,29 @@ import { testChangingFeatures, testEarlierRelease } from './testing-releases.ts'
 testChangingFeatures('SQLite', async () => [{}]);
 testEarlierRelease('SQLite', async () => [{}]);
 
+/** The tables of commands, events, jobs, sagas and `atomic`. */
+const coreTables = [
+	'attempts',
+	'decisions',
+	'erased',
+	'jobs',
+	'leases',
+	'log',
+	'mentions',
+	'migrations',
+	'missed',
+	'once',
+	'parked',
+	'persons',
+	'readers',
+	'saga_signals',
+	'saga_steps',
+	'sagas',
+	'schema_versions',
+	'shares',
+	'start_points',
+];
+
 test('a plain service gets no table of an optional feature, until it is migrated with one', async () => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'flotilla-tables-'));
 	const Notes = contract('notes', { version: 1 });
@@ -29,7 +52,10 @@ test('a plain service gets no table of an optional feature, until it is migrated
 		};
 	};
 	const plain = await migrate(service(Notes, { migrations: [] }, () => ({})));
-	assert.ok(plain.tables.length <= 18, `${plain.tables.length} tables: ${plain.tables}`);
+	assert.deepEqual(
+		plain.tables,
+		coreTables.map((name) => `flotilla_${name}`),
+	);
 	assert.doesNotMatch(
 		`${plain.tables}`,
 		/lock|streams|snapshots|seals|event_names|sessions|signing|views/,

@@ -70,7 +70,11 @@ test(
 		const copies = sql`select key from flotilla_once where value like '%Lovelace%'`;
 		assert.deepEqual((await database.snapshot((session) => session.query(copies))).rows, []);
 
-		const sealed = sql`select 1 from flotilla_seals where position = 259`;
+		// A COMMIT that loses a conflict leaves a gap, so the last position may be above the number of events.
+		const end = sql`select count(position) as events, max(position) as head from flotilla_log`;
+		const [{ events, head } = {}] = (await database.snapshot((session) => session.query(end))).rows;
+		assert.equal(events, 259);
+		const sealed = sql`select 1 from flotilla_seals where position = ${Number(head)}`;
 		while ((await database.snapshot((session) => session.query(sealed))).rows.length === 0);
 		const { stdout } = await promisify(execFile)(process.execPath, [
 			launcher,
@@ -79,6 +83,9 @@ test(
 			'--data',
 			directory,
 		]);
-		assert.match(stdout, /^members: 258 events, intact. Head: members:259:\w{64}\n$/);
+		assert.match(
+			stdout,
+			new RegExp(`^members: 258 events, intact. Head: members:${head}:\\w{64}\n$`),
+		);
 	},
 );

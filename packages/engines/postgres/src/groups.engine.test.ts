@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import { sql } from 'flotilla';
-import type { SqlSession, SqlStatement } from 'flotilla/engine';
+import { defaultLimits, type SqlSession, type SqlStatement } from 'flotilla/engine';
 import connect from 'postgres';
 import { postgres } from './postgres-databases.ts';
 
@@ -140,10 +140,15 @@ test('a transaction sees every commit that has returned before it began, also be
 		// Another group takes the note from this one, which then has room for the reader.
 		const slow = database.transaction((t) => sleep(t, 0.15));
 		await database.transaction((t) => note(t, id));
+		const started = Promise.withResolvers<void>();
+		// Its responses keep a further group from starting, so the reader stays in the queue.
 		const busy = database.transaction(async (t) => {
-			for (let count = 0; count < 100; count++) await sleep(t, 0.001);
+			for (let count = 0; count < 100; count++) {
+				await sleep(t, 0.001);
+				started.resolve();
+			}
 		});
-		await setTimeout(20);
+		await started.promise;
 		const { rows } = await database.transaction((t) =>
 			t.query(sql`select id from notes where id = ${id}`),
 		);
@@ -222,6 +227,12 @@ async function holdLock(opened: AsyncDisposableStack) {
 	await holder`select pg_advisory_lock(${key})`;
 	return {
 		waiting: sql`select pg_advisory_lock_shared(${key})::text`,
+		/** Resolves when so many connections wait for it. */
+		async blocks(connections: number): Promise<void> {
+			const waiters = () =>
+				holder`select from pg_locks where locktype = 'advisory' and objid = ${key} and not granted`;
+			while ((await waiters()).length < connections);
+		},
 		release: () => holder`select pg_advisory_unlock(${key})`,
 	};
 }
@@ -253,7 +264,7 @@ test('a hot row does not make transactions wait for a slow one that began before
 	const { database } = await open(opened, conflict);
 	const lock = await holdLock(opened);
 	const slow = database.transaction((t) => t.query(lock.waiting));
-	await setTimeout(50);
+	await lock.blocks(1);
 	let runs = 0;
 	await database.transaction(async (t) => {
 		if (++runs <= 2) await t.query(sql`select conflict()`);
@@ -267,7 +278,7 @@ test('slow queries cannot occupy the reserved connection', { skip }, async () =>
 	const { database, rows } = await open(opened);
 	const lock = await holdLock(opened);
 	const slow = times(30, () => rows(lock.waiting));
-	await setTimeout(200);
+	await lock.blocks(defaultLimits.databaseConnections - 1);
 	await database.reserved?.transaction((t) => note(t, 'lease'));
 	const read = await database.reserved?.snapshot((t) => t.query(sql`select id from notes`));
 	assert.deepEqual(read?.rows, [{ id: 'lease' }]);

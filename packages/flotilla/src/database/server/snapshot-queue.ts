@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { sql } from '../sql.ts';
@@ -18,8 +19,6 @@ const stalledMs = 25;
 const unsharedMs = 1_000;
 /** How many snapshots with one statement in a row make their kind count as simple again. */
 const simpleRunsToForget = 16;
-/** A closed connection fails within this time. Only a server that does not respond takes longer. */
-const deadShowsWithinMs = 1_000;
 
 export interface SnapshotQueueParts {
 	/** The name for error messages. */
@@ -80,7 +79,8 @@ export class SnapshotQueue {
 		for (let mayReconnect = true; ; mayReconnect = false) {
 			const startMs = clock.monotonicMs();
 			const own = await pool.use((connection) => this.#inTransaction(connection, work, start));
-			const wasIdleLost = own.neverBegan && clock.monotonicMs() - startMs < deadShowsWithinMs;
+			const wasIdleLost =
+				own.neverBegan && clock.monotonicMs() - startMs < databaseLimits.closedConnectionMs;
 			if (!wasIdleLost || !mayReconnect) return own.outcome;
 		}
 	}
@@ -132,7 +132,9 @@ export class SnapshotQueue {
 				const tookMs = clock.monotonicMs() - startMs;
 				if (hasRead && outcome?.type === 'returned') measured(tookMs);
 				const wasIdleLost =
-					connection.isLost && outcome?.type === 'threw' && tookMs < deadShowsWithinMs;
+					connection.isLost &&
+					outcome?.type === 'threw' &&
+					tookMs < databaseLimits.closedConnectionMs;
 				running.delete(snapshot);
 				snapshot.resolve(wasIdleLost ? undefined : outcome);
 			}),

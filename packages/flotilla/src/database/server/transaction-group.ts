@@ -2,6 +2,7 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
 import { isConflict } from '../retry-on-conflict.ts';
 import type { RunOutcome } from '../session-run.ts';
@@ -20,9 +21,6 @@ import {
 import { LazyResult } from './lazy-result.ts';
 import { beginsWithWrite, outlivesFunction } from './statement-traits.ts';
 import type { WriteHistory } from './write-history.ts';
-
-/** A closed connection fails within this time. Only a server that does not respond takes longer. */
-const deadShowsWithinMs = 1_000;
 
 const oneInsert: SqlResult = { rows: [], changes: 1 };
 
@@ -181,7 +179,8 @@ export class TransactionGroup {
 	#describe(failure: Failure): FailedGroup {
 		const { isLost, neverBegan } = this.#connection;
 		const { members, ageMs } = this.progress;
-		const lost = neverBegan && ageMs < deadShowsWithinMs ? 'lost while idle' : 'lost';
+		const lost =
+			neverBegan && ageMs < databaseLimits.closedConnectionMs ? 'lost while idle' : 'lost';
 		return { failure, members, isShared: this.#isShared, connection: isLost ? lost : 'open' };
 	}
 

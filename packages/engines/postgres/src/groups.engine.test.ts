@@ -63,27 +63,35 @@ const failureOf = {
 	awaitOutside: /other than its own statements/,
 };
 
+const usualSteps = ['read', 'count'] as const;
+const rareSteps = ['violate', 'throw', 'awaitOutside', 'changes'] as const;
+
+type Script = ((typeof usualSteps)[number] | (typeof rareSteps)[number])[];
+
 const step = fc.oneof(
-	{ weight: 12, arbitrary: fc.constantFrom('read' as const, 'count' as const) },
-	{
-		weight: 1,
-		arbitrary: fc.constantFrom(
-			'violate' as const,
-			'throw' as const,
-			'awaitOutside' as const,
-			'changes' as const,
-		),
-	},
+	{ weight: 12, arbitrary: fc.constantFrom(...usualSteps) },
+	{ weight: 1, arbitrary: fc.constantFrom(...rareSteps) },
+);
+
+/** Each pair of rare steps, in one function and in two neighbors. Chance seldom brings them together. */
+const rarePairs: Script[][] = rareSteps.flatMap((first) =>
+	rareSteps.flatMap((second) => [
+		[[], [first, second], []],
+		[[], [first], [second], []],
+	]),
 );
 
 test('functions that share commits behave as if each ran alone, in some order', {
 	skip,
 }, async () => {
-	const scripts = fc.array(fc.array(step, { maxLength: 3 }), { minLength: 20, maxLength: 40 });
+	const scripts = fc.array<Script>(fc.array(step, { maxLength: 3 }), {
+		minLength: 20,
+		maxLength: 40,
+	});
 	const property = fc.asyncProperty(scripts, async (all) => {
 		await using opened = new AsyncDisposableStack();
 		const { database, rows } = await open(opened, "insert into notes values ('taken', null)");
-		const run = (id: string, script: (typeof all)[number]) =>
+		const run = (id: string, script: Script) =>
 			database.transaction(async (t) => {
 				await write(t, sql`update counter set value = value + 1`);
 				await note(t, id);
@@ -111,7 +119,8 @@ test('functions that share commits behave as if each ran alone, in some order', 
 			else assert.match((result as PromiseRejectedResult).reason.message, failureOf[failing]);
 		}
 	});
-	await fc.assert(property, { numRuns: 8 });
+	const examples = rarePairs.map((pair): [Script[]] => [pair]);
+	await fc.assert(property, { numRuns: examples.length + 8, examples });
 });
 
 test('a write that has always changed one row is not believed to change another', {

@@ -49,7 +49,6 @@ export interface MemberResult {
 export function verdictAfterFailure(group: FailedGroup, member: MemberResult): Verdict {
 	const { error } = group.failure;
 	const { outcome } = member;
-	if (outcome.type === 'awaited-outside') return outcome;
 	if (isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN'))
 		return member.isUndone ? 'again' : failed(error);
 	if (isConflict(error)) return failed(error);

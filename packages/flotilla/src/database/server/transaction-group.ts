@@ -125,10 +125,11 @@ export class TransactionGroup {
 		);
 		this.#outcomes.push(outcome);
 		void outcome.then(returned.resolve);
-		const type = (await returned.promise)?.type ?? 'returned';
+		const early = await returned.promise;
+		const type = early?.type ?? 'returned';
 		run.hasReturned = true;
 		if (member.isTrial && type !== 'awaited-outside') run.verdict ??= 'again';
-		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run);
+		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run, early);
 		if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
 		if (run.firstWrite !== undefined) history.functionSucceeded(run.firstWrite);
 		for (const template of run.awaited) history.succeeded(template);
@@ -185,10 +186,12 @@ export class TransactionGroup {
 	}
 
 	/** Rolls back the last member, unless the whole group has failed. */
-	async #undo(run: MemberRun): Promise<void> {
+	async #undo(run: MemberRun, outcome: RunOutcome<unknown> | undefined): Promise<void> {
 		const connection = this.#connection;
 		await connection.settled();
 		const { failure } = connection;
+		// It may have had an effect outside, so it runs again only if a wrong assumption may have led it there.
+		if (outcome?.type === 'awaited-outside' && failure === undefined) run.verdict ??= outcome;
 		const isOwn = failure?.member === run.index && !isConflict(failure.error) && !connection.isLost;
 		if (failure !== undefined && !isOwn) return;
 		if (run.firstWrite !== undefined && !run.member.isTrial)

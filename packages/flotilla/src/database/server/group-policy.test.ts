@@ -14,7 +14,16 @@ function sizeAt(roundTripMs: number): number {
 }
 
 test('groups shrink with the distance to the server', () => {
-	assert.deepEqual([0.05, 0.5, 2, 20].map(sizeAt), [60, 12, 3, 1]);
+	assert.deepEqual([0.05, 0.5, 2, 20].map(sizeAt), [24, 12, 3, 1]);
+});
+
+test('a group takes its maximum if no further one could start', () => {
+	const large = { members: 59, roundTrips: 0, ageMs: 0 };
+	const policy = new GroupPolicy(8);
+	assert.equal(policy.mayGrow(large, crowd, 0), false);
+	assert.equal(policy.mayGrow(large, { ...crowd, waiting: 15 }, 0), true);
+	assert.equal(policy.mayGrow(large, { ...crowd, running: 8 }, 0), true);
+	assert.equal(policy.mayGrow({ ...large, members: 60 }, { ...crowd, running: 8 }, 0), false);
 });
 
 test('near the server a transaction waits for the running group, unless that is stalled', () => {

@@ -2,6 +2,8 @@
 export const groupLimits = {
 	/** Members of one group. Each may have a savepoint, and PostgreSQL slows down beyond 64 of them in a transaction. */
 	members: 60,
+	/** Members after which a group leaves the rest to a further one, so that this process and the server work at the same time. */
+	membersBeforeSplit: 24,
 	/** How long one statement, one function or the functions before it may delay the members of a group. */
 	delayMs: 250,
 	/** The time that a group may spend on round trips for its members, which wait for their reads one after another. */
@@ -96,6 +98,7 @@ export class GroupPolicy {
 	/** Whether a group takes another member, rather than leave it to the next group. */
 	mayGrow({ members, roundTrips, ageMs }: GroupProgress, load: GroupLoad, nowMs: number): boolean {
 		if (members >= groupLimits.members || ageMs >= groupLimits.delayMs) return false;
+		if (members >= groupLimits.membersBeforeSplit && this.mayStart(load, nowMs)) return false;
 		return roundTrips * this.roundTripMs < groupLimits.roundTripsMs || !this.#hasRoom(load, nowMs);
 	}
 }

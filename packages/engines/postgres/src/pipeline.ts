@@ -1,6 +1,7 @@
 import type { FlotillaError } from 'flotilla';
 import { endOfTurn } from 'flotilla/engine';
 import type { Client, Connection } from 'pg';
+import { serialize } from 'pg-protocol';
 import type { ResultColumn, ResultFields } from './decoding.ts';
 import { encodeParameters, needsTypes, type Parameter } from './encoding.ts';
 import {
@@ -63,13 +64,8 @@ interface Flight {
 	error: Error | undefined;
 }
 
-/** The messages of `pg`'s connection, which its type declarations describe with obsolete parameters. */
-interface Wire extends Pick<Connection, 'stream' | 'query' | 'flush' | 'sync'> {
-	parse(message: { name: string; text: string; types: readonly number[] }): void;
-	describe(message: { type: 'S'; name: string }): void;
-	close(message: { type: 'S'; name: string }): void;
-	bind(message: { statement: string; values: readonly (string | null)[] }): void;
-	execute(): void;
+/** A message of `pg`'s connection that its type declarations lack. */
+interface Wire extends Pick<Connection, 'stream' | 'query'> {
 	sendCopyFail(reason: string): void;
 }
 
@@ -186,7 +182,7 @@ export class Pipeline {
 	#schedule(): void {
 		if (this.#isScheduled || this.#flight !== undefined || this.#queue.length === 0) return;
 		this.#isScheduled = true;
-		endOfTurn(this.#depart);
+		endOfTurn(this.#depart, () => false);
 	}
 
 	readonly #depart = (): void => {
@@ -270,23 +266,22 @@ export class Pipeline {
 			this.#wire.query(first.statement.text);
 			return;
 		}
-		this.#wire.stream.cork();
+		const messages: Buffer[] = [];
 		while (flight.steps.length < queue.length && !flight.endsWithDescribe) {
 			unwrapLastSnapshot(queue, flight.steps.length);
 			const step = queue[flight.steps.length] as Step;
 			if (step.isScript) break;
 			flight.steps.push(step);
-			this.#writeStep(step, flight);
+			this.#encodeStep(step, flight, messages);
 			if (step.role === 'standalone') break;
 		}
 		this.#queue = queue.slice(flight.steps.length);
-		if (this.#isPinned) this.#wire.flush();
-		else this.#wire.sync();
-		this.#wire.stream.uncork();
+		messages.push(this.#isPinned ? serialize.flush() : serialize.sync());
+		// One write costs much less than a corked write of each message.
+		if (this.#wire.stream.writable) this.#wire.stream.write(Buffer.concat(messages));
 	}
 
-	#writeStep(step: Step, flight: Flight): void {
-		const wire = this.#wire;
+	#encodeStep(step: Step, flight: Flight, messages: Buffer[]): void {
 		const { statement, values } = step;
 		const name = this.prepares ? statement.name : '';
 		const prepared = name === '' ? undefined : this.#prepared.get(statement);
@@ -294,17 +289,20 @@ export class Pipeline {
 		if (prepared === undefined) {
 			if (name !== '') {
 				// The server may still have a statement that was dropped from the cache.
-				wire.close({ type: 'S', name });
+				messages.push(serialize.close({ type: 'S', name }));
 				this.#prepared.set(statement, step.description);
 				flight.parsing.push(step);
 			}
-			wire.parse({ name, text: statement.text, types: statement.declaredTypes });
+			messages.push(
+				serialize.parse({ name, text: statement.text, types: [...statement.declaredTypes] }),
+			);
 		}
 		flight.endsWithDescribe = statement.parameterTypes === undefined && values.some(needsTypes);
-		if (prepared === undefined || flight.endsWithDescribe) wire.describe({ type: 'S', name });
+		if (prepared === undefined || flight.endsWithDescribe)
+			messages.push(serialize.describe({ type: 'S', name }));
 		if (flight.endsWithDescribe) return;
-		wire.bind({ statement: name, values: encodeParameters(values, statement.parameterTypes) });
-		wire.execute();
+		const parameters = encodeParameters(values, statement.parameterTypes);
+		messages.push(serialize.bind({ statement: name, values: parameters }), serialize.execute());
 	}
 
 	/** @param status `I` if the server is outside of a transaction. */

@@ -5,8 +5,10 @@ import { type ExecuteStatement, type RunOutcome, SessionRun } from './session-ru
  * Calls `callback` after all microtasks that are queued now, and all that those queue. The best
  * time is just before the event loop continues. `Clock.defer` also works, but may miss a wait that
  * ends before its turn.
+ *
+ * @param mayAwaitTicks If it returns `false`, `callback` need not wait for what `process.nextTick` has queued.
  */
-export type EndOfTurn = (callback: () => void) => void;
+export type EndOfTurn = (callback: () => void, mayAwaitTicks?: () => boolean) => void;
 
 /**
  * Detects transactions that await anything but their statements, exactly and without a time limit.
@@ -18,7 +20,7 @@ export type EndOfTurn = (callback: () => void) => void;
 export class ExternalAwaitDetector {
 	readonly #database: string;
 	readonly #endOfTurn: EndOfTurn;
-	readonly #runs: Set<Pick<SessionRun<unknown>, 'endWhenAwaitingOutside'>> = new Set();
+	readonly #runs: Set<Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>> = new Set();
 	#armed = false;
 
 	/** @param database The name for error messages. */
@@ -61,9 +63,16 @@ export class ExternalAwaitDetector {
 	readonly #arm = (): void => {
 		if (this.#armed) return;
 		this.#armed = true;
-		this.#endOfTurn(() => {
-			this.#armed = false;
-			this.look();
-		});
+		this.#endOfTurn(this.#check, this.#hasIdleRun);
+	};
+
+	readonly #check = (): void => {
+		this.#armed = false;
+		this.look();
+	};
+
+	readonly #hasIdleRun = (): boolean => {
+		for (const run of this.#runs) if (run.isIdle) return true;
+		return false;
 	};
 }

@@ -74,9 +74,14 @@ export class SessionRun<T> implements SqlSession {
 		return this.issue(statement.strings, () => this.#execute(statement));
 	}
 
-	/** Ends the run if the function is pending while none of its statements is. */
+	/** Whether the function is pending while none of its statements is. */
+	get isIdle(): boolean {
+		return this.#open && this.#pending === 0;
+	}
+
+	/** Ends the run if it is idle. */
 	endWhenAwaitingOutside(): void {
-		if (!this.#open || this.#pending > 0) return;
+		if (!this.isIdle) return;
 		const last = this.#last === undefined ? 'before any statement' : `after ${excerpt(this.#last)}`;
 		const error = new FlotillaError(
 			'FLOTILLA_TX_EXTERNAL_AWAIT',

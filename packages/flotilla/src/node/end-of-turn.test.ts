@@ -29,3 +29,15 @@ for (const [where, begin] of [
 async function microtasks(count: number): Promise<void> {
 	for (let index = 0; index < count; index += 1) await undefined;
 }
+
+test('the end of a turn waits for further ticks only while they may be awaited', async () => {
+	for (const [needed, expected] of [
+		[0, 1],
+		[2, 3],
+		[100, 7],
+	] as const) {
+		let checks = 0;
+		await new Promise<void>((resolve) => endOfTurn(resolve, () => checks++ < needed));
+		assert.equal(checks, expected);
+	}
+});

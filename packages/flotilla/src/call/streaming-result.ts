@@ -27,6 +27,9 @@ interface Waiting {
 
 const done: IteratorResult<unknown> = Object.freeze({ done: true, value: undefined });
 
+/** Most streams end this way, so they share the error instead of capturing a stack trace each. */
+const readerLeft = new FlotillaError('FLOTILLA_CANCELLED', 'The reader left the streaming result.');
+
 /**
  * A streaming result while it is read. It is not an async generator, because `return()` of a generator
  * waits for the pending `next()`: a reader that leaves would wait for the next value, which may never
@@ -77,8 +80,7 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 	return(): Promise<IteratorResult<unknown>> {
 		if (!this.#ended) {
 			this.#end(undefined);
-			const left = new FlotillaError('FLOTILLA_CANCELLED', 'The reader left the streaming result.');
-			this.#parts.call.cancellation.cancel(left);
+			this.#parts.call.cancellation.cancel(readerLeft);
 		}
 		return Promise.resolve(done);
 	}

@@ -1,10 +1,8 @@
-/** Marks a parameter that is a value. */
-const value: readonly string[] = Object.freeze([]);
-
 /** A template with some of its pieces, and the next step for each further piece. */
 interface Place {
 	combined?: readonly string[];
-	readonly next: WeakMap<readonly string[], Place>;
+	/** By the index of the parameter, then by its strings. */
+	readonly next: (WeakMap<readonly string[], Place> | undefined)[];
 }
 
 /** How many combinations of pieces are cached per template. Dynamic SQL may have any number. */
@@ -28,18 +26,20 @@ export function combinedStrings(
 ): readonly string[] {
 	let template = templates.get(strings);
 	if (template === undefined) {
-		template = { next: new WeakMap(), combinations: 0 };
+		template = { next: [], combinations: 0 };
 		templates.set(strings, template);
 	}
 	let place: Place = template;
-	for (const piece of pieces) {
-		const key = piece ?? value;
-		let next = place.next.get(key);
+	for (let index = 0; index < pieces.length; index++) {
+		const piece = pieces[index];
+		if (piece === undefined) continue;
+		let next: Place | undefined = place.next[index]?.get(piece);
 		if (next === undefined) {
 			if (template.combinations >= COMBINATIONS_MAX) return combine(strings, pieces);
 			template.combinations += 1;
-			next = { next: new WeakMap() };
-			place.next.set(key, next);
+			next = { next: [] };
+			place.next[index] ??= new WeakMap();
+			place.next[index]?.set(piece, next);
 		}
 		place = next;
 	}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { sql } from 'flotilla';
+import { Callee } from './contracts.ts';
 import { databasesOn, openProcesses } from './testing-processes.ts';
 import { behaviourSuite } from './testing-suite.ts';
 
@@ -17,10 +18,10 @@ if (url === undefined) {
 	};
 	behaviourSuite('in two processes each, on PostgreSQL', (opened) => open(opened).world);
 
-	test('processes that are killed leave the registry within seconds', async () => {
+	test('processes that are killed leave the registry within seconds of a call', async () => {
 		await using opened = new AsyncDisposableStack();
 		const { server, world } = open(opened);
-		const { kill, sleep } = await world;
+		const { client, kill, sleep } = await world;
 		const registry = await databasesOn(server).open('flotilla-registry', { directory: '' });
 		opened.defer(() => registry.close());
 		const count = async (): Promise<number> => {
@@ -31,6 +32,7 @@ if (url === undefined) {
 		};
 		assert.equal(await count(), 4);
 		await kill?.('callee');
+		await assert.rejects(client(Callee).echo({ text: 'anybody?' }, { timeoutMs: 500 }));
 		while ((await count()) > 2) await sleep(100);
 		assert.equal(await count(), 2, 'the others stay');
 	});

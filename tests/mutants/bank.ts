@@ -817,24 +817,14 @@ export const bank: readonly Mutant[] = [
 		name: 'dead process stays in the registry',
 		story: 'A process leaves the registry when it stops, so whatever is listed there runs.',
 		file: 'packages/flotilla/src/database/membership.ts',
-		changes: [
-			[
-				'			const isAlive = seen.stillMs < this.#parts.leaseMs;\n',
-				'			const isAlive = seen.renewal > 0;\n',
-			],
-		],
+		changes: [['(isProbed(grant) ? leaseMs : idleLeaseMs)', 'Infinity']],
 		simulations: [registry],
 	},
 	{
 		name: 'forgotten process does not come back',
 		story: 'Others have declared this process dead, so it must not enter again.',
-		file: 'packages/flotilla/src/database/membership.ts',
-		changes: [
-			[
-				'() => this.#entered.resolve()',
-				'(isHeld) => (isHeld ? this.#entered.resolve() : void this.#lease?.close())',
-			],
-		],
+		file: 'packages/flotilla/src/transport/discovery/database-registry.ts',
+		changes: [['else await this.#join(', 'else if (renewals === 0) await this.#join(']],
 		simulations: [registry],
 	},
 	{

@@ -67,7 +67,19 @@ export const crowd: Simulation = simulation(
 			known.every(({ breaker }) => breaker === 'closed'),
 			'no breaker is left open',
 		);
-		const most = Math.max(...greetings.values());
-		assert.ok(most < (5 * CALLS) / present.length, `a greeter had ${most} of ${CALLS} guests`);
+		// The desk prefers near zones, by a margin that depends on the seed. Within one, two choices at most double a share.
+		const [busiest = '', most = 0] =
+			[...greetings].sort((left, right) => right[1] - left[1])[0] ?? [];
+		const neighbors = present.filter((greeter) => zoneOf(greeter) === zoneOf(busiest));
+		const ofZone = neighbors.reduce((sum, greeter) => sum + (greetings.get(greeter) ?? 0), 0);
+		assert.ok(
+			most < (2.5 * ofZone) / neighbors.length,
+			`a greeter had ${most} of the ${ofZone} guests of its zone`,
+		);
 	},
 );
+
+/** The simulator places the instances of a service in three zones in turn. */
+function zoneOf(greeter: string): number {
+	return Number(greeter.split('-').at(-1)) % 3;
+}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
+import { Bank } from './bank/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
 
@@ -29,5 +30,42 @@ test('idle instances hold no lease for jobs, sagas or projections, and take them
 			assert.equal(items.filter(({ status }) => status === 'confirmed').length, count);
 		}
 	});
+	assert.deepEqual(failures, []);
+});
+
+test('an idle process writes to the registry once a minute, and the next call finds out that it has died', async () => {
+	const options = {
+		seed: 1,
+		instances: 2,
+		clients: 1,
+		faults: 'none',
+		registry: 'database',
+		forMs: 200_000,
+	} as const;
+	const { failures } = await simulate(
+		import.meta.resolve('./bank/app.ts'),
+		options,
+		async (world) => {
+			const leases = () =>
+				world.rows('flotilla-registry')`select holder, renewal from flotilla_leases`;
+			const renewals = () => leases().reduce((sum, { renewal }) => sum + Number(renewal), 0);
+			const hosts = () =>
+				leases()
+					.map(({ holder }) => JSON.parse(String(holder)).host)
+					.sort();
+			await world.client(Bank).total();
+			await world.sleep(30_000);
+			const before = renewals();
+			await world.sleep(120_000);
+			assert.equal(renewals() - before, 4 * 2);
+			assert.deepEqual(hosts(), ['audit-1', 'audit-2', 'bank-1', 'bank-2']);
+
+			world.faults.powerLoss('bank-2');
+			const called = world.retry(() => world.client(Bank).total());
+			await world.sleep(8_000);
+			assert.deepEqual(hosts(), ['audit-1', 'audit-2', 'bank-1']);
+			await called;
+		},
+	);
 	assert.deepEqual(failures, []);
 });

@@ -1,94 +1,115 @@
 import type { Clock } from '../host/clock.ts';
-import type { Database } from '../host/database.ts';
-import { Lease } from './lease.ts';
-import {
-	changeGrant,
-	expiryOf,
-	type ObservedGrant,
-	observeGrant,
-	readGrants,
-} from './lease-table.ts';
+import type { Database, SqlRow } from '../host/database.ts';
+import { GrantWatcher } from './grant-watcher.ts';
+import { changeGrant, type Grant, releaseOf, renewalOf } from './lease-table.ts';
 import { databaseLimits } from './limits.ts';
-import { sql } from './sql.ts';
+import { singleStatement } from './single-statement.ts';
+import { type Sql, sql } from './sql.ts';
+
+/** An idle member renews its lease at this interval, and is gone after three of them. */
+const idleRenewalMs = 60_000;
+
+/** How often a member renews its lease after a probe, once for each poll. */
+const renewalsPerProbe = 10;
 
 export interface MembershipParts {
 	readonly database: Database;
-	readonly clock: Clock;
-	/** The name of the group, such as `sagas`. */
+	readonly clock: Pick<Clock, 'monotonicMs'>;
+	/** The name of the group, such as `delivery`. */
 	readonly group: string;
 	/** The unique name of this member. */
 	readonly name: string;
-	/** How long the lease of a member must go without a renewal before it counts as gone. */
+	/** How long a probed member must go without a renewal before it counts as gone. */
 	readonly leaseMs: number;
-	/** Makes this a member on demand, which leaves when it has had no work for a while. See `Lease.claim`. */
-	readonly isBusy?: () => boolean;
 }
 
 /**
- * Knows which processes that share a database are alive. Each has its own lease, which no other competes for.
+ * Knows which processes that share a database are alive, and writes almost nothing while nobody needs to know. Each member
+ * has a row in `flotilla_leases`, and counts up in it once a minute. A process that depends on the others probes them: it
+ * sets their counts below zero. A member with such a count renews at each poll, or is gone after `leaseMs`.
  *
- * No clocks are compared: a member is gone when its lease has not been renewed for a while. Only time in which this
- * process could read the leases counts, because nobody can renew one while the database is unavailable.
+ * Its owner reads the rows every `pollIntervalMs`, and passes them on. No clocks are compared.
  */
 export class Membership {
+	/** The name of the row of this member. */
+	readonly name: string;
+	/** The condition that selects the rows of the group. */
+	readonly isMember: Sql;
 	readonly #parts: MembershipParts;
-	readonly #prefix: string;
-	readonly #entered = Promise.withResolvers<void>();
-	#lease: Lease | undefined;
-	/** The last renewal of each lease. */
-	#seen = new Map<string, ObservedGrant>();
-	#watchedMs = 0;
-	#lookedAtMs = 0;
+	readonly #watcher: GrantWatcher;
+	#own: Grant | undefined;
+	#renewedAtMs = -Infinity;
 
 	constructor(parts: MembershipParts) {
 		this.#parts = parts;
-		this.#prefix = `${parts.group}/`;
+		this.name = `${parts.group}/${parts.name}`;
+		this.isMember = sql`name like ${`${parts.group}/%`}`;
+		this.#watcher = new GrantWatcher(parts.database, parts.clock);
 	}
 
 	/**
-	 * Resolves when others can see that this member is alive. A member on demand calls it before each piece of work, and
-	 * does not wait for a database that is unavailable.
+	 * Inserts the row of this member, and probes the others, because it may replace one that has crashed.
 	 *
-	 * @param description The description that other members see. Default: its name.
+	 * @param holder The description that others see.
+	 * @param renewals How often it renews at each poll at first.
 	 */
-	async enter(description?: string): Promise<void> {
-		const { database, clock, name, leaseMs, isBusy } = this.#parts;
-		if (this.#lease === undefined) {
-			const grant = { name: `${this.#prefix}${name}`, holder: description ?? name };
-			this.#lease = new Lease({ database, clock, leaseMs, isBusy, ...grant });
-			this.#lease.start(() => this.#entered.resolve());
-		}
-		await (isBusy === undefined ? this.#entered.promise : this.#lease.claim());
-	}
-
-	/** Leaves the group, so that the others learn of it at once. */
-	async leave(): Promise<void> {
-		await this.#lease?.close();
-	}
-
-	/** Returns the descriptions of the living members, ordered by their names. Deletes the leases of the others. */
-	async find(): Promise<readonly string[]> {
+	async join(holder: string, others: readonly SqlRow[], renewals = 0): Promise<void> {
 		const { database, clock } = this.#parts;
-		const rows = await readGrants(
+		const { name } = this;
+		this.#own = { name, holder };
+		this.#renewedAtMs = clock.monotonicMs();
+		await this.probe(others);
+		await changeGrant(
 			database,
 			sql`
-				select name, holder, renewal from flotilla_leases
-				where name like ${`${this.#prefix}%`} order by name`,
+			insert into flotilla_leases (name, holder, renewal) values (${name}, ${holder}, ${0 - renewals})
+			on conflict (name) do nothing`,
 		);
-		const nowMs = clock.monotonicMs();
-		this.#watchedMs += Math.min(nowMs - this.#lookedAtMs, databaseLimits.pollIntervalMs);
-		this.#lookedAtMs = nowMs;
-		const before = this.#seen;
-		this.#seen = new Map();
-		const living: string[] = [];
-		const watched = { monotonicMs: () => this.#watchedMs };
-		for (const row of rows) {
-			const seen = observeGrant(row, before.get(String(row.name)), watched);
-			this.#seen.set(seen.name, seen);
-			const isAlive = seen.stillMs < this.#parts.leaseMs;
-			if (isAlive) living.push(seen.holder);
-			else await changeGrant(database, expiryOf(seen));
-		}
-		return living;
 	}
+
+	/** Renews the row of this member if that is due. */
+	async renew(own: SqlRow): Promise<void> {
+		const { database, clock } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		const intervalMs = isProbed(own) ? databaseLimits.pollIntervalMs / 2 : idleRenewalMs;
+		if (this.#own === undefined || nowMs - this.#renewedAtMs < intervalMs) return;
+		await changeGrant(database, renewalOf(this.#own));
+		this.#renewedAtMs = nowMs;
+	}
+
+	/** Deletes the row of this member, and says whether it had one. Never rejects: the row then expires. */
+	async leave(): Promise<boolean> {
+		if (this.#own === undefined) return false;
+		return changeGrant(this.#parts.database, releaseOf(this.#own)).catch(() => false);
+	}
+
+	/**
+	 * Makes the idle ones among these members show within `leaseMs` that they are alive.
+	 *
+	 * @param rows Ordered by name, so that two processes lock them in the same order.
+	 */
+	async probe(rows: readonly SqlRow[]): Promise<void> {
+		const { database } = this.#parts;
+		const probes = rows
+			.filter((row) => !isProbed(row))
+			.map(
+				({ name }) => sql`
+				update flotilla_leases set renewal = ${-renewalsPerProbe} where name = ${String(name)} and renewal >= 0`,
+			);
+		if (probes.length === 0) return;
+		await singleStatement(database.reserved ?? database, 'transaction', (session) =>
+			Promise.all(probes.map((probe) => session.query(probe))),
+		);
+	}
+
+	/** Returns the living members among these, in their order. Deletes the rows of the others. */
+	watch(rows: readonly SqlRow[]): Promise<readonly Grant[]> {
+		const { leaseMs } = this.#parts;
+		const idleLeaseMs = Math.max(leaseMs, 3 * idleRenewalMs);
+		return this.#watcher.expire(rows, (grant) => (isProbed(grant) ? leaseMs : idleLeaseMs));
+	}
+}
+
+function isProbed({ renewal }: { readonly renewal?: unknown }): boolean {
+	return Number(renewal) < 0;
 }

@@ -3,7 +3,6 @@ import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
-import { Membership } from '../../database/membership.ts';
 import { nearest } from '../../errors/nearest.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
@@ -26,6 +25,7 @@ import { sagasMigrations } from './migration.ts';
 import type { SagaCommand } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
 import { SagaKeeper } from './saga-keeper.ts';
+import { SagaOwners } from './saga-owners.ts';
 import { SagaRunner } from './saga-runner.ts';
 import { findLiving } from './saga-store.ts';
 import { Signalling, sagasMessage } from './signalling.ts';
@@ -151,10 +151,9 @@ class SagasFeature implements FeatureInstance {
 		const count = new SagaCount({ database, clock: host.clock, telemetry, commands, log, limits });
 		const wake = (): void => keeper.wake();
 		const owners = database.shared
-			? new Membership({
+			? new SagaOwners({
 					database,
 					clock: host.clock,
-					group: 'sagas',
 					name: owner,
 					leaseMs: limits.leaseMs,
 					isBusy: (): boolean => keeper.isBusy,

@@ -1,6 +1,5 @@
 import type { Logger } from '../../call/logger.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import type { Membership } from '../../database/membership.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -8,6 +7,7 @@ import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import { sagaLimits } from './limits.ts';
 import type { SagaCount } from './saga-count.ts';
+import type { SagaOwners } from './saga-owners.ts';
 import type { SagaRunner } from './saga-runner.ts';
 import {
 	findIdleSagas,
@@ -22,7 +22,7 @@ export interface SagaKeeperParts {
 	/** The unique name of this instance. */
 	readonly owner: string;
 	/** The instances that share the database; `undefined` when there is only this one. */
-	readonly owners: Membership | undefined;
+	readonly owners: SagaOwners | undefined;
 	readonly runner: SagaRunner;
 	readonly count: SagaCount;
 	/** The commands of this version, by address. */

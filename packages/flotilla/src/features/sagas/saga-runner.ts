@@ -3,7 +3,6 @@ import type { Logger } from '../../call/logger.ts';
 import { sleep } from '../../call/sleep.ts';
 import { originOf } from '../../context/origin.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import type { Membership } from '../../database/membership.ts';
 import type { Sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
@@ -17,6 +16,7 @@ import { type Changes, type Entry, Journal } from './journal.ts';
 import { decide, type Ending } from './saga.ts';
 import { SagaCalls, type SagaCommand } from './saga-calls.ts';
 import type { SagaCount } from './saga-count.ts';
+import type { SagaOwners } from './saga-owners.ts';
 import { SagaRecorder } from './saga-recorder.ts';
 import { insertSaga, type OwnedSaga, writeSaga } from './saga-store.ts';
 import { checkMayStartSaga } from './start-rules.ts';
@@ -25,7 +25,7 @@ export interface SagaRunnerParts {
 	readonly unit: UnitOfWork;
 	/** The unique name of this instance. */
 	readonly owner: string;
-	readonly owners: Membership | undefined;
+	readonly owners: SagaOwners | undefined;
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly count: Pick<SagaCount, 'isFull'>;

@@ -1,11 +1,13 @@
 import { uuidV7 } from '../../context/identifiers.ts';
+import { readGrants } from '../../database/lease-table.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { Migration } from '../../database/migration.ts';
 import { REGISTRY_CONNECTIONS } from '../../database/server/connection-budget.ts';
+import { type Sql, sql } from '../../database/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import type { Database, Databases } from '../../host/database.ts';
+import type { Database, Databases, SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Address } from '../../host/network.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
@@ -42,9 +44,12 @@ export interface DatabaseRegistryParts {
 /** Processes that start together cause one look. */
 const SOON_MS = 20;
 
+/** A process that others have dropped renews at each poll for about an hour: older versions know no idle members. */
+const RENEWALS_AFTER_DROP = 3_600;
+
 /**
  * A registry on the database server of the fleet. Each process registers itself, and is listed until it leaves or fails to
- * renew its lease. While the server is unavailable, the last known instances are used.
+ * renew its lease. Callers probe the listed processes while they make calls, so an idle fleet writes almost nothing. While the server is unavailable, the last known instances are used.
  */
 export class DatabaseRegistry implements Registry {
 	readonly #parts: DatabaseRegistryParts;
@@ -55,7 +60,10 @@ export class DatabaseRegistry implements Registry {
 	#living = '';
 	#known = staticRegistry({});
 	readonly #poll: BackgroundTask;
+	#heartbeat: BackgroundTask | undefined;
 	#firstRead: Promise<void> | undefined;
+	/** Whether the instances were asked for since the last probe. */
+	#isUsed = false;
 
 	/**
 	 * Resolves when the instances are known.
@@ -103,6 +111,7 @@ export class DatabaseRegistry implements Registry {
 
 	instancesOf(service: string): readonly Endpoint[] {
 		// Only processes that call others poll: in a large fleet, all of them would load the server.
+		this.#isUsed = true;
 		this.#poll.start();
 		return this.#known.instancesOf(service);
 	}
@@ -127,26 +136,60 @@ export class DatabaseRegistry implements Registry {
 		const { listen, zone, release, weight } = transport;
 		// Its configured listen name may be the one in its certificate.
 		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
-		await this.#membership.enter(JSON.stringify(entry));
-		this.#database.notify('instances');
+		const entered = Promise.withResolvers<void>();
+		let renewals = 0;
+		const beat = async (): Promise<void> => {
+			const [own] = await this.#read(sql`name = ${this.#membership.name}`);
+			if (own !== undefined) await this.#membership.renew(own);
+			else await this.#join(JSON.stringify(entry), renewals);
+			renewals = RENEWALS_AFTER_DROP;
+			entered.resolve();
+		};
+		this.#heartbeat = new BackgroundTask({
+			clock: this.#parts.host.clock,
+			intervalMs: databaseLimits.pollIntervalMs,
+			run: beat,
+			// If the database is unavailable, it is for the other processes too.
+			onError: () => {},
+		});
+		this.#heartbeat.start();
+		await entered.promise;
 	}
 
 	/** Deregisters this process before it starts rejecting calls. */
 	async leave(): Promise<void> {
-		await this.#membership.leave();
-		this.#database.notify('instances');
+		await this.#heartbeat?.close();
+		if (await this.#membership.leave()) this.#database.notify('instances');
 	}
 
 	async close(): Promise<void> {
 		this.#poll.stop();
+		this.#heartbeat?.stop();
 		await this.#database.close();
 	}
 
+	#read(condition: Sql): Promise<readonly SqlRow[]> {
+		const query = sql`select name, holder, renewal from flotilla_leases where ${condition} order by name`;
+		return readGrants(this.#database, query);
+	}
+
+	async #join(entry: string, renewals: number): Promise<void> {
+		await this.#membership.join(entry, await this.#read(this.#membership.isMember), renewals);
+		this.#database.notify('instances');
+	}
+
 	async #look(): Promise<void> {
+		const membership = this.#membership;
+		const isUsed = this.#isUsed;
+		this.#isUsed = false;
 		try {
-			this.#update(await this.#membership.find());
+			const rows = await this.#read(membership.isMember);
+			const living = await membership.watch(rows);
+			this.#update(living.map(({ holder }) => holder));
+			if (isUsed) await membership.probe(rows);
 			this.#listeners.read(NAME);
 		} catch (error) {
+			this.#isUsed ||= isUsed;
 			this.#listeners.failed(NAME, error);
 		}
 	}

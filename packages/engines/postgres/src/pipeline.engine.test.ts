@@ -6,7 +6,7 @@ import { type FlotillaError, sql } from 'flotilla';
 import { PostgresConnection } from './connection.ts';
 import { codeOf, isStale } from './postgres-errors.ts';
 import { StatementTexts } from './statement-texts.ts';
-import { openProxy } from './testing-proxy.ts';
+import { openPostgresProxy } from './testing-proxy.ts';
 import { runAsAdministrator } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
@@ -23,7 +23,7 @@ for (const query of ['', '?pgbouncer=true']) {
 		test('the requests of one turn share a packet, also at their first use', async () => {
 			await using subject = await open(query);
 			const { connection, proxy } = subject;
-			const before = proxy.sendings;
+			const before = proxy.packets;
 			const requests: Promise<unknown>[] = [
 				connection.takeTurn({ ...WRITE, statementTimeoutMs: 5_000 }),
 			];
@@ -32,7 +32,7 @@ for (const query of ['', '?pgbouncer=true']) {
 				await Promise.resolve();
 			}
 			await Promise.all([...requests, connection.commit()]);
-			assert.equal(proxy.sendings - before, 1);
+			assert.equal(proxy.packets - before, 1);
 			assert.equal((await subject.ids()).length, 30);
 		});
 
@@ -81,10 +81,10 @@ for (const query of ['', '?pgbouncer=true']) {
 		test('snapshots share a packet, but neither a transaction nor a failure', async () => {
 			await using subject = await open(query);
 			const { connection, proxy } = subject;
-			const before = proxy.sendings;
+			const before = proxy.packets;
 			const id = sql`select virtualtransaction as id from pg_locks where pid = pg_backend_pid() limit 1`;
 			const results = await Promise.all([1, 2, 3].map(() => connection.execute(id, SNAPSHOT)));
-			assert.equal(proxy.sendings - before, 1);
+			assert.equal(proxy.packets - before, 1);
 			assert.equal(new Set(results.map(({ rows }) => rows[0]?.id)).size, 3);
 			const statements = [divide(1), divide(0), insert(1), divide(2), insert(2)];
 			const outcomes = await inOrder(statements.map((one) => connection.execute(one, SNAPSHOT)));
@@ -163,7 +163,7 @@ async function open(query: string) {
 	opened.defer(
 		async () => void (await runAsAdministrator(server, `drop schema ${schema} cascade`)),
 	);
-	const proxy = opened.use(await openProxy(server));
+	const proxy = opened.use(await openPostgresProxy(server));
 	const texts = new StatementTexts();
 	const connect = async (): Promise<PostgresConnection> => {
 		const names = { name: 'flights', physicalName: schema, schema };

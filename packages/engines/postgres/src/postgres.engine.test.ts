@@ -5,7 +5,7 @@ import type { Database, SqlSession, SqlStatement, SqlValue } from 'flotilla/engi
 import connect from 'postgres';
 import { postgres } from './postgres-databases.ts';
 import { drop, freshName, open } from './testing-databases.ts';
-import { openProxy } from './testing-proxy.ts';
+import { openPostgresProxy } from './testing-proxy.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 
@@ -116,11 +116,11 @@ function ownScenarios(url: string): void {
 
 	for (const arrives of [true, false]) {
 		test(`a COMMIT without a response may have happened (it has ${arrives ? '' : 'not '}arrived)`, async () => {
-			await using proxy = await openProxy(url);
+			using proxy = await openPostgresProxy(url);
 			const subject = await open(proxy.url, { layout: 'schema' });
 			const { database } = subject;
 			await makeCounter(database);
-			proxy.cutAt('commit', arrives);
+			proxy.breakAt('commit', arrives ? 'deliver and cut' : 'cut');
 			const outcome = database.transaction(increment);
 			await assert.rejects(outcome, { code: 'FLOTILLA_COMMIT_UNKNOWN', effect: 'unknown' });
 			// The server may still be committing.
@@ -136,7 +136,7 @@ function ownScenarios(url: string): void {
 	}
 
 	test('the rest of a transaction never runs without its beginning', async () => {
-		await using proxy = await openProxy(url);
+		using proxy = await openPostgresProxy(url);
 		const subject = await open(proxy.url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { database } = subject;
 		await makeCounter(database);
@@ -145,7 +145,7 @@ function ownScenarios(url: string): void {
 		const blob = new Uint8Array(4_000_000).fill(0xab);
 		let expected = 0;
 		for (let round = 0; round < 5; round += 1) {
-			proxy.cutAt('abababab', false);
+			proxy.breakAt('abababab', 'cut');
 			const outcome = database.transaction((t) =>
 				Promise.all([
 					t.query(sql`insert into blobs values (${blob})`),
@@ -168,7 +168,7 @@ function ownScenarios(url: string): void {
 	});
 
 	test('a transaction sends what it need not wait for at once', async () => {
-		await using proxy = await openProxy(url);
+		using proxy = await openPostgresProxy(url);
 		const subject = await open(proxy.url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { database } = subject;
 		await makeCounter(database);
@@ -188,15 +188,15 @@ function ownScenarios(url: string): void {
 					void change(t);
 				}),
 		};
-		const sendings: Record<string, number> = {};
+		const packets: Record<string, number> = {};
 		for (const [name, work] of Object.entries(works)) {
 			// By then all statements are prepared.
 			for (let times = 0; times < 3; times += 1) await work();
-			const before = proxy.sendings;
+			const before = proxy.packets;
 			await work();
-			sendings[name] = proxy.sendings - before;
+			packets[name] = proxy.packets - before;
 		}
-		assert.deepEqual(sendings, {
+		assert.deepEqual(packets, {
 			'a snapshot': 1,
 			'a snapshot of two statements': 3,
 			'a transaction': 2,
@@ -205,14 +205,14 @@ function ownScenarios(url: string): void {
 	});
 
 	test('the wait for a response that never arrives times out', async () => {
-		await using proxy = await openProxy(url);
+		using proxy = await openPostgresProxy(url);
 		const subject = await open(proxy.url, {
 			layout: 'schema',
 			limits: { statementTimeoutMs: 100 },
 		});
 		const { database } = subject;
 		await makeCounter(database);
-		proxy.swallowAt('update counter');
+		proxy.breakAt('update counter', 'swallow');
 		const beganMs = performance.now();
 		const outcome = database.transaction(increment);
 		await assert.rejects(outcome, { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' });

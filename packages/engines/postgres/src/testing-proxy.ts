@@ -1,69 +1,139 @@
+// A TCP proxy that counts the traffic of PostgreSQL's clients, and can delay it or break it. It reads the message
+// format of https://www.postgresql.org/docs/current/protocol-message-formats.html, so it does not support TLS.
 import { once } from 'node:events';
-import { type AddressInfo, connect as connectSocket, createServer, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
-export interface TestProxy extends AsyncDisposable {
-	readonly url: string;
-	/** How often the clients have sent something. */
-	readonly sendings: number;
-	cutAt(word: string, delivers: boolean): void;
-	swallowAt(word: string): void;
+/** The totals of all connections. */
+export interface Traffic {
+	/** How often a client has sent something after it received something. */
+	roundTrips: number;
+	/** Completed statements, except those that begin or end a transaction or a savepoint. */
+	statements: number;
+	/** Transactions and savepoints that were rolled back, by the client or by an error. */
+	rollbacks: number;
 }
 
-/** A proxy that disconnects or goes silent once, when the client sends a certain word. */
-export async function openProxy(url: string): Promise<TestProxy> {
-	const target = new URL(url);
-	const sockets = new Set<Socket>();
-	let word: string | undefined;
-	let sendings = 0;
-	let then: 'cut' | 'deliver and cut' | 'swallow' = 'cut';
-	const proxy = createServer((client) => {
-		const upstream = connectSocket(Number(target.port), target.hostname);
-		for (const socket of [client, upstream]) {
-			sockets.add(socket);
+export interface PostgresProxy extends Disposable {
+	/** The URL of the database through the proxy. */
+	readonly url: string;
+	/** How often the clients have sent something, also without waiting for a response. */
+	readonly packets: number;
+	traffic(): Traffic;
+	/** Causes a fault once, when a client sends the word. */
+	breakAt(word: string, fault: Fault): void;
+}
+
+export type Fault = 'cut' | 'deliver and cut' | 'swallow';
+
+/** A message begins with one byte for its type and four for its length. */
+const HEADER_BYTES = 5;
+const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex');
+const TRANSACTION_CONTROL = /^(?:BEGIN|START|COMMIT|ROLLBACK|SAVEPOINT|RELEASE)/;
+
+/** @param delayMs The time that the proxy adds to each round trip. */
+export async function openPostgresProxy(url: string, delayMs = 0): Promise<PostgresProxy> {
+	const { hostname, port } = new URL(url);
+	const traffic: Traffic = { roundTrips: 0, statements: 0, rollbacks: 0 };
+	const clients = new Set<Socket>();
+	let packets = 0;
+	let planned: { readonly word: string; readonly fault: Fault } | undefined;
+	const faultOf = (bytes: Buffer): Fault | undefined => {
+		if (planned === undefined || !bytes.includes(planned.word)) return undefined;
+		const { fault } = planned;
+		planned = undefined;
+		return fault;
+	};
+	const proxy = createServer({ noDelay: true }, (client) => {
+		const server = connect({ host: hostname, port: Number(port || 5432), noDelay: true });
+		clients.add(client);
+		for (const socket of [client, server]) {
 			socket.on('error', () => {});
 			socket.on('close', () => {
+				clients.delete(client);
 				client.destroy();
-				upstream.destroy();
-				sockets.delete(socket);
+				server.destroy();
 			});
 		}
-		upstream.pipe(client);
-		client.on('data', (bytes) => {
-			sendings += 1;
-			if (word === undefined || !bytes.includes(word)) {
-				upstream.write(bytes);
-				return;
-			}
-			word = undefined;
-			if (then === 'cut') {
-				client.destroy();
-			} else if (then === 'deliver and cut') {
-				// The response shows that the server got the word, but the client never sees it.
-				upstream.unpipe(client);
-				upstream.once('data', () => client.destroy()).resume();
-				upstream.write(bytes);
-			}
+		const counter = new ConnectionCounter(traffic);
+		let isCutAtResponse = false;
+		client.on('data', (bytes: Buffer) => {
+			packets++;
+			counter.sent(bytes);
+			const fault = faultOf(bytes);
+			isCutAtResponse ||= fault === 'deliver and cut';
+			if (fault === 'cut') client.destroy();
+			else if (fault !== 'swallow') server.write(bytes);
 		});
-	}).listen(0, '127.0.0.1');
-	await once(proxy, 'listening');
-	const through = new URL(url);
-	through.port = String((proxy.address() as AddressInfo).port);
+		const respond = (bytes: Buffer): void => {
+			counter.received(bytes);
+			// The response shows that the server got the word, but the client never sees it.
+			if (isCutAtResponse) client.destroy();
+			else client.write(bytes);
+		};
+		// Timers of the same duration fire in order.
+		server.on('data', delayMs === 0 ? respond : (bytes) => setTimeout(respond, delayMs, bytes));
+	});
+	await once(proxy.listen(0, '127.0.0.1'), 'listening');
+	const host = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
 	return {
-		url: through.href,
-		get sendings() {
-			return sendings;
+		url: Object.assign(new URL(url), { host }).href,
+		get packets() {
+			return packets;
 		},
-		cutAt(atWord: string, delivers: boolean): void {
-			word = atWord;
-			then = delivers ? 'deliver and cut' : 'cut';
+		traffic: () => ({ ...traffic }),
+		breakAt: (word, fault) => {
+			planned = { word, fault };
 		},
-		swallowAt(atWord: string): void {
-			word = atWord;
-			then = 'swallow';
-		},
-		[Symbol.asyncDispose]: async () => {
-			for (const socket of sockets) socket.destroy();
+		[Symbol.dispose]: () => {
 			proxy.close();
+			for (const client of clients) client.destroy();
 		},
 	};
+}
+
+/** Adds the traffic of one connection to the totals. */
+class ConnectionCounter {
+	readonly #traffic: Traffic;
+	#unread: Buffer = Buffer.alloc(0);
+	#awaitsResponse = false;
+	#requestedTls = false;
+	/** Whether an error has already counted as the rollback of the current transaction. */
+	#hasFailed = false;
+
+	constructor(traffic: Traffic) {
+		this.#traffic = traffic;
+	}
+
+	sent(bytes: Buffer): void {
+		if (!this.#awaitsResponse) this.#traffic.roundTrips++;
+		this.#awaitsResponse = true;
+		this.#requestedTls = bytes.equals(SSL_REQUEST);
+	}
+
+	received(bytes: Buffer): void {
+		this.#awaitsResponse = false;
+		// The server rejects TLS with a single byte instead of a message.
+		if (this.#requestedTls) return;
+		let unread = Buffer.concat([this.#unread, bytes]);
+		while (unread.length >= HEADER_BYTES && unread.length > unread.readInt32BE(1)) {
+			const end = 1 + unread.readInt32BE(1);
+			this.#count(unread.toString('latin1', 0, 1), unread.subarray(HEADER_BYTES, end));
+			unread = unread.subarray(end);
+		}
+		this.#unread = unread;
+	}
+
+	#count(type: string, body: Buffer): void {
+		if (type === 'E') {
+			if (!this.#hasFailed) this.#traffic.rollbacks++;
+			this.#hasFailed = true;
+		} else if (type === 'C') {
+			const tag = body.toString('latin1');
+			if (!TRANSACTION_CONTROL.test(tag)) this.#traffic.statements++;
+			if (tag.startsWith('ROLLBACK') && !this.#hasFailed) this.#traffic.rollbacks++;
+			this.#hasFailed = false;
+		} else if (type === 'Z' && body.toString('latin1') === 'I') {
+			this.#hasFailed = false;
+		}
+	}
 }

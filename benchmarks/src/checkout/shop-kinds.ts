@@ -15,7 +15,12 @@ const flotillaSources = ['contracts', 'users', 'products', 'orders', 'payments',
 const PARKED_DELAY_MS = 30_000;
 const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');
-const ofSources = [process.execPath, '--conditions=flotilla-src'];
+/**
+ * Each shop waits while the others have their rounds. In an idle process V8 would reduce the heap and discard most of the
+ * optimized code with it, so the rounds would measure the compiler in spite of the warm-up.
+ */
+const node = [process.execPath, '--no-memory-reducer'];
+const ofSources = [...node, '--conditions=flotilla-src'];
 
 export const plainOneProcess: ShopKind = {
 	processes: oneProcess,
@@ -61,7 +66,7 @@ const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly st
 export const nestjsOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: peerSources('nestjs-shop', 'sqlite'),
-	command: [process.execPath, fileURLToPath(compiledNestjs('nestjs-shop/main.js'))],
+	command: [...node, fileURLToPath(compiledNestjs('nestjs-shop/main.js'))],
 	resumesAfterMs: 0,
 };
 export const nestjsProcesses: ShopKind = { ...nestjsOneProcess, processes: processEach };
@@ -74,7 +79,7 @@ export const nestjsPostgres: ShopKind = {
 export const moleculerOneNode: ShopKind = {
 	processes: oneProcess,
 	sources: peerSources('moleculer-shop', 'sqlite'),
-	command: [process.execPath, here('../peers/moleculer-shop/main.ts')],
+	command: [...node, here('../peers/moleculer-shop/main.ts')],
 	resumesAfterMs: 0,
 };
 export const moleculerNodes: ShopKind = {

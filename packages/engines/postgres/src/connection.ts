@@ -54,7 +54,7 @@ const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
 const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
 
 /** The command tag of a statement that changes rows, with their number. */
-const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) (\d+)$/;
+const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) \d+$/;
 
 export interface ConnectionOptions extends ClientOptions {
 	/**
@@ -420,11 +420,17 @@ function nothing(): void {}
 
 function resultOf({ tag, rows, description, statement }: Step, hasSchema = false): SqlResult {
 	if (tag === '') throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', 'A statement was empty.');
+	const changes = changesOf(tag);
+	if (rows.length === 0) return { rows: [], changes };
 	const { columns } = description;
 	return {
 		rows: decodeRows(rows, { columns, quotients: statement.quotients, hasSchema }),
-		changes: Number(CHANGES.exec(tag)?.[1] ?? 0),
+		changes,
 	};
+}
+
+function changesOf(tag: string): number {
+	return CHANGES.test(tag) ? Number(tag.slice(tag.lastIndexOf(' ') + 1)) : 0;
 }
 
 function isolationOf({ isReplica }: ConnectionOptions): string {

@@ -5,7 +5,7 @@ import type { Limits } from '../limits.ts';
 import { reported } from './reported.ts';
 import { decodeRow } from './row-decoding.ts';
 import type { Reader, SqlTag, Writer } from './session.ts';
-import { sql } from './sql.ts';
+import { type SqlParameter, sqlOf } from './sql.ts';
 
 /** Reads the response to a statement. */
 type Read<R> = (result: SqlResult, strings: TemplateStringsArray) => R;
@@ -16,7 +16,7 @@ type Read<R> = (result: SqlResult, strings: TemplateStringsArray) => R;
  */
 function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R> {
 	return (strings, ...parameters) => {
-		const whole = sql(strings, ...parameters);
+		const whole = sqlOf(strings, parameters as SqlParameter[]);
 		const issued = session.query({
 			strings: whole.strings,
 			values: whole.values,
@@ -24,12 +24,19 @@ function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R>
 			isWrite: !hasSchema,
 			batch: whole.batch,
 		});
-		const response = issued.then((result) => read(result, strings));
-		issued.then(
-			() => void reported(response),
+		const response: Promise<R> = issued.then(
+			(result) => {
+				try {
+					return read(result, strings);
+				} catch (error) {
+					void reported(response);
+					throw error;
+				}
+			},
 			(error: unknown) => {
 				// Its transaction has ended, and cannot report it any more.
 				if (!isFlotillaError(error, 'FLOTILLA_TX_CLOSED')) void reported(response);
+				throw error;
 			},
 		);
 		return response;
@@ -68,7 +75,8 @@ export function reader(session: SqlSession, { rowsPerQuery }: Limits): Reader {
 
 /** Makes the handle of a transaction. */
 export function writer(session: SqlSession, limits: Limits): Writer {
-	return { ...reader(session, limits), run: tag(session, changesOf, false) };
+	const { one, first, all } = reader(session, limits);
+	return { one, first, all, run: tag(session, changesOf, false) };
 }
 
 function changesOf(result: SqlResult): { readonly changes: number } {

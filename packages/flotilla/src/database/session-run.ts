@@ -110,20 +110,20 @@ export class SessionRun<T> implements SqlSession {
 		}
 		if (!(result instanceof Promise)) return Promise.resolve(result);
 		this.#pending += 1;
-		return reported(
-			result.then(
-				(value) => {
-					this.#completed();
-					return value;
-				},
-				(error: unknown) => {
-					// Statements that were sent behind a failed one fail because of it.
-					this.#rejection ??= { error };
-					this.#completed();
-					throw this.#rejection.error;
-				},
-			),
+		const response: Promise<R> = result.then(
+			(value) => {
+				this.#completed();
+				return value;
+			},
+			(error: unknown) => {
+				void reported(response);
+				// Statements that were sent behind a failed one fail because of it.
+				this.#rejection ??= { error };
+				this.#completed();
+				throw this.#rejection.error;
+			},
 		);
+		return response;
 	}
 
 	#completed(): void {

@@ -12,6 +12,17 @@ export interface Sql extends SqlStatement {
 	readonly [brand]: true;
 }
 
+class Piece implements Sql {
+	readonly [brand] = true as const;
+	readonly strings: readonly string[];
+	readonly values: readonly SqlValue[];
+
+	constructor(strings: readonly string[], values: readonly SqlValue[]) {
+		this.strings = strings;
+		this.values = values;
+	}
+}
+
 /**
  * Makes a piece of SQL. Values become parameters, never text; other pieces are inserted.
  *
@@ -20,25 +31,34 @@ export interface Sql extends SqlStatement {
  * const rows = await t.all(Product)`select * from products ${byName} order by sku`;
  */
 export function sql(strings: TemplateStringsArray, ...parameters: readonly SqlParameter[]): Sql {
-	if (!parameters.some(isSql)) {
-		return {
-			[brand]: true,
-			strings,
-			values: parameters.map((value) => (value as SqlValue) ?? null),
-		};
+	return sqlOf(strings, parameters as SqlParameter[]);
+}
+
+/** Like `sql`, for a tag that has its parameters in an array. The result may keep that array. */
+export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): Sql {
+	let count = 0;
+	let hasPieces = false;
+	for (let index = 0; index < parameters.length; index++) {
+		const parameter = parameters[index];
+		if (parameter === undefined) parameters[index] = null;
+		const isPiece = isSql(parameter);
+		hasPieces ||= isPiece;
+		count += isPiece ? parameter.values.length : 1;
 	}
-	const [only] = parameters;
-	if (parameters.length === 1 && strings[0] === '' && strings[1] === '') return only as Sql;
-	const values: SqlValue[] = [];
+	if (!hasPieces) return new Piece(strings, parameters as SqlValue[]);
+	if (parameters.length === 1 && strings[0] === '' && strings[1] === '')
+		return parameters[0] as Sql;
+	const values = new Array<SqlValue>(count);
+	let at = 0;
 	const pieces = parameters.map((parameter) => {
 		if (!isSql(parameter)) {
-			values.push(parameter ?? null);
+			values[at++] = parameter as SqlValue;
 			return undefined;
 		}
-		values.push(...parameter.values);
+		for (const value of parameter.values) values[at++] = value;
 		return parameter.strings;
 	});
-	return { [brand]: true, strings: combinedStrings(strings, pieces), values };
+	return new Piece(combinedStrings(strings, pieces), values);
 }
 
 /**
@@ -52,7 +72,7 @@ export function list(values: readonly SqlValue[]): Sql {
 	if (values.length === 0) return sql`null`;
 	const strings = listStrings[values.length] ?? ['', ...values.slice(1).map(() => ', '), ''];
 	listStrings[values.length] = strings;
-	return { [brand]: true, strings, values };
+	return new Piece(strings, values);
 }
 
 /** Cached by length, because lists of the same length are the same piece. */
@@ -67,7 +87,7 @@ export function identifier(name: string): Sql {
 	if (!/^[a-z_][a-z0-9_]*$/.test(name)) {
 		throw new TypeError(`'${name}' cannot name a table or a column: use a-z, 0-9 and '_'.`);
 	}
-	return { [brand]: true, strings: [`"${name}"`], values: [] };
+	return new Piece([`"${name}"`], []);
 }
 
 /**

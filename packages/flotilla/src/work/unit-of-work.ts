@@ -212,7 +212,10 @@ export class UnitOfWork {
 		const parts = this.#features.map((feature) => feature.begin(context, session));
 		const t = this.#handleOf(session, parts);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
-		for (const part of parts) await part.write(session);
+		for (const part of parts) {
+			const writing = part.write(session);
+			if (writing !== undefined) await writing;
+		}
 		if (typeof once?.record === 'function') {
 			await recordResult(session, once, await once.record(result), nowMs);
 			for (const part of parts) if (part.recorded) await part.recorded(once.key);
@@ -224,7 +227,8 @@ export class UnitOfWork {
 		const t = writer(session, this.limits);
 		if (!this.#hasDistinctMembers) checkDistinctMembers(this.database.name, t, parts);
 		this.#hasDistinctMembers = true;
-		return Object.assign(t, ...parts.map(({ members }) => members));
+		for (const { members } of parts) Object.assign(t, members);
+		return t;
 	}
 
 	async #recorded<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {

@@ -84,12 +84,14 @@ export class DeferredRows {
 	}
 
 	#take(kind: BatchKind): readonly unknown[] {
-		const taken = this.#entries.filter(({ batch, isWritten }) => batch.kind === kind && !isWritten);
-		for (const entry of taken) {
+		const rows: unknown[] = [];
+		for (const entry of this.#entries) {
+			if (entry.isWritten || entry.batch.kind !== kind) continue;
 			entry.isWritten = true;
 			this.#writtenSinceSavepoint.push(entry);
+			for (const row of entry.batch.rows) rows.push(row);
 		}
-		return taken.flatMap(({ batch }) => batch.rows);
+		return rows;
 	}
 }
 

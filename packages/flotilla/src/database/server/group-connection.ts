@@ -67,8 +67,7 @@ export class GroupConnection {
 	): Promise<SqlResult> {
 		const result = this.#connection.execute(statement, this.#isOpen ? undefined : this.#start);
 		this.#isOpen = true;
-		if (onResult !== undefined) result.then(onResult, () => {});
-		this.#watch(result, origin);
+		this.#watch(result, origin, onResult);
 		return result;
 	}
 
@@ -110,9 +109,16 @@ export class GroupConnection {
 		await this.#connection.rollBack().catch(() => this.#connection.close());
 	}
 
-	#watch(request: Promise<unknown>, origin: Origin): void {
+	#watch<T>(request: Promise<T>, origin: Origin, onResult?: (result: T) => void): void {
 		this.#inFlight++;
-		request.then(this.#succeeded, (error: unknown) => {
+		const succeeded =
+			onResult === undefined
+				? this.#succeeded
+				: (result: T): void => {
+						onResult(result);
+						this.#succeeded();
+					};
+		request.then(succeeded, (error: unknown) => {
 			this.failure ??= { error, ...origin };
 			this.#completed();
 		});

@@ -14,7 +14,7 @@ import type {
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
-import { retryOnConflict } from '../retry-on-conflict.ts';
+import { type ConflictRetryOptions, retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
@@ -70,6 +70,7 @@ export class ServerDatabase implements Database {
 	readonly #snapshots: SnapshotQueue;
 	readonly #constraints: DeferredConstraints;
 	readonly #replica: ServerReplica | undefined;
+	readonly #conflictRetry: ConflictRetryOptions;
 	readonly #inFlight: Set<Promise<unknown>> = new Set();
 	#closed: Promise<void> | undefined;
 
@@ -85,6 +86,7 @@ export class ServerDatabase implements Database {
 		this.dialect = dialect;
 		this.#options = options;
 		this.#notifications = notifications;
+		this.#conflictRetry = conflictRetryOf(options);
 		const { queuedMax = defaultLimits.queuedTransactions } = options;
 		const hasReserve = connectionsMax >= 3;
 		const size = { connectionsMax: connectionsMax - Number(hasReserve), queuedMax };
@@ -180,7 +182,7 @@ export class ServerDatabase implements Database {
 		const { random, rerunShare } = this.#options;
 		const work = bindAsyncContext(given);
 		return this.#track(() =>
-			this.#retryOnConflict((losses) => {
+			retryOnConflict(this.#conflictRetry, (losses) => {
 				const isTrial = losses === 0 && rerunShare > 0 && random.next() < rerunShare;
 				return queue.run({ work, losses, isTrial, preparedAs }) as Promise<RunOutcome<T>>;
 			}),
@@ -198,7 +200,8 @@ export class ServerDatabase implements Database {
 	): Promise<T> {
 		const work = bindAsyncContext(given);
 		return this.#track(() =>
-			this.#retryOnConflict(
+			retryOnConflict(
+				this.#conflictRetry,
 				(losses) =>
 					queue.run(work, { readOnly: true, losses, isolation }) as Promise<RunOutcome<T>>,
 			),
@@ -247,15 +250,6 @@ export class ServerDatabase implements Database {
 		return running;
 	}
 
-	/** Retries a transaction after conflicts. */
-	#retryOnConflict<T>(attempt: (losses: number) => Promise<RunOutcome<T>>): Promise<T> {
-		const { clock, random, isTransient } = this.#options;
-		const backoff = (losses: number): Promise<void> =>
-			new Promise((resolve) => clock.setTimer(delayMs(losses, random.next()), resolve));
-		const options = { database: this.name, backoff, ...(isTransient && { isTransient }) };
-		return retryOnConflict(options, attempt);
-	}
-
 	async #runExclusive<T>(
 		connection: ServerConnection,
 		work: (session: ScriptSession) => Promise<T>,
@@ -276,4 +270,15 @@ export class ServerDatabase implements Database {
 		if (ended.type === 'returned') return ended.value;
 		throw ended.error;
 	}
+}
+
+function conflictRetryOf({
+	name,
+	clock,
+	random,
+	isTransient,
+}: ServerDatabaseOptions): ConflictRetryOptions {
+	const backoff = (losses: number): Promise<void> =>
+		new Promise((resolve) => clock.setTimer(delayMs(losses, random.next()), resolve));
+	return { database: name, backoff, ...(isTransient && { isTransient }) };
 }

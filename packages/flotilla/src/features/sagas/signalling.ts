@@ -1,7 +1,7 @@
 import { sharedNow } from '../../database/shared-clock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { Database } from '../../host/database.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -48,10 +48,9 @@ export class Signalling implements TransactionPart {
 		};
 		return {
 			members: { signal },
-			write: async (session) => {
+			write: (session) => {
 				isClosed = true;
-				const now = sharedNow(this.#database, this.#clock);
-				for (const one of signals) await notifySaga(session, one, now);
+				return signals.length === 0 ? undefined : this.#write(session, signals);
 			},
 			committed: () => {
 				if (signals.length === 0) return;
@@ -59,5 +58,10 @@ export class Signalling implements TransactionPart {
 				this.#database.notify(sagasMessage);
 			},
 		};
+	}
+
+	async #write(session: SqlSession, signals: readonly Signal[]): Promise<void> {
+		const now = sharedNow(this.#database, this.#clock);
+		for (const one of signals) await notifySaga(session, one, now);
 	}
 }

@@ -18,7 +18,7 @@ if (url === undefined) {
 	};
 	behaviourSuite('in two processes each, on PostgreSQL', (opened) => open(opened).world);
 
-	test('processes that are killed leave the registry within seconds of a call', async () => {
+	test('processes that are killed leave the registry within seconds of a failed call', async () => {
 		await using opened = new AsyncDisposableStack();
 		const { server, world } = open(opened);
 		const { client, kill, sleep } = await world;

@@ -132,7 +132,7 @@ export const bank: readonly Mutant[] = [
 		story: 'The outbox rows are written in a second transaction: the dual-write bug.',
 		file: 'packages/flotilla/src/work/unit-of-work.ts',
 		changes: [
-			['		for (const part of parts) await part.write(session);\n', ''],
+			['const writing = part.write(session);', 'const writing = undefined;'],
 			[
 				'					const outcome = await database.transaction(run, isolation);\n',
 				`					const outcome = await database.transaction(run, isolation);
@@ -823,8 +823,13 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'forgotten process does not come back',
 		story: 'Others have declared this process dead, so it must not enter again.',
-		file: 'packages/flotilla/src/transport/discovery/database-registry.ts',
-		changes: [['else await this.#join(', 'else if (renewals === 0) await this.#join(']],
+		file: 'packages/flotilla/src/database/membership.ts',
+		changes: [
+			[
+				'this.#own = { name, holder };',
+				"if (this.#own?.name.startsWith('instances/')) return;\n\t\tthis.#own = { name, holder };",
+			],
+		],
 		simulations: [registry],
 	},
 	{

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
-import { Bank } from './bank/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
 
@@ -33,7 +32,7 @@ test('idle instances hold no lease for jobs, sagas or projections, and take them
 	assert.deepEqual(failures, []);
 });
 
-test('an idle process writes to the registry once a minute, and the next call finds out that it has died', async () => {
+test('the processes of the shop write to the registry once a minute, until a connection to one of them fails', async () => {
 	const options = {
 		seed: 1,
 		instances: 2,
@@ -42,30 +41,29 @@ test('an idle process writes to the registry once a minute, and the next call fi
 		registry: 'database',
 		forMs: 200_000,
 	} as const;
-	const { failures } = await simulate(
-		import.meta.resolve('./bank/app.ts'),
-		options,
-		async (world) => {
-			const leases = () =>
-				world.rows('flotilla-registry')`select holder, renewal from flotilla_leases`;
-			const renewals = () => leases().reduce((sum, { renewal }) => sum + Number(renewal), 0);
-			const hosts = () =>
-				leases()
-					.map(({ holder }) => JSON.parse(String(holder)).host)
-					.sort();
-			await world.client(Bank).total();
-			await world.sleep(30_000);
-			const before = renewals();
-			await world.sleep(120_000);
-			assert.equal(renewals() - before, 4 * 2);
-			assert.deepEqual(hosts(), ['audit-1', 'audit-2', 'bank-1', 'bank-2']);
+	const { failures } = await simulate(shop, options, async (world) => {
+		const principal = { subject: 'ada', issuer: 'shop', scopes: ['user'] };
+		const leases = () =>
+			world.rows('flotilla-registry')`select holder, renewal from flotilla_leases`;
+		const renewals = () => leases().reduce((sum, { renewal }) => sum + Number(renewal), 0);
+		const hosts = () =>
+			leases()
+				.map(({ holder }) => JSON.parse(String(holder)).host)
+				.sort();
+		await world.client(Orders, { principal }).place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
+		await world.sleep(30_000);
+		const [before, all] = [renewals(), hosts()];
+		// Meanwhile the instances of `visits` exchange their CRDTs.
+		await world.sleep(60_000);
+		assert.equal(renewals() - before, all.length);
+		assert.deepEqual(hosts(), all);
 
-			world.faults.powerLoss('bank-2');
-			const called = world.retry(() => world.client(Bank).total());
-			await world.sleep(8_000);
-			assert.deepEqual(hosts(), ['audit-1', 'audit-2', 'bank-1']);
-			await called;
-		},
-	);
+		world.faults.crash('visits-2');
+		await world.sleep(8_000);
+		assert.deepEqual(
+			hosts(),
+			all.filter((host) => host !== 'visits-2'),
+		);
+	});
 	assert.deepEqual(failures, []);
 });

@@ -123,6 +123,40 @@ test('functions that share commits behave as if each ran alone, in some order', 
 	await fc.assert(property, { numRuns: examples.length + 8, examples });
 });
 
+test('each member of a group may await a tick', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(opened);
+	const run = (id: string) =>
+		database.transaction(async (t) => {
+			await new Promise((resolve) => process.nextTick(resolve));
+			await note(t, id);
+		});
+	// After this one, the members do not wait for their writes, so all run in one turn.
+	await run('first');
+	await times(40, (index) => run(`${index}`));
+});
+
+test('the failure of a neighbor does not repeat a function that has awaited outside at once', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(opened);
+	await times(20, (index) => database.transaction((t) => note(t, `${index}`).then(() => {})));
+	let effects = 0;
+	await Promise.all([
+		database.transaction((t) => note(t, 'new').then(() => {})),
+		assert.rejects(
+			database.transaction((t) => note(t, '0').then(() => {})),
+			{ code: 'FLOTILLA_DATABASE_CONSTRAINT' },
+		),
+		assert.rejects(
+			database.transaction(() => setTimeout(++effects)),
+			{ code: 'FLOTILLA_TX_EXTERNAL_AWAIT' },
+		),
+	]);
+	assert.equal(effects, 1);
+});
+
 test('a write that has always changed one row is not believed to change another', {
 	skip,
 }, async () => {
@@ -262,6 +296,23 @@ test('a slow snapshot delays none that shares its connection, wherever it stands
 		await lock.release();
 		await reads[place];
 	}
+});
+
+test('the first run of a snapshot does not continue after its second one', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, rows } = await open(opened);
+	const lock = await holdLock(opened);
+	let continued = 0;
+	const slow = rows(lock.waiting);
+	await database.snapshot(async (t) => {
+		await t.query(sql`select 1`);
+		continued++;
+	});
+	await lock.release();
+	await slow;
+	// This waits for the connection of the first runs.
+	await times(30, () => rows(sql`select pg_sleep(0.01)::text`));
+	assert.equal(continued, 1);
 });
 
 test('a hot row does not make transactions wait for a slow one that began before', {

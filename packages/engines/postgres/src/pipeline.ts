@@ -182,7 +182,7 @@ export class Pipeline {
 	#schedule(): void {
 		if (this.#isScheduled || this.#flight !== undefined || this.#queue.length === 0) return;
 		this.#isScheduled = true;
-		endOfTurn(this.#depart, () => false);
+		endOfTurn(this.#depart);
 	}
 
 	readonly #depart = (): void => {

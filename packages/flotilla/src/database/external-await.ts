@@ -6,9 +6,12 @@ import { type ExecuteStatement, type RunOutcome, SessionRun } from './session-ru
  * time is just before the event loop continues. `Clock.defer` also works, but may miss a wait that
  * ends before its turn.
  *
- * @param mayAwaitTicks If it returns `false`, `callback` need not wait for what `process.nextTick` has queued.
+ * @param needsTicks While it returns `true`, `callback` also waits for what `process.nextTick` has queued.
  */
-export type EndOfTurn = (callback: () => void, mayAwaitTicks?: () => boolean) => void;
+export type EndOfTurn = (callback: () => void, needsTicks?: () => boolean) => void;
+
+/** How many `process.nextTick` in a row a function may await: some libraries settle promises that way. */
+const TICKS_MAX = 8;
 
 /**
  * Detects transactions that await anything but their statements, exactly and without a time limit.
@@ -22,6 +25,7 @@ export class ExternalAwaitDetector {
 	readonly #endOfTurn: EndOfTurn;
 	readonly #runs: Set<Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>> = new Set();
 	#armed = false;
+	#ticksLeft = 0;
 
 	/** @param database The name for error messages. */
 	constructor(database: string, endOfTurn: EndOfTurn) {
@@ -61,9 +65,11 @@ export class ExternalAwaitDetector {
 	}
 
 	readonly #arm = (): void => {
+		// The members of a group run one after another in one turn, and each may await ticks.
+		this.#ticksLeft = TICKS_MAX;
 		if (this.#armed) return;
 		this.#armed = true;
-		this.#endOfTurn(this.#check, this.#hasIdleRun);
+		this.#endOfTurn(this.#check, this.#needsTicks);
 	};
 
 	readonly #check = (): void => {
@@ -71,7 +77,8 @@ export class ExternalAwaitDetector {
 		this.look();
 	};
 
-	readonly #hasIdleRun = (): boolean => {
+	readonly #needsTicks = (): boolean => {
+		if (--this.#ticksLeft === 0) return false;
 		for (const run of this.#runs) if (run.isIdle) return true;
 		return false;
 	};

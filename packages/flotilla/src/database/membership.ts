@@ -28,7 +28,7 @@ export interface MembershipParts {
  * has a row in `flotilla_leases`, and counts up in it once a minute. A process that depends on the others probes them: it
  * sets their counts below zero. A member with such a count renews at each poll, or is gone after `leaseMs`.
  *
- * Its owner reads the rows every `pollIntervalMs`, and passes them on. No clocks are compared.
+ * Its owner polls the rows, at least three times within `leaseMs`, and passes them on. No clocks are compared.
  */
 export class Membership {
 	/** The name of the row of this member. */
@@ -110,6 +110,7 @@ export class Membership {
 	}
 }
 
-function isProbed({ renewal }: { readonly renewal?: unknown }): boolean {
+/** Whether the member of a row must renew it at each poll. */
+export function isProbed({ renewal }: { readonly renewal?: unknown }): boolean {
 	return Number(renewal) < 0;
 }

@@ -36,6 +36,9 @@ export interface Registry {
 	 * called. The process logs a warning.
 	 */
 	onFailure?(listener: (reason: string) => void): () => void;
+
+	/** Called when a connection to an endpoint has failed or ended, so that the registry can check whether it still runs. */
+	suspect?(endpoint: Endpoint): void;
 }
 
 /**
@@ -77,6 +80,10 @@ export function eitherRegistry(
 			void (await Promise.all([first.loaded?.(service), second.loaded?.(service)])),
 		onChange: (listener) => both(first.onChange?.(listener), second.onChange?.(listener)),
 		onFailure: (listener) => both(first.onFailure?.(listener), second.onFailure?.(listener)),
+		suspect: (endpoint) => {
+			first.suspect?.(endpoint);
+			second.suspect?.(endpoint);
+		},
 	};
 }
 

@@ -16,7 +16,10 @@ for (const [where, begin] of [
 					log.push('immediate');
 					resolve();
 				});
-				endOfTurn(() => log.push('end'));
+				endOfTurn(
+					() => log.push('end'),
+					() => !log.includes('ticks'),
+				);
 				void microtasks(1_000).then(() => log.push('microtasks'));
 				process.nextTick(() => process.nextTick(() => log.push('ticks')));
 			});
@@ -29,15 +32,3 @@ for (const [where, begin] of [
 async function microtasks(count: number): Promise<void> {
 	for (let index = 0; index < count; index += 1) await undefined;
 }
-
-test('the end of a turn waits for further ticks only while they may be awaited', async () => {
-	for (const [needed, expected] of [
-		[0, 1],
-		[2, 3],
-		[100, 7],
-	] as const) {
-		let checks = 0;
-		await new Promise<void>((resolve) => endOfTurn(resolve, () => checks++ < needed));
-		assert.equal(checks, expected);
-	}
-});

@@ -40,6 +40,8 @@ interface Snapshot {
 	readonly start: TransactionStart;
 	/** `undefined` asks for a transaction on its own connection. */
 	readonly resolve: (outcome: RunOutcome<unknown> | undefined) => void;
+	/** Whether it runs again on its own connection, while its first run still waits for a response. */
+	isSeparated: boolean;
 }
 
 /**
@@ -68,7 +70,7 @@ export class SnapshotQueue {
 		const { database, queuedMax } = this.#parts;
 		if (this.#waiting.length >= queuedMax) throw overloaded(database, queuedMax);
 		const { promise, resolve } = Promise.withResolvers<RunOutcome<unknown> | undefined>();
-		const snapshot: Snapshot = { work, start, resolve };
+		const snapshot: Snapshot = { work, start, resolve, isSeparated: false };
 		this.#waiting.push(snapshot);
 		this.#plan();
 		return (await promise) ?? this.#rerun(snapshot);
@@ -154,7 +156,10 @@ export class SnapshotQueue {
 			await pool.use((connection) =>
 				connection.execute(sql`select 1`, { readOnly: true, endsAtOnce: true, losses: 0 }),
 			);
-			for (const { resolve } of running) resolve(undefined);
+			for (const snapshot of running) {
+				snapshot.isSeparated = true;
+				snapshot.resolve(undefined);
+			}
 		} catch {
 			// They keep waiting for their responses.
 		}
@@ -163,9 +168,10 @@ export class SnapshotQueue {
 	/** @param isAlone Whether it may open a transaction on the connection. */
 	async #runSimple(
 		connection: ServerConnection,
-		{ work, start }: Snapshot,
+		snapshot: Snapshot,
 		isAlone: boolean,
 	): Promise<{ readonly outcome: RunOutcome<unknown> | undefined; readonly hasRead: boolean }> {
+		const { work, start } = snapshot;
 		let first: SqlStatement['strings'] | undefined;
 		let transaction: ServerTransaction | undefined;
 		let isInterrupted = false;
@@ -179,7 +185,10 @@ export class SnapshotQueue {
 			isInterrupted = this.#continued.has(first);
 			if (isInterrupted) throw interruption;
 			rejectUnportableValues(statement);
-			return connection.execute(statement, { ...start, endsAtOnce: true });
+			const result = connection.execute(statement, { ...start, endsAtOnce: true });
+			return isAlone
+				? result
+				: result.then((rows) => (snapshot.isSeparated ? Promise.reject(interruption) : rows));
 		};
 		const ran = await this.#parts.detector.run(execute, work, () => void transaction?.commit());
 		if (transaction === undefined)
@@ -218,5 +227,5 @@ export class SnapshotQueue {
 /** Shared, because a stack trace would cost more than the run that it ends. */
 const interruption = new FlotillaError(
 	'FLOTILLA_DATABASE_CONTENTION',
-	'A snapshot has several statements, and runs again in a transaction.',
+	'A snapshot was interrupted, and runs again in a transaction.',
 );

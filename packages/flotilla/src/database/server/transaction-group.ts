@@ -191,7 +191,8 @@ export class TransactionGroup {
 		await connection.settled();
 		const { failure } = connection;
 		// It may have had an effect outside, so it runs again only if a wrong assumption may have led it there.
-		if (outcome?.type === 'awaited-outside' && failure === undefined) run.verdict ??= outcome;
+		const mayBeMisled = failure !== undefined && run.undo !== undefined;
+		if (outcome?.type === 'awaited-outside' && !mayBeMisled) run.verdict ??= outcome;
 		const isOwn = failure?.member === run.index && !isConflict(failure.error) && !connection.isLost;
 		if (failure !== undefined && !isOwn) return;
 		if (run.firstWrite !== undefined && !run.member.isTrial)

@@ -1,7 +1,7 @@
 import { uuidV7 } from '../../context/identifiers.ts';
-import { readGrants } from '../../database/lease-table.ts';
+import { type Grant, readGrants } from '../../database/lease-table.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { Membership } from '../../database/membership.ts';
+import { isProbed, Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { Migration } from '../../database/migration.ts';
 import { REGISTRY_CONNECTIONS } from '../../database/server/connection-budget.ts';
@@ -12,8 +12,8 @@ import type { Host } from '../../host/host.ts';
 import type { Address } from '../../host/network.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
-import type { Limits } from '../../limits.ts';
-import { fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
+import { type Limits, limitTable } from '../../limits.ts';
+import { type Fields, fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
 import type { TransportOptions } from './peers.ts';
 
 /** The name of its database. */
@@ -44,12 +44,15 @@ export interface DatabaseRegistryParts {
 /** Processes that start together cause one look. */
 const SOON_MS = 20;
 
-/** A process that others have dropped renews at each poll for about an hour: older versions know no idle members. */
-const RENEWALS_AFTER_DROP = 3_600;
+/** The shortest lease lasts for three of these. */
+const HEARTBEAT_MS = limitTable.leaseMs.min / 3;
+
+/** Earlier versions drop a process that is idle. Beside them it renews at each heartbeat, for an hour at a time. */
+const RENEWALS_BESIDE_EARLIER = 2_160;
 
 /**
  * A registry on the database server of the fleet. Each process registers itself, and is listed until it leaves or fails to
- * renew its lease. Callers probe the listed processes while they make calls, so an idle fleet writes almost nothing. While the server is unavailable, the last known instances are used.
+ * renew its lease. Callers probe the listed processes when a connection to one fails, so a healthy fleet writes almost nothing. While the server is unavailable, the last known instances are used.
  */
 export class DatabaseRegistry implements Registry {
 	readonly #parts: DatabaseRegistryParts;
@@ -62,8 +65,10 @@ export class DatabaseRegistry implements Registry {
 	readonly #poll: BackgroundTask;
 	#heartbeat: BackgroundTask | undefined;
 	#firstRead: Promise<void> | undefined;
-	/** Whether the instances were asked for since the last probe. */
-	#isUsed = false;
+	/** The addresses to which a connection has failed since the last look. */
+	readonly #suspects = new Set<string>();
+	/** When this process last found its own row idle, on the monotonic clock. */
+	#idleAtMs = -Infinity;
 
 	/**
 	 * Resolves when the instances are known.
@@ -111,7 +116,6 @@ export class DatabaseRegistry implements Registry {
 
 	instancesOf(service: string): readonly Endpoint[] {
 		// Only processes that call others poll: in a large fleet, all of them would load the server.
-		this.#isUsed = true;
 		this.#poll.start();
 		return this.#known.instancesOf(service);
 	}
@@ -130,25 +134,23 @@ export class DatabaseRegistry implements Registry {
 		return this.#listeners.onFailure(listener);
 	}
 
+	suspect(endpoint: Endpoint): void {
+		if (!this.#poll.isActive) return;
+		this.#suspects.add(addressOf(endpoint));
+		this.#poll.wakeIn(SOON_MS);
+	}
+
 	/** Lists this process, which accepts calls on the port from now on. */
 	async enter({ host, port }: Address): Promise<void> {
 		const { transport, serves } = this.#parts;
 		const { listen, zone, release, weight } = transport;
 		// Its configured listen name may be the one in its certificate.
-		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
+		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves, idles: true };
 		const entered = Promise.withResolvers<void>();
-		let renewals = 0;
-		const beat = async (): Promise<void> => {
-			const [own] = await this.#read(sql`name = ${this.#membership.name}`);
-			if (own !== undefined) await this.#membership.renew(own);
-			else await this.#join(JSON.stringify(entry), renewals);
-			renewals = RENEWALS_AFTER_DROP;
-			entered.resolve();
-		};
 		this.#heartbeat = new BackgroundTask({
 			clock: this.#parts.host.clock,
-			intervalMs: databaseLimits.pollIntervalMs,
-			run: beat,
+			intervalMs: HEARTBEAT_MS,
+			run: () => this.#beat(JSON.stringify(entry)).then(entered.resolve),
 			// If the database is unavailable, it is for the other processes too.
 			onError: () => {},
 		});
@@ -173,23 +175,37 @@ export class DatabaseRegistry implements Registry {
 		return readGrants(this.#database, query);
 	}
 
-	async #join(entry: string, renewals: number): Promise<void> {
-		await this.#membership.join(entry, await this.#read(this.#membership.isMember), renewals);
+	/** Renews the row of this process, or inserts it if it is missing. */
+	async #beat(entry: string): Promise<void> {
+		const { host, limits } = this.#parts;
+		const membership = this.#membership;
+		const [own] = await this.#read(sql`name = ${membership.name}`);
+		const nowMs = host.clock.monotonicMs();
+		// This version drops no process that was idle a moment ago.
+		const wasDroppedEarly = nowMs - this.#idleAtMs < limits.leaseMs / 2;
+		this.#idleAtMs = own === undefined || isProbed(own) ? -Infinity : nowMs;
+		if (own !== undefined) return membership.renew(own);
+		const others = await this.#read(membership.isMember);
+		const hasEarlier =
+			wasDroppedEarly || others.some(({ holder }) => fieldsOfEntry(String(holder)).idles !== true);
+		await membership.join(entry, others, hasEarlier ? RENEWALS_BESIDE_EARLIER : 0);
 		this.#database.notify('instances');
 	}
 
 	async #look(): Promise<void> {
 		const membership = this.#membership;
-		const isUsed = this.#isUsed;
-		this.#isUsed = false;
+		const suspects = [...this.#suspects];
 		try {
 			const rows = await this.#read(membership.isMember);
 			const living = await membership.watch(rows);
 			this.#update(living.map(({ holder }) => holder));
-			if (isUsed) await membership.probe(rows);
+			// Failures come together, and the loss of a machine breaks no idle connection, so all are probed.
+			const isSuspect = ({ holder }: Grant): boolean =>
+				suspects.includes(addressOf(decodeEntry(holder)));
+			if (suspects.length > 0 && living.some(isSuspect)) await membership.probe(rows);
+			for (const address of suspects) this.#suspects.delete(address);
 			this.#listeners.read(NAME);
 		} catch (error) {
-			this.#isUsed ||= isUsed;
 			this.#listeners.failed(NAME, error);
 		}
 	}
@@ -213,7 +229,7 @@ export class DatabaseRegistry implements Registry {
 
 /** Reads what a process of this or another version has written. */
 function decodeEntry(entry: string): Endpoint & { readonly serves: readonly string[] } {
-	const fields = fieldsOf(new TextEncoder().encode(entry));
+	const fields = fieldsOfEntry(entry);
 	const zone = optional(fields, 'zone', text);
 	const release = optional(fields, 'release', text);
 	const weight = optional(fields, 'weight', number);
@@ -225,4 +241,12 @@ function decodeEntry(entry: string): Endpoint & { readonly serves: readonly stri
 		...(release !== undefined && { release }),
 		...(weight !== undefined && { weight }),
 	};
+}
+
+function fieldsOfEntry(entry: string): Fields {
+	return fieldsOf(new TextEncoder().encode(entry));
+}
+
+function addressOf({ host, port }: Address): string {
+	return `${host}:${port}`;
 }

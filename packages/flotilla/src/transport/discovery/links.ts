@@ -2,7 +2,7 @@ import { type FlotillaError, isFlotillaError } from '../../errors/flotilla-error
 import { BackgroundTask } from '../../host/background-task.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { Host } from '../../host/host.ts';
-import type { Endpoint } from '../../host/registry.ts';
+import type { Endpoint, Registry } from '../../host/registry.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { ClientConnection, type ConnectParts } from '../client-connection.ts';
 import { transportLimits } from '../limits.ts';
@@ -11,6 +11,7 @@ export interface LinksParts
 	extends Pick<ConnectParts, 'token' | 'tls' | 'mesh' | 'instance' | 'serves'> {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
+	readonly registry?: Pick<Registry, 'suspect'>;
 }
 
 /** The state of one endpoint, whatever services it runs. */
@@ -86,7 +87,7 @@ export class Links {
 			if (link.connection === connection) link.connection = undefined;
 			const livedMs = host.clock.monotonicMs() - beganMs;
 			link.failures = livedMs > transportLimits.reconnectBackoffMaxMs ? 0 : link.failures + 1;
-			this.#backOff(link);
+			this.#disconnected(link);
 			if (reason === undefined) return;
 			link.failure = reason;
 			telemetry.log('warn', 'the connection to an instance was closed after an error', {
@@ -123,7 +124,7 @@ export class Links {
 			link.connecting = undefined;
 			link.failure = error as Error;
 			link.failures += 1;
-			this.#backOff(link);
+			this.#disconnected(link);
 			const reason = isFlotillaError(error) ? error.message : String(error);
 			const level = link.failures === 1 ? 'warn' : 'debug';
 			telemetry.log(level, 'an instance cannot be reached', {
@@ -145,7 +146,9 @@ export class Links {
 		});
 	}
 
-	#backOff(link: Link): void {
+	/** Called when a connection has ended, or could not be opened. */
+	#disconnected(link: Link): void {
+		this.#parts.registry?.suspect?.(link.endpoint);
 		const { clock, random } = this.#parts.host;
 		const longestMs = backoffMs(
 			link.failures + 1,

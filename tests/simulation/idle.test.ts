@@ -53,7 +53,7 @@ test('the processes of the shop write to the registry once a minute, until a con
 		await world.client(Orders, { principal }).place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
 		await world.sleep(30_000);
 		const [before, all] = [renewals(), hosts()];
-		// Meanwhile the instances of `visits` exchange their CRDTs.
+		// In this time the instances of `visits` exchange their CRDTs.
 		await world.sleep(60_000);
 		assert.equal(renewals() - before, all.length);
 		assert.deepEqual(hosts(), all);

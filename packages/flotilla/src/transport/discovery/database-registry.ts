@@ -65,7 +65,7 @@ export class DatabaseRegistry implements Registry {
 	readonly #poll: BackgroundTask;
 	#heartbeat: BackgroundTask | undefined;
 	#firstRead: Promise<void> | undefined;
-	/** The addresses to which a connection has failed since the last look. */
+	/** The addresses to which a connection has failed since the last poll. */
 	readonly #suspects = new Set<string>();
 	/** When this process last found its own row idle, on the monotonic clock. */
 	#idleAtMs = -Infinity;

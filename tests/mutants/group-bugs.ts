@@ -50,7 +50,7 @@ export const groupBugs: readonly Mutant[] = [
 		name: 'shares: a crashed instance keeps its share',
 		story: 'An instance that leaves deletes its lease.',
 		file: `${events}/deliverers.ts`,
-		changes: [['		if (Number(own.has_work) === 1) await membership.probe(others);\n', '']],
+		changes: [['await membership.watch(others)', 'others as never']],
 		simulations: tallies,
 	},
 	{

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
+import { Tallies } from './tallies/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
 
@@ -65,5 +66,31 @@ test('the processes of the shop write to the registry once a minute, until a con
 			all.filter((host) => host !== 'visits-2'),
 		);
 	});
+	assert.deepEqual(failures, []);
+});
+
+test('the others take over the events of an instance that has died while it was idle', async () => {
+	const options = {
+		seed: 1,
+		instances: { tallies: 3, mirror: 1 },
+		faults: 'none',
+		forMs: 200_000,
+	} as const;
+	const { failures } = await simulate(
+		import.meta.resolve('./tallies/app.ts'),
+		options,
+		async (world) => {
+			const tallies = world.client(Tallies);
+			await world.sleep(40_000);
+			world.faults.powerLoss('tallies-2');
+			await world.times(12, (index) =>
+				world.retry(() =>
+					tallies.add({ key: `k${index}`, isRejected: false }, { idempotencyKey: `${index}` }),
+				),
+			);
+			await world.sleep(10_000);
+			assert.equal(world.rows('mirror')`select count from counts`.length, 12);
+		},
+	);
 	assert.deepEqual(failures, []);
 });

@@ -52,7 +52,8 @@ const RENEWALS_BESIDE_EARLIER = 2_160;
 
 /**
  * A registry on the database server of the fleet. Each process registers itself, and is listed until it leaves or fails to
- * renew its lease. Callers probe the listed processes when a connection to one fails, so a healthy fleet writes almost nothing. While the server is unavailable, the last known instances are used.
+ * renew its lease. Callers probe the listed processes when a connection to one fails, so a healthy fleet writes almost nothing.
+ * While the server is unavailable, the last known instances are used.
  */
 export class DatabaseRegistry implements Registry {
 	readonly #parts: DatabaseRegistryParts;

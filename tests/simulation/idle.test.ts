@@ -83,11 +83,10 @@ test('the others take over the events of an instance that has died while it was 
 			const tallies = world.client(Tallies);
 			await world.sleep(40_000);
 			world.faults.powerLoss('tallies-2');
-			await world.times(12, (index) =>
-				world.retry(() =>
-					tallies.add({ key: `k${index}`, isRejected: false }, { idempotencyKey: `${index}` }),
-				),
-			);
+			await world.times(12, async (index) => {
+				const input = { key: `k${index}`, isRejected: false };
+				await world.retry(() => tallies.add(input, { idempotencyKey: `${index}` }));
+			});
 			await world.sleep(10_000);
 			assert.equal(world.rows('mirror')`select count from counts`.length, 12);
 		},

@@ -26,11 +26,12 @@ const MIGRATIONS = [
 		created_at_ms bigint not null
 	)`,
 	'create index orders_of_user on orders (user_id, created_at_ms, id)',
+	// The key is inserted before its order. With a deferred foreign key, SQLite would scan this table for each order.
 	`create table idempotency_keys (
 		user_id text not null,
 		key text not null,
 		input_hash text not null,
-		order_id text not null references orders (id) deferrable initially deferred,
+		order_id text not null,
 		primary key (user_id, key)
 	)`,
 ];

@@ -150,7 +150,7 @@ test('the failure of a neighbor does not repeat a function that has awaited outs
 			{ code: 'FLOTILLA_DATABASE_CONSTRAINT' },
 		),
 		assert.rejects(
-			database.transaction(() => setTimeout(++effects)),
+			database.transaction(() => new Promise(() => effects++)),
 			{ code: 'FLOTILLA_TX_EXTERNAL_AWAIT' },
 		),
 	]);
@@ -302,16 +302,20 @@ test('the first run of a snapshot does not continue after its second one', { ski
 	await using opened = new AsyncDisposableStack();
 	const { database, rows } = await open(opened);
 	const lock = await holdLock(opened);
+	const bothEnded = Promise.withResolvers<void>();
+	let ended = 0;
 	let continued = 0;
 	const slow = rows(lock.waiting);
 	await database.snapshot(async (t) => {
-		await t.query(sql`select 1`);
-		continued++;
+		try {
+			await t.query(sql`select 1`);
+			continued++;
+		} finally {
+			if (++ended === 2) bothEnded.resolve();
+		}
 	});
 	await lock.release();
-	await slow;
-	// This waits for the connection of the first runs.
-	await times(30, () => rows(sql`select pg_sleep(0.01)::text`));
+	await Promise.all([slow, bothEnded.promise]);
 	assert.equal(continued, 1);
 });
 

@@ -15,6 +15,8 @@ export const databaseLimits = {
 	transactionsPerCommit: 256,
 	/** Snapshots of one SQLite database that run before other queued work. */
 	snapshotsPerTurn: 256,
+	/** Turns of the event loop that a growing batch of SQLite transactions or snapshots may wait. More gain little. */
+	batchDelayTurns: 2,
 	/** Delay between attempts to purge erased data from a write-ahead log that another process reads. */
 	purgeRetryDelayMs: 10_000,
 	/** How long one attempt of a migration waits for a lock on PostgreSQL, and so delays the queries behind it. */

@@ -1,7 +1,13 @@
 import type { Clock } from '../../host/clock.ts';
+import { databaseLimits } from '../limits.ts';
 
 /** A task that uses a connection until its promise resolves. It must not reject. */
 export type Task = () => Promise<void>;
+
+interface Waiting {
+	readonly use: Task;
+	readonly isGrowing: (() => boolean) | undefined;
+}
 
 /**
  * Lets tasks use a connection one after another. Each begins in a new turn of the event loop, so
@@ -10,7 +16,7 @@ export type Task = () => Promise<void>;
 export class ConnectionQueue {
 	readonly #clock: Pick<Clock, 'defer'>;
 	readonly #beforeTurn: () => void;
-	readonly #waiting: Task[] = [];
+	readonly #waiting: Waiting[] = [];
 	#whenIdle: (() => void)[] = [];
 	#busy = false;
 
@@ -20,8 +26,9 @@ export class ConnectionQueue {
 		this.#beforeTurn = beforeTurn;
 	}
 
-	take(use: Task): void {
-		this.#waiting.push(use);
+	/** @param isGrowing While it returns `true`, the task waits for another turn, unless that would delay other tasks. */
+	take(use: Task, isGrowing?: () => boolean): void {
+		this.#waiting.push({ use, isGrowing });
 		if (this.#busy) return;
 		this.#busy = true;
 		this.#clock.defer(this.#begin);
@@ -34,8 +41,12 @@ export class ConnectionQueue {
 	}
 
 	readonly #begin = (): void => {
+		if (this.#waiting.length === 1 && this.#waiting[0]?.isGrowing?.()) {
+			this.#clock.defer(this.#begin);
+			return;
+		}
 		this.#beforeTurn();
-		const use = this.#waiting.shift() as Task;
+		const { use } = this.#waiting.shift() as Waiting;
 		void use().then(this.#end);
 	};
 
@@ -49,13 +60,20 @@ export class ConnectionQueue {
 	};
 }
 
-/** Collects jobs while the connection is in use, then passes on as many as one batch may have. */
+/**
+ * Collects jobs while the connection is in use, then passes on as many as one batch may have.
+ *
+ * Concurrent callers reach a database a turn or two apart, depending on what they did before. So a batch waits while each turn
+ * adds to it. The callers then leave together, and share their next commits too. A job that stays alone waits one turn at
+ * most, and only after a batch of several. A job that joins a batch runs with it, before tasks that were queued in between.
+ */
 export class BatchQueue<Job> {
 	readonly #turns: ConnectionQueue;
 	readonly #sizeMax: number;
 	readonly #run: (jobs: readonly Job[]) => Promise<void>;
 	readonly #waiting: Job[] = [];
 	#planned = false;
+	#previousSize = 0;
 
 	constructor(
 		turns: ConnectionQueue,
@@ -85,11 +103,27 @@ export class BatchQueue<Job> {
 	#plan(): void {
 		if (this.#planned) return;
 		this.#planned = true;
-		this.#turns.take(async () => {
-			this.#planned = false;
-			const jobs = this.#waiting.splice(0, this.#sizeMax);
-			if (this.#waiting.length > 0) this.#plan();
-			if (jobs.length > 0) await this.#run(jobs);
-		});
+		this.#turns.take(() => this.#runNext(), this.#watchGrowth());
+	}
+
+	/** Returns the function that decides in each turn whether the next batch waits for another one. */
+	#watchGrowth(): () => boolean {
+		let turnsLeft: number = databaseLimits.batchDelayTurns;
+		// The first job is a reason to wait only if the previous batch shows that there are other callers.
+		let size = this.#previousSize > 1 ? 0 : 1;
+		return () => {
+			const { length } = this.#waiting;
+			const hasGrown = length > size;
+			size = length;
+			return hasGrown && length < this.#sizeMax && turnsLeft-- > 0;
+		};
+	}
+
+	async #runNext(): Promise<void> {
+		this.#planned = false;
+		const jobs = this.#waiting.splice(0, this.#sizeMax);
+		this.#previousSize = jobs.length;
+		if (this.#waiting.length > 0) this.#plan();
+		if (jobs.length > 0) await this.#run(jobs);
 	}
 }

@@ -98,11 +98,20 @@ export async function operate({ app, submit, until }: Operated): Promise<void> {
 
 /** Decides whether the handlers succeed, and records the kinds of their attempts. */
 function watchHandlers() {
+	const seen = new Set<string>();
+	/** A transaction may run again after a rollback. A second commit would follow the first, and so have another count. */
+	const isRerun = ({ kind, committed }: Attempt): boolean => {
+		const run = `${kind} ${committed}`;
+		const wasSeen = committed !== undefined && seen.has(run);
+		seen.add(run);
+		return wasSeen;
+	};
 	const listener = (message: unknown): void => {
 		const attempt = message as Attempt;
 		attempt.isFixed = handlers.isFixed;
-		if (attempt.kind !== 'schedule')
-			handlers[attempt.isFixed ? 'completed' : 'failed'].push(attempt.kind);
+		if (attempt.kind === 'schedule') return;
+		if (!attempt.isFixed) handlers.failed.push(attempt.kind);
+		else if (!isRerun(attempt)) handlers.completed.push(attempt.kind);
 	};
 	const handlers = {
 		isFixed: false,

@@ -6,7 +6,7 @@ import { CUSTOMERS } from './checkout/customers.ts';
 import { countedShop, orderBudgets } from './checkout/order-counts.ts';
 import { rowsAt } from './checkout/postgres-server.ts';
 import { services } from './checkout/shop-kind.ts';
-import { flotillaPostgres } from './checkout/shop-kinds.ts';
+import { flotillaPostgres, flotillaSagaPostgres } from './checkout/shop-kinds.ts';
 import { countedPostgres } from './load/counted-postgres.ts';
 import { noPostgres } from './load/missing.ts';
 import { openScratch } from './load/scratch.ts';
@@ -33,6 +33,14 @@ test('the full shop, with a process for each service', { skip }, async (t) => {
 		assertWithin(t, { writingTransactions: 0.2 }, () =>
 			shop.server.count(IDLE_SECONDS * services.length, () => sleep(IDLE_SECONDS * 1_000)),
 		),
+	);
+});
+
+test('an order of 16 customers whose checkout is a saga', { skip }, async (t) => {
+	await using opened = new AsyncDisposableStack();
+	const shop = await countedShop(opened, flotillaSagaPostgres);
+	await assertWithin(t, { writingTransactions: 3, statements: 34 }, () =>
+		shop.count(CUSTOMERS, 320),
 	);
 });
 

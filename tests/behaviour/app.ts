@@ -147,7 +147,7 @@ const front = service(
 					const begun = await t.first(z.object({ id: z.string() }))`
 						select id from sagas where key = ${key}`;
 					if (begun === undefined) throw errors.notYet({ key });
-					t.signal(begun.id, 'end', word);
+					await t.signal(begun.id, 'end', word);
 				}),
 		},
 		on: {

@@ -1,18 +1,21 @@
 import { randomBytes } from 'node:crypto';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
 
 /** Defines a test with its own schemas for these services, and drops them afterwards. Skips it without a server. */
 export function testOnPostgres(
 	name: string,
 	services: readonly string[],
-	work: (database: { readonly url: string; readonly prefix: string }) => Promise<void>,
+	work: (
+		database: { readonly url: string; readonly prefix: string },
+		t: TestContext,
+	) => Promise<void>,
 ): void {
 	const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
-	test(name, { skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set' }, async () => {
+	test(name, { skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set' }, async (t) => {
 		const prefix = `test_${randomBytes(4).toString('hex')}_`;
 		try {
-			await work({ url, prefix });
+			await work({ url, prefix }, t);
 		} finally {
 			const databases = postgres({ url, layout: 'schema', prefix });
 			const broom = await databases.open('broom', { directory: '' });

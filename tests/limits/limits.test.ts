@@ -172,6 +172,8 @@ const values: Limits = {
 	sagaInputLength: 1_024,
 	sagaValueLength: 1_000_000,
 	sagaSteps: 10,
+	sagaStepTimeoutMs: 3_000,
+	sagaReplayChecks: 0,
 	sagaConcurrency: 2,
 	pendingSagas: 1,
 	sagaRetentionMs: hourMs,
@@ -470,6 +472,26 @@ const checks: Record<keyof Limits, Check> = {
 				(await bench.count(`flotilla_sagas where error like '%${value} steps%${name}%'`)) === 1,
 		);
 	},
+	async sagaStepTimeoutMs(bench, value) {
+		const signals: AbortSignal[] = [];
+		const hanging = ({ signal }: { readonly signal: AbortSignal }) => {
+			signals.push(signal);
+			return never;
+		};
+		bench.client
+			.command(bench.input(({ saga }) => saga((s) => s.step('one', hanging))))
+			.catch(() => {});
+		await bench.until(() => signals.length > 0);
+		assertAbout(await bench.until(() => signals[0]?.aborted === true, 10), value);
+	},
+	async sagaReplayChecks(bench) {
+		let name = 'old';
+		const input = bench.input(({ saga }) => saga((s) => s.sleep(name, dayMs)));
+		bench.client.command(input).catch(() => {});
+		await bench.until(async () => (await bench.count('flotilla_saga_steps')) === 1);
+		name = 'new';
+		await bench.start();
+	},
 	async sagaConcurrency(bench, value) {
 		const { seen, work } = overlapping(bench);
 		const input = bench.input(({ saga }) => saga((s) => s.step('work', work)));
@@ -477,7 +499,7 @@ const checks: Record<keyof Limits, Check> = {
 		assert.deepEqual([seen.most, seen.ended], [value, 5]);
 	},
 	async pendingSagas(bench, value, name) {
-		const input = bench.input(({ saga }) => saga((s) => s.sleep(dayMs)));
+		const input = bench.input(({ saga }) => saga((s) => s.sleep('pause', dayMs)));
 		let message = '';
 		await bench.until(() => {
 			bench.client.command(input).catch((error) => {

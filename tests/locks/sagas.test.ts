@@ -27,7 +27,7 @@ async function book(
 test('a command that took a lock begins no saga', async () => {
 	const booked = book(async ({ lock, saga }) => {
 		await using _held = await lock('seat');
-		return await saga((s) => s.sleep(50));
+		return await saga((s) => s.sleep('pause', 50));
 	});
 	await assert.rejects(booked, { code: 'FLOTILLA_HANDLER_FAILED', effect: 'none' });
 });

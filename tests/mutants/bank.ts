@@ -6,6 +6,7 @@ import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
 import { runtimeBugs } from './runtime-bugs.ts';
+import { sagaBugs } from './saga-bugs.ts';
 import { tenantBugs } from './tenant-bugs.ts';
 
 const fleet = 'customers order, pay and cancel';
@@ -48,6 +49,7 @@ export const bank: readonly Mutant[] = [
 	...runtimeBugs,
 	...consistencyBugs,
 	...blindBugs,
+	...sagaBugs,
 	...tenantBugs,
 	...groupBugs,
 	{
@@ -263,22 +265,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'step recorded after its transaction',
 		story: 'The result of a transaction is known after its commit, so the journal gets it then.',
-		file: 'packages/flotilla/src/features/sagas/attempt.ts',
+		file: 'packages/flotilla/src/features/sagas/journal-writer.ts',
 		changes: [
 			[
-				`					return this.#journal.unwrittenWith(changeOf(result));
-				});
-				this.#journal.written(changes);`,
-				`					noted = changeOf(result);
-					return this.#journal.unwritten;
-				});
-				this.#journal.written(changes);
-				this.#journal.note(noted);`,
+				'return journal.unwrittenWith(changeOf(result));',
+				'noted = changeOf(result); return journal.unwritten;',
 			],
-			[
-				'				const changes = await this.#parts.transact(',
-				'				let noted: Change;\n				const changes = await this.#parts.transact(',
-			],
+			['committed?.();', 'journal.note(noted); committed?.();'],
+			['const changes = await transact(', 'let noted: Change; const changes = await transact('],
 		],
 		simulations: [trips, guidedTrips],
 	},
@@ -286,7 +280,7 @@ export const bank: readonly Mutant[] = [
 		name: 'newest outcome first',
 		story:
 			'The code waits for what has just happened, so it learns that before the rest of the journal.',
-		file: 'packages/flotilla/src/features/sagas/attempt.ts',
+		file: 'packages/flotilla/src/features/sagas/replay.ts',
 		changes: [['next.number < entry.number', 'next.number > entry.number']],
 		simulations: [guidedTrips],
 	},
@@ -296,8 +290,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/sagas/saga-recorder.ts',
 		changes: [
 			[
-				"await this.write(saga, changes, { state: 'compensating', outcome, isOwned: true });",
-				"if (outcome === '') await this.write(saga, changes);",
+				"await this.#enter(saga, journal, { state: 'compensating', outcome, isOwned: true });",
+				"if (outcome === '') return;",
 			],
 		],
 		simulations: [guidedTrips],

@@ -34,6 +34,8 @@ const files = [
 	'../simulation/parcels.sim.ts',
 	'../simulation/prices.sim.ts',
 	'../simulation/refunds.sim.ts',
+	'../simulation/checkout-update.sim.ts',
+	'../simulation/cruises.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/replicated-list.sim.ts',

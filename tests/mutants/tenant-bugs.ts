@@ -17,12 +17,7 @@ export const tenantBugs: readonly Mutant[] = [
 		name: 'saga inherits an async context',
 		story: 'A saga has its own call, so it does not matter which code starts it.',
 		file: `${directory}/features/sagas/saga-runner.ts`,
-		changes: [
-			[
-				'this.#parts.host.clock.detach(() => this.#run(saga, entries));',
-				'this.#run(saga, entries);',
-			],
-		],
+		changes: [['this.#parts.host.clock.detach(() => this.#run(stored));', 'this.#run(stored);']],
 		simulations,
 	},
 	{

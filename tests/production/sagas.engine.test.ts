@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { postgres } from '@flotilla/postgres';
-import { app, contract, service } from 'flotilla';
+import { type App, app, contract, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { z } from 'zod';
 import { testOnPostgres } from '../crash/on-postgres.ts';
+import { testSagaControl } from './testing-saga-control.ts';
 import { Replay } from './testing-replay.ts';
 
 // https://github.com/Effect-TS/effect/issues/7015: a durable sleep with a fraction of a millisecond could not be stored.
@@ -13,7 +14,7 @@ testOnPostgres('a saga waits for fractions of a millisecond', ['naps'], async (d
 		commands: {
 			nap: () =>
 				saga(async (s) => {
-					await s.sleep(200.7);
+					await s.sleep('pause', 200.7);
 					await s.wait('alarm', z.null(), { timeoutMs: 200.7 });
 				}),
 		},
@@ -24,5 +25,14 @@ testOnPostgres('a saga waits for fractions of a millisecond', ['naps'], async (d
 		host: { ...nodeHost(), logs: replay.sink },
 	});
 	await fleet.client(Naps).nap();
+	assert.deepEqual(replay.logged('a saga could not be recorded'), []);
+});
+
+testOnPostgres('sagas on two instances', ['flows', 'ledger'], async (database, t) => {
+	await using replay = new Replay();
+	const host = { ...nodeHost(), logs: replay.sink };
+	const start = (app: App, name: string) =>
+		replay.start(app, name, { databases: postgres({ ...database, layout: 'schema' }), host });
+	await testSagaControl(t, async (app) => [await start(app, 'a'), await start(app, 'b')]);
 	assert.deepEqual(replay.logged('a saga could not be recorded'), []);
 });

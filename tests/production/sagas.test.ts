@@ -26,10 +26,11 @@ async function begin(
 				id = commandId;
 				return saga(code);
 			},
-			notify: ({ name }) => tx((t) => t.signal(id, name, name)),
+			notify: ({ name }) => tx(async (t) => void (await t.signal(id, name, name))),
 		},
 	}));
-	const client = (await replay.start(app('flows', [flows]))).client(Flows);
+	const limits = { sagaStepAttempts: 5 };
+	const client = (await replay.start(app('flows', [flows]), 'data', { limits })).client(Flows);
 	const ended: unknown[] = [];
 	const end = (outcome: unknown) => ended.push(outcome);
 	void client.begin().then(end, end);
@@ -56,17 +57,17 @@ for (const [name, make] of Object.entries(oddErrors)) {
 	});
 }
 
-test('a saga whose journal cannot be written retries once a second, and resumes after the repair', async () => {
+test('a saga whose journal cannot be written retries after delays, and resumes after the repair', async () => {
 	await using replay = new Replay();
 	const { ended } = await begin(replay, async (s) => {
-		await s.sleep(5_000);
+		await s.sleep('pause', 5_000);
 		return [await s.step('charge', () => 'charged')];
 	});
 	using file = new DatabaseSync(join(replay.directory, 'data/flows.sqlite'), { timeout: 10_000 });
 	await replay.until(() => file.prepare('select 1 from flotilla_saga_steps').all().length > 0);
 	file.exec(`create trigger broken before insert on flotilla_saga_steps
 		begin select raise(abort, 'broken'); end`);
-	const failures = () => replay.logged('a saga could not be recorded');
+	const failures = () => replay.logged('a saga failed and will be retried');
 	await replay.until(() => failures().length >= 4, 10);
 	const times = failures().map(({ timeMs }) => timeMs);
 	for (const [index, timeMs] of times.slice(1).entries())

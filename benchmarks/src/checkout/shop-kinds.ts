@@ -57,6 +57,12 @@ export const flotillaPostgres: ShopKind = {
 	hasCountBudgets: true,
 };
 
+export const flotillaSagaPostgres: ShopKind = {
+	...flotillaSaga,
+	processes: processEach,
+	onPostgres: true,
+};
+
 /** Returns the sources for one of the two databases, because a real team would support only one. */
 const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly string[] =>
 	['peer-shop', shop, 'peer-databases/database.ts', `peer-databases/${database}.ts`].map((path) =>

@@ -162,7 +162,7 @@ function observer(): Service {
 						return inScope('saga', async () => {
 							await s.step('book', here('saga step'), { compensate: here('saga compensation') });
 							await s.tx('note', here('saga tx'), { compensate: here('saga compensation') });
-							await s.sleep(1);
+							await s.sleep('pause', 1);
 							await s.step('pay', here('saga step after a sleep'));
 							throw errors.cancelled({ tenant });
 						});

@@ -46,7 +46,13 @@ export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/crypto
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
-export type { Saga, SagaTimeline } from './service/saga.ts';
+export type { Saga, SagaStep, StepOptions } from './service/saga.ts';
+export type {
+	SagaStatus,
+	SignalOutcome,
+	StartedSaga,
+	StartSagaOptions,
+} from './service/saga-control.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
 export type { Needs, Transaction } from './service/transaction.ts';
 export type { Feature } from './service/uses.ts';

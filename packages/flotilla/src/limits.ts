@@ -302,10 +302,26 @@ export const limitTable = {
 	},
 	sagaSteps: {
 		min: 10,
-		default: 1_000,
-		max: 10_000,
+		default: 10_000,
+		max: 50_000,
 		unit: 'count',
-		description: 'Steps of one saga.',
+		description: 'Steps in one journal of a saga. `s.continueAsNew` begins another one.',
+	},
+	sagaStepTimeoutMs: {
+		min: 1,
+		default: 300_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description:
+			'Time after which an attempt of a step or of its compensation is aborted and retried. `timeoutMs` of a step overrides it.',
+	},
+	sagaReplayChecks: {
+		min: 0,
+		default: 1_000,
+		max: 100_000,
+		unit: 'count',
+		description:
+			'Unfinished sagas of a service that a start replays against its code. With 0 it starts even if it cannot continue some.',
 	},
 	sagaConcurrency: {
 		min: 1,
@@ -313,15 +329,15 @@ export const limitTable = {
 		max: 10_000,
 		unit: 'count',
 		description:
-			'Sagas of one service that an instance runs concurrently, for each call depth. The others wait in the database.',
+			'Sagas of one command that an instance runs concurrently, for each call depth. Those that have run for 2 seconds do not count, up to 20 times as many. The others wait in the database.',
 	},
 	sagaStepAttempts: {
 		min: 1,
-		default: 5,
+		default: 500,
 		max: Infinity as number,
 		unit: 'count',
 		description:
-			'Attempts of a step, after which its saga has failed. Outages do not count. `retry` of a step overrides it.',
+			'Attempts of a step, after which its saga has failed: by default about eight hours. Outages do not count. `retry` of a step overrides it.',
 	},
 	sagaCompensationAttempts: {
 		min: 1,
@@ -329,7 +345,7 @@ export const limitTable = {
 		max: Infinity as number,
 		unit: 'count',
 		description:
-			'Attempts of a compensation, after which its saga has failed: by default about an hour.',
+			'Attempts of a compensation, after which its saga has failed: by default about an hour. Outages do not count.',
 	},
 	sagaBackoffMaxMs: {
 		min: 1_000,
@@ -340,11 +356,11 @@ export const limitTable = {
 	},
 	pendingSagas: {
 		min: 1,
-		default: 100_000,
+		default: 10_000_000,
 		max: 100_000_000,
 		unit: 'count',
 		description:
-			'Unfinished sagas of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`.',
+			'Unfinished sagas of one service, counted at intervals; further ones are rejected with `FLOTILLA_OVERLOADED`.',
 	},
 	sagaRetentionMs: {
 		min: 60_000,

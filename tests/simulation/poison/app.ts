@@ -73,7 +73,7 @@ const victim = service(
 			saga: ({ item }) =>
 				saga(async (s) => {
 					// Lets the job that has started the saga end first.
-					await s.sleep(100);
+					await s.sleep('pause', 100);
 					await s.step('handle', () => handle('saga', item));
 				}),
 		},

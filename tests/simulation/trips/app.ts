@@ -139,14 +139,17 @@ const trips = service(
 						'ask',
 						(t) => t.run`insert into requests (id, saga) values (${id}, ${commandId})`,
 					);
-					const guide = await Promise.race([s.wait('guide', z.string()), s.sleep(guideWithinMs)]);
+					const guide = await Promise.race([
+						s.wait('guide', z.string()),
+						s.sleep('deadline', guideWithinMs),
+					]);
 					if (typeof guide !== 'string') throw errors.noGuide({ id });
 					await s.tx(
 						'record',
 						(t) => t.run`insert into trips values (cast(random() as text), ${id})`,
 					);
 					// In the meantime the first sleep ends too, which must not change what has happened.
-					await s.sleep(guideWithinMs);
+					await s.sleep('rest', guideWithinMs);
 					return { id, guide };
 				}),
 
@@ -154,7 +157,7 @@ const trips = service(
 				tx(async (t) => {
 					const request = await t.first(z.object({ saga: z.string() }))`
 						select saga from requests where id = ${id}`;
-					if (request !== undefined) t.signal(request.saga, 'guide', guide);
+					if (request !== undefined) await t.signal(request.saga, 'guide', guide);
 				}),
 		},
 	}),

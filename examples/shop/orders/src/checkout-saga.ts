@@ -1,5 +1,5 @@
 import type { Order, Timeline } from '@shop/contracts';
-import { isDeclaredError } from 'flotilla';
+import { isDeclaredError, type Writer } from 'flotilla';
 import { z } from 'zod';
 import type { Handlers, OrdersEnvironment } from './needs.ts';
 import { cancel, settle } from './order.ts';
@@ -12,19 +12,17 @@ import type { CheckoutResult } from './status.ts';
 export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands']['checkOut'] {
 	return ({ orderId, userId, lines, total }, { commandId, errors }) =>
 		saga(async (s) => {
-			await s.tx(
-				'begin',
-				(t) => t.run`insert into checkouts (order_id, saga_id) values (${orderId}, ${commandId})`,
+			await s.tx('begin', (t) => remember(t, orderId, commandId), {
 				// When an operator compensates the saga, the order must not stay pending.
-				{ compensate: (_, t) => cancel(t, orderId) },
-			);
+				compensate: (_, t) => cancel(t, orderId),
+			});
 			let result: CheckoutResult = 'captured';
 			try {
 				await s.step('reserve', () => call.products.reserve({ orderId, lines }), {
-					compensate: () => call.products.release({ orderId }),
+					compensateWith: ({ products }) => products.release({ orderId }),
 				});
 				await s.step('charge', () => call.payments.charge({ orderId, userId, total }), {
-					compensate: () => call.payments.refund({ orderId }),
+					compensateWith: ({ payments }) => payments.refund({ orderId }),
 				});
 			} catch (rejection) {
 				// Only a declared error rejects a step. After any other one it runs again.
@@ -36,20 +34,26 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 		});
 }
 
+/** A saga has the id of its order, unless a job of an earlier release has begun it. */
+async function remember(t: Writer, orderId: string, sagaId: string): Promise<void> {
+	if (sagaId === orderId) return;
+	await t.run`insert into checkouts (order_id, saga_id) values (${orderId}, ${sagaId})`;
+}
+
 const CheckoutRow = z.object({ sagaId: z.string() });
 
-/** Returns the steps of the saga of an order; none if it has no saga, not yet or no longer. */
+/** Returns the steps of the saga of an order; none if it has no saga, or no longer. */
 export async function checkoutOf(
-	{ read, timelineOf }: OrdersEnvironment,
+	{ read, sagaStatus }: OrdersEnvironment,
 	{ id, status }: Order,
 ): Promise<Timeline> {
 	const row = await read(
 		(t) => t.first(CheckoutRow)`select saga_id from checkouts where order_id = ${id}`,
 	);
-	const timeline = row && (await timelineOf(row.sagaId));
+	const timeline = await sagaStatus(row?.sagaId ?? id);
 	if (timeline === undefined) return { isOver: status !== 'pending', steps: [] };
 	return {
-		isOver: timeline.state === 'ended',
+		isOver: timeline.hasEnded,
 		steps: timeline.steps.map(({ atMs, ...step }) => ({
 			...step,
 			at: new Date(atMs).toISOString(),

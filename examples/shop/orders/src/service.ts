@@ -89,8 +89,8 @@ function commands(
 				const placed = { orderId: order.id, userId, lines, total: order.total };
 				// The aggregate has emitted `opened` for the projections. `placed` is for other services.
 				t.emit.placed({ ...placed, hasSaga });
-				// A job begins the saga, so the customer gets a response while payments is unavailable.
-				if (hasSaga) t.enqueue.orders.checkOut(placed, { priority: 'normal' });
+				// The saga runs after the commit, so the customer gets a response while payments is unavailable.
+				if (hasSaga) await t.startSaga.checkOut(placed, { id: order.id });
 				return order;
 			});
 		},

@@ -21,7 +21,7 @@ test('sagas that begin while others are taken over run once', { skip }, async ()
 				saga(async (s) => {
 					await s.step('count', () => ++steps);
 					// Afterwards the service looks for sagas that nobody runs.
-					await s.sleep(1);
+					await s.sleep('pause', 1);
 				}),
 		},
 	}));

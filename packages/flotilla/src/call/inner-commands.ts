@@ -54,7 +54,8 @@ export class InnerCommands {
 		const { address: calledBy, idempotencyKey: outerKey, takesGuests, saga } = this.#outer;
 		const text = JSON.stringify([calledBy, this.#inputDigest, address, number]);
 		const key = this.#crypto.hmac(outerKey, text);
-		const start = takesGuests ? madeKeys.belowGuests : madeKeys.belowMembers;
+		const below = takesGuests ? madeKeys.belowGuests : madeKeys.belowMembers;
+		const start = outerKey.startsWith(madeKeys.step) ? madeKeys.step : below;
 		return {
 			calledBy,
 			idempotencyKey: `${start}${hex(key)}${saga === undefined ? '' : `@${saga}`}`,

@@ -13,6 +13,10 @@ export const madeKeys = {
 	belowGuests: 'flotilla:guests:',
 	/** The key of any other command that another one calls. */
 	belowMembers: 'flotilla:members:',
+	/** The key of a command that a step of a saga calls, directly or not. Times in its input may differ between attempts. */
+	step: 'flotilla:step:',
+	/** The key of a saga that a transaction has started. It has no caller, and so no record. */
+	saga: 'flotilla:saga:',
 	/** The key of all calls of a job. */
 	job: 'flotilla:job:',
 } as const;
@@ -31,8 +35,12 @@ export function isMade(key: string): boolean {
  * again until it ends.
  */
 export function sagaOf(key: string): string | undefined {
-	const isInner = key.startsWith(madeKeys.belowGuests) || key.startsWith(madeKeys.belowMembers);
-	return isInner ? key.split('@')[1] : undefined;
+	const isInner =
+		key.startsWith(madeKeys.step) ||
+		key.startsWith(madeKeys.belowGuests) ||
+		key.startsWith(madeKeys.belowMembers);
+	const at = isInner ? key.indexOf('@') : -1;
+	return at < 0 ? undefined : key.slice(at + 1);
 }
 
 /**

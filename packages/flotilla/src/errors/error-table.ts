@@ -225,11 +225,30 @@ export const errorTable = {
 		remedy: 'Fix the query or the schema, or repair the data with a migration.',
 	},
 	FLOTILLA_SAGA_COMPENSATED: {
-		when: 'The saga of a command was compensated, either by an operator or after an error that its contract does not declare.',
+		when: 'The saga of a command was compensated, because it was cancelled or met an error that its contract does not declare.',
 		effect: 'none',
 		status: 500,
 		remedy:
 			'Fix the cause given in the message, then resend the command with a new idempotency key.',
+	},
+	FLOTILLA_SAGA_TERMINATED: {
+		when: 'An operator has terminated the saga of a command. Its completed steps were not compensated.',
+		effect: 'unknown',
+		status: 500,
+		remedy: 'Look at its steps with `flotilla sagas show`, and correct their effects by hand.',
+	},
+	FLOTILLA_SAGA_NOT_FOUND: {
+		when: 'Code awaited the result of a saga that has not started, belongs to another command, or ended more than `sagaRetentionMs` ago.',
+		effect: 'none',
+		status: 404,
+		remedy: 'Check the id. `sagaStatus` returns `undefined` for such a saga.',
+	},
+	FLOTILLA_SAGA_INCOMPATIBLE: {
+		when: 'This version of the code cannot continue the journal of an unfinished saga. The start is rejected, or the saga waits for another version.',
+		effect: 'none',
+		status: 500,
+		remedy:
+			'Guard changed steps with `s.patched`, and convert changed inputs and results with `from`. `flotilla sagas check` lists all such sagas.',
 	},
 	// Databases.
 	FLOTILLA_DATABASE_CONSTRAINT: {

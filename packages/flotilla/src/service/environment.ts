@@ -15,7 +15,8 @@ import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { EventSource } from './event-stream.ts';
-import type { Saga, SagaTimeline } from './saga.ts';
+import type { Saga } from './saga.ts';
+import type { SagaObserver } from './saga-control.ts';
 import type { Needs, Transaction } from './transaction.ts';
 import type { AddedBy } from './uses.ts';
 
@@ -28,7 +29,7 @@ export type Environment<C, N extends Needs, U = never> = BaseEnvironment<C, N, U
 	AddedBy<U, 'environment'>;
 
 /** The members that every environment has. Features in `uses` add others. */
-export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
+export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C>, SagaObserver<C> {
 	/** Clients of the needed services. They cannot be used inside a transaction. */
 	readonly call: {
 		readonly [Name in keyof N]: Client<N[Name]> & EventSource<N[Name]> & AddedBy<U, 'client'>;
@@ -78,14 +79,6 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	): Promise<T>;
 
 	/**
-	 * Returns the progress of a saga of this service; `undefined` before it starts, and 7 days after it ends. It cannot
-	 * be used inside a transaction.
-	 *
-	 * @param id The `commandId` of the command that is a saga.
-	 */
-	timelineOf(id: string): Promise<SagaTimeline | undefined>;
-
-	/**
 	 * Streams the result of `work`: now, and again after each change. It runs after this service has
 	 * committed an event with the ordering key `key`, and once a second in case a change was missed.
 	 */
@@ -119,7 +112,7 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	readonly id: string;
 	/**
 	 * The id of this command, a UUID that is the same on every attempt. Use it as the id of new rows, also in other
-	 * services. In a query it equals the `id` of the call.
+	 * services. In a query it equals the `id` of the call, and in a saga it is the id of the saga.
 	 */
 	readonly commandId: string;
 	/** The authenticated caller; `undefined` for an anonymous one. */

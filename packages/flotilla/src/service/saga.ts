@@ -1,54 +1,52 @@
-import type { OutputOf, Schema } from '../contract/schema.ts';
+import type { CallArguments, ResponseOf } from '../contract/client.ts';
+import type { Upcaster } from '../contract/definition.ts';
+import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
+import type { CommandsOf, StartSagaOptions } from './saga-control.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
 /**
  * The handle of a saga. Everything with an effect happens in its steps: the code between them runs again after
- * a crash, and the journal supplies the results of completed steps.
+ * a crash, a wait or an update, and the journal supplies the results of completed steps. That code may await only steps.
  *
- * A name identifies a step, and sleeps are numbered. After an update, the new code replays the journals of sagas in
- * flight, so most changes to their steps are unsafe: put such a change into a new command.
+ * A name identifies a step. Code that does not reach every step of a journal cannot continue it
+ * (`FLOTILLA_SAGA_INCOMPATIBLE`), so guard a change of the steps with `patched`.
  */
 export interface Saga<C, N extends Needs, U = never> {
 	/**
 	 * Runs `run`, which may call services and external systems. Calls of services take effect once. Other effects may
-	 * happen again after a crash, unless the other side knows a key such as `call.commandId`.
+	 * happen again, unless the other side gets the step's `idempotencyKey`.
 	 *
-	 * Only a declared error rejects the step. After any other one it runs again: without a limit if the platform
-	 * reports an outage, otherwise, as after errors of `fetch`, until its attempts are used up and the saga has failed. It has no timeout. A
+	 * Only a declared error rejects the step. After any other one, and after its timeout, it runs again. A
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
 	 * @param run Its result is stored as JSON, at most 256 KiB.
-	 * @param options.compensate Compensates the step if the saga fails later. Runs again until it succeeds.
-	 * @param options.retry By default 5 attempts, with delays from 1 s to 1 minute. It does not apply to the compensation.
 	 */
+	step<S extends Schema>(
+		name: string,
+		run: (step: SagaStep) => Promise<InputOf<S>> | InputOf<S>,
+		options: StepOptions<OutputOf<S>, N> & { readonly output: S },
+	): Promise<OutputOf<S>>;
 	step<T>(
 		name: string,
-		run: () => Promise<T> | T,
-		options?: {
-			readonly compensate?: (result: T) => Promise<unknown> | unknown;
-			readonly retry?: RetryPolicy;
-		},
+		run: (step: SagaStep) => Promise<T> | T,
+		options?: StepOptions<T, N> & { readonly output?: undefined },
 	): Promise<T>;
 
-	/**
-	 * Runs `work` in a transaction of this service that also records the step, so that it takes effect once.
-	 *
-	 * @param options.compensate Compensates the step in another such transaction.
-	 * @param options.retry By default 5 attempts, with delays from 1 s to 1 minute. It does not apply to the compensation.
-	 */
+	/** Runs `work` in a transaction of this service that also records the step, so that it takes effect once. */
+	tx<S extends Schema>(
+		name: string,
+		work: (t: Transaction<C, N, U>) => Promise<InputOf<S>> | InputOf<S>,
+		options: CommonStepOptions<OutputOf<S>, N, Transaction<C, N, U>> & { readonly output: S },
+	): Promise<OutputOf<S>>;
 	tx<T>(
 		name: string,
 		work: (t: Transaction<C, N, U>) => Promise<T> | T,
-		options?: {
-			readonly compensate?: (result: T, t: Transaction<C, N, U>) => Promise<unknown> | unknown;
-			readonly retry?: RetryPolicy;
-		},
+		options?: CommonStepOptions<T, N, Transaction<C, N, U>> & { readonly output?: undefined },
 	): Promise<T>;
 
 	/**
-	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. The `id` is the `commandId` of
-	 * the command. Resolves with `undefined` on timeout.
+	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. Resolves with `undefined` on timeout.
 	 *
 	 * Signals with the same name are queued, and each wait takes the next. One that does not match the schema is dropped with
 	 * a warning in the log.
@@ -60,20 +58,84 @@ export interface Saga<C, N extends Needs, U = never> {
 	): Promise<OutputOf<S> | undefined>;
 	wait<S extends Schema>(name: string, schema: S): Promise<OutputOf<S>>;
 
-	/** Waits for the given number of milliseconds, at most 10 years. */
-	sleep(ms: number): Promise<void>;
+	/** Waits for the given number of milliseconds, at most 10 years. A sleep that has begun keeps its end after an update. */
+	sleep(name: string, ms: number): Promise<void>;
+
+	/**
+	 * Whether this saga follows the code after a change, as in Temporal: false if it had already passed this point
+	 * when the change was deployed. The response is journaled, and the same for each call with this name.
+	 *
+	 * @param options.enabled With false, only sagas that have the patch already get true. Deploy that first, and a
+	 *   rollback from the version that enables it leaves no saga waiting. Default: true.
+	 */
+	patched(name: string, options?: { readonly enabled?: boolean }): boolean;
+
+	/**
+	 * Runs another saga of this service with its own journal, and resolves with its result: `s.child.ship('parcel 1', input)`.
+	 * It rejects with the child's declared error, or with one whose code is `FLOTILLA_SAGA_COMPENSATED` or
+	 * `FLOTILLA_SAGA_TERMINATED`. When this saga is compensated, so is the child, even if it has completed.
+	 */
+	readonly child: {
+		readonly [Name in keyof CommandsOf<C>]: (
+			name: string,
+			...args: CallArguments<CommandsOf<C>[Name], StartSagaOptions>
+		) => Promise<ResponseOf<CommandsOf<C>[Name]>>;
+	};
+
+	/**
+	 * Runs the handler again with another input and an empty journal, under the same id. Queued signals stay, and callers
+	 * get the result of the last run. The steps so far are final: nothing compensates them. Write `return s.continueAsNew(…)`.
+	 */
+	continueAsNew(input?: CallArguments<CommandsOf<C>[keyof CommandsOf<C>]>[0]): Promise<never>;
 }
 
-/** The progress of a saga. It has no inputs, results or errors, so a service may show it to its users. */
-export interface SagaTimeline {
-	/** `running` includes waits and the delays before retries; `failed` waits for an operator. */
-	readonly state: 'running' | 'compensating' | 'failed' | 'ended';
-	/** In the order in which they got their outcome. A compensated step keeps its place. */
-	readonly steps: readonly {
-		readonly name: string;
-		/** `begun`: the outcome is not known yet. `rejected`: it ended with a declared error. */
-		readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated';
-		/** When the journal recorded this state, in milliseconds since the Unix epoch. */
-		readonly atMs: number;
-	}[];
+/** One attempt of a step, or of its compensation. */
+export interface SagaStep {
+	/** Aborts at the timeout of the step, when its saga is cancelled, and when the process stops. */
+	readonly signal: AbortSignal;
+	/** A UUID for external systems. It is the same in each attempt, and differs between steps. */
+	readonly idempotencyKey: string;
 }
+
+/**
+ * The options of `s.tx`, which `s.step` has too. With the further option `output`, a synchronous schema, the result is
+ * validated when it is stored and whenever it is replayed. Without it, nothing notices if an update changes its shape.
+ *
+ * @typeParam Handle The second argument of `compensate`.
+ */
+export interface CommonStepOptions<T, N extends Needs, Handle> {
+	/** Converts results that earlier versions have stored, as `from` of a command converts inputs. */
+	readonly from?: Upcaster | readonly Upcaster[];
+	/** Compensates the step if the saga fails later. Runs again until it succeeds. */
+	readonly compensate?: (result: T, handle: Handle) => unknown;
+	/**
+	 * Instead of `compensate`: names one command of a needed service, as in `(commands) => commands.payments.refund({ id })`.
+	 * The journal stores it with the result, so it runs whatever has become of the saga's code.
+	 */
+	readonly compensateWith?: (commands: CompensatingCommands<N>, result: T) => Compensation;
+	/**
+	 * By default 500 attempts, with delays from 1 s to 1 minute, and neither timeouts nor unreachable or busy servers count.
+	 * Against a given `maxAttempts` they do, unless they are services of the app. It does not apply to the compensation.
+	 */
+	readonly retry?: RetryPolicy;
+}
+
+/** The options of `s.step`. */
+export interface StepOptions<T, N extends Needs> extends CommonStepOptions<T, N, SagaStep> {
+	/** The time for one attempt of the step or of `compensate`: 1 ms to 24 hours. Default: 5 minutes. */
+	readonly timeoutMs?: number;
+}
+
+/** A call that `compensateWith` has described. */
+export interface Compensation {
+	/** The address of the command. */
+	readonly command: string;
+}
+
+export type CompensatingCommands<N extends Needs> = {
+	readonly [Need in keyof N]: {
+		readonly [Name in keyof CommandsOf<N[Need]>]: (
+			...args: CallArguments<CommandsOf<N[Need]>[Name], never>
+		) => Compensation;
+	};
+};

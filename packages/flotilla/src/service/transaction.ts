@@ -3,6 +3,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
 import type { Writer } from '../database/session.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
+import type { SagaTransaction } from './saga-control.ts';
 import type { AddedBy } from './uses.ts';
 
 /** The contracts of the services that a service calls or subscribes to, by names of its choice. */
@@ -20,7 +21,7 @@ export type Transaction<
 > = BaseTransaction<C, N> & AddedBy<U, 'transaction'>;
 
 /** The members that every transaction has. Features in `uses` add others. */
-export interface BaseTransaction<C, N extends Needs> extends Writer {
+export interface BaseTransaction<C, N extends Needs> extends Writer, SagaTransaction<C> {
 	/** Emits an event. Subscribers get it if and only if the transaction commits. */
 	readonly emit: C extends Contract<string, infer D> ? Emitters<NonNullable<D['events']>> : never;
 	/**
@@ -33,15 +34,6 @@ export interface BaseTransaction<C, N extends Needs> extends Writer {
 	 * it returns. The call has the principal of this transaction, and one idempotency key for all attempts.
 	 */
 	readonly enqueue: { readonly [Name in keyof N]: Enqueuers<N[Name]> };
-	/**
-	 * Sends a signal that a saga of this service waits for, now or later. Signals with one name are queued. A signal to a saga
-	 * that has ended, or never existed, is ignored.
-	 *
-	 * @param id The `commandId` of the command that is a saga.
-	 * @param name The name that the saga passes to `s.wait`.
-	 * @param data JSON, at most 256 KiB.
-	 */
-	signal(id: string, name: string, data?: unknown): void;
 }
 
 export type Emitters<Events> = {

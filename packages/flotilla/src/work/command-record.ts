@@ -6,7 +6,7 @@ import { wireForm } from '../contract/wire-form.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
-import { compensated } from './deferred-results.ts';
+import { compensated, terminated } from './deferred-results.ts';
 import {
 	type IdempotencyRecord,
 	ofUnknownTenant,
@@ -104,12 +104,8 @@ function withheldResponse(
 			return errorOf(operation, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED', message, 'unknown');
 		}
 		case compensated:
-			return errorOf(
-				operation,
-				'FLOTILLA_SAGA_COMPENSATED',
-				`${address} was compensated: ${value}`,
-				'none',
-			);
+		case terminated:
+			return stoppedSagaError(operation, { outcome, value });
 		case wasErased: {
 			const message = `${address} has run this command before. Its response was erased with the data of a person.`;
 			return errorOf(
@@ -122,6 +118,21 @@ function withheldResponse(
 		default:
 			return undefined;
 	}
+}
+
+/** The error of a saga that has ended with neither a result nor a declared error; `undefined` for other outcomes. */
+export function stoppedSagaError(
+	operation: Operation,
+	{ outcome, value }: Pick<IdempotencyRecord, 'outcome' | 'value'>,
+): FlotillaError | undefined {
+	const { address } = operation;
+	if (outcome === compensated) {
+		const message = `${address} was compensated: ${value}`;
+		return errorOf(operation, 'FLOTILLA_SAGA_COMPENSATED', message, 'none');
+	}
+	if (outcome !== terminated) return undefined;
+	const message = `${address} was terminated without compensation: ${value}`;
+	return errorOf(operation, 'FLOTILLA_SAGA_TERMINATED', message, 'unknown');
 }
 
 /** For `await tx(…); return result`: the response has to commit together with the effect. */

@@ -11,13 +11,19 @@ export const resultDeferred = 'answered-later';
 /** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */
 export const compensated = 'saga-undone';
 
+/** The same for a saga that an operator has terminated. */
+export const terminated = 'saga-terminated';
+
+/** Why a wait is over: the response is there, it may be, or this process is stopping. */
+type Wake = IdempotencyRecord | 'look' | 'leave';
+
 /** Lets commands wait for the results of sagas, in this process or in another one. */
 export class DeferredResults {
 	readonly #clock: Clock;
 	readonly #everyMs: number;
 	readonly #find: (key: RecordKey) => Promise<IdempotencyRecord | undefined>;
 	/** Functions that end a wait, by the keys of the records. */
-	readonly #waiting = new Map<string, Set<(why: 'look' | 'leave') => void>>();
+	readonly #waiting = new Map<string, Set<(why: Wake, scope?: string) => void>>();
 
 	/** @param isShared Whether other processes may record results without notifying this one. */
 	constructor(
@@ -30,9 +36,9 @@ export class DeferredResults {
 		this.#find = find;
 	}
 
-	/** Wakes the commands that wait for a result, which is now recorded. */
-	recorded({ key }: RecordKey): void {
-		for (const wake of this.#waiting.get(key) ?? []) wake('look');
+	/** Wakes the calls that wait for a result, which is now recorded. With the record, they need not read it. */
+	recorded({ scope, key }: RecordKey, record?: IdempotencyRecord): void {
+		for (const wake of this.#waiting.get(key) ?? []) wake(record ?? 'look', scope);
 	}
 
 	/** Releases all callers: this process is stopping, and their sagas resume elsewhere or later. */
@@ -43,7 +49,9 @@ export class DeferredResults {
 	/** Waits for the final record of a command, or until its caller leaves. */
 	async wait(key: RecordKey, call: CallContext): Promise<IdempotencyRecord> {
 		for (;;) {
-			const why = await this.#next(key.key, call);
+			using waiting = this.watch(key, call);
+			const why = await waiting.changed;
+			if (typeof why === 'object') return why;
 			const { reason } = call.cancellation;
 			const record = reason === undefined ? await this.#find(key) : undefined;
 			const isLate = why === 'leave' && record?.outcome === resultDeferred;
@@ -56,20 +64,25 @@ export class DeferredResults {
 		}
 	}
 
-	/** Resolves when the record may have changed. */
-	async #next(key: string, { cancellation }: CallContext): Promise<'look' | 'leave'> {
-		const changed = Promise.withResolvers<'look' | 'leave'>();
-		const wake = changed.resolve;
-		const look = (): void => wake('look');
+	/** Waits until the record may have changed, or the caller has left. */
+	watch(
+		{ scope, key }: RecordKey,
+		{ cancellation }: Pick<CallContext, 'cancellation'>,
+	): Disposable & { readonly changed: Promise<Wake> } {
+		const changed = Promise.withResolvers<Wake>();
+		const look = (): void => changed.resolve('look');
+		// Another caller may use the same key, and its record is not for this one.
+		const wake = (why: Wake, of = scope): void => changed.resolve(of === scope ? why : 'look');
 		const others = this.#waiting.get(key) ?? new Set();
 		this.#waiting.set(key, others.add(wake));
 		const timer = this.#clock.setTimer(this.#everyMs, look);
 		cancellation.subscribe(look);
-		const why = await changed.promise;
-		cancellation.unsubscribe(look);
-		timer.cancel();
-		others.delete(wake);
-		if (others.size === 0 && this.#waiting.get(key) === others) this.#waiting.delete(key);
-		return why;
+		const stop = (): void => {
+			cancellation.unsubscribe(look);
+			timer.cancel();
+			others.delete(wake);
+			if (others.size === 0 && this.#waiting.get(key) === others) this.#waiting.delete(key);
+		};
+		return { changed: changed.promise, [Symbol.dispose]: stop };
 	}
 }

@@ -52,15 +52,20 @@ export function keptUntilMs(
 	return Math.max(nowMs, madeMs ?? nowMs) + limits.idempotencyRetentionMs;
 }
 
+/** The part of a call that decides where its record is. */
+export interface KeyedCall
+	extends Pick<
+		CallContext,
+		'principal' | 'idempotencyKey' | 'tenantOfKey' | 'takesGuests' | 'priority'
+	> {
+	readonly operation: Pick<Operation, 'address'>;
+}
+
 /**
  * The record key of a command, unique for its caller and tenant, contract, operation and idempotency key. It
  * contains only a digest, so that readers of the table can neither use the key nor guess inputs.
  */
-export function commandKey(
-	call: CallContext,
-	inputDigest: string,
-	crypto: Cryptography,
-): RecordKey {
+export function commandKey(call: KeyedCall, inputDigest: string, crypto: Cryptography): RecordKey {
 	const { principal, idempotencyKey, tenantOfKey } = call;
 	const scopeOf = (caller: string): string => `call ${call.operation.address} ${caller}`;
 	const saga = sagaOf(idempotencyKey);

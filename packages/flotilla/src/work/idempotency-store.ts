@@ -155,13 +155,15 @@ export async function insertRecord(
 }
 
 /** Gives a command the final record of its saga. */
-export async function replaceRecord(
+export function replaceRecord(
 	session: SqlSession,
 	key: RecordKey,
 	record: IdempotencyRecord,
 	expiresAtMs: number,
-): Promise<void> {
-	await session.query(sql`${insertion(rowOf(key, record, expiresAtMs))} excluded.expires_at_ms`);
+): void {
+	const row = rowOf(key, record, expiresAtMs);
+	const statement = sql`${insertion(row)} excluded.expires_at_ms`;
+	issue(session, batched(statement, { kind: finalRecords, rows: [row] }));
 }
 
 /**
@@ -205,10 +207,13 @@ function insertion({ scope, key, digest, outcome, result, expiry }: RecordRow): 
 	return sql`
 		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
 		values (${scope}, ${scopeVersion}, ${key}, ${digest}, ${outcome}, ${result}, ${expiry})
-		on conflict (scope, key) do update set scope_version = excluded.scope_version,
-			input_digest = excluded.input_digest,
-			outcome = excluded.outcome, value = excluded.value, expires_at_ms =`;
+		${replacing}`;
 }
+
+const replacing = sql`
+	on conflict (scope, key) do update set scope_version = excluded.scope_version,
+		input_digest = excluded.input_digest,
+		outcome = excluded.outcome, value = excluded.value, expires_at_ms =`;
 
 const recordRows = rowSource<RecordRow>({
 	scope: 'text',
@@ -226,6 +231,13 @@ const newRecords: BatchKind<RecordRow> = {
 	insert: (rows, dialect) => sql`
 		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
 		select scope, ${scopeVersion}, key, digest, outcome, result, expiry from ${recordRows(rows, dialect)}`,
+};
+
+const finalRecords: BatchKind<RecordRow> = {
+	tables: newRecords.tables,
+	// Without `where`, SQLite would take `on` for a join condition.
+	insert: (rows, dialect) =>
+		sql`${newRecords.insert(rows, dialect) as Sql} where true ${replacing} excluded.expires_at_ms`,
 };
 
 /**

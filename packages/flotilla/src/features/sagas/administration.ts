@@ -16,6 +16,7 @@ import {
 	type SagaSummary,
 	SagasAdmin,
 } from './admin-contract.ts';
+import { compensateSagas } from './interventions.ts';
 import type { Rejection } from './saga.ts';
 import { toEntry } from './saga-store.ts';
 import { completedOutcome, sagaStateOf } from './stored-names.ts';
@@ -133,7 +134,7 @@ function described(row: SqlRow): SagaSummary {
 /** The state, and for an ended saga its end: `completed`, `compensated`, or the code of a declared error. */
 function stateOf({ state, outcome, owner, attempts }: SqlRow): string {
 	if (state === 'running' && Number(attempts) > 0) return 'retrying';
-	if (state === 'running' && owner === '') return 'waiting';
+	if (state === 'sleeping' || (state === 'running' && owner === '')) return 'waiting';
 	if (state !== 'ended') return sagaStateOf(state);
 	if (outcome === completedOutcome) return 'completed';
 	const rejection = JSON.parse(String(outcome)) as Rejection;
@@ -156,10 +157,6 @@ async function retrySagas(session: SqlSession, ids: readonly string[]): Promise<
 
 /** Compensates a saga that has not ended, whatever it does now: its owner can write no more. */
 async function compensateNow(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
-	const rejection: Rejection = { reason: 'an operator has decided so.' };
-	const { changes } = await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0, owner = '', epoch = epoch + 1,
-			state = 'undoing', outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end
-		where id = ${id} and state in ('running', 'blocked')`);
-	return changes === 0 ? undefined : findSaga(session, id);
+	const changed = await compensateSagas(session, [id], 'an operator has decided so.');
+	return changed.length === 0 ? undefined : findSaga(session, id);
 }

@@ -26,7 +26,9 @@ async function attempt(
 		write,
 		look: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
 		dropped: () => {},
-		within: (_, work) => work(),
+		within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
+		send: async () => {},
+		compensateChild: async () => undefined,
 		hadNoEffect: () => false,
 		transact: async (_, work, changesOf) => {
 			const changes = changesOf(await work(undefined));
@@ -37,7 +39,10 @@ async function attempt(
 	});
 	let ending: Ending | undefined;
 	void s
-		.run(() => code(s))
+		.run(() => {
+			s.enter();
+			return code(s);
+		})
 		.then((value) => {
 			ending = value;
 		});
@@ -48,6 +53,8 @@ async function attempt(
 	await write(journal.unwritten);
 	return { ending, entries: [...written.values()] };
 }
+
+const sleep = (s: Attempt, forMs: number) => s.wait('sleep', { signal: undefined, forMs });
 
 test('the journal replays outcomes in their original order, so that a race has the same winner', async () => {
 	const slow = Promise.withResolvers<string>();
@@ -60,22 +67,42 @@ test('the journal replays outcomes in their original order, so that a race has t
 	assert.deepEqual((await attempt(first.entries, code)).ending, first.ending);
 });
 
-test('steps may be renamed, added and moved between two attempts', async () => {
+test('code that would leave a step of the journal out runs none, and names that step', async () => {
 	const ran: string[] = [];
-	const step = (s: Attempt, name: string): Promise<unknown> =>
-		s.step(name, () => void ran.push(name));
-	const { entries } = await attempt([], async (s) => {
-		for (const name of ['a', 'b', 'c']) await step(s, name);
-	});
-	await attempt(entries, async (s) => {
-		for (const name of ['c', 'new', 'a', 'a']) await step(s, name);
-	});
-	assert.deepEqual(ran, ['a', 'b', 'c', 'new', 'a']);
+	const steps = (names: string) => async (s: Attempt) => {
+		for (const name of names) await s.step(name, () => void ran.push(name));
+	};
+	const { entries } = await attempt([], steps('abc'));
+	const changes = { renamed: 'axc', added: 'axbc', removed: 'ac', 'cut short': 'a' };
+	for (const names of Object.values(changes)) {
+		const { ending } = await attempt(entries, steps(names));
+		assert.match(String(ending.type === 'failed' && ending.error), /journal has the step 'b'/);
+	}
+	assert.deepEqual(ran, ['a', 'b', 'c']);
+	await attempt(entries, steps('cbada'));
+	assert.deepEqual(ran.slice(3), ['d', 'a']);
+});
+
+test('a patch holds for sagas that had not passed it, in every later attempt and through a rollback', async () => {
+	const code = (hasPatch: boolean, sleeps: number) => async (s: Attempt) => {
+		const isPatched = hasPatch && s.patched('p', true);
+		for (let count = 0; count < sleeps; count++) await sleep(s, 0);
+		return [isPatched, hasPatch && s.patched('p', true)];
+	};
+	const resultAfter = async (...versions: readonly boolean[]): Promise<unknown> => {
+		let last = await attempt([], async () => {});
+		for (const [index, hasPatch] of versions.entries())
+			last = await attempt(last.entries, code(hasPatch, index + 1));
+		return last.ending.type === 'completed' && last.ending.result;
+	};
+	assert.deepEqual(await resultAfter(true, true), [true, true]);
+	assert.deepEqual(await resultAfter(false, true, true), [false, false]);
+	assert.deepEqual(await resultAfter(true, false, true), [false, false]);
 });
 
 test('an attempt ends when all that is left is to wait, and not before', async () => {
 	const { ending, entries } = await attempt([], (s) =>
-		Promise.all([s.sleep(5_000), s.sleep(9_000), s.step('a', () => setImmediate())]),
+		Promise.all([sleep(s, 5_000), sleep(s, 9_000), s.step('a', () => setImmediate())]),
 	);
 	assert.equal(ending.type, 'waits');
 	const [short, long] = entries.filter(({ state }) => state === 'waits');

@@ -1,229 +1,218 @@
-import { bindAsyncContext } from '../../context/async-context.ts';
 import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { databaseLimits } from '../../database/limits.ts';
-import { storableText } from '../../errors/error-text.ts';
-import type { Clock, Timer } from '../../host/clock.ts';
+import { errorText } from '../../errors/error-text.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Timer } from '../../host/clock.ts';
 import type { Limits } from '../../limits.ts';
+import type { SagaStep } from '../../service/saga.ts';
 import type { RetryPolicy } from '../../work/retry-policy.ts';
-import type { Changes, Entry, Journal } from './journal.ts';
+import { type Compensate, Compensations, type CompensationsParts } from './compensations.ts';
+import { type Incompatibility, incompatibilityOf, incompatible } from './incompatibility.ts';
+import type { Change, Entry, Journal, StoredCompensation } from './journal.ts';
+import { JournalWriter, type JournalWriterParts } from './journal-writer.ts';
 import { sagaLimits } from './limits.ts';
-import { type Ending, forgotten } from './saga.ts';
+import { OpenWaits, type OpenWaitsParts, type Wait } from './open-waits.ts';
+import { outageOf } from './outage.ts';
+import { Replay, type ResultReader } from './replay.ts';
+import type { Ending } from './saga.ts';
+import { anyResult, type ResultType, readResult, storedResult } from './step-result.ts';
 import { compensationOf } from './stored-names.ts';
-import { readValue, storedValue } from './stored-value.ts';
-import { firstEnd, type Signal, type WaitInputs } from './waits.ts';
 
-export interface AttemptParts {
-	readonly journal: Journal;
+export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, CompensationsParts {
 	/** Whether the saga is compensated: then no new step begins. */
 	readonly isCompensating: boolean;
-	readonly clock: Clock;
-	readonly look: () => Promise<WaitInputs>;
-	/** Called for a signal that is dropped, because the code cannot read it. */
-	readonly dropped: (signal: Signal, problem: string) => void;
-	/** Runs a part of a step with its own keys for the commands that it calls. */
-	readonly within: <T>(part: string, work: () => T) => T;
+	/** Whether the attempt ends after the replay, with `replayed`, before it has had any effect. */
+	readonly isDryRun?: boolean;
+	/** Runs a part of a step under a timeout, with its own keys for the commands that it calls. */
+	readonly within: (
+		part: string,
+		work: (step: SagaStep) => unknown,
+		timeoutMs: number | undefined,
+	) => unknown;
 	/** Whether a part that has failed took no effect in any service. */
 	readonly hadNoEffect: (part: string, error: unknown) => boolean;
-	/** Writes changes of the journal, if this instance still owns the run. */
-	readonly write: (changes: Changes) => Promise<void>;
-	/**
-	 * Runs `work` in a transaction that also writes the changes which `changesOf` returns for its result. Resolves
-	 * with these changes.
-	 */
-	readonly transact: (
-		part: string,
-		work: (t: unknown) => unknown,
-		changesOf: (result: unknown) => Changes,
-	) => Promise<Changes>;
 	readonly limits: Limits;
 }
 
-/** The options of `s.step` and `s.tx`. */
-export interface StepOptions {
-	readonly compensate?: ((result: unknown, t?: unknown) => unknown) | undefined;
+/** The options of `s.step` and `s.tx`, after they were checked. */
+export interface StepPlan {
+	readonly type?: ResultType | undefined;
+	/** Its second argument is the handle of the transaction, or a `SagaStep`. */
+	readonly compensate?: ((result: unknown, handle: never) => unknown) | undefined;
+	readonly compensationFor?: ((result: unknown) => StoredCompensation) | undefined;
 	readonly retry?: RetryPolicy | undefined;
+	readonly timeoutMs?: number | undefined;
 }
 
-interface Wait {
-	/** The name of the signal; `undefined` for a sleep. */
-	readonly signal: string | undefined;
-	readonly forMs: number;
-	/** Says why the code cannot read the data of a signal. */
-	readonly problemOf: (data: unknown) => Promise<string | undefined>;
+/** The work that gives a step its outcome. */
+interface Task {
+	readonly step: string;
+	readonly retry?: RetryPolicy | undefined;
+	readonly perform: () => Promise<void>;
 }
-
-type Change = Omit<Entry, 'number'>;
 
 /**
  * Runs the code of a saga from its beginning, until it ends, fails, or only waits.
  *
- * The code gets each outcome from the journal, in the journal's order, and reacts to it before it gets the next.
- * So it takes the same path on every run. Outcomes of this attempt follow those of earlier attempts, and an effect
- * begins only after the journal has stored every outcome that the code had seen when it requested the effect.
+ * It first replays the journal, without any effect. Only code that has reached every entry continues the saga.
+ * Outcomes of this attempt follow those of earlier attempts, and an effect begins only after the journal has stored every
+ * outcome that the code had seen when it requested the effect.
  */
 export class Attempt {
 	readonly #parts: AttemptParts;
 	readonly #journal: Journal;
+	readonly #replay: Replay;
+	readonly #writer: JournalWriter;
+	readonly #waits: OpenWaits;
+	readonly #compensations: Compensations;
 	readonly #ended = Promise.withResolvers<Ending | 'can be compensated'>();
-	/** The outcomes that the code has yet to learn. */
-	readonly #known: Map<string, Entry>;
-	/** The steps for which the code waits. */
-	readonly #asked = new Map<string, PromiseWithResolvers<unknown>>();
-	readonly #waits = new Map<string, Wait>();
-	readonly #compensations = new Map<string, (result: unknown) => Promise<unknown>>();
-	readonly #policies = new Map<string, RetryPolicy | undefined>();
-	readonly #names = new Map<string, number>();
-	readonly #takenSignals = new Set<number>();
+	/** The tasks that wait for the end of the replay; `undefined` after it. */
+	#held: Task[] | undefined;
 	#ending: Ending | undefined;
+	#hasEntered = false;
+	#isOver = false;
 	#inFlight = 0;
 	#isLooking = false;
-	/** Whether a transaction is about to commit an outcome, which comes before those that are noted concurrently. */
-	#isCommitting = false;
-	/** Whether a poll for timers and signals is in progress. */
-	#isEndingWait = false;
-	/** When the next wait is over, and the number of signals that had come; `undefined` before the first poll. */
-	#suspension: { readonly untilMs: number; readonly signalled: number } | undefined;
-	#sleepTimer: Timer | undefined;
-	#writing: Promise<unknown> = Promise.resolve();
+	#replayTimer: Timer | undefined;
 
 	constructor(parts: AttemptParts) {
 		this.#parts = parts;
 		this.#journal = parts.journal;
-		this.#known = new Map(parts.journal.known.map((entry) => [entry.step, entry]));
+		this.#replay = new Replay(parts.journal);
+		this.#writer = new JournalWriter(parts);
+		this.#waits = new OpenWaits(parts, () => this.#look());
+		this.#compensations = new Compensations(parts, this.#writer);
+		const isFresh = parts.journal.size === 0 && !parts.isCompensating && !parts.isDryRun;
+		this.#held = isFresh ? undefined : [];
 	}
 
-	/** @param code Runs the code of the saga, which uses the steps of this attempt. */
-	async run(code: () => unknown): Promise<Ending> {
-		const { isCompensating, clock } = this.#parts;
-		Promise.try(code).then(
-			(result) => this.#end({ type: 'completed', result }),
-			(error) => this.#end(isDeclaredError(error) ? { type: 'rejected', error } : failed(error)),
+	/** @param handler Runs the handler of the command, which uses the steps of this attempt. */
+	async run(handler: () => unknown): Promise<Ending> {
+		Promise.try(handler).then(
+			(result) => this.end({ type: 'completed', result }),
+			(error) => this.end(isDeclaredError(error) ? { type: 'rejected', error } : failed(error)),
 		);
-		const search =
-			isCompensating &&
-			clock.setTimer(sagaLimits.compensationReplayMs, () => this.#end(this.#missing()));
 		this.#look();
 		const ending = await this.#ended.promise;
-		if (search) search.cancel();
-		this.#sleepTimer?.cancel();
-		return ending === 'can be compensated' ? this.#compensate() : ending;
+		this.#replayTimer?.cancel();
+		this.#waits.close();
+		if (ending !== 'can be compensated') return ending;
+		try {
+			const suspension = await this.#compensations.run();
+			return suspension === undefined ? { type: 'compensated' } : { type: 'waits', ...suspension };
+		} catch (error) {
+			return failed(error);
+		}
+	}
+
+	/** Called when the handler calls `saga`. */
+	enter(): void {
+		this.#hasEntered = true;
+		if (this.#held !== undefined) this.#look();
+	}
+
+	/** Takes the first ending. But as long as the outcome of a step is unknown, nothing can be decided. */
+	end(ending: Ending): void {
+		if (this.#ending === undefined || ending.type === 'failed') this.#ending = ending;
+		this.#look();
 	}
 
 	/** Implements `s.step`. */
-	step(
-		name: string,
-		run: () => unknown,
-		{ compensate, retry }: StepOptions = {},
-	): Promise<unknown> {
+	step(name: string, run: (step: SagaStep) => unknown, plan: StepPlan = {}): Promise<unknown> {
 		const { within } = this.#parts;
-		const step = this.#stepOf(name);
-		this.#policies.set(step, retry);
-		const isCompensable = compensate !== undefined;
-		if (isCompensable) {
-			this.#onCompensate(step, async (result) => {
-				await within(compensationOf(step), () => compensate(result));
-				this.#journal.note(this.#compensated(step));
-				await this.#write();
-			});
-		}
-		return this.#respond(step, async () => {
+		const { compensate, timeoutMs } = plan;
+		const step = this.#replay.stepOf(name);
+		this.#register(step, plan, async (entry) => {
+			const result = readResult(entry, plan.type ?? anyResult);
+			await within(compensationOf(step), (one) => compensate?.(result, one as never), timeoutMs);
+		});
+		return this.#askForResult(step, plan, async () => {
 			if (this.#journal.find(step) === undefined) {
-				this.#journal.note({ step, state: 'begun', value: '', isCompensable });
+				this.#journal.note({ step, state: 'begun', value: '', isCompensable: isCompensable(plan) });
 			}
-			await this.#write();
-			const value = stored(step, await within(step, run), this.#parts.limits);
-			this.#learn({ step, state: 'done', value, isCompensable });
+			await this.#writer.flush();
+			this.#learn(this.#done(step, await within(step, run, timeoutMs), plan));
 		});
 	}
 
 	/** Implements `s.tx`. */
-	transaction(
+	transaction(name: string, work: (t: unknown) => unknown, plan: StepPlan = {}): Promise<unknown> {
+		const step = this.#replay.stepOf(name);
+		this.#register(step, plan, (entry) =>
+			this.#writer.transact(
+				compensationOf(step),
+				(t) => plan.compensate?.(readResult(entry, plan.type ?? anyResult), t as never),
+				() => entry,
+			),
+		);
+		return this.#askForResult(step, plan, () =>
+			this.#writer.transact(
+				step,
+				work,
+				(result) => this.#done(step, result, plan),
+				() => this.#replay.offer(this.#journal.find(step) as Entry),
+			),
+		);
+	}
+
+	/** Sleeps, or waits for a signal. Resolves with `undefined` when its time is over. */
+	wait(
 		name: string,
-		work: (t: unknown) => unknown,
-		{ compensate, retry }: StepOptions = {},
+		wait: Wait,
+		read: ResultReader = (entry) => readResult(entry, anyResult),
 	): Promise<unknown> {
-		const step = this.#stepOf(name);
-		this.#policies.set(step, retry);
-		const isCompensable = compensate !== undefined;
-		if (isCompensable) {
-			this.#onCompensate(step, (result) =>
-				this.#transact(
-					compensationOf(step),
-					(t) => compensate(result, t),
-					() => this.#compensated(step),
-				),
-			);
+		const step = this.#replay.stepOf(name);
+		const perform = async (): Promise<void> => this.#waits.add(step, wait);
+		return this.#ask({ step, perform }, (entry) => (entry.value === '' ? undefined : read(entry)));
+	}
+
+	/** Implements `s.patched`. */
+	patched(name: string, isEnabled: boolean): boolean {
+		return this.#replay.patched(name, isEnabled && !this.#parts.isCompensating);
+	}
+
+	#register(step: string, plan: StepPlan, compensate: Compensate): void {
+		const { compensationFor, type = anyResult } = plan;
+		if (plan.compensate !== undefined) this.#compensations.register(step, compensate);
+		if (compensationFor === undefined) return;
+		// For an entry of an earlier version, in which the compensation was a function.
+		this.#compensations.register(step, async (entry) => {
+			const compensation = compensationFor(readResult(entry, type));
+			if ('command' in compensation) await this.#parts.send(step, compensation);
+		});
+	}
+
+	#done(step: string, result: unknown, plan: StepPlan): Change {
+		const { type = anyResult, compensationFor } = plan;
+		const stored = { step, ...storedResult(step, result, type, this.#parts.limits) };
+		const compensation = compensationFor?.(readResult(stored, type));
+		return { ...stored, state: 'done', isCompensable: isCompensable(plan), compensation };
+	}
+
+	#askForResult(step: string, plan: StepPlan, perform: Task['perform']): Promise<unknown> {
+		const { retry, type = anyResult } = plan;
+		return this.#ask({ step, retry, perform }, (entry) => readResult(entry, type));
+	}
+
+	/** Resolves a step from the journal, or by its task. */
+	#ask(task: Task, read: ResultReader): Promise<unknown> {
+		const outcome = this.#replay.ask(task.step, read);
+		const entry = this.#journal.find(task.step);
+		const isOpen = entry === undefined || entry.state === 'begun' || entry.state === 'waits';
+		if (isOpen && this.#held !== undefined) {
+			if (this.#ending === undefined || entry?.state === 'begun') this.#held.push(task);
+		} else if (isOpen && this.#ending === undefined && !this.#parts.isCompensating) {
+			void this.#perform(task);
 		}
-		return this.#respond(step, async () => {
-			await this.#transact(step, work, (result) => {
-				return {
-					step,
-					state: 'done',
-					value: stored(step, result, this.#parts.limits),
-					isCompensable,
-				};
-			});
-			this.#known.set(step, this.#journal.find(step) as Entry);
-		});
-	}
-
-	/** Waits for a signal, at most for some time. Resolves with `undefined` when it is over. */
-	wait(signal: string, forMs: number, problemOf: Wait['problemOf']): Promise<unknown> {
-		return this.#wait(`wait ${signal}`, { signal, forMs, problemOf });
-	}
-
-	sleep(forMs: number): Promise<unknown> {
-		return this.#wait('sleep', { signal: undefined, forMs, problemOf: async () => undefined });
-	}
-
-	/** Registers the compensation of a step, which runs in the same async context as the step. */
-	#onCompensate(step: string, compensate: (result: unknown) => Promise<unknown>): void {
-		this.#compensations.set(step, bindAsyncContext(compensate));
-	}
-
-	#wait(name: string, wait: Wait): Promise<unknown> {
-		const step = this.#stepOf(name);
-		return this.#respond(step, async () => {
-			this.#waits.set(step, wait);
-			this.#suspension = undefined;
-		});
-	}
-
-	/** The second step of one name is another step. */
-	#stepOf(given: string): string {
-		const name = storableText(`${given}`);
-		let count = this.#names.get(name) ?? 0;
-		let step: string;
-		do {
-			count++;
-			step = count === 1 ? name : `${name}#${count}`;
-		} while (count > 1 && this.#names.has(step));
-		this.#names.set(step, 1).set(name, count);
-		return step;
-	}
-
-	/**
-	 * Resolves a step from the journal, or by `perform`. Its promise stays pending if this attempt will not know the
-	 * outcome.
-	 */
-	#respond(step: string, perform: () => Promise<void>): Promise<unknown> {
-		const asked = Promise.withResolvers<unknown>();
-		// A saga may leave a step without awaiting it.
-		asked.promise.catch(() => {});
-		this.#asked.set(step, asked);
-		const isNew = this.#journal.find(step)?.state !== 'begun';
-		const mayBegin = this.#ending === undefined && !(this.#parts.isCompensating && isNew);
-		if (!this.#known.has(step) && mayBegin) void this.#perform(step, perform);
 		this.#look();
-		return asked.promise;
+		return outcome;
 	}
 
-	async #perform(step: string, perform: () => Promise<void>): Promise<void> {
+	async #perform({ step, retry, perform }: Task): Promise<void> {
 		this.#inFlight++;
 		try {
 			await perform().catch((error: unknown) => this.#fail(step, error));
 		} catch (error) {
-			this.#end({ type: 'failed', error, retry: this.#policies.get(step) });
+			this.end({ type: 'failed', error, retry });
 		}
 		this.#inFlight--;
 		this.#look();
@@ -231,216 +220,128 @@ export class Attempt {
 
 	/** Notes a declared error as the outcome of a step. Throws any other one. */
 	#fail(step: string, error: unknown): void {
-		const hadNoEffect = this.#parts.hadNoEffect(step, error);
+		const { hadNoEffect, isCompensating, limits } = this.#parts;
 		if (isDeclaredError(error)) {
-			if (!hadNoEffect) throw halfDone(step, error);
-			this.#learn({
-				step,
-				state: 'rejected',
-				value: stored(step, error, this.#parts.limits),
-				isCompensable: false,
-			});
-		} else if (this.#parts.isCompensating && hadNoEffect) {
-			// An operator compensates a saga that cannot get past this step.
+			if (!hadNoEffect(step, error)) throw halfDone(step, error);
+			const { value } = storedResult(step, error, anyResult, limits);
+			this.#learn({ step, state: 'rejected', value, isCompensable: false });
+		} else if (isCompensating && outageOf(error) === undefined && hadNoEffect(step, error)) {
+			// The saga cannot get past this step. An outage would not say whether an earlier attempt took effect.
 			this.#journal.note({ step, state: 'compensated', value: '', isCompensable: false });
 		} else throw error;
 	}
 
 	/** Notes an outcome, which the code learns when its turn comes. */
 	#learn(outcome: Change): void {
-		this.#known.set(outcome.step, this.#journal.note(outcome));
-	}
-
-	/** Delivers an outcome from the journal to the saga's code. */
-	#report({ step, state, value }: Entry): void {
-		const asked = this.#asked.get(step);
-		this.#asked.delete(step);
-		this.#known.delete(step);
-		if (state === 'rejected') asked?.reject(readValue(value));
-		else asked?.resolve(readValue(value));
-	}
-
-	/** Takes the first ending. But as long as the outcome of a step is unknown, nothing can be decided. */
-	#end(ending: Ending): void {
-		if (this.#ending === undefined || ending.type === 'failed') this.#ending = ending;
-		this.#look();
+		this.#replay.offer(this.#journal.note(outcome));
 	}
 
 	/** Looks at the whole once the code has done everything that it can do now. */
 	#look(): void {
-		if (this.#isLooking) return;
+		if (this.#isLooking || this.#isOver) return;
 		this.#isLooking = true;
 		this.#parts.clock.defer(() => {
 			this.#isLooking = false;
-			this.#evaluate();
+			// The end of the transaction is another reason to look.
+			if (!this.#writer.isCommitting && !this.#isOver) this.#evaluate();
 		});
 	}
 
 	#evaluate(): void {
-		// The end of the transaction is another reason to look.
-		if (this.#isCommitting) return;
-		const next = this.#next();
-		if (next !== undefined) {
-			// One in each turn, so that the code reacts to it before it learns the next one.
-			this.#report(next);
-			this.#look();
-		} else if (this.#mayEndWait) {
-			void this.#perform('', () => this.#endWait());
-		} else if (this.#inFlight > 0) {
-			return;
-		} else if (this.#parts.isCompensating) {
-			this.#checkCompensation();
-		} else if (this.#ending !== undefined) {
-			this.#ended.resolve(this.#ending);
-		} else if (this.#suspension !== undefined) {
-			this.#ended.resolve({ type: 'waits', ...this.#suspension });
-		}
+		this.#replayTimer?.cancel();
+		// One in each turn, so that the code reacts to it before it learns the next one.
+		if (this.#deliverNext()) this.#look();
+		else if (this.#held !== undefined) this.#endReplay(this.#held);
+		else if (this.#ending === undefined && this.#waits.needsPoll) {
+			const perform = () => this.#waits.poll((outcome) => this.#replay.offer(outcome));
+			void this.#perform({ step: '', perform });
+		} else if (this.#inFlight === 0) this.#settle();
 	}
 
-	/** The first outcome in the journal that the code has asked for and does not know yet. */
-	#next(): Entry | undefined {
-		let next: Entry | undefined;
-		for (const entry of this.#known.values()) {
-			if (this.#asked.has(entry.step) && !(next && next.number < entry.number)) next = entry;
-		}
-		return next;
-	}
-
-	get #mayEndWait(): boolean {
-		const isOpen = this.#ending === undefined && this.#waits.size > 0;
-		return isOpen && this.#suspension === undefined && !this.#isEndingWait;
-	}
-
-	/** Polls for timers and signals, and ends the wait that was over first. Suspends if there is none. */
-	async #endWait(): Promise<void> {
-		this.#isEndingWait = true;
+	#deliverNext(): boolean {
 		try {
-			const ended = await this.#nextEnd();
-			if (ended !== undefined) this.#learn(ended);
-		} finally {
-			this.#isEndingWait = false;
-		}
-	}
-
-	/** The outcome of the wait that was over first. */
-	async #nextEnd(): Promise<Change | undefined> {
-		const waits = this.#waits.size;
-		const { nowMs, signals, signalled } = await this.#parts.look();
-		// One that has just begun has to begin after the time that was read.
-		if (this.#waits.size > waits) return undefined;
-		const open = [...this.#waits].map(([step, { signal, forMs, problemOf }]) => {
-			return { step, signal, problemOf, untilMs: this.#untilMs(step, nowMs + forMs) };
-		});
-		const free = signals.filter(({ number }) => !this.#takenSignals.has(number));
-		const first = firstEnd(open, free);
-		if (first === undefined) return undefined;
-		const { wait, atMs, signal } = first;
-		if (signal === undefined && atMs > nowMs) {
-			this.#sleepUntil(atMs, atMs - nowMs, signalled);
-			return undefined;
-		}
-		if (signal !== undefined) {
-			this.#takenSignals.add(signal.number);
-			this.#journal.take(signal.number);
-			const problem = await wait.problemOf(readValue(signal.value));
-			if (problem !== undefined) {
-				this.#parts.dropped(signal, problem);
-				return undefined;
-			}
-		}
-		this.#waits.delete(wait.step);
-		return { step: wait.step, state: 'done', value: signal?.value ?? '', isCompensable: false };
-	}
-
-	/** The end of a wait, which begins now if the journal does not have it. */
-	#untilMs(step: string, untilMs: number): number {
-		const known = this.#journal.find(step);
-		if (known !== undefined) return known.value === '' ? Infinity : Number(known.value);
-		const value = untilMs === Infinity ? '' : String(untilMs);
-		this.#journal.note({ step, state: 'waits', value, isCompensable: false });
-		return untilMs;
-	}
-
-	/** Waits. If steps run concurrently, the attempt continues and polls again. */
-	#sleepUntil(untilMs: number, forMs: number, signalled: number): void {
-		this.#suspension = { untilMs, signalled };
-		this.#sleepTimer?.cancel();
-		this.#sleepTimer = this.#parts.clock.setTimer(
-			Math.min(forMs, databaseLimits.pollIntervalMs),
-			() => {
-				this.#suspension = undefined;
-				this.#look();
-			},
-		);
-	}
-
-	#checkCompensation(): void {
-		const { unknown, compensable } = this.#journal;
-		const isReady =
-			unknown.length === 0 && compensable.every(({ step }) => this.#compensations.has(step));
-		if (isReady) this.#ended.resolve('can be compensated');
-		else if (this.#ending !== undefined) {
-			this.#ended.resolve(this.#ending.type === 'failed' ? this.#ending : this.#missing());
-		}
-	}
-
-	/** The failure of an attempt to compensate that has not found a step. */
-	#missing(): Ending {
-		const { unknown, compensable } = this.#journal;
-		const missing = [...unknown, ...compensable].find(({ step }) => !this.#compensations.has(step));
-		return failed(forgotten(missing?.step ?? ''));
-	}
-
-	async #compensate(): Promise<Ending> {
-		try {
-			for (const { step, value } of this.#journal.compensable) {
-				await this.#compensations.get(step)?.(readValue(value));
-			}
-			return { type: 'compensated' };
+			return this.#replay.deliverNext();
 		} catch (error) {
-			return failed(error);
+			this.end(failed(error));
+			return true;
 		}
 	}
 
-	#compensated(step: string): Change {
-		return { ...(this.#journal.find(step) as Entry), state: 'compensated' };
+	/** Called when nothing is in flight, and the code has every outcome. */
+	#settle(): void {
+		const { suspension } = this.#waits;
+		if (this.#parts.isCompensating) {
+			const isKnown = !this.#journal.unknown.some((entry) => entry.isCompensable);
+			this.#finish(isKnown ? 'can be compensated' : (this.#ending as Ending));
+		} else if (this.#ending !== undefined) this.#finish(this.#ending);
+		else if (suspension !== undefined) this.#finish({ type: 'waits', ...suspension });
 	}
 
-	/** Writes the changes of the journal, if there are any. */
-	#write(): Promise<void> {
-		return this.#inTurn(async () => {
-			const changes = this.#journal.unwritten;
-			if (changes.entries.length + changes.taken.length === 0) return;
-			await this.#parts.write(changes);
-			this.#journal.written(changes);
-		});
+	/** Continues the saga if the code has got as far as it must. */
+	#endReplay(held: readonly Task[]): void {
+		const { isCompensating, isDryRun } = this.#parts;
+		const ending = this.#ending;
+		const missing = this.#compensations.missing;
+		const isIncompatible = ending?.type === 'failed' && incompatibilityOf(ending.error);
+		const hasReplayed = isCompensating
+			? missing === undefined
+			: this.#replay.hasCaughtUp && (this.#hasEntered || ending !== undefined);
+		if (isIncompatible && !(isCompensating && hasReplayed)) this.#finish(ending);
+		else if (missing !== undefined && this.#replay.hasReached(missing)) {
+			const problem = `its step '${missing}' has registered a compensation, which the code no longer has`;
+			this.#finish(failed(incompatible({ problem, step: missing })));
+		} else if (!hasReplayed) this.#giveUpReplay(held, isCompensating ? missing : undefined);
+		else if (isDryRun) this.#finish({ type: 'replayed' });
+		else this.#resume(held);
 	}
 
-	/** @param changeOf The change of the journal for the result of the transaction, which may run several times. */
-	#transact(
-		part: string,
-		work: (t: unknown) => unknown,
-		changeOf: (result: unknown) => Change,
-	): Promise<void> {
-		return this.#inTurn(async () => {
-			try {
-				const changes = await this.#parts.transact(part, work, (result) => {
-					this.#isCommitting = true;
-					return this.#journal.unwrittenWith(changeOf(result));
-				});
-				this.#journal.written(changes);
-			} finally {
-				this.#isCommitting = false;
-			}
-		});
+	#resume(held: readonly Task[]): void {
+		const { isCompensating } = this.#parts;
+		this.#held = undefined;
+		if (!isCompensating) this.#replay.dropUnknownPatches();
+		for (const task of held) {
+			const entry = this.#journal.find(task.step);
+			// The outcome of a step without a compensation would change nothing.
+			if (!isCompensating || (entry?.state === 'begun' && entry.isCompensable))
+				void this.#perform(task);
+		}
+		this.#look();
 	}
 
-	/** Writes one thing after another: the journal never has a step without those before it. */
-	#inTurn<T>(write: () => Promise<T>): Promise<T> {
-		const written = this.#writing.then(write);
-		this.#writing = written.catch(() => {});
-		return written;
+	/** Ends the attempt, at once if the code has ended. Otherwise it may be awaiting something other than a step. */
+	#giveUpReplay(held: readonly Task[], missing: string | undefined): void {
+		const ending = this.#ending;
+		const diverged = (instead: string, more?: Partial<Incompatibility>): void =>
+			this.#finish(failed(incompatible({ ...this.#replay.divergence(instead, missing), ...more })));
+		const next = held.find(({ step }) => this.#journal.find(step) === undefined) ?? held[0];
+		if (ending?.type === 'failed') {
+			const { error } = ending;
+			// The handler's own code before `saga` may depend on other services.
+			if (!this.#hasEntered && !isFlotillaError(error, 'FLOTILLA_TX_SECOND')) this.#finish(ending);
+			else diverged(`throws '${errorText(error)}'`, { cause: error });
+		} else if (ending !== undefined) {
+			diverged(ending.type === 'rejected' ? `throws '${ending.error.code}'` : 'ends');
+		} else if (next !== undefined) {
+			this.#replayTimer = this.#parts.clock.setTimer(sagaLimits.replayGraceMs, () =>
+				diverged(`continues with '${next.step}'`),
+			);
+		} else {
+			this.#replayTimer = this.#parts.clock.setTimer(sagaLimits.replayTimeoutMs, () =>
+				this.#finish(failed(new Error('The code of the saga awaits something other than a step.'))),
+			);
+		}
 	}
+
+	#finish(ending: Ending | 'can be compensated'): void {
+		this.#isOver = true;
+		// Code that continues later begins nothing.
+		this.#held = [];
+		this.#ended.resolve(ending);
+	}
+}
+
+function isCompensable({ compensate, compensationFor }: StepPlan): boolean {
+	return compensate !== undefined || compensationFor !== undefined;
 }
 
 function failed(error: unknown): Ending {
@@ -452,14 +353,4 @@ function halfDone(step: string, { operation, code }: DeclaredError): Error {
 	return new Error(
 		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would compensate. Give each call with an effect its own step, or return the error instead of throwing it, so that the step can be compensated.`,
 	);
-}
-
-/** The result of a step as JSON. */
-function stored(step: string, result: unknown, limits: Limits): string {
-	try {
-		return storedValue(result, limits);
-	} catch (error) {
-		const message = `The step '${step}' of a saga returned something that cannot be stored: ${(error as Error).message}.`;
-		throw new TypeError(message, { cause: error });
-	}
 }

@@ -20,9 +20,10 @@ import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Call, Environment } from '../../service/environment.ts';
 import { type FeatureFactory, type FeatureParts, feature } from '../../service/feature.ts';
-import type { Saga, SagaTimeline } from '../../service/saga.ts';
+import type { Saga } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
 import { administerSagas } from './administration.ts';
+import { sagaLimits } from './limits.ts';
 
 const Trip = z.object({ id: z.string() });
 const Seats = contract('seats', {
@@ -51,6 +52,7 @@ const Trips = contract('trips', {
 	},
 });
 
+const stepAttempts = 5;
 const needs = { seats: Seats, trips: Trips };
 type Steps = Saga<typeof Trips, typeof needs>;
 type Book = (
@@ -124,8 +126,8 @@ async function openWorld(
 			},
 			bookLater: (trip) => environment.tx((t) => t.enqueue.trips.book(trip)),
 			notify: ({ id, names, data }) =>
-				environment.tx((t) => {
-					for (const name of names) t.signal(id, name, data);
+				environment.tx(async (t) => {
+					for (const name of names) await t.signal(id, name, data);
 				}),
 		},
 	}));
@@ -141,6 +143,7 @@ async function openWorld(
 		run(app('tested', [seats, trips], { features: [feature({ name: 'spy', create: spy })] }), {
 			dataDir: join(directory, 'data'),
 			host: { ...nodeHost(), clock, logs },
+			limits: { sagaStepAttempts: stepAttempts },
 		});
 	let fleet = await advancing(clock, start());
 	return Object.assign(world, {
@@ -263,7 +266,7 @@ test('a saga sleeps and waits across restarts, and resumes when it is signalled'
 	await using world = await openWorld(async (s, _, parts) => {
 		id = parts.of.commandId;
 		await hold(s, parts, 'ada');
-		await s.sleep(1_800_000);
+		await s.sleep('pause', 1_800_000);
 		const courier = await s.wait('courier', z.object({ name: z.string() }), {
 			timeoutMs: 7_200_000,
 		});
@@ -288,34 +291,10 @@ test('a saga sleeps and waits across restarts, and resumes when it is signalled'
 	assert.deepEqual(world.seats, ['hold 0']);
 });
 
-test('a step that a deploy renames while its saga sleeps is a new one, and the old one blocks a compensation', async () => {
-	let name = 'old';
-	let timeline = async (): Promise<SagaTimeline | undefined> => undefined;
-	await using world = await openWorld(async (s, trip, parts) => {
-		timeline = () => parts.timelineOf(parts.of.commandId);
-		await hold(s, parts, name);
-		await s.sleep(60_000);
-		throw parts.of.errors.declined(trip);
-	});
-	const reaches = async (wanted: RegExp): Promise<void> => {
-		for (let text = ''; !wanted.test(text); await setImmediate()) {
-			const { state, steps = [] } = (await timeline()) ?? {};
-			text = `${state}: ${steps.map((step) => `${step.name} ${step.state}`).join(', ')}`;
-		}
-	};
-	await world.during(world.trips().bookLater({ id: 'ada' }));
-	await world.during(reaches(/^running: hold old done, sleep waits$/));
-	name = 'new';
-	timeline = async () => undefined;
-	await world.restart();
-	await world.during(reaches(/^failed: hold old done, hold new done, sleep done$/), 1_000);
-	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
-});
-
 test('a job that is repeated after its saga was compensated succeeds again', async () => {
 	let hasEnded = async (): Promise<boolean> => false;
-	await using world = await openWorld(async (_, trip, { of, timelineOf }) => {
-		hasEnded = async () => (await timelineOf(of.commandId))?.state === 'ended';
+	await using world = await openWorld(async (_, trip, { of, sagaStatus }) => {
+		hasEnded = async () => (await sagaStatus(of.commandId))?.hasEnded === true;
 		throw of.errors.declined(trip);
 	});
 	const job = () => world.trips().book({ id: 'ada' }, { idempotencyKey: `${madeKeys.job}one` });
@@ -393,7 +372,7 @@ test('an input that is too long begins no saga', async () => {
 test('a saga that a guest has begun returns its result to the same person after signing in', async () => {
 	await using world = await openWorld(async (s, _, parts) => {
 		const { seat } = await hold(s, parts, 'ada');
-		await s.sleep(60_000);
+		await s.sleep('pause', 60_000);
 		return { text: `seat ${seat}` };
 	});
 	const options = { idempotencyKey: 'one', timeoutMs: 10 } as const;
@@ -415,7 +394,7 @@ test('a saga has a limited number of signals', async () => {
 	await world.during(until(() => id !== ''));
 	const notify = (names: string[]) =>
 		world.during(world.trips().notify({ id, names, data: 'done' }));
-	const others = Array.from({ length: defaultLimits.sagaSteps - 1 }, (_, index) => `${index}`);
+	const others = Array.from({ length: sagaLimits.queuedSignals - 1 }, (_, index) => `${index}`);
 	await notify(others);
 	await notify(['end']);
 	assert.deepEqual(await world.during(result), { text: 'done' });
@@ -431,7 +410,7 @@ test('signals of one name queue up, and each wait takes the next one that it can
 	let id = '';
 	await using world = await openWorld(async (s, _, parts) => {
 		id = parts.of.commandId;
-		await s.sleep(3_600_000);
+		await s.sleep('pause', 3_600_000);
 		const first = await s.wait('review', z.string());
 		await s.step('review', () => 'a step may have the same name');
 		const second = await s.wait('review', z.string());
@@ -455,7 +434,7 @@ test('a signal or a time reaches a saga although another of its steps still runs
 		id = parts.of.commandId;
 		const [text] = await Promise.all([
 			s.step('slow', () => slow.promise),
-			s.sleep(1_000).then(() => s.step('warn', () => void world.seats.push('late'))),
+			s.sleep('pause', 1_000).then(() => s.step('warn', () => void world.seats.push('late'))),
 			s.wait('end', z.string()).then((end) => s.step('end', () => slow.resolve(end))),
 		]);
 		return { text };
@@ -585,10 +564,10 @@ test('an error that does not match its contract fails the saga instead of runnin
 	});
 	const result = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
 	await assert.rejects(world.during(result, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
-	assert.equal(attempts, defaultLimits.sagaStepAttempts);
+	assert.equal(attempts, stepAttempts);
 });
 
-test('a version without the command leaves its sagas to one that has it', async () => {
+test('a version without the command does not start, or leaves its sagas to one that has it', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'sagas-'));
 	const clock = new ManualClock();
 	const host = { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } };
@@ -596,7 +575,7 @@ test('a version without the command leaves its sagas to one that has it', async 
 	const Newer = contract('tours', { version: 1, commands: { walk: {}, tour: {} } });
 	const older = service(Older, { migrations: [] }, () => ({ commands: { walk: () => {} } }));
 	const newer = service(Newer, { migrations: [] }, ({ saga }) => ({
-		commands: { walk: () => {}, tour: () => saga((s) => s.sleep(10_000)) },
+		commands: { walk: () => {}, tour: () => saga((s) => s.sleep('pause', 10_000)) },
 	}));
 	const options = { idempotencyKey: 'one', timeoutMs: 1_000 };
 	const tour = async (stepMs: number): Promise<unknown> => {
@@ -611,7 +590,12 @@ test('a version without the command leaves its sagas to one that has it', async 
 		return ended;
 	};
 	assert.equal(await tour(10), 'FLOTILLA_DEADLINE_EXCEEDED');
-	const fleet = await advancing(clock, run(app('tested', [older]), { dataDir, host }));
+	const startOlder = (limits = {}) =>
+		advancing(clock, run(app('tested', [older]), { dataDir, host, limits }));
+	await assert.rejects(startOlder(), {
+		message: /tours@1\/tour \S+: this version does not have its/,
+	});
+	const fleet = await startOlder({ sagaReplayChecks: 0 });
 	const startMs = clock.monotonicMs();
 	await advancing(
 		clock,

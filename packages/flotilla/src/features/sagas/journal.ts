@@ -1,4 +1,6 @@
+import { fnv1a } from '../../contract/fnv1a.ts';
 import { defaultLimits, type Limits } from '../../limits.ts';
+import { sagaLimits } from './limits.ts';
 
 /** A step of a run, as its journal knows it. */
 export interface Entry {
@@ -9,15 +11,35 @@ export interface Entry {
 	 * - `waits`: for a time, or for a signal until then.
 	 * - `done`, `rejected`: it has a result, or a declared error.
 	 * - `compensated`: it was done, then compensated.
+	 * - `patched`: not a step, but the marker of `s.patched`. `unpatched`: a version without the patch has continued the saga.
 	 */
-	readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated';
+	readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated' | 'patched' | 'unpatched';
 	/** The result or the error, as JSON; the end in milliseconds for `waits`. Empty for none. */
 	readonly value: string;
+	/** The schema version of a result; 1 by default. */
+	readonly schemaVersion?: number | undefined;
 	/** Whether the step says how it is compensated. */
 	readonly isCompensable: boolean;
+	/** Its compensation, if that needs none of the saga's code. */
+	readonly compensation?: StoredCompensation | undefined;
 	/** Its place in the order of all changes of the journal, in which the code learns the outcomes. */
 	readonly number: number;
 }
+
+/** A compensation as data: a command to call, or a child saga to compensate. */
+export type StoredCompensation = StoredCommand | { readonly child: string };
+
+/** A call of a command. */
+export interface StoredCommand {
+	/** Its address. */
+	readonly command: string;
+	/** In wire form. */
+	readonly input?: unknown;
+	readonly schemaVersion: number;
+}
+
+/** An entry that has no place in a journal yet. */
+export type Change = Omit<Entry, 'number'>;
 
 /** The changes of a journal since it was written. */
 export interface Changes {
@@ -35,7 +57,8 @@ export class Journal {
 	#number: number;
 	readonly #stepsMax: number;
 	readonly #unwritten = new Map<string, Entry>();
-	readonly #taken = new Set<number>();
+	/** By the number of each signal, the number of the entry that holds it. */
+	readonly #taken = new Map<number, number>();
 	#hasProgressed = false;
 
 	constructor(entries: readonly Entry[] = [], { sagaSteps }: Limits = defaultLimits) {
@@ -48,11 +71,18 @@ export class Journal {
 		return this.#entries.get(step);
 	}
 
+	get size(): number {
+		return this.#entries.size;
+	}
+
+	/** In the order of their last changes. */
+	get entries(): readonly Entry[] {
+		return [...this.#entries.values()].sort(byNumber);
+	}
+
 	/** The steps with an outcome, in the order in which they got it. */
 	get known(): readonly Entry[] {
-		return [...this.#entries.values()]
-			.filter(({ state }) => state === 'done' || state === 'rejected' || state === 'compensated')
-			.sort((left, right) => left.number - right.number);
+		return this.entries.filter(hasOutcome);
 	}
 
 	/** The steps that may have had an effect, but whose outcome is unknown. */
@@ -67,6 +97,15 @@ export class Journal {
 			.toReversed();
 	}
 
+	/** Equal for journals that have the same steps, apart from the numbers in their names. Code takes the same path through them. */
+	get shape(): number {
+		const steps = this.entries.map(
+			({ step, state, schemaVersion = 1 }) =>
+				`${step.replaceAll(/\d+/g, '')} ${state} ${schemaVersion}`,
+		);
+		return fnv1a([...new Set(steps)].join());
+	}
+
 	/** Grows with each outcome and each compensation. */
 	get progress(): number {
 		const { known } = this;
@@ -79,25 +118,42 @@ export class Journal {
 	}
 
 	/** Notes a change that is yet to be written. Throws like `place`. */
-	note(change: Omit<Entry, 'number'>): Entry {
+	note(change: Change): Entry {
 		const entry = this.#place(change);
 		this.#add(entry);
 		this.#unwritten.set(entry.step, entry);
 		return entry;
 	}
 
-	/** Notes that the run has taken a signal. */
+	/** Notes that the run has taken a signal, directly after the entry that holds it. */
 	take(signal: number): void {
-		this.#taken.add(signal);
+		this.#taken.set(signal, this.#number);
 	}
 
 	/** All that is yet to be written. */
 	get unwritten(): Changes {
-		return { entries: [...this.#unwritten.values()], taken: [...this.#taken] };
+		return { entries: [...this.#unwritten.values()], taken: [...this.#taken.keys()] };
+	}
+
+	/**
+	 * The oldest unwritten changes, if one transaction cannot hold them all. They are written first: a journal that lacks
+	 * its newest entries is that of an earlier moment.
+	 */
+	get overflow(): Changes | undefined {
+		const unwritten = [...this.#unwritten.values()].sort(byNumber);
+		let length = 0;
+		const end = unwritten.findIndex((entry, index) => {
+			length += lengthOf(entry);
+			return index > 0 && length > sagaLimits.writeLength;
+		});
+		if (end < 0) return undefined;
+		const { number: next } = unwritten[end] as Entry;
+		const taken = [...this.#taken].filter(([, number]) => number < next);
+		return { entries: unwritten.slice(0, end), taken: taken.map(([signal]) => signal) };
 	}
 
 	/** The same with a change that counts only if it is written. Throws like `note`. */
-	unwrittenWith(change: Omit<Entry, 'number'>): Changes {
+	unwrittenWith(change: Change): Changes {
 		const entry = this.#place(change);
 		const { entries, taken } = this.unwritten;
 		return { entries: [...entries.filter(({ step }) => step !== entry.step), entry], taken };
@@ -115,10 +171,12 @@ export class Journal {
 	}
 
 	/** @throws {TypeError} The run has too many steps. */
-	#place(change: Omit<Entry, 'number'>): Entry {
+	#place(change: Change): Entry {
 		const known = this.#entries.get(change.step);
 		if (known === undefined && this.#entries.size >= this.#stepsMax) {
-			throw new TypeError(`a saga has at most ${this.#stepsMax} steps (limit 'sagaSteps')`);
+			throw new TypeError(
+				`The step '${change.step}' did not run: a saga has at most ${this.#stepsMax} steps (limit 'sagaSteps'). Raise the limit, and let long loops call \`s.continueAsNew\`.`,
+			);
 		}
 		// A step that was compensated keeps its place.
 		const number = change.state === 'compensated' && known ? known.number : ++this.#number;
@@ -126,7 +184,20 @@ export class Journal {
 	}
 
 	#add(entry: Entry): void {
-		this.#hasProgressed ||= entry.state !== 'begun' && entry.state !== 'waits';
+		this.#hasProgressed ||= hasOutcome(entry);
 		this.#entries.set(entry.step, entry);
 	}
+}
+
+export function hasOutcome({ state }: Entry): boolean {
+	return state === 'done' || state === 'rejected' || state === 'compensated';
+}
+
+function byNumber(left: Entry, right: Entry): number {
+	return left.number - right.number;
+}
+
+/** The constant also bounds the number of parameters of a statement. */
+function lengthOf({ step, value, compensation }: Entry): number {
+	return 1_000 + step.length + value.length + (JSON.stringify(compensation)?.length ?? 0);
 }

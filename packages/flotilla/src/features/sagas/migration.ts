@@ -64,4 +64,24 @@ const schemaVersions: Migration = {
 	sql: 'alter table flotilla_sagas add column schema_version bigint not null default 1;',
 };
 
-export const sagasMigrations: readonly Migration[] = [table, signals, schemaVersions];
+/**
+ * `run` counts the journals of a saga from 1; those of earlier releases have 0. `input_digest` is that of its first input, once
+ * it has continued as new. `response` holds its result or error, and `shape` a hash of the steps of a
+ * sleeping one. The state `sleeping` keeps waiting sagas out of the polls
+ * and counts of the others.
+ */
+const runs: Migration = {
+	name: 'flotilla-0030-saga-runs',
+	sql: `
+alter table flotilla_sagas add column run bigint not null default 0;
+alter table flotilla_sagas add column input_digest text;
+alter table flotilla_sagas add column response text;
+alter table flotilla_sagas add column shape bigint;
+alter table flotilla_sagas add column parent text;
+alter table flotilla_sagas add column parent_run bigint;
+alter table flotilla_saga_steps add column schema_version bigint not null default 1;
+alter table flotilla_saga_steps add column compensation text;
+`,
+};
+
+export const sagasMigrations: readonly Migration[] = [table, signals, schemaVersions, runs];

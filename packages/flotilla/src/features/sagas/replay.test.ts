@@ -94,7 +94,9 @@ class World {
 				return outside;
 			},
 			dropped: () => {},
-			within: (_, work) => work(),
+			within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
+			send: async () => {},
+			compensateChild: async () => undefined,
 			hadNoEffect: () => true,
 			transact: async (_, work, changesOf) => {
 				const committed: string[][] = [];
@@ -104,7 +106,13 @@ class World {
 			},
 			limits: defaultLimits,
 		});
-		const ending = await Promise.race([s.run(() => code(s)), crashed.promise]);
+		const ending = await Promise.race([
+			s.run(() => {
+				s.enter();
+				return code(s);
+			}),
+			crashed.promise,
+		]);
 		if (ending !== undefined) await Promise.race([write(journal.unwritten), crashed.promise]);
 		if (ending?.type === 'waits') {
 			while (clock.wallMs() < ending.untilMs && this.#signalled === ending.signalled) {
@@ -140,7 +148,7 @@ function randomFrom(seed: number): () => number {
 }
 
 /** Some signals have no meaning for the code. */
-const readable = async (data: unknown): Promise<string | undefined> =>
+const problemOf = (data: unknown): string | undefined =>
 	Number(data) % 5 === 0 ? 'a multiple of five' : undefined;
 
 /** Runs a plan and notes each result that its code learns. */
@@ -176,8 +184,11 @@ async function follow(
 				(committed as string[][]).push(before);
 				return world.clock.wallMs();
 			}),
-		sleep: () => s.sleep((plan as { ms: number }).ms),
-		wait: () => s.wait((plan as { name: string }).name, (plan as { ms: number }).ms, readable),
+		sleep: () => s.wait('sleep', { signal: undefined, forMs: (plan as { ms: number }).ms }),
+		wait: () => {
+			const { name, ms } = plan as { name: string; ms: number };
+			return s.wait(`wait ${name}`, { signal: name, forMs: ms, problemOf });
+		},
 	}[plan.type]();
 	learned.push(`${path} ${result}`);
 }

@@ -1,23 +1,27 @@
 import { CallContext } from '../../call/call-context.ts';
-import { digestOf } from '../../call/input-digest.ts';
 import type { Logger } from '../../call/logger.ts';
 import { madeKeys } from '../../call/made-keys.ts';
-import { upcastError, upcastInput } from '../../call/sent-input.ts';
-import { Cancellation } from '../../context/cancellation.ts';
+import { upcastInput } from '../../call/sent-input.ts';
+import { Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import { runInContext } from '../../context/current.ts';
+import { hex } from '../../context/hex.ts';
+import { uuidV8 } from '../../context/identifiers.ts';
 import { readOrigin } from '../../context/origin.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
+import type { Contract } from '../../contract/contract.ts';
 import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import type { AnyHandler } from '../../service/service.ts';
+import type { Limits } from '../../limits.ts';
+import type { SagaStep } from '../../service/saga.ts';
+import type { AnyHandler, AnyImplementation } from '../../service/service.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import { recordOfError, recordOfResult } from '../../work/command-record.ts';
-import { compensated, resultDeferred } from '../../work/deferred-results.ts';
-import { commandKey } from '../../work/idempotency-key.ts';
-import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
+import { compensated } from '../../work/deferred-results.ts';
+import { incompatible } from './incompatibility.ts';
 import type { Rejection } from './saga.ts';
+import { inputOf, type SagaResponse } from './saga-response.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
 import { partNameOf } from './stored-names.ts';
@@ -28,8 +32,28 @@ export interface SagaCommand {
 	readonly handler: AnyHandler;
 }
 
+/** The commands of a service with their handlers, by address. */
+export function sagaCommandsOf(
+	{ operations }: Contract,
+	{ commands = {} }: AnyImplementation,
+): ReadonlyMap<string, SagaCommand> {
+	const found = new Map<string, SagaCommand>();
+	for (const operation of operations.values()) {
+		const handler = operation.kind === 'command' ? commands[operation.name] : undefined;
+		if (handler !== undefined) found.set(operation.address, { operation, handler });
+	}
+	return found;
+}
+
+export interface SagaCallsParts {
+	readonly host: Host;
+	readonly log: Logger;
+	readonly spans: Pick<SpanRing, 'add'>;
+	readonly limits: Limits;
+}
+
 /**
- * The calls of one saga, which belong to no caller: its handler runs again for each attempt, for the principal of
+ * The calls of one attempt of a saga, which belong to no caller: its handler runs again for each attempt, for the principal of
  * then. A part of a step is a separate call, so the commands that it calls get the same idempotency keys in each
  * attempt.
  */
@@ -38,63 +62,88 @@ export class SagaCalls {
 	readonly call: CallContext;
 	readonly #saga: BegunSaga;
 	readonly #command: SagaCommand;
-	readonly #host: Host;
-	readonly #logger: Logger;
-	readonly #spans: SpanRing;
+	readonly #parts: SagaCallsParts;
+	readonly #origin: ReturnType<typeof readOrigin>;
 	readonly #partCalls = new Map<string, CallContext>();
-	#digest: string | undefined;
 
-	constructor(
-		saga: BegunSaga,
-		command: SagaCommand,
-		{ host, log, spans }: { readonly host: Host; readonly log: Logger; readonly spans: SpanRing },
-	) {
+	constructor(saga: BegunSaga, command: SagaCommand, parts: SagaCallsParts) {
 		this.#saga = saga;
 		this.#command = command;
-		this.#host = host;
-		this.#logger = log;
-		this.#spans = spans;
-		this.call = this.#callWith(saga.input === '' ? undefined : JSON.parse(saga.input));
+		this.#parts = parts;
+		this.#origin = readOrigin(saga.context);
+		this.call = this.#callWith(inputOf(saga), saga.idempotencyKey);
 	}
 
 	/** Calls the handler. */
 	async run(): Promise<unknown> {
-		const { operation } = this.#command;
+		const { operation, handler } = this.#command;
 		const current = upcastInput(operation, this.call.sent);
-		if ('problem' in current) throw upcastError(operation, current);
+		if ('problem' in current) {
+			const isNewer = current.cause === 'newer';
+			throw incompatible({ problem: `its input ${current.problem}`, isNewer });
+		}
 		const checked = await operation.input?.check(current.value);
 		if (checked?.issues !== undefined) {
-			const message = `The input of ${this.#saga.operation} no longer matches its contract`;
-			throw new TypeError(`${message}: ${JSON.stringify(checked.issues[0])}`);
+			const { path, message } = checked.issues[0] ?? {};
+			const problem = `its input does not match the contract (${path || 'the value'}: ${message})`;
+			throw incompatible({ problem });
 		}
-		return runInContext(
-			this.call,
-			this.#command.handler,
-			checked?.value as never,
-			this.call as never,
-		);
+		return runInContext(this.call, handler, checked?.value as never, this.call as never);
 	}
 
-	/** Runs a part of a step. */
-	readonly within = <T>(part: string, work: () => T): T =>
-		this.inPart(part, (call) => runInContext(call, work, undefined, undefined));
+	/** Aborts the steps in flight, and those that would follow. */
+	abort(reason: FlotillaError): void {
+		this.call.cancellation.cancel(reason);
+		for (const { cancellation, command } of this.#partCalls.values()) {
+			if (command?.hasResponded !== true) cancellation.cancel(reason);
+		}
+	}
+
+	/** Runs a part of a step. It fails when its time is over, even if `work` ignores the signal. */
+	readonly within = (
+		part: string,
+		work: (step: SagaStep) => unknown,
+		timeoutMs: number = this.#parts.limits.sagaStepTimeoutMs,
+	): unknown =>
+		this.inPart(part, (call) => {
+			const { host } = this.#parts;
+			const keyOf = (): string => uuidV8(this.#digestOf(`external ${part}`));
+			const step: SagaStep = {
+				get signal() {
+					return call.signal;
+				},
+				get idempotencyKey() {
+					return keyOf();
+				},
+			};
+			const result = runInContext(call, work, step, undefined);
+			if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function') return result;
+			const timer = host.clock.setTimer(timeoutMs, () =>
+				call.cancellation.cancel(timedOut(part, timeoutMs)),
+			);
+			// A lazy promise starts its work in `then`, which must see the context of the step.
+			const started = runInContext(call, () => Promise.resolve(result), undefined, undefined);
+			return unlessCancelled(call.cancellation, started).finally(() => timer.cancel());
+		});
 
 	/** Gives a part of a step its call, and records a span for it: the parent of its calls and its transaction. */
 	inPart<T>(part: string, work: (call: CallContext) => T): T {
-		const call = this.#callWith([this.#saga.id, part]);
+		const { reason } = this.call.cancellation;
+		if (reason !== undefined) throw reason;
+		const call = this.#callOf(part);
 		this.#partCalls.set(part, call);
-		const { clock } = this.#host;
-		const startMs = clock.monotonicMs();
+		const { host, spans } = this.#parts;
+		const startMs = host.clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
 			if (call.command !== undefined) call.command.hasResponded = true;
 			if (failure !== undefined && !isDeclaredError(failure.error)) {
-				this.#host.onHandlerError?.(
+				host.onHandlerError?.(
 					`${this.#saga.operation} in step '${partNameOf(part)}'`,
 					failure.error,
 				);
 			}
-			const endMs = clock.monotonicMs();
-			this.#spans.add(
+			const endMs = host.clock.monotonicMs();
+			spans.add(
 				stepShape({ saga: this.#saga.id, service: call.service, part }, failure),
 				call.trace,
 				endMs,
@@ -103,7 +152,6 @@ export class SagaCalls {
 		};
 		try {
 			const result = work(call);
-			// Only a real promise: the `then` of another object may start its work again.
 			if (result instanceof Promise)
 				result.then(
 					() => ended(),
@@ -123,44 +171,40 @@ export class SagaCalls {
 		return externalEffects === 0 && (!isFlotillaError(error) || error.effect === 'none');
 	};
 
-	/** The key of the record that holds the result of the command. */
-	get recordKey(): RecordKey {
-		return commandKey(this.call, this.#inputDigest, this.#host.crypto);
-	}
-
 	/** @throws {FlotillaError} The result does not match the contract. */
-	result(result: unknown): Promise<IdempotencyRecord> {
-		return recordOfResult(this.call, this.#inputDigest, result);
+	async result(result: unknown): Promise<SagaResponse> {
+		const { outcome, value } = await recordOfResult(this.call, '', result);
+		return { outcome, value };
 	}
 
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
-	rejection(rejection: Rejection): IdempotencyRecord {
-		const inputDigest = this.#inputDigest;
-		// A job has succeeded when its saga has begun. Repeated after a crash, it must not fail.
-		if (this.#saga.idempotencyKey.startsWith(madeKeys.job)) {
-			return { inputDigest, outcome: resultDeferred, value: undefined };
-		}
-		if ('reason' in rejection)
-			return { inputDigest, outcome: compensated, value: rejection.reason };
-		const { code, data } = rejection;
-		return recordOfError(
-			this.call,
-			inputDigest,
-			new DeclaredError(this.#saga.operation, code, data),
-		);
+	rejection(rejection: Rejection): SagaResponse {
+		if ('reason' in rejection) return { outcome: compensated, value: rejection.reason };
+		const error = new DeclaredError(this.#saga.operation, rejection.code, rejection.data);
+		const { outcome, value } = recordOfError(this.call, '', error);
+		return { outcome, value };
 	}
 
-	get #inputDigest(): string {
-		this.#digest ??= digestOf(this.call.sent.input, this.#saga.idempotencyKey, this.#host.crypto);
-		return this.#digest;
+	#callOf(part: string): CallContext {
+		const { id, run, idempotencyKey } = this.#saga;
+		// A journal of an earlier release keeps the keys with which its steps have called.
+		if (run === 0) return this.#callWith([id, part], idempotencyKey);
+		const key = `${madeKeys.step}${hex(this.#digestOf(part))}@${this.call.saga}`;
+		return this.#callWith(undefined, key);
 	}
 
-	#callWith(input: unknown): CallContext {
-		const { context, depth, idempotencyKey, schemaVersion } = this.#saga;
-		const { trace = TraceContext.root(this.#host.random), principal } = readOrigin(context);
+	#digestOf(part: string): Uint8Array {
+		const { id, run, idempotencyKey } = this.#saga;
+		return this.#parts.host.crypto.hmac(idempotencyKey, JSON.stringify([id, run, part]));
+	}
+
+	#callWith(input: unknown, idempotencyKey: string): CallContext {
+		const { depth, schemaVersion } = this.#saga;
+		const { host, log } = this.#parts;
+		const { trace = TraceContext.root(host.random), principal } = this.#origin;
 		return new CallContext({
 			operation: this.#command.operation,
-			trace: trace.child(this.#host.random),
+			trace: trace.child(host.random),
 			deadlineMs: Number.POSITIVE_INFINITY,
 			parent: undefined,
 			peer: undefined,
@@ -176,8 +220,16 @@ export class SagaCalls {
 			sent: { input, schemaVersion },
 			saga: `${this.#command.operation.service}/${this.#saga.id}`,
 			cancellation: new Cancellation(),
-			host: this.#host,
-			logger: this.#logger,
+			host,
+			logger: log,
 		});
 	}
+}
+
+function timedOut(part: string, timeoutMs: number): FlotillaError {
+	const message = `The step '${partNameOf(part)}' did not end within ${timeoutMs} ms, and may have taken effect. If it needs longer, raise its \`timeoutMs\`.`;
+	return new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, {
+		effect: 'unknown',
+		details: { isStepTimeout: true },
+	});
 }

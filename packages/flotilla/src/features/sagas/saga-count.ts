@@ -1,12 +1,12 @@
 import type { Logger } from '../../call/logger.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
+import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { Database } from '../../host/database.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { sagaLimits } from './limits.ts';
-import { countSagas, deleteEndedSagas, type SagasCounted } from './saga-store.ts';
+import { sagaStateOf } from './stored-names.ts';
 
 const states = ['running', 'compensating', 'retrying', 'failed'] as const;
 
@@ -20,12 +20,21 @@ export interface SagaCountParts {
 	readonly limits: Limits;
 }
 
-/** Counts the sagas of a service at intervals, and deletes those that ended long ago. */
+interface Counted {
+	/** One of `states`, or `expected`. */
+	readonly state: string;
+	readonly operation: string;
+	readonly sagas: number;
+}
+
+/** Counts the sagas of a service at intervals. The more of them sleep, the less often those are counted. */
 export class SagaCount {
 	readonly #parts: SagaCountParts;
 	readonly #gauges: ReadonlyMap<string, Gauge>;
 	readonly #missing = new Set<string>();
 	#countedMs = Number.NEGATIVE_INFINITY;
+	#asleep: readonly Counted[] = [];
+	#asleepCountedMs = Number.NEGATIVE_INFINITY;
 	#isFull = false;
 
 	constructor(parts: SagaCountParts) {
@@ -47,23 +56,30 @@ export class SagaCount {
 		return this.#isFull;
 	}
 
-	/** Counts the sagas, unless that was done a moment ago. */
-	async refresh(): Promise<void> {
+	/** Counts the sagas, unless that was done a moment ago. Returns whether it did. */
+	async refresh(): Promise<boolean> {
 		const { database, clock, limits } = this.#parts;
-		const sinceMs = clock.monotonicMs() - this.#countedMs;
-		if (sinceMs < sagaLimits.countIntervalMs) return;
-		this.#countedMs = clock.monotonicMs();
-		const counts = await database.snapshot(countSagas, 'read-committed');
+		const nowMs = clock.monotonicMs();
+		if (nowMs - this.#countedMs < sagaLimits.countIntervalMs) return false;
+		this.#countedMs = nowMs;
+		const countsAll = nowMs - this.#asleepCountedMs >= sumOf(this.#asleep);
+		const [awake, asleep] = await database.snapshot(
+			(session) =>
+				Promise.all([
+					countSagas(session, sql`'running', 'undoing', 'blocked'`),
+					countsAll ? countSagas(session, sql`'sleeping', 'expected'`) : this.#asleep,
+				]),
+			'read-committed',
+		);
+		this.#asleep = asleep;
+		if (countsAll) this.#asleepCountedMs = nowMs;
+		const counts = [...awake, ...asleep];
 		for (const [state, gauge] of this.#gauges) {
 			gauge.value = sumOf(counts.filter((count) => count.state === state));
 		}
 		this.#isFull = sumOf(counts) >= limits.pendingSagas;
-		for (const { operation } of counts) this.#check(operation);
-		const now = sharedNow(database, clock);
-		await database.transaction(
-			(session) => deleteEndedSagas(session, now, limits.sagaRetentionMs),
-			'read-committed',
-		);
+		for (const { operation, state } of counts) if (state !== 'expected') this.#check(operation);
+		return true;
 	}
 
 	/** Warns once of sagas that wait for another version of the service. */
@@ -74,6 +90,19 @@ export class SagaCount {
 	}
 }
 
-function sumOf(counts: readonly SagasCounted[]): number {
+/** Counts the sagas in some stored states, by their state and command. */
+async function countSagas(session: SqlSession, stored: Sql): Promise<readonly Counted[]> {
+	const { rows } = await session.query(sql`
+		select case when state = 'sleeping' then 'running' when state = 'running' and attempts > 0 then 'retrying'
+			else state end as shown, operation, count(*) as sagas
+		from flotilla_sagas where state in (${stored}) group by 1, 2`);
+	return rows.map(({ shown, operation, sagas }) => ({
+		state: sagaStateOf(shown),
+		operation: String(operation),
+		sagas: Number(sagas),
+	}));
+}
+
+function sumOf(counts: readonly Counted[]): number {
 	return counts.reduce((sum, { sagas }) => sum + sagas, 0);
 }

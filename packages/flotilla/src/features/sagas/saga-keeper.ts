@@ -6,16 +6,21 @@ import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import { sagaLimits } from './limits.ts';
+import { keyOf } from './places.ts';
 import type { SagaCount } from './saga-count.ts';
 import type { SagaOwners } from './saga-owners.ts';
-import type { SagaRunner } from './saga-runner.ts';
 import {
 	findIdleSagas,
 	hasSagasInFlight,
+	type IdleSaga,
+	readEpochs,
 	releaseSagas,
 	retryFailedSagas,
 	takeSagas,
-} from './saga-store.ts';
+} from './saga-queue.ts';
+import type { SagaRunner } from './saga-runner.ts';
+import type { SagaStarter } from './saga-starter.ts';
+import { sweepSagas } from './saga-sweep.ts';
 
 export interface SagaKeeperParts {
 	readonly database: Database;
@@ -24,6 +29,7 @@ export interface SagaKeeperParts {
 	/** The instances that share the database; `undefined` when there is only this one. */
 	readonly owners: SagaOwners | undefined;
 	readonly runner: SagaRunner;
+	readonly starter: SagaStarter;
 	readonly count: SagaCount;
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, unknown>;
@@ -41,15 +47,20 @@ export class SagaKeeper {
 	readonly #task: BackgroundTask;
 	/** The time of the last poll. An earlier one next means that the clock was set back. */
 	#lookedAtMs = Number.NEGATIVE_INFINITY;
+	/** When the epochs of slow sagas were last compared with the database, on the monotonic clock. */
+	#comparedAtMs = Number.NEGATIVE_INFINITY;
+	#hasMoreToSweep = false;
 
 	constructor(parts: SagaKeeperParts) {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
 			run: async () => {
+				await this.#abortLost();
 				const waitMs = await this.#takeIdle();
-				await parts.count.refresh();
-				this.#task.wakeIn(waitMs);
+				const hasCounted = await parts.count.refresh();
+				if (hasCounted || this.#hasMoreToSweep) this.#hasMoreToSweep = await sweepSagas(parts);
+				this.#task.wakeIn(this.#hasMoreToSweep ? 0 : waitMs);
 			},
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => parts.log.warn('sagas could not be read', { error: String(error) }),
@@ -58,7 +69,8 @@ export class SagaKeeper {
 
 	/** Whether this instance owns sagas, or may be taking some. */
 	get isBusy(): boolean {
-		return this.#parts.runner.isBusy || this.#task.isRunning;
+		const { runner, starter } = this.#parts;
+		return runner.count > 0 || starter.isBusy || this.#task.isRunning;
 	}
 
 	start(): void {
@@ -81,26 +93,42 @@ export class SagaKeeper {
 		this.drain();
 		await this.#task.close();
 		const { database, owner, runner } = this.#parts;
+		const ownsSagas = runner.count > 0;
 		await runner.close();
-		if (runner.running.length > 0) {
+		if (ownsSagas) {
 			// If this fails, the others wait for the end of the lease.
 			await database.transaction((session) => releaseSagas(session, owner)).catch(() => {});
 		}
 		await this.#parts.owners?.leave();
 	}
 
+	/** Aborts the slow sagas that were cancelled or taken over. A fast one notices that at its next write. */
+	async #abortLost(): Promise<void> {
+		const { database, runner, clock } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		if (nowMs - this.#comparedAtMs < databaseLimits.pollIntervalMs / 2) return;
+		this.#comparedAtMs = nowMs;
+		const slow = runner.places.slow(nowMs);
+		for (let first = 0; first < slow.length; first += sagaLimits.sweepBatchSize) {
+			const ids = slow.slice(first, first + sagaLimits.sweepBatchSize);
+			const epochs = await database.snapshot(
+				(session) => readEpochs(session, ids),
+				'read-committed',
+			);
+			for (const id of ids) if (epochs.get(id) !== runner.epochOf(id)) runner.abort(id);
+		}
+	}
+
 	/** Takes idle sagas, as far as there is room. Returns the time until the next poll. */
 	async #takeIdle(): Promise<number> {
-		const { database, owner, owners, runner, commands, clock, limits } = this.#parts;
+		const { database, owner, owners, runner, commands, clock } = this.#parts;
 		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
 		if (!hasSagas) return sagaLimits.countIntervalMs;
 		const living = (await owners?.find()) ?? [];
-		const { taken } = runner;
-		const room = (depth: number): number => limits.sagaConcurrency - (taken.get(depth) ?? 0);
-		const fullDepths = [...taken.keys()].filter((depth) => room(depth) <= 0);
 		const others = living.filter((one) => one !== owner);
-		const limit = runner.running.length + sagaLimits.takeoverBatchSize;
-		const by = { others, fullDepths, limit, commands: [...commands.keys()] };
+		const limit = runner.count + sagaLimits.takeoverBatchSize;
+		const fullLanes = runner.places.full(clock.monotonicMs());
+		const by = { others, fullLanes, limit, commands: [...commands.keys()] };
 		const now = sharedNow(database, clock);
 		const { found, nowMs, nextMs } = await database.snapshot(
 			(session) => findIdleSagas(session, { now, ...by }),
@@ -109,30 +137,44 @@ export class SagaKeeper {
 		if (nowMs < this.#lookedAtMs) await database.transaction(retryFailedSagas, 'read-committed');
 		this.#lookedAtMs = nowMs;
 		// Asked after the query: one that it has found may have begun here in the meantime.
-		const idle = found
-			.filter(({ id }) => !runner.isRunning(id))
-			.slice(0, sagaLimits.takeoverBatchSize);
-		const sagas = [...Map.groupBy(idle, ({ depth }) => depth)].flatMap(([depth, ofDepth]) =>
-			ofDepth.slice(0, room(depth)),
-		);
-		if (sagas.some(({ isOrphan }) => isOrphan)) {
+		const idle = found.filter((saga) => this.#isIdle(saga));
+		const sagas = this.#withRoom(idle).slice(0, sagaLimits.takeoverBatchSize);
+		if (sagas.some((saga) => saga.owner !== '')) {
 			// An idle instance is no member. It may have entered and begun a saga between the two reads.
 			const members = (await owners?.find()) ?? [];
 			if (members.some((one) => !living.includes(one))) return 0;
 		}
-		if (sagas.length > 0) {
-			await owners?.enter();
-			const owned = await database.transaction(
-				(session) => takeSagas(session, sagas, owner),
-				'read-committed',
-			);
-			for (const { saga, entries } of owned) if (this.#task.isActive) runner.run(saga, entries);
-		}
-		if (found.length === limit && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
-		// The clock may be set back, and other instances may end without a word.
-		return Math.min(
-			nextMs,
-			database.shared ? databaseLimits.pollIntervalMs : sagaLimits.countIntervalMs,
+		if (sagas.length > 0) await this.#take(sagas);
+		const mayBeMore = found.length === limit || sagas.length === sagaLimits.takeoverBatchSize;
+		if (mayBeMore && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
+		// The clock may be set back, other instances may end without a word, and running sagas may become slow.
+		const isQuiet = !database.shared && runner.count === 0;
+		return Math.min(nextMs, isQuiet ? sagaLimits.countIntervalMs : databaseLimits.pollIntervalMs);
+	}
+
+	/** Whether a saga neither runs here nor is about to. Aborts one that runs here and was cancelled. */
+	#isIdle({ id, epoch, owner }: IdleSaga): boolean {
+		const { runner, starter } = this.#parts;
+		const running = runner.epochOf(id);
+		if (running !== undefined && running < epoch) runner.abort(id);
+		return running === undefined && !(owner !== '' && starter.isStarting(id));
+	}
+
+	#withRoom(sagas: readonly IdleSaga[]): readonly IdleSaga[] {
+		const { runner, clock } = this.#parts;
+		return [...Map.groupBy(sagas, keyOf).values()].flatMap((ofLane) => {
+			const room = runner.places.room(ofLane[0] as IdleSaga, clock.monotonicMs());
+			return ofLane.slice(0, Math.max(0, room));
+		});
+	}
+
+	async #take(sagas: readonly IdleSaga[]): Promise<void> {
+		const { database, owner, owners, runner } = this.#parts;
+		await owners?.enter();
+		const taken = await database.transaction(
+			(session) => takeSagas(session, sagas, owner),
+			'read-committed',
 		);
+		for (const stored of taken) if (this.#task.isActive) runner.run(stored);
 	}
 }

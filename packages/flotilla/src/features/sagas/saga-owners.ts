@@ -42,6 +42,13 @@ export class SagaOwners {
 		await this.#lease.claim();
 	}
 
+	/** Whether others see that this instance is alive. If so, it stays a member for some more seconds. */
+	stay(): boolean {
+		if (this.#lease?.held !== true) return false;
+		void this.#lease.claim();
+		return true;
+	}
+
 	/** Releases the lease, so that the others learn of it at once. */
 	async leave(): Promise<void> {
 		await this.#lease?.close();

@@ -1,32 +1,38 @@
 import { describe } from '../../call/failure.ts';
 import { runInContext } from '../../context/current.ts';
+import { writer } from '../../database/reading.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Sql } from '../../database/sql.ts';
 import { storableText, stringOf } from '../../errors/error-text.ts';
-import type { Clock } from '../../host/clock.ts';
-import type { Database } from '../../host/database.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { reportFailure } from '../../work/failed-work.ts';
-import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
 import { recordExpiry } from '../../work/unit-of-work.ts';
-import type { Changes, Journal } from './journal.ts';
+import { compensateChild } from './interventions.ts';
+import { type Changes, Journal } from './journal.ts';
+import { writeOverflow } from './journal-writer.ts';
 import { sagaLimits } from './limits.ts';
+import { outageOf } from './outage.ts';
 import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
-import { type NextState, type OwnedSaga, writeSaga } from './saga-store.ts';
+import { type CallerRecord, inputDigestOf, respond } from './saga-response.ts';
+import { type NextState, type OwnedSaga, renewSaga, writeSaga } from './saga-store.ts';
 import { readOutside } from './signals.ts';
 import { completedOutcome } from './stored-names.ts';
-import type { WaitInputs } from './waits.ts';
+import type { Suspension, WaitInputs } from './waits.ts';
 
 export interface SagaRecorderParts {
 	readonly database: Database;
-	readonly clock: Clock;
+	readonly host: Host;
 	readonly telemetry: Telemetry;
-	/** Called when the result of a command is recorded. */
-	readonly onResult: (key: RecordKey) => void;
+	/** Called when a saga has ended. */
+	readonly onEnded: (saga: OwnedSaga, caller: CallerRecord | undefined) => void;
 	readonly limits: Limits;
 }
+
+type Decided<Next> = Decision & { readonly next: Next };
 
 /** Records the progress of sagas in the database of their service. */
 export class SagaRecorder {
@@ -38,7 +44,7 @@ export class SagaRecorder {
 
 	/** The present on the same clock, as a piece of SQL. */
 	get now(): Sql {
-		return sharedNow(this.#parts.database, this.#parts.clock);
+		return sharedNow(this.#parts.database, this.#parts.host.clock);
 	}
 
 	/** Reads the time and the signals of a saga. */
@@ -49,12 +55,14 @@ export class SagaRecorder {
 		);
 	}
 
-	/** Changes a saga, if this instance still owns it. */
-	async write(saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
-		await this.#parts.database.transaction(
-			(session) => writeSaga(session, saga, { ...changes, next, now: this.now }),
-			'read-committed',
-		);
+	/** Writes changes of a journal, if this instance still owns the saga. */
+	write(saga: OwnedSaga, changes: Changes): Promise<void> {
+		return this.#transact((session) => this.#write(session, saga, changes));
+	}
+
+	/** See `compensateChild`. */
+	compensateChild(parent: OwnedSaga, id: string): Promise<Suspension | undefined> {
+		return this.#transact((session) => compensateChild(session, id, parent));
 	}
 
 	/** Records how a saga continues, together with the changes of its journal. */
@@ -69,70 +77,119 @@ export class SagaRecorder {
 				// Rejects an error whose data the contract does not allow.
 				calls.rejection(decision.rejection);
 				const outcome = JSON.stringify(decision.rejection);
-				const changes = journal.unwritten;
-				await this.write(saga, changes, { state: 'compensating', outcome, isOwned: true });
-				return journal.written(changes);
+				await this.#enter(saga, journal, { state: 'compensating', outcome, isOwned: true });
+				return;
 			}
 			case 'complete':
 			case 'reject':
-				return this.#respond(saga, journal, decision, calls);
-			case 'wait':
-				return this.write(saga, journal.unwritten, {
-					state: 'running',
-					untilMs: Math.min(decision.untilMs, Number.MAX_SAFE_INTEGER),
-					signalled: decision.signalled,
-				});
-			case 'retry':
-			case 'fail': {
-				const { attempts, counted } = decision;
-				const hasFailed = decision.next === 'fail';
-				const error = storableText(describe(decision.error).slice(0, sagaLimits.errorLength));
-				const { telemetry, database } = this.#parts;
-				const report = (): void =>
-					reportFailure(telemetry, database.name, {
-						kind: 'saga',
-						id: saga.id,
-						name: saga.operation,
-						state: hasFailed ? 'failed' : 'retrying',
-						attempts,
-						error: stringOf(decision.error),
-					});
-				// The log line belongs to the trace of the saga.
-				runInContext(calls.call, report, undefined, undefined);
-				const isCompensating = saga.rejection !== undefined;
-				return this.write(saga, journal.unwritten, {
-					state: hasFailed ? 'failed' : isCompensating ? 'compensating' : 'running',
-					// The response to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
-					...(!isCompensating && { outcome: '' }),
-					delayMs: hasFailed ? 0 : decision.delayMs,
-					attempts,
-					counted,
-					error,
-				});
+				return this.#end(saga, journal, decision, calls);
+			case 'wait': {
+				const state = saga.rejection === undefined ? 'sleeping' : 'compensating';
+				return this.#enter(saga, journal, { state, suspension: decision, shape: journal.shape });
 			}
+			case 'continue':
+				return this.#renew(saga, journal, decision);
+			case 'retry':
+			case 'fail':
+				return this.#recordFailure(saga, journal, decision, calls);
 		}
 	}
 
-	/** Ends a saga and records the result of its command together. */
-	async #respond(
+	/** Gives a saga its next state. @param more Further writes of the same transaction. */
+	async #enter(
 		saga: OwnedSaga,
 		journal: Journal,
-		decision: Decision & { readonly next: 'complete' | 'reject' },
+		next: NextState,
+		more?: (session: SqlSession) => Promise<void>,
+	): Promise<void> {
+		await writeOverflow(journal, (changes) => this.write(saga, changes));
+		const changes = journal.unwritten;
+		await this.#transact(async (session) => {
+			await this.#write(session, saga, changes, next);
+			await more?.(session);
+		});
+		journal.written(changes);
+	}
+
+	/** Ends a saga and records its response together. */
+	async #end(
+		saga: OwnedSaga,
+		journal: Journal,
+		decision: Decided<'complete' | 'reject'>,
 		calls: SagaCalls,
 	): Promise<void> {
+		const { host, limits, onEnded } = this.#parts;
 		const isCompleted = decision.next === 'complete';
-		const record = isCompleted
+		const response = isCompleted
 			? await calls.result(decision.result)
 			: calls.rejection(decision.rejection);
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
-		const changes = journal.unwritten;
-		const { recordKey } = calls;
-		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs(), this.#parts.limits);
-		await this.#parts.database.transaction(async (session) => {
-			const next: NextState = { state: 'ended', outcome };
-			await writeSaga(session, saga, { ...changes, next, now: this.now });
-			await replaceRecord(session, recordKey, record, expiresAtMs);
-		}, 'read-committed');
-		this.#parts.onResult(recordKey);
+		const next = { state: 'ended', outcome, response: JSON.stringify(response) } as const;
+		const expiresAtMs = recordExpiry(host.clock.wallMs(), limits);
+		let caller: CallerRecord | undefined;
+		await this.#enter(saga, journal, next, async (session) => {
+			const parts = { now: this.now, crypto: host.crypto, expiresAtMs };
+			caller = await respond(session, saga, response, parts);
+		});
+		onEnded(saga, caller);
+	}
+
+	#renew(saga: OwnedSaga, journal: Journal, decision: Decided<'continue'>): Promise<void> {
+		const { host, limits } = this.#parts;
+		const inputDigest = inputDigestOf(saga, host.crypto);
+		return this.#enter(saga, journal, { state: 'running' }, (session) =>
+			renewSaga(writer(session, limits), saga.id, { ...decision, inputDigest }),
+		);
+	}
+
+	async #recordFailure(
+		saga: OwnedSaga,
+		journal: Journal,
+		decision: Decided<'retry' | 'fail'>,
+		calls: SagaCalls,
+	): Promise<void> {
+		const { attempts, counted } = decision;
+		const hasFailed = decision.next === 'fail';
+		const { telemetry, database } = this.#parts;
+		const report = (): void =>
+			reportFailure(telemetry, database.name, {
+				kind: 'saga',
+				id: saga.id,
+				name: saga.operation,
+				state: hasFailed ? 'failed' : 'retrying',
+				attempts,
+				error: stringOf(decision.error),
+			});
+		// The log line belongs to the trace of the saga.
+		runInContext(calls.call, report, undefined, undefined);
+		const isCompensating = saga.rejection !== undefined;
+		const next: NextState = {
+			state: hasFailed ? 'failed' : isCompensating ? 'compensating' : 'running',
+			// The response to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
+			...(!isCompensating && { outcome: '' }),
+			delayMs: hasFailed ? 0 : decision.delayMs,
+			attempts,
+			counted,
+			error: storableText(describe(decision.error).slice(0, sagaLimits.errorLength)),
+		};
+		try {
+			await this.#enter(saga, journal, next);
+		} catch (error) {
+			if (outageOf(error) !== undefined) throw error;
+			// The database rejects an entry. Without a record, the saga would run again at once, and forever.
+			await this.#enter(saga, new Journal(), next);
+		}
+	}
+
+	#write(session: SqlSession, saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
+		return writeSaga(writer(session, this.#parts.limits), saga, {
+			...changes,
+			next,
+			now: this.now,
+		});
+	}
+
+	#transact<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
+		return this.#parts.database.transaction(work, 'read-committed');
 	}
 }

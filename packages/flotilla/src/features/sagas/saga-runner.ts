@@ -1,218 +1,181 @@
-import type { CallContext } from '../../call/call-context.ts';
+import type { CallPipeline } from '../../call/call-pipeline.ts';
 import type { Logger } from '../../call/logger.ts';
 import { sleep } from '../../call/sleep.ts';
-import { originOf } from '../../context/origin.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import type { Sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
-import type { Telemetry } from '../../telemetry/telemetry.ts';
-import type { CommandRunner } from '../../work/command.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Attempt } from './attempt.ts';
-import { type Changes, type Entry, Journal } from './journal.ts';
-import { decide, type Ending } from './saga.ts';
+import type { Attempts } from './handle.ts';
+import { incompatibilityOf } from './incompatibility.ts';
+import { type Changes, Journal, type StoredCommand } from './journal.ts';
+import { sagaLimits } from './limits.ts';
+import { Places } from './places.ts';
+import { type Decision, decide, type Ending } from './saga.ts';
 import { SagaCalls, type SagaCommand } from './saga-calls.ts';
-import type { SagaCount } from './saga-count.ts';
-import type { SagaOwners } from './saga-owners.ts';
-import { SagaRecorder } from './saga-recorder.ts';
-import { insertSaga, type OwnedSaga, writeSaga } from './saga-store.ts';
-import { checkMayStartSaga } from './start-rules.ts';
+import type { SagaRecorder } from './saga-recorder.ts';
+import { isLostSaga, lostSaga, type OwnedSaga, type StoredSaga, writeSaga } from './saga-store.ts';
+import { compensationOf } from './stored-names.ts';
 
 export interface SagaRunnerParts {
 	readonly unit: UnitOfWork;
-	/** The unique name of this instance. */
-	readonly owner: string;
-	readonly owners: SagaOwners | undefined;
+	readonly recorder: SagaRecorder;
+	readonly attempts: Attempts;
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
-	readonly count: Pick<SagaCount, 'isFull'>;
+	/** The operations of the services that it needs, by address. */
+	readonly needed: ReadonlyMap<string, Operation>;
+	readonly calls: Pick<CallPipeline, 'invoke'>;
 	/** Called when a saga must be resumed, now or after a delay. */
 	readonly released: () => void;
+	/** Called during a shutdown, as soon as no saga runs here. */
+	readonly drained: () => void;
 	readonly host: Host;
 	readonly log: Logger;
 	readonly spans: SpanRing;
-	readonly telemetry: Telemetry;
+	readonly limits: Limits;
+}
+
+/** A saga while it runs here. */
+interface Running {
+	readonly saga: OwnedSaga;
+	readonly journal: Journal;
+	readonly command: SagaCommand;
+	/** The calls of its current attempt. */
+	calls: SagaCalls;
 }
 
 /** Runs the sagas that this instance owns, each until it ends, fails or waits. */
 export class SagaRunner {
+	readonly places: Places;
 	readonly #parts: SagaRunnerParts;
-	readonly #recorder: SagaRecorder;
-	readonly #running = new Set<string>();
-	/** The sagas whose first COMMIT is in flight: others may see them before this instance runs them. */
-	readonly #beginning = new Set<string>();
-	readonly #taken = new Map<number, number>();
-	/** The attempts by the calls of their handlers. */
-	readonly #attempts = new WeakMap<CallContext, Attempt>();
-	#commands: CommandRunner | undefined;
+	readonly #running = new Map<string, Running>();
 	#isDraining = false;
 	#isClosed = false;
 
 	constructor(parts: SagaRunnerParts) {
 		this.#parts = parts;
-		const { unit, host, telemetry } = parts;
-		this.#recorder = new SagaRecorder({
-			database: unit.database,
-			clock: host.clock,
-			telemetry,
-			limits: unit.limits,
-			onResult: (key) => this.#commands?.deferredResults.recorded(key),
-		});
+		this.places = new Places(parts.limits.sagaConcurrency);
 	}
 
-	get #limits(): Limits {
-		return this.#parts.unit.limits;
+	/** The number of sagas that run here now. */
+	get count(): number {
+		return this.#running.size;
 	}
 
-	/** Sets the commands of the service, which wait for their sagas. */
-	serve(commands: CommandRunner | undefined): void {
-		this.#commands = commands;
+	get isDraining(): boolean {
+		return this.#isDraining;
 	}
 
-	/** The ids of the sagas that run here now. */
-	get running(): readonly string[] {
-		return [...this.#running];
-	}
-
-	/**
-	 * The number of places that are taken, by depth. Each depth has its own places: a saga may wait for others below
-	 * it, and must not hold the places that they need.
-	 */
-	get taken(): ReadonlyMap<number, number> {
-		return this.#taken;
-	}
-
-	/** Whether any saga runs here, or is about to. */
-	get isBusy(): boolean {
-		return this.#running.size + this.#beginning.size > 0;
-	}
-
-	/** Whether a saga runs here, or is about to. */
-	isRunning(id: string): boolean {
-		return this.#running.has(id) || this.#beginning.has(id);
-	}
-
-	/** The attempt for which a handler runs; `undefined` when a caller has called it. */
-	attemptOf(call: CallContext): Attempt | undefined {
-		return this.#attempts.get(call);
-	}
-
-	/** Begins the saga of a command. Always rejects, because the handler must end: the saga provides the result. */
-	async begin(call: CallContext): Promise<never> {
-		const { operation, idempotencyKey, depth, commandId: id } = call;
-		checkMayStartSaga(call);
-		if (this.#parts.count.isFull) {
-			const message = `${operation.address} did not begin: this service has ${this.#limits.pendingSagas} unfinished sagas (limit 'pendingSagas').`;
-			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
-		}
-		const input = JSON.stringify(call.sent.input) ?? '';
-		if (input.length > this.#limits.sagaInputLength) {
-			const message = `${operation.address} did not begin: its input has ${input.length} characters, more than ${this.#limits.sagaInputLength} (limit 'sagaInputLength').`;
-			const details = { operation: operation.address };
-			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
-		}
-		await this.#parts.owners?.enter();
-		const { schemaVersion } = call.sent;
-		const begun = { id, input, schemaVersion, context: originOf(call), depth, idempotencyKey };
-		const { owner } = this.#parts;
-		const saga = { ...begun, operation: operation.address, owner, epoch: 1 };
-		this.#beginning.add(id);
-		try {
-			await this.#commands?.delegate(call, (t) =>
-				insertSaga({ query: (statement) => t.run`${statement}` }, saga, {
-					owner,
-					now: this.#recorder.now,
-				}),
-			);
-		} finally {
-			this.#beginning.delete(id);
-		}
-		this.run({ ...saga, rejection: undefined, attempts: 0, counted: 0, isRetry: false }, []);
-		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga provides the result of the command.');
+	/** The epoch in which a saga runs here; `undefined` if it does not. */
+	epochOf(id: string): number | undefined {
+		return this.#running.get(id)?.saga.epoch;
 	}
 
 	/** Runs a saga that this instance has just begun or taken over. Without room, it is taken over again later. */
-	run(saga: OwnedSaga, entries: readonly Entry[]): void {
+	run(stored: StoredSaga): void {
 		// The first attempt has no more of its caller's context than one after a restart.
-		this.#parts.host.clock.detach(() => this.#run(saga, entries));
+		this.#parts.host.clock.detach(() => this.#run(stored));
 	}
 
-	#run(saga: OwnedSaga, entries: readonly Entry[]): void {
-		const { id, depth, operation } = saga;
-		const command = this.#parts.commands.get(operation);
-		if (this.#isClosed || this.#running.has(id) || command === undefined) return;
-		const taken = this.#taken.get(depth) ?? 0;
-		if (taken >= this.#limits.sagaConcurrency) return;
-		this.#taken.set(depth, taken + 1);
-		this.#running.add(id);
-		void this.#drive(saga, new Journal(entries, this.#limits), command)
-			.catch(async (error: unknown) => {
-				this.#log('a saga could not be recorded', saga, error);
-				// The database has no delay for it either, so the keeper would take it again at once.
-				if (!this.#isClosed)
-					await sleep(this.#parts.host.clock, databaseLimits.pollIntervalMs, undefined);
-				return false;
-			})
-			.then((hasEnded) => {
-				const before = this.#taken.get(depth) ?? 0;
-				const wasFull = before >= this.#limits.sagaConcurrency;
-				this.#taken.set(depth, before - 1);
-				this.#running.delete(id);
-				if (!hasEnded || wasFull) this.#parts.released();
-				if (this.#isDraining) this.drain();
-			});
+	/** Aborts the steps of a saga that this instance no longer owns. */
+	abort(id: string): void {
+		this.#running.get(id)?.calls.abort(lostSaga(id));
 	}
 
-	/** Lets the callers of sagas go that do nothing but wait, as soon as no saga runs here. */
 	drain(): void {
 		this.#isDraining = true;
-		if (this.#running.size === 0) this.#commands?.deferredResults.leave();
+		if (this.#running.size === 0) this.#parts.drained();
 	}
 
 	/** Runs no more sagas. Those in progress resume elsewhere. */
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		await this.#parts.unit.attempts.abandon();
+		const message = 'This process is stopping. The saga resumes in another one.';
+		const reason = new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect: 'unknown' });
+		for (const { calls } of this.#running.values()) calls.abort(reason);
+	}
+
+	#run({ saga, entries }: StoredSaga): void {
+		const { host, commands, limits, released } = this.#parts;
+		const command = commands.get(saga.operation);
+		if (this.#isClosed || this.#running.has(saga.id) || command === undefined) return;
+		const nowMs = host.clock.monotonicMs();
+		if (this.places.room(saga, nowMs) <= 0) {
+			released();
+			return;
+		}
+		const calls = new SagaCalls(saga, command, this.#parts);
+		const running = { saga, journal: new Journal(entries, limits), command, calls };
+		this.places.take(saga, nowMs);
+		this.#running.set(saga.id, running);
+		void this.#drive(saga, running)
+			.catch((error: unknown) => this.#afterUnrecorded(saga, error))
+			.then((hasEnded) => {
+				const wasFull = this.places.release(saga);
+				this.#running.delete(saga.id);
+				if (!hasEnded || wasFull) released();
+				if (this.#isDraining) this.drain();
+			});
+	}
+
+	async #afterUnrecorded({ id, operation }: OwnedSaga, error: unknown): Promise<false> {
+		if (isLostSaga(error) || this.#isClosed) return false;
+		const { log, host } = this.#parts;
+		log.warn('a saga could not be recorded', { saga: id, operation, error: String(error) });
+		// The database has no delay for it either, so the keeper would take it again at once.
+		await sleep(host.clock, databaseLimits.pollIntervalMs, undefined);
+		return false;
 	}
 
 	/** Returns whether the saga has ended. */
-	async #drive(saga: OwnedSaga, journal: Journal, command: SagaCommand): Promise<boolean> {
-		const calls = new SagaCalls(saga, command, this.#parts);
-		const attempt = (): Promise<Ending> => this.#attempt(saga, journal, calls);
+	async #drive(saga: OwnedSaga, running: Running): Promise<boolean> {
+		const { journal, command } = running;
+		const stepsBefore = journal.size;
+		const attempt = (): Promise<Ending> => this.#attempt(saga, running);
 		const ending = await (saga.isRetry ? this.#recorded(saga, journal, attempt) : attempt());
-		if (this.#isClosed) return false;
-		const { host, unit } = this.#parts;
-		const retries = { limits: unit.limits, random: () => host.random.next() };
-		if (ending.type === 'failed') host.onHandlerError?.(saga.operation, ending.error);
-		const decision = decide(saga, journal, ending, retries);
-		try {
-			await this.#recorder.record(saga, journal, decision, calls);
-		} catch (error) {
-			if (!['complete', 'reject', 'compensate'].includes(decision.next)) throw error;
-			// The result may not match the contract.
-			host.onHandlerError?.(saga.operation, error);
-			const failure = decide(saga, journal, { type: 'failed', error }, retries);
-			await this.#recorder.record(saga, journal, failure, calls);
-			return false;
-		}
+		if (running.calls.call.cancellation.reason !== undefined || this.#isClosed) return false;
+		if (ending.type === 'failed' && isLostSaga(ending.error)) return false;
+		this.#warnIfLong(saga, stepsBefore, journal.size);
+		const decision = await this.#record(saga, running, ending);
 		if (decision.next !== 'compensate')
 			return decision.next === 'complete' || decision.next === 'reject';
+		running.calls = new SagaCalls(saga, command, this.#parts);
 		const { rejection } = decision;
-		return this.#drive({ ...saga, rejection, attempts: 0, counted: 0 }, journal, command);
+		return this.#drive({ ...saga, rejection, attempts: 0, counted: 0 }, running);
+	}
+
+	async #record(saga: OwnedSaga, running: Running, ending: Ending): Promise<Decision> {
+		const { host, limits, recorder } = this.#parts;
+		const { journal, calls } = running;
+		// A journal of a newer version is no bug of this one.
+		if (ending.type === 'failed' && !incompatibilityOf(ending.error)?.isNewer)
+			host.onHandlerError?.(saga.operation, ending.error);
+		const decision = decide(saga, journal, ending, { limits, random: () => host.random.next() });
+		try {
+			await recorder.record(saga, journal, decision, calls);
+			return decision;
+		} catch (error) {
+			if (ending.type === 'failed' || isLostSaga(error)) throw error;
+			// The result may not match the contract.
+			return this.#record(saga, running, { type: 'failed', error });
+		}
 	}
 
 	/** Records an attempt before it runs. Crashes count only while the saga makes no progress. */
 	async #recorded(
-		{ id }: OwnedSaga,
+		{ id, run }: OwnedSaga,
 		journal: Journal,
 		attempt: () => Promise<Ending>,
 	): Promise<Ending> {
 		let ending: Ending | undefined;
 		try {
-			const work = `the saga ${id} at position ${journal.progress + 1} of its journal`;
+			const which = run > 1 ? `journal ${run}` : 'its journal';
+			const work = `the saga ${id} at position ${journal.progress + 1} of ${which}`;
 			return await this.#parts.unit.attempts.run(work, async () => {
 				ending = await attempt();
 				if (ending.type === 'failed') throw ending.error;
@@ -223,28 +186,33 @@ export class SagaRunner {
 		}
 	}
 
-	#attempt(saga: OwnedSaga, journal: Journal, calls: SagaCalls): Promise<Ending> {
-		const { unit, host } = this.#parts;
+	#attempt(saga: OwnedSaga, { journal, calls }: Running): Promise<Ending> {
+		const { unit, host, recorder, limits, log, released } = this.#parts;
 		const attempt = new Attempt({
 			journal,
 			clock: host.clock,
-			limits: unit.limits,
+			limits,
 			within: calls.within,
 			hadNoEffect: calls.hadNoEffect,
 			isCompensating: saga.rejection !== undefined,
-			look: () => this.#recorder.look(saga),
-			dropped: ({ name }, problem) => {
-				const { id, operation } = saga;
-				const fields = { saga: id, operation, signal: name, error: problem };
-				this.#parts.log.warn('a saga dropped a signal that does not match its schema', fields);
+			look: async () => {
+				const { reason } = calls.call.cancellation;
+				if (reason !== undefined) throw reason;
+				return recorder.look(saga);
 			},
-			write: (changes) => this.#recorder.write(saga, changes),
+			dropped: ({ name }, problem) => {
+				const fields = { saga: saga.id, operation: saga.operation, signal: name, error: problem };
+				log.warn('a saga dropped a signal that does not match its schema', fields);
+			},
+			send: async (step, command) =>
+				calls.within(compensationOf(step), () => this.#send(command), undefined),
+			compensateChild: (id) => recorder.compensateChild(saga, id).finally(released),
+			write: (changes) => recorder.write(saga, changes),
 			transact: async (part, work, changesOf) => {
 				const outcome = await calls.inPart(part, (call) =>
 					unit.transaction(call, undefined, async (t) => {
 						const changes = changesOf(await work(t));
-						const changing = { query: (statement: Sql) => t.run`${statement}` };
-						await writeSaga(changing, saga, { ...changes, now: this.#recorder.now });
+						await writeSaga(t, saga, { ...changes, now: recorder.now });
 						return changes;
 					}),
 				);
@@ -252,11 +220,22 @@ export class SagaRunner {
 				return (outcome as { readonly result: Changes }).result;
 			},
 		});
-		this.#attempts.set(calls.call, attempt);
+		this.#parts.attempts.set(calls.call, { attempt, saga, journal });
 		return attempt.run(() => calls.run());
 	}
 
-	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {
-		this.#parts.log.warn(message, { saga: id, operation, error: String(error) });
+	#send({ command, input, schemaVersion }: StoredCommand): Promise<unknown> {
+		const { needed, calls } = this.#parts;
+		const operation = needed.get(command);
+		if (operation !== undefined) return calls.invoke(operation, input, { schemaVersion });
+		throw new TypeError(`A compensation calls ${command}, which this version does not need.`);
+	}
+
+	#warnIfLong({ id, operation }: OwnedSaga, before: number, steps: number): void {
+		const { log, limits } = this.#parts;
+		const longSteps = Math.min(sagaLimits.longJournalSteps, limits.sagaSteps / 2);
+		if (before >= longSteps || steps < longSteps) return;
+		const remedy = `Each resumption replays them all, and at ${limits.sagaSteps} the saga fails. Call \`s.continueAsNew\` in its loop.`;
+		log.warn('a saga has many steps', { saga: id, operation, steps, remedy });
 	}
 }

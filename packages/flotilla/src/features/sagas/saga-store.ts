@@ -1,33 +1,34 @@
 import { batched, rowSource } from '../../database/batched-rows.ts';
+import type { Writer } from '../../database/session.ts';
 import { serverNow } from '../../database/shared-clock.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Changes, Entry } from './journal.ts';
-import { sagaLimits } from './limits.ts';
-import type { Progress, Rejection } from './saga.ts';
-import { type SagaState, sagaStateOf, stepStateOf, storedState } from './stored-names.ts';
+import type { NextInput, Progress, Rejection } from './saga.ts';
+import { type SagaState, stepStateOf, storedState } from './stored-names.ts';
+import type { Suspension } from './waits.ts';
 
-/** Runs statements of a transaction that return no rows. */
-export interface StatementWriter {
-	query(statement: Sql): Promise<{ readonly changes: number }>;
-}
+/** Runs the writes of a transaction. A database server need not wait for each of them. */
+export type Writes = Pick<Writer, 'run'>;
 
-/** A saga as its command began it. */
-export interface BegunSaga {
-	/** The `commandId` of the command. */
+/** A saga as it was started, or has continued as new. */
+export interface BegunSaga extends NextInput {
+	/** The id that its starter chose, or the `commandId` of its command. */
 	readonly id: string;
 	/** The address of the command. */
 	readonly operation: string;
-	/** The input as JSON; empty for none. */
-	readonly input: string;
-	/** The schema version of the input, from 1. */
-	readonly schemaVersion: number;
 	/** The trace and the principal of the command, as JSON. */
 	readonly context: string;
-	/** The number of calls above the command. */
+	/** The number of calls and sagas above the command. */
 	readonly depth: number;
 	readonly idempotencyKey: string;
+	/** The number of its journal, from 1; 0 for a journal of an earlier release. */
+	readonly run: number;
+	/** The digest of its first input, if it has had several. */
+	readonly inputDigest?: string | undefined;
+	/** The saga that has started it as a child. */
+	readonly parent?: Pick<BegunSaga, 'id' | 'run'> | undefined;
 }
 
 /** A saga that this instance owns, as long as nobody has a later epoch. */
@@ -38,73 +39,30 @@ export interface OwnedSaga extends BegunSaga, Progress {
 	readonly isRetry: boolean;
 }
 
+/** A saga with its journal. */
+export interface StoredSaga {
+	readonly saga: OwnedSaga;
+	readonly entries: readonly Entry[];
+}
+
 /** How the changed row of a saga continues. */
 export interface NextState {
 	readonly state: SagaState;
-	/** The rejection or the result, as JSON. */
+	/** The rejection as JSON, or `completedOutcome`. */
 	readonly outcome?: string;
+	/** The response of its command, as JSON. */
+	readonly response?: string;
 	/** Whether the instance keeps the saga. */
 	readonly isOwned?: boolean;
 	/** The delay until the saga resumes. */
 	readonly delayMs?: number;
 	/** The time when the saga resumes, instead of a delay. */
-	readonly untilMs?: number;
-	/** The number of signals that had come before the delay. A later one ends it at once. */
-	readonly signalled?: number;
+	readonly suspension?: Suspension;
+	/** With a suspension: see `Journal.shape`. */
+	readonly shape?: number;
 	readonly attempts?: number;
 	readonly counted?: number;
 	readonly error?: string;
-}
-
-/** Inserts a saga, unless its command has begun it before. */
-export async function insertSaga(
-	session: StatementWriter,
-	saga: BegunSaga,
-	{ owner, now }: { readonly owner: string; readonly now: Sql },
-): Promise<void> {
-	const { id, operation, input, context, depth, idempotencyKey } = saga;
-	const insert = sql`
-		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome,
-			owner, epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms, schema_version)
-		values (${id}, ${operation}, ${input}, ${context}, ${depth}, ${idempotencyKey}, 'running', '',
-			${owner}, 1, 0, 0, 0, '', ${now}, ${now}, ${saga.schemaVersion})
-		on conflict (id) do nothing`;
-	const { changes } = await session.query(insert);
-	if (changes > 0) return;
-	// The record of an earlier saga has expired before the saga was deleted.
-	const ended = sql`(select id from flotilla_sagas where id = ${id} and state = 'ended')`;
-	await session.query(sql`delete from flotilla_saga_steps where saga in ${ended}`);
-	await session.query(sql`delete from flotilla_saga_signals where saga in ${ended}`);
-	await session.query(sql`delete from flotilla_sagas where id in ${ended}`);
-	await session.query(insert);
-}
-
-/** A saga that must be resumed. */
-export interface IdleSaga {
-	readonly id: string;
-	readonly epoch: number;
-	readonly depth: number;
-	/** Whether it still has an owner, whose attempt never ended. */
-	readonly isOrphan: boolean;
-}
-
-/** Takes sagas that nobody owns any more, and reads them. Leaves out those for which somebody else was faster. */
-export async function takeSagas(
-	session: SqlSession,
-	idle: readonly IdleSaga[],
-	owner: string,
-): Promise<readonly { readonly saga: OwnedSaga; readonly entries: readonly Entry[] }[]> {
-	const each = idle.map(({ id, epoch }) => sql`id = ${id} and epoch = ${epoch}`);
-	const { rows } = await session.query(sql`
-		update flotilla_sagas set owner = ${owner}, epoch = epoch + 1, wake_at_ms = 0
-		where state in ('running', 'undoing') and (${each.reduce((left, right) => sql`${left} or ${right}`)})
-		returning *`);
-	const orphans = new Set(idle.filter(({ isOrphan }) => isOrphan).map(({ id }) => id));
-	const sagas = rows.map((row) => toSaga(row, orphans.has(String(row.id))));
-	const ids = list(['', ...sagas.map(({ id }) => id)]);
-	const steps = await session.query(sql`select * from flotilla_saga_steps where saga in (${ids})`);
-	const bySaga = Map.groupBy(steps.rows, ({ saga }) => saga);
-	return sagas.map((saga) => ({ saga, entries: (bySaga.get(saga.id) ?? []).map(toEntry) }));
 }
 
 /**
@@ -112,45 +70,89 @@ export async function takeSagas(
  * so that nothing comes between.
  */
 export async function writeSaga(
-	session: StatementWriter,
+	t: Writes,
 	{ id, epoch, owner }: Pick<OwnedSaga, 'id' | 'epoch' | 'owner'>,
 	changes: Changes & { readonly next?: NextState | undefined; readonly now: Sql },
 ): Promise<void> {
 	const { entries, taken, next, now } = changes;
 	const change = next === undefined ? sql`` : sql`, ${nextColumns(next, now)}`;
-	const written = await session.query(sql`
+	const written = await t.run`
 		update flotilla_sagas set changed_at_ms = ${now} ${change}
-		where id = ${id} and owner = ${owner} and epoch = ${epoch}`);
-	if (written.changes === 0) {
-		const message = `Another instance has taken over the saga ${id}.`;
-		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
-	}
+		where id = ${id} and owner = ${owner} and epoch = ${epoch}`;
+	if (written.changes === 0) throw lostSaga(id);
 	if (taken.length > 0) {
-		await session.query(sql`
-			delete from flotilla_saga_signals where saga = ${id} and number in (${list(taken)})`);
+		await t.run`delete from flotilla_saga_signals where saga = ${id} and number in (${list(taken)})`;
 	}
-	if (entries.length === 0) return;
-	const rows = entries.map(({ step, state, value, isCompensable, number }) => ({
-		saga: id,
-		step,
-		state: storedState(state),
-		result: value,
-		is_undoable: isCompensable ? 1 : 0,
-		number,
-	}));
-	const values = rows.map(
-		(row) =>
-			sql`(${id}, ${row.step}, ${row.state}, ${row.result}, ${row.is_undoable}, ${row.number}, ${now})`,
-	);
-	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
-	await session.query(batched(statement, { kind: journalEntries, rows }));
+	if (entries.length > 0) await t.run`${entryUpsert(id, entries, now)}`;
 }
 
-const intoJournal = sql`insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, at_ms)`;
+/** The error for the former owner of a saga. */
+export function lostSaga(id: string): FlotillaError {
+	const message = `The saga ${id} was cancelled, or another instance has taken it over.`;
+	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, {
+		effect: 'unknown',
+		details: { isSagaLost: true },
+	});
+}
+
+export function isLostSaga(error: unknown): boolean {
+	return isFlotillaError(error) && error.details.isSagaLost === true;
+}
+
+function nextColumns(next: NextState, now: Sql): Sql {
+	const { state, outcome, response, isOwned = false, delayMs = 0, suspension, shape } = next;
+	const { attempts = 0, counted = 0, error = '' } = next;
+	const untilMs = suspension && Math.min(suspension.untilMs, Number.MAX_SAFE_INTEGER);
+	const wakeAt =
+		suspension === undefined
+			? sql`${now} + ${delayMs}`
+			: sql`case when signals > ${suspension.signalled} then 0 else cast(${untilMs} as bigint) end`;
+	return sql`state = ${storedState(state)}, wake_at_ms = ${wakeAt},
+		attempts = ${attempts}, bugs = ${counted}, error = ${error}
+		${outcome === undefined ? sql`` : sql`, outcome = ${outcome}`}
+		${response === undefined ? sql`` : sql`, response = ${response}`}
+		${shape === undefined ? sql`` : sql`, shape = ${shape}`}
+		${isOwned ? sql`` : sql`, owner = ''`}`;
+}
+
+/** Gives a saga a new input and an empty journal. Signals of users stay queued. Call it after `writeSaga`. */
+export async function renewSaga(
+	t: Writes,
+	id: string,
+	{ input, schemaVersion, inputDigest }: NextInput & { readonly inputDigest: string },
+): Promise<void> {
+	await t.run`
+		update flotilla_sagas
+		set run = run + 1, input = ${input}, schema_version = ${schemaVersion}, input_digest = ${inputDigest}
+		where id = ${id}`;
+	await t.run`delete from flotilla_saga_steps where saga = ${id}`;
+	await t.run`delete from flotilla_saga_signals where saga = ${id} and name like 'flotilla:%'`;
+}
+
+/** Deletes sagas with their journals and signals. @param ids A list or a query. */
+export async function deleteSagas(t: Writes, ids: Sql): Promise<void> {
+	await t.run`delete from flotilla_saga_steps where saga in (${ids})`;
+	await t.run`delete from flotilla_saga_signals where saga in (${ids})`;
+	await t.run`delete from flotilla_sagas where id in (${ids})`;
+}
+
+function entryUpsert(saga: string, entries: readonly Entry[], now: Sql): Sql {
+	const rows = entries.map((entry) => rowOf(saga, entry));
+	const values = rows.map(
+		(row) => sql`(${saga}, ${row.step}, ${row.state}, ${row.result}, ${row.is_undoable},
+			${row.number}, ${row.schema_version}, ${row.compensation}, ${now})`,
+	);
+	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
+	return batched(statement, { kind: journalEntries, rows });
+}
+
+const intoJournal = sql`
+	insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, schema_version, compensation, at_ms)`;
 
 const replacingEntry = sql`
 	on conflict (saga, step) do update set state = excluded.state, value = excluded.value,
-		is_undoable = excluded.is_undoable, number = excluded.number, at_ms = excluded.at_ms`;
+		is_undoable = excluded.is_undoable, number = excluded.number, schema_version = excluded.schema_version,
+		compensation = excluded.compensation, at_ms = excluded.at_ms`;
 
 interface EntryRow {
 	readonly saga: string;
@@ -159,6 +161,21 @@ interface EntryRow {
 	readonly result: string;
 	readonly is_undoable: number;
 	readonly number: number;
+	readonly schema_version: number;
+	readonly compensation: string | undefined;
+}
+
+function rowOf(saga: string, entry: Entry): EntryRow {
+	return {
+		saga,
+		step: entry.step,
+		state: storedState(entry.state),
+		result: entry.value,
+		is_undoable: entry.isCompensable ? 1 : 0,
+		number: entry.number,
+		schema_version: entry.schemaVersion ?? 1,
+		compensation: entry.compensation && JSON.stringify(entry.compensation),
+	};
 }
 
 const entryRows = rowSource<EntryRow>({
@@ -168,6 +185,8 @@ const entryRows = rowSource<EntryRow>({
 	result: 'text',
 	is_undoable: 'bigint',
 	number: 'bigint',
+	schema_version: 'bigint',
+	compensation: 'text',
 });
 
 const journalEntries: BatchKind<EntryRow> = {
@@ -175,134 +194,25 @@ const journalEntries: BatchKind<EntryRow> = {
 	// Without `where`, SQLite would take `on` for a join condition.
 	insert: (rows, dialect) => sql`
 		${intoJournal}
-		select saga, step, state, result, is_undoable, number, ${serverNow(dialect)}
+		select saga, step, state, result, is_undoable, number, schema_version, compensation, ${serverNow(dialect)}
 		from ${entryRows(rows, dialect)} where true ${replacingEntry}`,
 };
 
-function nextColumns(next: NextState, now: Sql): Sql {
-	const { state, outcome, isOwned = false, delayMs = 0, untilMs, signalled } = next;
-	const { attempts = 0, counted = 0, error = '' } = next;
-	const wakeAt =
-		untilMs === undefined
-			? sql`${now} + ${delayMs}`
-			: sql`case when signals > ${signalled ?? 0} then 0 else cast(${untilMs} as bigint) end`;
-	return sql`state = ${storedState(state)}, wake_at_ms = ${wakeAt},
-		attempts = ${attempts}, bugs = ${counted}, error = ${error}
-		${outcome === undefined ? sql`` : sql`, outcome = ${outcome}`}
-		${isOwned ? sql`` : sql`, owner = ''`}`;
-}
-
-export interface IdleSagas {
-	readonly found: readonly IdleSaga[];
-	readonly nowMs: number;
-	/** The milliseconds until the next one is due; `Infinity` when there is none. */
-	readonly nextMs: number;
-}
-
-/**
- * Finds sagas that are due and have no other living owner. Those that this instance owns may run here, or not: the
- * response to the COMMIT that made it the owner may have been lost. Those of commands that this version does not have
- * are left to others.
- */
-export async function findIdleSagas(
+/** Reads the journals of sagas. */
+export async function withJournals(
 	session: SqlSession,
-	by: {
-		readonly now: Sql;
-		/** The other living instances. */
-		readonly others: readonly string[];
-		/** The addresses of the commands that this version has. */
-		readonly commands: readonly string[];
-		readonly fullDepths: readonly number[];
-		readonly limit: number;
-	},
-): Promise<IdleSagas> {
-	const { now, others, commands, fullDepths, limit } = by;
-	const { rows } = await session.query(sql`
-		select id, epoch, depth, owner from flotilla_sagas
-		where state in ('running', 'undoing') and wake_at_ms <= ${now}
-			and operation in (${list(['', ...commands])}) and depth not in (${list([-1, ...fullDepths])})
-			and owner not in (${list([' ', ...others])})
-		order by wake_at_ms, began_at_ms limit ${limit}`);
-	const next = await session.query(sql`
-		select ${now} as now, min(wake_at_ms) as next from flotilla_sagas
-		where state in ('running', 'undoing') and wake_at_ms > ${now}`);
-	const nowMs = Number(next.rows[0]?.now);
-	const nextMs = next.rows[0]?.next ?? Infinity;
-	return {
-		found: rows.map(({ id, epoch, depth, owner }) => {
-			return { id: String(id), epoch: Number(epoch), depth: Number(depth), isOrphan: owner !== '' };
-		}),
-		nowMs,
-		nextMs: Number(nextMs) - nowMs,
-	};
+	sagas: readonly OwnedSaga[],
+): Promise<readonly StoredSaga[]> {
+	const ids = list(['', ...sagas.map(({ id }) => id)]);
+	const steps = await session.query(sql`select * from flotilla_saga_steps where saga in (${ids})`);
+	const bySaga = Map.groupBy(steps.rows, ({ saga }) => saga);
+	return sagas.map((saga) => ({ saga, entries: (bySaga.get(saga.id) ?? []).map(toEntry) }));
 }
 
-/** Lets the sagas of a stopping instance resume elsewhere at once. */
-export async function releaseSagas(session: SqlSession, owner: string): Promise<void> {
-	await session.query(sql`update flotilla_sagas set owner = '' where owner = ${owner}`);
-}
-
-/** Makes the sagas due that wait only because they have failed. */
-export async function retryFailedSagas(session: SqlSession): Promise<void> {
-	await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0
-		where state in ('running', 'undoing') and owner = '' and attempts > 0`);
-}
-
-export async function hasSagasInFlight(session: SqlSession): Promise<boolean> {
-	const { rows } = await session.query(sql`
-		select 1 as found from flotilla_sagas where state in ('running', 'undoing') limit 1`);
-	return rows.length > 0;
-}
-
-/** Returns those of some sagas that have not ended. */
-export async function findLiving(
-	session: SqlSession,
-	ids: readonly string[],
-): Promise<readonly string[]> {
-	const { rows } = await session.query(sql`
-		select id from flotilla_sagas where id in (${list(['', ...ids])}) and state <> 'ended'`);
-	return rows.map(({ id }) => String(id));
-}
-
-export interface SagasCounted {
-	readonly state: SagaState | 'retrying';
-	readonly operation: string;
-	readonly sagas: number;
-}
-
-/** Counts the sagas that have not ended, by their state and command. */
-export async function countSagas(session: SqlSession): Promise<readonly SagasCounted[]> {
-	const { rows } = await session.query(sql`
-		select case when state = 'running' and attempts > 0 then 'retrying' else state end as shown,
-			operation, count(*) as sagas
-		from flotilla_sagas
-		where state in ('running', 'undoing', 'blocked') group by 1, 2`);
-	return rows.map(({ shown, operation, sagas }) => {
-		const state = shown === 'retrying' ? shown : sagaStateOf(shown);
-		return { state, operation: String(operation), sagas: Number(sagas) };
-	});
-}
-
-/** Deletes some of the sagas that ended long ago, with their journals. */
-export async function deleteEndedSagas(
-	session: SqlSession,
-	now: Sql,
-	retentionMs: number,
-): Promise<void> {
-	const { rows } = await session.query(sql`
-		select id from flotilla_sagas
-		where state = 'ended' and wake_at_ms < ${now} - ${retentionMs}
-		limit ${sagaLimits.takeoverBatchSize}`);
-	if (rows.length === 0) return;
-	const ids = list(rows.map(({ id }) => String(id)));
-	await session.query(sql`delete from flotilla_saga_steps where saga in (${ids})`);
-	await session.query(sql`delete from flotilla_saga_signals where saga in (${ids})`);
-	await session.query(sql`delete from flotilla_sagas where id in (${ids})`);
-}
-
-function toSaga(row: SqlRow, isOrphan: boolean): OwnedSaga {
+/** @param isOrphan Whether its last attempt never ended. */
+export function toSaga(row: SqlRow, isOrphan = false): OwnedSaga {
 	const outcome = String(row.outcome);
+	const isCompensating = row.state === 'undoing' || (row.state === 'blocked' && outcome !== '');
 	return {
 		id: String(row.id),
 		operation: String(row.operation),
@@ -311,9 +221,13 @@ function toSaga(row: SqlRow, isOrphan: boolean): OwnedSaga {
 		context: String(row.context),
 		depth: Number(row.depth),
 		idempotencyKey: String(row.idempotency_key),
+		run: Number(row.run),
+		inputDigest: row.input_digest === null ? undefined : String(row.input_digest),
+		parent:
+			row.parent === null ? undefined : { id: String(row.parent), run: Number(row.parent_run) },
 		owner: String(row.owner),
 		epoch: Number(row.epoch),
-		rejection: row.state === 'undoing' ? (JSON.parse(outcome) as Rejection) : undefined,
+		rejection: isCompensating ? (JSON.parse(outcome) as Rejection) : undefined,
 		attempts: Number(row.attempts),
 		counted: Number(row.bugs),
 		isRetry: isOrphan || Number(row.attempts) > 0,
@@ -325,7 +239,9 @@ export function toEntry(row: SqlRow): Entry {
 		step: String(row.step),
 		state: stepStateOf(row.state),
 		value: String(row.value),
+		schemaVersion: Number(row.schema_version),
 		isCompensable: Number(row.is_undoable) === 1,
+		compensation: row.compensation === null ? undefined : JSON.parse(String(row.compensation)),
 		number: Number(row.number),
 	};
 }

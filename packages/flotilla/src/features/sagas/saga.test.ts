@@ -36,21 +36,49 @@ function decideOften(progress: Progress, ending: Ending): { last: Decision; atte
 	}
 }
 
-test('a declared error compensates only outcomes that are known, and the others are asked for first', () => {
+test('a declared error compensates the steps, if there are any', () => {
 	const rejected: Ending = { type: 'rejected', error: declined };
 	const done = entry('hold', 'done', 1);
 	const rejection = { code: 'declined', data: 7 };
 	assert.deepEqual(decide(fresh, new Journal([done]), rejected), { next: 'compensate', rejection });
 	assert.deepEqual(decide(fresh, new Journal(), rejected), { next: 'reject', rejection });
-	const journal = new Journal([done, entry('charge', 'begun', 2)]);
-	assert.equal(decide(fresh, journal, rejected).next, 'retry');
 });
 
-test('a bug fails a saga after five attempts, and an unavailable service never does', () => {
+test('a bug fails a saga when its attempts are used up, and an unavailable service never does', () => {
 	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
 	assert.deepEqual([bug.last.next, bug.attempts], ['fail', defaultLimits.sagaStepAttempts]);
 	const { attempts } = decideOften(fresh, { type: 'failed', error: unavailable });
 	assert.equal(attempts, 1_000);
+});
+
+test('a server outside that is unreachable or busy counts only against a given maxAttempts', () => {
+	const errors = [
+		new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } }),
+		new DOMException('too slow', 'TimeoutError'),
+		Object.assign(new Error('busy'), { status: 503 }),
+	];
+	for (const error of errors) {
+		assert.equal(decideOften(fresh, { type: 'failed', error }).attempts, 1_000);
+		const compensating = { ...fresh, rejection: { reason: 'it was cancelled.' } };
+		assert.equal(decideOften(compensating, { type: 'failed', error }).attempts, 1_000);
+		const retry = { maxAttempts: 3 };
+		assert.equal(decideOften(fresh, { type: 'failed', error, retry }).attempts, 3);
+	}
+});
+
+test('changes that one transaction cannot hold are written oldest first, each signal with its entry', () => {
+	const journal = new Journal();
+	for (const [index, step] of ['a', 'b', 'c', 'd', 'e'].entries()) {
+		journal.note({ step, state: 'done', value: 'x'.repeat(200_000), isCompensable: false });
+		journal.take(index);
+	}
+	const writes: string[] = [];
+	for (let changes = journal.overflow; changes !== undefined; changes = journal.overflow) {
+		writes.push(`${changes.entries.map(({ step }) => step)} ${changes.taken}`);
+		journal.written(changes);
+	}
+	assert.deepEqual(writes, ['a,b 0,1', 'c,d 2,3']);
+	assert.deepEqual(journal.unwritten.taken, [4]);
 });
 
 test('a compensation that fails for about an hour fails the saga', () => {
@@ -58,7 +86,7 @@ test('a compensation that fails for about an hour fails the saga', () => {
 	let delaysMs = 0;
 	let now: Progress = compensating;
 	for (;;) {
-		const decision = decide(now, new Journal(), { type: 'failed', error: unavailable });
+		const decision = decide(now, new Journal(), { type: 'failed', error: new TypeError('a bug') });
 		if (decision.next !== 'retry') break;
 		delaysMs += decision.delayMs;
 		now = { ...compensating, attempts: decision.attempts, counted: decision.counted };
@@ -69,7 +97,7 @@ test('a compensation that fails for about an hour fails the saga', () => {
 test('progress makes former failures count no more', () => {
 	const journal = new Journal();
 	journal.note({ step: 'hold', state: 'done', value: '', isCompensable: true });
-	const failing = { ...fresh, attempts: 4, counted: 4 };
+	const failing = { ...fresh, attempts: 499, counted: 499 };
 	const failed: Ending = { type: 'failed', error: new TypeError('x is undefined') };
 	assert.equal(decide(failing, journal, failed).next, 'retry');
 	assert.equal(decide(failing, new Journal(), failed).next, 'fail');
@@ -101,5 +129,5 @@ test('a saga has a limited number of steps', () => {
 		journal.note({ step, state: 'begun', value: '', isCompensable: false });
 	for (let count = 0; count < defaultLimits.sagaSteps; count++) note(`${count}`);
 	note('0');
-	assert.throws(() => note('one more'), /at most 1000 steps/);
+	assert.throws(() => note('one more'), /at most 10000 steps/);
 });

@@ -1,15 +1,16 @@
-import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { errorTable, isErrorCode } from '../../errors/error-table.ts';
-import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { DeclaredError } from '../../contract/declared-error.ts';
 import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
+import { incompatibilityOf } from './incompatibility.ts';
 import type { Journal } from './journal.ts';
+import { outageOf } from './outage.ts';
+import type { Suspension } from './waits.ts';
 
 /** Why a saga is compensated, which is also the result of its command. */
 export type Rejection =
 	| { readonly code: string; readonly data: unknown }
 	/** Without a declared error: the reason as text. */
-	| { readonly reason: string };
+	| { readonly reason: string; readonly isTerminated?: true };
 
 /** The part of a run on which its next step depends. */
 export interface Progress {
@@ -23,11 +24,11 @@ export interface Progress {
 	readonly counted: number;
 }
 
-/** How long a run waits. */
-interface Wait {
-	readonly untilMs: number;
-	/** The number of signals that had come. A further one ends the wait. */
-	readonly signalled: number;
+/** The input with which a saga continues as new. */
+export interface NextInput {
+	/** As JSON; empty for none. */
+	readonly input: string;
+	readonly schemaVersion: number;
 }
 
 /** The end of an attempt to bring a run further. */
@@ -35,8 +36,11 @@ export type Ending =
 	| { readonly type: 'completed'; readonly result: unknown }
 	| { readonly type: 'rejected'; readonly error: DeclaredError }
 	/** The run waits, and nothing else is in progress. */
-	| ({ readonly type: 'waits' } & Wait)
+	| ({ readonly type: 'waits' } & Suspension)
 	| { readonly type: 'compensated' }
+	| ({ readonly type: 'continued' } & NextInput)
+	/** Only in a dry run: the code can continue the journal. */
+	| { readonly type: 'replayed' }
 	/** The outcome of a step is unknown, or the code has a bug. */
 	| ({ readonly type: 'failed' } & StepFailure);
 
@@ -59,7 +63,9 @@ export type Decision =
 	| { readonly next: 'compensate'; readonly rejection: Rejection }
 	/** Everything is compensated: respond with the rejection. */
 	| { readonly next: 'reject'; readonly rejection: Rejection }
-	| ({ readonly next: 'wait' } & Wait)
+	| ({ readonly next: 'wait' } & Suspension)
+	/** Empty the journal, and run the code again. */
+	| ({ readonly next: 'continue' } & NextInput)
 	/** `retry` after a delay, or `fail` and wait for an operator. */
 	| ({ readonly next: 'retry'; readonly delayMs: number } & Failure)
 	| ({ readonly next: 'fail' } & Failure);
@@ -78,7 +84,7 @@ interface Failure {
  */
 export function decide(
 	progress: Progress,
-	journal: Pick<Journal, 'unknown' | 'compensable' | 'hasProgressed'>,
+	journal: Pick<Journal, 'compensable' | 'hasProgressed'>,
 	ending: Ending,
 	retries: RetryParts,
 ): Decision {
@@ -87,9 +93,6 @@ export function decide(
 		case 'completed':
 			return { next: 'complete', result: ending.result };
 		case 'rejected': {
-			const [unknown] = journal.unknown;
-			if (unknown !== undefined)
-				return afterFailure(before, { error: forgotten(unknown.step) }, retries);
 			const rejection = rejectionOf(ending.error, progress.operation);
 			return { next: journal.compensable.length > 0 ? 'compensate' : 'reject', rejection };
 		}
@@ -97,16 +100,13 @@ export function decide(
 			return { next: 'reject', rejection: progress.rejection as Rejection };
 		case 'waits':
 			return { next: 'wait', untilMs: ending.untilMs, signalled: ending.signalled };
+		case 'continued':
+			return { next: 'continue', input: ending.input, schemaVersion: ending.schemaVersion };
+		case 'replayed':
+			throw new TypeError('A dry run decides nothing.');
 		case 'failed':
 			return afterFailure(before, ending, retries);
 	}
-}
-
-/** For a step that another version has begun, and that this one does not have. */
-export function forgotten(step: string): Error {
-	return new Error(
-		`The saga has to know the outcome of its step '${step}', or to compensate it, but this version of the service does not get there.`,
-	);
 }
 
 function rejectionOf(error: DeclaredError, operation: string): Rejection {
@@ -122,8 +122,15 @@ function afterFailure(
 	{ limits, random }: RetryParts,
 ): Decision {
 	const attempts = progress.attempts + 1;
-	const counted = progress.counted + (isOutage(error) ? 0 : 1);
 	const isCompensating = progress.rejection !== undefined;
+	const outage = outageOf(error);
+	// A compatible version may come at any time, and then continues the saga by itself.
+	const awaitsDeploy = incompatibilityOf(error) !== undefined;
+	const isFree =
+		awaitsDeploy ||
+		outage === 'platform' ||
+		(outage === 'external' && retry?.maxAttempts === undefined);
+	const counted = progress.counted + (isFree ? 0 : 1);
 	const policy = withDefaults(isCompensating ? undefined : retry, {
 		maxAttempts: isCompensating ? limits.sagaCompensationAttempts : limits.sagaStepAttempts,
 		initialDelayMs: 1_000,
@@ -131,15 +138,8 @@ function afterFailure(
 		jitter: 0,
 	});
 	// An outage does not fail a step, not even one whose earlier failures have reached a lower limit.
-	const againstLimit = isOutage(error) ? 0 : counted;
-	const failures = { attempts, counted: isCompensating ? attempts : againstLimit, error };
+	const failures = { attempts, counted: isFree ? 0 : counted, error };
 	const delayMs = retryDelayMs(policy, failures, random);
 	if (delayMs === undefined) return { next: 'fail', attempts, counted, error };
 	return { next: 'retry', delayMs, attempts, counted, error };
-}
-
-/** Whether an error says that a service is unavailable or busy, rather than that the code is wrong. */
-function isOutage(error: unknown): boolean {
-	if (isDeclaredError(error) || !isFlotillaError(error) || !isErrorCode(error.code)) return false;
-	return [429, 499, 502, 503, 504].includes(errorTable[error.code].status);
 }

@@ -1,9 +1,10 @@
-import type { SagaTimeline } from '../../service/saga.ts';
+import type { Entry } from './journal.ts';
 
 // Rows and idempotency keys keep the spellings of earlier releases. Users never see them.
 
-export type SagaState = SagaTimeline['state'];
-type StepState = SagaTimeline['steps'][number]['state'];
+/** `sleeping`: it waits for a time, a signal or a child. `expected`: it has signals, but has not started. */
+export type SagaState = 'expected' | 'running' | 'sleeping' | 'compensating' | 'failed' | 'ended';
+type StepState = Entry['state'];
 
 const COMPENSATION_SUFFIX = ' undo';
 

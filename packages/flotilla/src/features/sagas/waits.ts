@@ -16,6 +16,13 @@ export interface WaitInputs {
 	readonly signalled: number;
 }
 
+/** How long a saga sleeps in the database. */
+export interface Suspension {
+	readonly untilMs: number;
+	/** The number of signals that had come. A further one wakes it. */
+	readonly signalled: number;
+}
+
 /** A wait for a time, or for a signal until then. */
 export interface OpenWait {
 	/** The name of the signal; `undefined` for a sleep. */

@@ -1,0 +1,69 @@
+import type { Operation } from '../../contract/compile-operations.ts';
+import { DeclaredError } from '../../contract/declared-error.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Limits } from '../../limits.ts';
+import type { StartedSaga } from '../../service/saga-control.ts';
+import type { Attempt } from './attempt.ts';
+import { incompatible } from './incompatibility.ts';
+import type { Entry } from './journal.ts';
+import { checkName, parentOption } from './saga-input.ts';
+import { settledOf } from './saga-results.ts';
+import type { BegunSaga } from './saga-store.ts';
+import { childSignal } from './signals.ts';
+
+interface StartingTransaction {
+	readonly startSaga: Readonly<Record<string, (...args: unknown[]) => Promise<StartedSaga>>>;
+}
+
+export interface ChildCall {
+	readonly command: Operation;
+	readonly name: string;
+	readonly input: unknown;
+	readonly options: object | undefined;
+}
+
+/**
+ * Implements `s.child` by two steps: a transaction that starts the child, and a wait for the signal with its response. The
+ * compensation of the first one compensates the child.
+ */
+export async function runChild(
+	attempt: Attempt,
+	parent: BegunSaga,
+	{ command, name, input, options }: ChildCall,
+	{ callDepth }: Limits,
+): Promise<unknown> {
+	const subject = `The child saga ${command.address} did not start`;
+	checkName(name, subject);
+	const start = async (t: unknown): Promise<string> => {
+		if (parent.depth >= callDepth)
+			throw new TypeError(`${subject}: it is nested in ${callDepth} others (limit 'callDepth').`);
+		const startSaga = (t as StartingTransaction).startSaga[command.name];
+		const started = await startSaga?.(input, { ...options, [parentOption]: parent });
+		if (started?.isNew) return started.id;
+		throw new TypeError(`${subject}: another saga has the id '${started?.id}'.`);
+	};
+	const id = await attempt.transaction(`child ${name}`, start, {
+		compensationFor: (child) => ({ child: String(child) }),
+	});
+	const wait = { signal: childSignal(String(id)), forMs: Infinity };
+	const ended = await attempt.wait(`end of child ${name}`, wait, (entry) => read(command, entry));
+	const { value, error } = ended as ReturnType<typeof read>;
+	if (error !== undefined) throw error;
+	return value;
+}
+
+function read(
+	command: Operation,
+	{ step, value }: Entry,
+): { readonly value?: unknown; readonly error?: DeclaredError } {
+	const settled = settledOf(command, JSON.parse(value));
+	if ('problem' in settled) {
+		throw incompatible({ problem: `the stored result of '${step}' ${settled.problem}`, step });
+	}
+	if ('value' in settled) return settled;
+	const { error } = settled;
+	if (!isFlotillaError(error)) return { error };
+	// Only a declared error compensates the parent. No contract declares this one, not even in a recursion.
+	const data = { reason: error.message };
+	return { error: new DeclaredError(`the child saga ${command.address}`, error.code, data) };
+}

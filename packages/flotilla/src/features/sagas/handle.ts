@@ -1,0 +1,118 @@
+import type { CallContext } from '../../call/call-context.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import type { Contract } from '../../contract/contract.ts';
+import type { Schema } from '../../contract/schema.ts';
+import type { Limits } from '../../limits.ts';
+import type { SagaStep } from '../../service/saga.ts';
+import type { Service } from '../../service/service.ts';
+import { boundMembers } from '../../work/bound-members.ts';
+import { commandsByNeed } from '../jobs/job-batch.ts';
+import { jobLimits } from '../jobs/limits.ts';
+import type { Attempt } from './attempt.ts';
+import { runChild } from './child-saga.ts';
+import type { Journal } from './journal.ts';
+import { checkName, storedInput } from './saga-input.ts';
+import type { BegunSaga } from './saga-store.ts';
+import { type GivenOptions, planOf, type StepOptionsParts } from './step-options.ts';
+import { readResult, validated } from './step-result.ts';
+
+/** An attempt, and what it is an attempt at. */
+export interface SagaAttempt {
+	readonly attempt: Attempt;
+	readonly saga: BegunSaga;
+	readonly journal: Journal;
+}
+
+/** The attempts by the calls of their handlers. */
+export type Attempts = WeakMap<CallContext, SagaAttempt>;
+
+export interface HandleParts extends StepOptionsParts {
+	/** The commands of the service, by name. */
+	readonly commands: Readonly<Record<string, Operation>>;
+}
+
+export function handlePartsOf({ contract, needs }: Service, limits: Limits): HandleParts {
+	return { commands: commandsOf(contract), commandsByNeed: commandsByNeed(needs), limits };
+}
+
+function commandsOf({ operations }: Contract): HandleParts['commands'] {
+	return Object.fromEntries([...operations].filter(([, { kind }]) => kind === 'command'));
+}
+
+/** Runs the code that a handler has passed to `saga`. */
+export function orchestrate(
+	call: CallContext,
+	current: SagaAttempt,
+	work: (s: unknown) => unknown,
+	parts: HandleParts,
+): unknown {
+	call.command?.on('orchestrate');
+	current.attempt.enter();
+	return work(handleOf(current, call.operation, parts));
+}
+
+/** The handle `s` of the code of a saga. */
+function handleOf(current: SagaAttempt, own: Operation, parts: HandleParts): object {
+	const { attempt, saga, journal } = current;
+	// Earlier releases numbered the sleeps of a saga, and its journal keeps these names.
+	const hasNumberedSleeps = saga.run === 0 && journal.find('sleep') !== undefined;
+	return {
+		step: (name: string, run: (step: SagaStep) => unknown, options: GivenOptions = {}) => {
+			checkName(name, 'A step did not run');
+			return attempt.step(name, run, planOf('step', name, options, parts));
+		},
+		tx: (name: string, work: (t: unknown) => unknown, options: GivenOptions = {}) => {
+			checkName(name, 'A step did not run');
+			return attempt.transaction(name, work, planOf('tx', name, options, parts));
+		},
+		sleep: (name: string, ms: number) => {
+			checkName(name, '`s.sleep(name, ms)` did not begin');
+			const step = hasNumberedSleeps ? 'sleep' : `sleep ${name}`;
+			return attempt.wait(step, { signal: undefined, forMs: checkedMs(ms) });
+		},
+		wait: (name: string, schema: Schema, options?: { readonly timeoutMs?: number }) =>
+			waitForSignal(attempt, name, schema, options?.timeoutMs ?? Infinity),
+		patched: (name: string, options?: { readonly enabled?: boolean }) => {
+			checkName(name, 'A patch is invalid');
+			return attempt.patched(name, options?.enabled ?? true);
+		},
+		child: boundMembers(
+			parts.commands,
+			(command) => (name: string, input: unknown, options?: object) => {
+				const result = runChild(attempt, saga, { command, name, input, options }, parts.limits);
+				// A saga may leave a child without awaiting it.
+				result.catch(() => {});
+				return result;
+			},
+		),
+		continueAsNew: (input: unknown) => {
+			const subject = `The saga ${saga.id} did not continue as new`;
+			attempt.end({ type: 'continued', ...storedInput(own, input, parts.limits, subject) });
+			return new Promise(() => {});
+		},
+	};
+}
+
+function waitForSignal(
+	attempt: Attempt,
+	name: string,
+	schema: Schema,
+	timeoutMs: number,
+): Promise<unknown> {
+	checkName(name, 'A wait did not begin');
+	const problemOf = (data: unknown): string | undefined => {
+		const checked = validated(schema, data);
+		return 'problem' in checked ? checked.problem : undefined;
+	};
+	const wait = { signal: name, forMs: checkedMs(timeoutMs), problemOf };
+	return attempt.wait(`wait ${name}`, wait, (entry) =>
+		readResult(entry, { schema, upcasters: [] }),
+	);
+}
+
+/** Rounds up, because the database holds whole milliseconds. */
+function checkedMs(ms: number): number {
+	const isInRange = ms >= 0 && (ms <= jobLimits.delayMaxMs || ms === Number.POSITIVE_INFINITY);
+	if (typeof ms === 'number' && isInRange) return Math.ceil(ms);
+	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for 0 to 10 years.`);
+}

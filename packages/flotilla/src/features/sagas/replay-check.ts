@@ -1,0 +1,65 @@
+import { errorText } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { Attempt } from './attempt.ts';
+import type { Attempts } from './handle.ts';
+import { incompatibilityOf } from './incompatibility.ts';
+import { Journal } from './journal.ts';
+import { SagaCalls, type SagaCallsParts, type SagaCommand } from './saga-calls.ts';
+import type { StoredSaga } from './saga-store.ts';
+
+/** Whether a version of the code can continue a saga. */
+export type ReplayVerdict =
+	| { readonly verdict: 'compatible' }
+	| {
+			/**
+			 * - `newer`: a later version has written the journal, so the saga waits for that one.
+			 * - `unchecked`: the handler calls a service or reads before `saga`, which a check cannot do.
+			 */
+			readonly verdict: 'incompatible' | 'newer' | 'unchecked';
+			/** The rest of a sentence. */
+			readonly problem: string;
+	  };
+
+export interface ReplayCheckParts extends Omit<SagaCallsParts, 'spans'> {
+	/** The commands of the version, by address. */
+	readonly commands: ReadonlyMap<string, SagaCommand>;
+	readonly attempts: Attempts;
+}
+
+/** Replays a journal against the code. No step runs, and no call or read leaves the handler. */
+export async function checkReplay(
+	{ saga, entries }: StoredSaga,
+	parts: ReplayCheckParts,
+): Promise<ReplayVerdict> {
+	const command = parts.commands.get(saga.operation);
+	if (command === undefined)
+		return { verdict: 'incompatible', problem: 'this version does not have its command' };
+	const calls = new SagaCalls(saga, command, { ...parts, spans: { add: () => {} } });
+	calls.abort(new FlotillaError('FLOTILLA_CANCELLED', 'A replay check calls and reads nothing.'));
+	const journal = new Journal(entries, parts.limits);
+	const attempt = new Attempt({
+		journal,
+		clock: parts.host.clock,
+		limits: parts.limits,
+		isCompensating: saga.rejection !== undefined,
+		isDryRun: true,
+		within: noEffect,
+		hadNoEffect: noEffect,
+		look: noEffect,
+		dropped: noEffect,
+		send: noEffect,
+		compensateChild: noEffect,
+		write: noEffect,
+		transact: noEffect,
+	});
+	parts.attempts.set(calls.call, { attempt, saga, journal });
+	const ending = await attempt.run(() => calls.run());
+	if (ending.type !== 'failed') return { verdict: 'compatible' };
+	const found = incompatibilityOf(ending.error);
+	if (found === undefined) return { verdict: 'unchecked', problem: errorText(ending.error) };
+	return { verdict: found.isNewer ? 'newer' : 'incompatible', problem: found.problem };
+}
+
+function noEffect(): never {
+	throw new TypeError('A dry run has no effects.');
+}

@@ -1,0 +1,122 @@
+import { storableText } from '../../errors/error-text.ts';
+import type { Incompatibility } from './incompatibility.ts';
+import { type Entry, hasOutcome, type Journal } from './journal.ts';
+import { readValue } from './stored-value.ts';
+
+/** Turns the stored result of a step into what the code gets. Throws if this version cannot read it. */
+export type ResultReader = (entry: Entry) => unknown;
+
+interface Question extends PromiseWithResolvers<unknown> {
+	readonly read: ResultReader;
+}
+
+/**
+ * Follows one run of a saga's code through its journal. The code gets each outcome in the journal's order, so it takes
+ * the same path on every run. Code that leaves entries unreached has changed, and must not continue the saga.
+ */
+export class Replay {
+	readonly #journal: Journal;
+	/** The steps of earlier attempts that the code has not asked for. */
+	readonly #unreached = new Set<string>();
+	/** The markers of earlier attempts that it has not asked for. */
+	readonly #unknownPatches = new Set<string>();
+	readonly #patches = new Map<string, boolean>();
+	readonly #questions = new Map<string, Question>();
+	/** The outcomes that it has asked for, and has yet to get. */
+	readonly #ready = new Map<string, Entry>();
+	readonly #names = new Map<string, number>();
+
+	constructor(journal: Journal) {
+		this.#journal = journal;
+		for (const { step, state } of journal.entries) {
+			if (state === 'patched') this.#unknownPatches.add(step);
+			else if (state !== 'unpatched') this.#unreached.add(step);
+		}
+	}
+
+	/** Whether the code has asked for all steps of earlier attempts. */
+	get hasCaughtUp(): boolean {
+		return this.#unreached.size === 0;
+	}
+
+	hasReached(step: string): boolean {
+		return !this.#unreached.has(step);
+	}
+
+	/** Names the next step. The second step of one name is another step. */
+	stepOf(given: string): string {
+		const name = storableText(`${given}`);
+		let count = this.#names.get(name) ?? 0;
+		let step: string;
+		do {
+			count++;
+			step = count === 1 ? name : `${name}#${count}`;
+		} while (count > 1 && this.#names.has(step));
+		this.#names.set(step, 1).set(name, count);
+		return step;
+	}
+
+	/** Resolves with the outcome of a step when its turn comes. It stays pending if this attempt will not know it. */
+	ask(step: string, read: ResultReader): Promise<unknown> {
+		const question = { ...Promise.withResolvers<unknown>(), read };
+		// A saga may leave a step without awaiting it.
+		question.promise.catch(() => {});
+		this.#questions.set(step, question);
+		this.#unreached.delete(step);
+		const entry = this.#journal.find(step);
+		const wasSkipped = entry?.state === 'compensated' && !entry.isCompensable;
+		if (entry !== undefined && hasOutcome(entry) && !wasSkipped) this.offer(entry);
+		return question.promise;
+	}
+
+	/** Takes the outcome of a step that the code has asked for. */
+	offer(entry: Entry): void {
+		this.#ready.set(entry.step, entry);
+	}
+
+	/** Gives the code the oldest outcome that it waits for. Returns false if there is none. Throws like its reader. */
+	deliverNext(): boolean {
+		let next: Entry | undefined;
+		for (const entry of this.#ready.values()) {
+			if (!(next && next.number < entry.number)) next = entry;
+		}
+		if (next === undefined) return false;
+		const { resolve, reject, read } = this.#questions.get(next.step) as Question;
+		this.#questions.delete(next.step);
+		this.#ready.delete(next.step);
+		if (next.state === 'rejected') reject(readValue(next.value));
+		else resolve(read(next));
+		return true;
+	}
+
+	/** Implements `s.patched`. The first response for a name holds for the whole saga. */
+	patched(name: string, isEnabled: boolean): boolean {
+		const step = storableText(`flotilla:patch ${name}`);
+		const known = this.#patches.get(step);
+		if (known !== undefined) return known;
+		const isMarked = this.#unknownPatches.delete(step);
+		const isNew = !isMarked && isEnabled && this.hasCaughtUp;
+		if (isNew) this.#journal.note({ step, state: 'patched', value: '', isCompensable: false });
+		this.#patches.set(step, isMarked || isNew);
+		return isMarked || isNew;
+	}
+
+	/** Notes that code without some patches continues the saga, so that a version with them follows the same path. */
+	dropUnknownPatches(): void {
+		for (const step of this.#unknownPatches) {
+			this.#journal.note({ step, state: 'unpatched', value: '', isCompensable: false });
+		}
+		this.#unknownPatches.clear();
+	}
+
+	/**
+	 * Describes a step that the code has not reached.
+	 *
+	 * @param instead What the code does, as the rest of a sentence.
+	 * @param step By default the oldest one.
+	 */
+	divergence(instead: string, step: string | undefined = [...this.#unreached][0]): Incompatibility {
+		const problem = `its journal has the step '${step}', but the code ${instead} without reaching it`;
+		return { problem, step, isNewer: this.#unknownPatches.size > 0 };
+	}
+}

@@ -1,0 +1,123 @@
+import type { Context } from '../../context/context.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import { DeclaredError } from '../../contract/declared-error.ts';
+import { checkNow } from '../../contract/schema.ts';
+import { sql } from '../../database/sql.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { SagaStatus } from '../../service/saga-control.ts';
+import { stoppedSagaError, succeeded } from '../../work/command-record.ts';
+import type { DeferredResults } from '../../work/deferred-results.ts';
+import type { RecordKey } from '../../work/idempotency-store.ts';
+import type { Rejection } from './saga.ts';
+import { isSagaId } from './saga-input.ts';
+import type { SagaResponse } from './saga-response.ts';
+import { completedOutcome, sagaStateOf, stepStateOf } from './stored-names.ts';
+
+/** Implements `sagaStatus`. It leaves the values of the steps in the database, because they may be large. */
+export async function readStatus(session: SqlSession, id: string): Promise<SagaStatus | undefined> {
+	if (!isSagaId(id)) return undefined;
+	const found = await session.query(sql`
+		select state, outcome from flotilla_sagas where id = ${id} and state <> 'expected'`);
+	const [saga] = found.rows;
+	if (saga === undefined) return undefined;
+	const { rows } = await session.query(sql`
+		select step, state, at_ms from flotilla_saga_steps
+		where saga = ${id} and state not in ('patched', 'unpatched') order by number`);
+	const stored = sagaStateOf(saga.state);
+	const open = stored === 'sleeping' ? 'running' : (stored as SagaStatus['state']);
+	return {
+		state: stored === 'ended' ? endOf(String(saga.outcome)) : open,
+		hasEnded: stored === 'ended',
+		steps: rows.map((row) => ({
+			name: String(row.step),
+			state: stepStateOf(row.state) as SagaStatus['steps'][number]['state'],
+			atMs: Number(row.at_ms),
+		})),
+	};
+}
+
+/** The state of a saga that has ended, by its stored outcome. */
+export function endOf(outcome: string): SagaStatus['state'] {
+	if (outcome === completedOutcome) return 'completed';
+	const rejection = JSON.parse(outcome) as Rejection;
+	if ('code' in rejection) return 'rejected';
+	return rejection.isTerminated ? 'terminated' : 'compensated';
+}
+
+/** Names the end of a saga for `DeferredResults`. */
+export function endKey(id: string): RecordKey {
+	return { scope: 'saga', key: `saga ${id}` };
+}
+
+/** Implements `sagaResult`: waits until a saga has ended, or the caller has left. */
+export async function awaitResult(
+	command: Operation,
+	id: string,
+	parts: {
+		readonly database: Database;
+		readonly results: DeferredResults;
+		readonly context: Context;
+	},
+): Promise<unknown> {
+	const { database, results, context } = parts;
+	for (;;) {
+		using waiting = results.watch(endKey(id), context);
+		const response = await database.snapshot((session) => findResponse(session, command, id));
+		if (response !== undefined) return resultOf(command, id, response);
+		const why = await waiting.changed;
+		const { reason } = context.cancellation;
+		if (reason === undefined && why !== 'leave') continue;
+		const message = `The saga ${id} is still running, but its result is no longer awaited.`;
+		throw new FlotillaError(reason?.code ?? 'FLOTILLA_UNAVAILABLE', message, { cause: reason });
+	}
+}
+
+async function findResponse(
+	session: SqlSession,
+	{ address }: Operation,
+	id: string,
+): Promise<SagaResponse | undefined> {
+	const { rows } = await session.query(sql`
+		select state, response from flotilla_sagas
+		where id = ${isSagaId(id) ? id : ''} and operation = ${address}`);
+	const [saga] = rows;
+	// Earlier releases stored no response.
+	if (saga === undefined || (saga.state === 'ended' && saga.response === null))
+		throw new FlotillaError(
+			'FLOTILLA_SAGA_NOT_FOUND',
+			`${address} has no saga with the id '${id}'.`,
+		);
+	return saga.state === 'ended' ? JSON.parse(String(saga.response)) : undefined;
+}
+
+function resultOf(command: Operation, id: string, response: SagaResponse): unknown {
+	const settled = settledOf(command, response);
+	if ('value' in settled) return settled.value;
+	if ('error' in settled) throw settled.error;
+	throw new FlotillaError(
+		'FLOTILLA_OUTPUT_INVALID',
+		`The result of the saga ${id} ${settled.problem}.`,
+	);
+}
+
+/** Reads the response of a saga by the contract of its command. A problem is the rest of a sentence. */
+export function settledOf(
+	command: Operation,
+	response: SagaResponse,
+):
+	| { readonly value: unknown }
+	| { readonly error: DeclaredError | FlotillaError }
+	| { readonly problem: string } {
+	const { outcome, value } = response;
+	const stopped = stoppedSagaError(command, response);
+	if (stopped !== undefined) return { error: stopped };
+	const schema = outcome === succeeded ? command.output : command.errors.get(outcome)?.data;
+	const checked = schema === undefined ? { value } : checkNow(schema, value);
+	if (checked.issues !== undefined) {
+		const { path, message } = checked.issues[0] ?? {};
+		return { problem: `does not match the contract (${path || 'the value'}: ${message})` };
+	}
+	if (outcome === succeeded) return { value: checked.value };
+	return { error: new DeclaredError(command.address, outcome, checked.value) };
+}

@@ -1,0 +1,195 @@
+import type { CallContext } from '../../call/call-context.ts';
+import { madeKeys } from '../../call/made-keys.ts';
+import type { Context } from '../../context/context.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
+import { originOf } from '../../context/origin.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import { writer } from '../../database/reading.ts';
+import { sql } from '../../database/sql.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import type { Limits } from '../../limits.ts';
+import type { CommandRunner } from '../../work/command.ts';
+import type { NextInput } from './saga.ts';
+import type { SagaCount } from './saga-count.ts';
+import { insertSaga } from './saga-insert.ts';
+import type { SagaOwners } from './saga-owners.ts';
+import type { SagaRecorder } from './saga-recorder.ts';
+import type { SagaRunner } from './saga-runner.ts';
+import { type BegunSaga, deleteSagas, type OwnedSaga } from './saga-store.ts';
+import { checkMayStartSaga } from './start-rules.ts';
+
+export interface SagaStarterParts {
+	/** The unique name of this instance. */
+	readonly owner: string;
+	/** `undefined` when no other instance shares the database. */
+	readonly owners: SagaOwners | undefined;
+	readonly runner: SagaRunner;
+	readonly recorder: Pick<SagaRecorder, 'now'>;
+	readonly count: Pick<SagaCount, 'isFull'>;
+	/** Called when a new saga must be taken from the database. */
+	readonly released: () => void;
+	readonly host: Host;
+	readonly limits: Limits;
+}
+
+/** A saga that a transaction starts. */
+export interface NewSaga extends NextInput {
+	readonly id: string | undefined;
+	readonly command: Operation;
+	readonly parent?: Pick<BegunSaga, 'id' | 'run' | 'depth'> | undefined;
+}
+
+/** How long a saga whose transaction has not been heard of is left to it. */
+const commitTimeoutMs = 5_000;
+
+/** After a start has found its id taken, so many further ones of the command expect that too. */
+const cautiousStarts = 1_000;
+
+/** Starts sagas. This instance owns a new one at once if it can, so that its first step follows the commit directly. */
+export class SagaStarter {
+	readonly #parts: SagaStarterParts;
+	/** When the sagas were inserted whose COMMIT is in flight: others may see them before this instance runs them. */
+	readonly #uncommitted = new Map<string, number>();
+	/** By address of the command. */
+	readonly #cautious = new Map<string, number>();
+
+	constructor(parts: SagaStarterParts) {
+		this.#parts = parts;
+	}
+
+	/** Whether a saga is about to run here. */
+	get isBusy(): boolean {
+		this.#forgetOverdue();
+		return this.#uncommitted.size > 0;
+	}
+
+	isStarting(id: string): boolean {
+		this.#forgetOverdue();
+		return this.#uncommitted.has(id);
+	}
+
+	/** Makes a call of a command a saga. Always rejects, because the handler must end: the saga provides the result. */
+	async beginCall(call: CallContext, commands: CommandRunner): Promise<never> {
+		const { owner, owners, recorder, limits, host } = this.#parts;
+		const { operation, idempotencyKey, depth, commandId: id } = call;
+		checkMayStartSaga(call);
+		this.checkRoom(`${operation.address} did not begin`);
+		const input = JSON.stringify(call.sent.input) ?? '';
+		if (input.length > limits.sagaInputLength) {
+			const message = `${operation.address} did not begin: its input has ${input.length} characters, more than ${limits.sagaInputLength} (limit 'sagaInputLength').`;
+			const details = { operation: operation.address };
+			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
+		}
+		await owners?.enter();
+		const { schemaVersion } = call.sent;
+		const begun = { id, input, schemaVersion, context: originOf(call), depth, idempotencyKey };
+		const saga = owned({ ...begun, operation: operation.address, run: 1 }, owner);
+		this.#uncommitted.set(id, host.clock.monotonicMs());
+		try {
+			await commands.delegate(call, async (t) => {
+				if (await insertSaga(t, saga, { now: recorder.now, isExpectedNew: true })) return;
+				// The record of an earlier saga has expired before the saga was deleted.
+				await deleteSagas(
+					t,
+					sql`select id from flotilla_sagas where id = ${id} and state = 'ended'`,
+				);
+				await insertSaga(t, saga, { now: recorder.now, isExpectedNew: false });
+			});
+		} finally {
+			this.#uncommitted.delete(id);
+		}
+		this.#parts.runner.run({ saga, entries: [] });
+		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga provides the result of the command.');
+	}
+
+	/**
+	 * Inserts a saga in a transaction. Call `committed` after that.
+	 *
+	 * @returns `isNew` is false if the command already has a saga with this id.
+	 */
+	async insert(
+		session: SqlSession,
+		context: Context,
+		wanted: NewSaga,
+	): Promise<{ readonly saga: OwnedSaga; readonly isNew: boolean }> {
+		const { recorder, limits, host } = this.#parts;
+		const { address } = wanted.command;
+		this.checkRoom(`${address} did not begin`);
+		const saga = this.#sagaOf(context, wanted);
+		const cautious = this.#cautious.get(address) ?? 0;
+		const options = { now: recorder.now, isExpectedNew: cautious === 0 };
+		const isNew = await insertSaga(writer(session, limits), saga, options);
+		this.#cautious.set(address, isNew ? Math.max(0, cautious - 1) : cautiousStarts);
+		if (!isNew) await checkSameCommand(session, saga);
+		else if (saga.owner !== '') {
+			this.#forgetOverdue();
+			this.#uncommitted.delete(saga.id);
+			this.#uncommitted.set(saga.id, host.clock.monotonicMs());
+		}
+		return { saga, isNew };
+	}
+
+	/** Runs a saga that `insert` has made. @param wasPrepared Whether other transactions may have changed it since. */
+	committed(saga: OwnedSaga, wasPrepared: boolean): void {
+		const isAwaited = this.#uncommitted.delete(saga.id);
+		if (isAwaited && !wasPrepared) this.#parts.runner.run({ saga, entries: [] });
+		else this.#parts.released();
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_OVERLOADED` */
+	checkRoom(subject: string): void {
+		const { count, limits } = this.#parts;
+		if (!count.isFull) return;
+		const message = `${subject}: this service has ${limits.pendingSagas} unfinished sagas (limit 'pendingSagas').`;
+		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
+	}
+
+	#sagaOf(context: Context, { id, command, input, schemaVersion, parent }: NewSaga): OwnedSaga {
+		const { owner, owners, runner, host } = this.#parts;
+		const unique = uuidV7(host.clock, host.random);
+		const saga = {
+			id: id ?? unique,
+			operation: command.address,
+			input,
+			schemaVersion,
+			context: originOf(context),
+			depth: parent === undefined ? 0 : parent.depth + 1,
+			idempotencyKey: `${madeKeys.saga}${unique}`,
+			run: 1,
+			parent,
+		};
+		const hasRoom = !runner.isDraining && runner.places.room(saga, host.clock.monotonicMs()) > 0;
+		return owned(saga, hasRoom && (owners?.stay() ?? true) ? owner : '');
+	}
+
+	/** A transaction that rolls back says nothing. */
+	#forgetOverdue(): void {
+		const nowMs = this.#parts.host.clock.monotonicMs();
+		for (const [id, insertedMs] of this.#uncommitted) {
+			if (nowMs - insertedMs < commitTimeoutMs) break;
+			this.#uncommitted.delete(id);
+		}
+	}
+}
+
+function owned(saga: BegunSaga, owner: string): OwnedSaga {
+	return {
+		...saga,
+		owner,
+		epoch: 1,
+		rejection: undefined,
+		attempts: 0,
+		counted: 0,
+		isRetry: false,
+	};
+}
+
+async function checkSameCommand(session: SqlSession, { id, operation }: BegunSaga): Promise<void> {
+	const { rows } = await session.query(sql`select operation from flotilla_sagas where id = ${id}`);
+	const other = rows[0]?.operation;
+	if (other === operation) return;
+	const message = `The saga ${operation} did not start: its id '${id}' belongs to a saga of ${other}. Give the ids of each command a prefix.`;
+	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
+}

@@ -1,0 +1,127 @@
+import { CallContext } from '../../call/call-context.ts';
+import type { Context } from '../../context/context.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import { storableText } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { Limits } from '../../limits.ts';
+import type { SignalOutcome, StartedSaga } from '../../service/saga-control.ts';
+import { boundMembers } from '../../work/bound-members.ts';
+import type { TransactionRun } from '../../work/transaction-part.ts';
+import { compensateSagas } from './interventions.ts';
+import { sagaLimits } from './limits.ts';
+import { checkName, checkSagaId, invalid, parentOption, storedInput } from './saga-input.ts';
+import type { NewSaga, SagaStarter } from './saga-starter.ts';
+import type { OwnedSaga } from './saga-store.ts';
+import { signalSaga } from './signals.ts';
+import { storedValue } from './stored-value.ts';
+
+export interface SagaTransactionParts {
+	readonly database: Database;
+	readonly starter: SagaStarter;
+	/** The commands of the service, by name. */
+	readonly commands: Readonly<Record<string, Operation>>;
+	/** Called when sagas can resume, here or in another process. */
+	readonly wakeAll: () => void;
+	readonly clock: Clock;
+	readonly limits: Limits;
+}
+
+interface StartOptions {
+	readonly id?: string | undefined;
+	readonly [parentOption]?: NewSaga['parent'];
+}
+
+/** Adds `t.startSaga`, `t.signal` and `t.cancelSaga` to one run of a transaction. They take effect in the order of their calls. */
+export class SagaTransaction implements TransactionRun {
+	readonly members: object;
+	readonly #parts: SagaTransactionParts;
+	readonly #context: Context;
+	readonly #session: SqlSession;
+	readonly #started: OwnedSaga[] = [];
+	/** Rejects if any call has failed, which then fails the transaction. */
+	#last: Promise<unknown> | undefined;
+	#wakes = false;
+	#isClosed = false;
+
+	constructor(parts: SagaTransactionParts, context: Context, session: SqlSession) {
+		this.#parts = parts;
+		this.#context = context;
+		this.#session = session;
+		this.members = {
+			startSaga: boundMembers(
+				parts.commands,
+				(command) => (input: unknown, options?: StartOptions) =>
+					this.#start(command, input, options),
+			),
+			signal: (id: string, name: string, data?: unknown) => this.#signal(id, name, data),
+			cancelSaga: (id: string, reason?: string) => this.#cancel(id, reason),
+		};
+	}
+
+	write(): Promise<void> | undefined {
+		this.#isClosed = true;
+		return this.#last as Promise<void> | undefined;
+	}
+
+	committed(wasPrepared: boolean): void {
+		for (const saga of this.#started) this.#parts.starter.committed(saga, wasPrepared);
+		if (this.#wakes) this.#parts.wakeAll();
+	}
+
+	#start(command: Operation, input: unknown, options: StartOptions = {}): Promise<StartedSaga> {
+		const { starter, limits } = this.#parts;
+		const subject = `The saga ${command.address} did not start`;
+		if (typeof options !== 'object' || Object.keys(options).some((name) => name !== 'id'))
+			throw invalid(subject, 'its options must be an object with at most an `id`');
+		const { id, [parentOption]: parent } = options;
+		if (id !== undefined) checkSagaId(id, subject);
+		const wanted = { id, command, parent, ...storedInput(command, input, limits, subject) };
+		return this.#inTurn(subject, async () => {
+			const { saga, isNew } = await starter.insert(this.#session, this.#context, wanted);
+			if (isNew) this.#started.push(saga);
+			return { id: saga.id, isNew };
+		});
+	}
+
+	#signal(id: string, name: string, data: unknown = null): Promise<SignalOutcome> {
+		const { database, clock, limits, starter } = this.#parts;
+		const subject = `The signal '${name}' was not sent`;
+		checkSagaId(id, subject);
+		checkName(name, subject);
+		const signal = { id, name, value: storedValue(data, limits) };
+		return this.#inTurn(subject, async () => {
+			const outcome = await signalSaga(this.#session, signal, sharedNow(database, clock));
+			if (outcome === 'early') starter.checkRoom(subject);
+			this.#wakes ||= outcome === 'queued';
+			return outcome;
+		});
+	}
+
+	#cancel(id: string, reason = 'it was cancelled.'): Promise<boolean> {
+		const subject = `The saga ${id} was not cancelled`;
+		checkSagaId(id, subject);
+		const context = this.#context;
+		if (context instanceof CallContext && context.saga !== undefined && context.commandId === id)
+			throw invalid(subject, 'a saga cannot cancel itself. Throw a declared error instead');
+		const text = storableText(`${reason}`.slice(0, sagaLimits.errorLength));
+		return this.#inTurn(subject, async () => {
+			const isCancelled = (await compensateSagas(this.#session, [id], text)).length > 0;
+			this.#wakes ||= isCancelled;
+			return isCancelled;
+		});
+	}
+
+	#inTurn<T>(subject: string, work: () => Promise<T>): Promise<T> {
+		if (this.#isClosed) {
+			throw new FlotillaError('FLOTILLA_TX_CLOSED', `${subject}: its transaction had ended.`);
+		}
+		const result = this.#last === undefined ? work() : this.#last.then(work);
+		// The caller need not await it.
+		result.catch(() => {});
+		this.#last = result;
+		return result;
+	}
+}

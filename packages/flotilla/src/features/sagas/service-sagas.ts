@@ -1,0 +1,132 @@
+import type { CallContext } from '../../call/call-context.ts';
+import type { Context } from '../../context/context.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import type { Database } from '../../host/database.ts';
+import type { FeatureParts } from '../../service/feature.ts';
+import { loggerOf } from '../../service/running-service.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { CommandRunner } from '../../work/command.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
+import type { ReplayCheckParts } from './replay-check.ts';
+import { type SagaCommand, sagaCommandsOf } from './saga-calls.ts';
+import { SagaCount } from './saga-count.ts';
+import { SagaKeeper } from './saga-keeper.ts';
+import { SagaOwners } from './saga-owners.ts';
+import { SagaRecorder } from './saga-recorder.ts';
+import type { CallerRecord } from './saga-response.ts';
+import { awaitResult, endKey } from './saga-results.ts';
+import { SagaRunner } from './saga-runner.ts';
+import { SagaStarter } from './saga-starter.ts';
+import type { BegunSaga } from './saga-store.ts';
+import { SagaTransaction } from './saga-transactions.ts';
+import { checkSagasAtStart } from './start-check.ts';
+
+/** Notifies the other processes of a database about sagas that can resume. */
+const sagasMessage = 'sagas';
+
+/** The sagas of one service in this process. */
+export class ServiceSagas {
+	readonly database: Database;
+	readonly keeper: SagaKeeper;
+	readonly handleParts: HandleParts;
+	readonly #service: Service;
+	readonly #starter: SagaStarter;
+	readonly #commands = new Map<string, SagaCommand>();
+	readonly #attempts: Attempts = new WeakMap();
+	readonly #checkParts: ReplayCheckParts;
+	#callers: CommandRunner | undefined;
+
+	constructor(service: Service, unit: UnitOfWork, parts: FeatureParts) {
+		const { host, telemetry, peers, limits, calls } = parts;
+		const { database } = unit;
+		const { clock } = host;
+		const log = loggerOf(telemetry, service.contract.name);
+		const [commands, attempts] = [this.#commands, this.#attempts];
+		const common = { database, host, clock, telemetry, log, limits, commands, attempts };
+		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
+		const isBusy = (): boolean => this.keeper.isBusy;
+		const owners = database.shared
+			? new SagaOwners({ database, clock, name: owner, leaseMs: limits.leaseMs, isBusy })
+			: undefined;
+		const released = (): void => this.keeper.wake();
+		const count = new SagaCount(common);
+		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.ended(...ended) });
+		const runner = new SagaRunner({
+			...common,
+			unit,
+			recorder,
+			calls,
+			needed: neededOperations(service),
+			spans: telemetry.spans,
+			released,
+			drained: () => this.#callers?.deferredResults.leave(),
+		});
+		const owned = { ...common, owner, owners, runner, count };
+		const starter = new SagaStarter({ ...owned, recorder, released });
+		this.database = database;
+		this.keeper = new SagaKeeper({ ...owned, starter });
+		this.handleParts = handlePartsOf(service, limits);
+		this.#service = service;
+		this.#starter = starter;
+		this.#checkParts = common;
+		const wakeAll = (): void => this.wakeAll();
+		const ofTransactions = { ...common, starter, commands: this.handleParts.commands, wakeAll };
+		unit.join({
+			begin: (context, session) => new SagaTransaction(ofTransactions, context, session),
+		});
+		database.onNotify((message) => {
+			// An empty message means that any other one may have been lost.
+			if (message === sagasMessage || message === '') released();
+		});
+	}
+
+	/** Sets the commands of the service, which wait for their sagas. */
+	serve(callers: CommandRunner | undefined): void {
+		this.#callers = callers;
+	}
+
+	implemented(implementation: AnyImplementation): void {
+		for (const [address, command] of sagaCommandsOf(this.#service.contract, implementation)) {
+			this.#commands.set(address, command);
+		}
+	}
+
+	/** See `checkSagasAtStart`. */
+	check(): Promise<void> {
+		return checkSagasAtStart(this.database, this.#checkParts);
+	}
+
+	/** Implements `saga`: a caller begins one, and an attempt runs its code. */
+	run(call: CallContext, work: (s: unknown) => unknown): unknown {
+		const current = this.#attempts.get(call);
+		if (current !== undefined) return orchestrate(call, current, work, this.handleParts);
+		return this.#starter.beginCall(call, this.#callers as CommandRunner);
+	}
+
+	/** Implements `sagaResult`. */
+	result(command: Operation, id: string, context: Context): Promise<unknown> {
+		const results = (this.#callers as CommandRunner).deferredResults;
+		return awaitResult(command, id, { database: this.database, results, context });
+	}
+
+	/** Called when sagas can resume, here or in another process. */
+	wakeAll(): void {
+		this.keeper.wake();
+		this.database.notify(sagasMessage);
+	}
+
+	/** Wakes those in this process that wait for a saga. */
+	ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
+		const results = this.#callers?.deferredResults;
+		if (caller !== undefined) results?.recorded(caller.key, caller.record);
+		results?.recorded(endKey(id));
+		if (parent !== undefined) this.keeper.wake();
+	}
+}
+
+function neededOperations({ needs }: Service): ReadonlyMap<string, Operation> {
+	const operations = Object.values(needs).flatMap((needed) => [...needed.operations.values()]);
+	return new Map(operations.map((operation) => [operation.address, operation]));
+}

@@ -1,0 +1,79 @@
+import type { Schema } from '../../contract/schema.ts';
+import { schemaVersionOf, type Upcastable, upcast } from '../../contract/upcast.ts';
+import type { Limits } from '../../limits.ts';
+import { incompatible } from './incompatibility.ts';
+import type { Entry } from './journal.ts';
+import { readValue, storedValue } from './stored-value.ts';
+
+/** The type of the result of a step, or of the data of a signal. */
+export interface ResultType extends Upcastable {
+	/** `undefined` accepts any JSON. */
+	readonly schema: Schema | undefined;
+}
+
+export const anyResult: ResultType = { schema: undefined, upcasters: [] };
+
+/**
+ * Prepares a new result for the journal.
+ *
+ * @throws {TypeError} It is not JSON, is too long, or does not match its schema.
+ */
+export function storedResult(
+	step: string,
+	result: unknown,
+	type: ResultType,
+	limits: Limits,
+): Pick<Entry, 'value' | 'schemaVersion'> {
+	let value: string;
+	try {
+		value = storedValue(result, limits);
+	} catch (error) {
+		const message = `The step '${step}' of a saga returned something that cannot be stored: ${(error as Error).message}.`;
+		throw new TypeError(message, { cause: error });
+	}
+	const checked = type.schema && validated(type.schema, readValue(value));
+	if (checked === undefined || 'value' in checked)
+		return { value, schemaVersion: schemaVersionOf(type) };
+	throw new TypeError(
+		`The step '${step}' of a saga returned something that does not match its \`output\`: ${checked.problem}.`,
+	);
+}
+
+/**
+ * Upcasts and validates a stored result.
+ *
+ * @throws {FlotillaError} `FLOTILLA_SAGA_INCOMPATIBLE`
+ */
+export function readResult(
+	{ step, value, schemaVersion = 1 }: Pick<Entry, 'step' | 'value' | 'schemaVersion'>,
+	type: ResultType,
+): unknown {
+	const subject = `the stored result of its step '${step}'`;
+	const current = upcast(type, readValue(value), schemaVersion);
+	if ('problem' in current) {
+		const isNewer = current.cause === 'newer';
+		throw incompatible({ problem: `${subject} ${current.problem}`, step, isNewer });
+	}
+	const checked = type.schema === undefined ? current : validated(type.schema, current.value);
+	if ('value' in checked) return checked.value;
+	throw incompatible({
+		problem: `${subject} does not match its schema (${checked.problem})`,
+		step,
+	});
+}
+
+/** @throws {TypeError} The schema validates asynchronously, which would change the order of outcomes. */
+export function validated(
+	schema: Schema,
+	value: unknown,
+): { readonly value: unknown } | { readonly problem: string } {
+	const result = schema['~standard'].validate(value);
+	if (result instanceof Promise) {
+		result.catch(() => {});
+		throw new TypeError('A schema in a saga validates asynchronously. Use a synchronous one.');
+	}
+	if (result.issues === undefined) return { value: result.value };
+	const [first] = result.issues;
+	const path = first?.path?.map((part) => String(typeof part === 'object' ? part.key : part));
+	return { problem: `${path?.join('.') || 'the value'}: ${first?.message}` };
+}

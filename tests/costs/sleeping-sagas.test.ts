@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { DatabaseSync, StatementSync } from 'node:sqlite';
+import { test } from 'node:test';
+import { Replay } from '../production/testing-replay.ts';
+import { Flows, FlowsApp } from '../production/testing-sagas.ts';
+
+const SLEEPING = 100_000;
+
+test('sleeping sagas are read only for their count, and the more there are, the less often', async (t) => {
+	await using replay = new Replay();
+	const flows = new FlowsApp({ nap: (s, { n }) => s.sleep('nap', n) });
+	await replay.stop(await replay.start(flows.app));
+	using database = new DatabaseSync(join(replay.directory, 'data', 'flows.sqlite'));
+	database.exec(`
+		with recursive numbers (n) as (select 1 union all select n + 1 from numbers where n < ${SLEEPING})
+		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, owner,
+			epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
+		select 'sleeper-' || n, 'flows@1/run', '', '{}', 0, '', 'sleeping', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
+	const fleet = await replay.start(flows.app, 'data', { limits: { sagaReplayChecks: 0 } });
+
+	const spies = [
+		t.mock.method(StatementSync.prototype, 'run'),
+		t.mock.method(StatementSync.prototype, 'all'),
+	];
+	const endMs = replay.clock.wallMs() + 3 * SLEEPING;
+	await replay.settled(fleet.client(Flows).run({ code: 'nap', n: 5 }));
+	await replay.until(() => replay.clock.wallMs() >= endMs, 500);
+	const texts = spies
+		.flatMap(({ mock }) => mock.calls.map((call) => (call.this as StatementSync).sourceSQL))
+		.filter((text) => text.includes('flotilla_sagas'));
+	t.mock.restoreAll();
+
+	const countsOf = (states: string): number =>
+		texts.filter((text) => text.includes(`state in (${states}) group by`)).length;
+	// Both services count their other sagas every 10 seconds, and so does the one without sleeping ones.
+	const rounds = countsOf("'running', 'undoing', 'blocked'") / 2;
+	assert.ok(rounds > 20 && countsOf("'sleeping', 'expected'") <= rounds + 5);
+	for (const text of new Set(texts)) {
+		const plan = database.prepare(`explain query plan ${text}`).all();
+		assert.doesNotMatch(plan.map(({ detail }) => detail).join(), /SCAN flotilla_sagas/, text);
+	}
+});

@@ -1,0 +1,3 @@
+import { shopVersion } from './versions.ts';
+
+export default shopVersion((s) => s.patched('screening'));

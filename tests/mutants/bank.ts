@@ -799,12 +799,7 @@ export const bank: readonly Mutant[] = [
 		name: 'writers beside a prepared transaction',
 		story: 'SQLite has rolled the transaction back until its decision, so others may write.',
 		file: 'packages/flotilla/src/database/sqlite/standstill.ts',
-		changes: [
-			[
-				'		if (!this.#holds) return false;\n',
-				'		if (this.#holds !== undefined) return false;\n',
-			],
-		],
+		changes: [['		return this.#prepared?.id !== undefined;\n', '		return false;\n']],
 		simulations: [embeddedWallets],
 	},
 	{

@@ -44,6 +44,7 @@ const files = [
 	'../simulation/tallies.sim.ts',
 	'../simulation/tills.sim.ts',
 	'../simulation/trips.sim.ts',
+	'../simulation/turns.sim.ts',
 	'../simulation/wallets.sim.ts',
 ].map((path) => new URL(path, import.meta.url).href);
 

@@ -50,6 +50,14 @@ export const replicationBugs: readonly Mutant[] = [
 		simulations,
 	},
 	{
+		name: 'a line for each member',
+		story:
+			'The leader grants turns in the order of arrival, so waiting transactions need no other order.',
+		file: 'packages/flotilla/src/database/sqlite/group-commit.ts',
+		changes: [['shared: options.agreement?.line,', 'shared: undefined,']],
+		simulations: ['callers of atomic and other writers take turns on three members'],
+	},
+	{
 		name: 'strong read without the majority',
 		story: 'Every member applies every entry, so every copy is current.',
 		file: `${directory}/replicated-database.ts`,

@@ -1,5 +1,6 @@
 /** Lets other processes agree to the transactions of a database before they commit. */
 export interface Agreement {
+	readonly line: SharedLine;
 	/**
 	 * Waits until this process may write, and its database has all changes of the others.
 	 *
@@ -10,6 +11,25 @@ export interface Agreement {
 	onPreparedChange(listener: () => void): void;
 	/** The time on which the processes agree, in milliseconds since 1970. */
 	nowMs(): number;
+}
+
+/**
+ * Orders the transactions that wait for a prepared one, across processes. It only gives fairness: after a failure,
+ * two may be first for a moment.
+ */
+export interface SharedLine {
+	/** Names the first transaction of this process, in place of the one before; `undefined` if it has none. */
+	announce(first: Contender | undefined): void;
+}
+
+/** The first transaction in the line of one process. */
+export interface Contender {
+	/** The time of its arrival, on the monotonic clock. */
+	readonly sinceMs: number;
+	/** Called, perhaps repeatedly, when no other process has an earlier one. */
+	granted(): void;
+	/** Called when the other processes cannot be reached. */
+	failed(error: unknown): void;
 }
 
 /** The use of the writing connection for one SQLite transaction. */

@@ -21,7 +21,7 @@ import {
 	isSurelyRejected,
 	sqliteError,
 } from './sqlite-errors.ts';
-import { Standstill } from './standstill.ts';
+import { type Place, Standstill } from './standstill.ts';
 import { StatementCache } from './statement-cache.ts';
 
 /** A transaction that waits for its group, runs in it, or waits for the group's COMMIT. */
@@ -31,7 +31,17 @@ interface Job {
 	readonly work: (session: SqlSession) => Promise<unknown>;
 	readonly resolve: (value: unknown) => void;
 	readonly reject: (error: unknown) => void;
+	/** Present once it has had to wait for a prepared transaction. */
+	readonly place?: Place;
 	outcome: RunOutcome<unknown> | undefined;
+}
+
+/** Waits for a transaction that runs alone. */
+interface Caller<T> {
+	readonly resolve: (value: T) => void;
+	readonly reject: (error: unknown) => void;
+	/** Present if the transaction must not run while another one is prepared. */
+	readonly place?: Place;
 }
 
 /**
@@ -74,7 +84,7 @@ export class GroupCommit {
 		readonly detector: ExternalAwaitDetector;
 		readonly turns: ConnectionQueue;
 		/** Ends the wait for a prepared transaction. */
-		readonly clock: Pick<Clock, 'setTimer'>;
+		readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 		readonly rerun?: () => boolean;
 		readonly diskFailed?: (error: FlotillaError) => void;
 		readonly agreement?: Agreement | undefined;
@@ -90,12 +100,11 @@ export class GroupCommit {
 			this.#runBatch(jobs),
 		);
 		this.#control = controlOf(options.connection);
-		this.#standstill = new Standstill(options.clock, () => {
-			try {
-				return findPrepared(options.connection) !== undefined;
-			} catch {
-				return false; // The transactions themselves report the failure.
-			}
+		this.#standstill = new Standstill({
+			database: options.database,
+			clock: options.clock,
+			findPrepared: () => findPrepared(options.connection)?.id,
+			shared: options.agreement?.line,
 		});
 		options.agreement?.onPreparedChange(() => this.#standstill.changed());
 		const cache = new StatementCache(options.connection);
@@ -160,9 +169,16 @@ export class GroupCommit {
 			});
 			return outcome;
 		};
-		const result = await this.#alone(run, (begin, reject) => this.#keeps(begin, reject));
-		this.#standstill.changed();
-		return result;
+		const { promise, resolve, reject } = Promise.withResolvers<T>();
+		const begin = (place: Place): void => this.#takeTurn(run, { resolve, reject, place });
+		const place = this.#standstill.join({ prepares: true, begin, reject });
+		try {
+			const result = await promise;
+			this.#changedHere();
+			return result;
+		} finally {
+			place.leave();
+		}
 	}
 
 	/** Ends a prepared transaction, and lets the others continue. */
@@ -175,7 +191,12 @@ export class GroupCommit {
 			}
 			return { type: 'returned', value: undefined };
 		});
-		this.#standstill.changed();
+		this.#changedHere();
+	}
+
+	/** An agreement reports the commits of this process too. */
+	#changedHere(): void {
+		if (this.#agreement === undefined) this.#standstill.changed();
 	}
 
 	/** The prepared transaction, if there is one. */
@@ -233,9 +254,22 @@ export class GroupCommit {
 	}
 
 	#admitted(jobs: readonly Job[]): readonly Job[] {
-		return jobs.filter(
-			(job) => job.isPlatforms || !this.#keeps(() => this.#jobs.add(job), job.reject),
-		);
+		if (!this.#standstill.holds) return jobs;
+		for (const job of jobs) if (!job.isPlatforms) this.#keep(job);
+		return jobs.filter((job) => job.isPlatforms);
+	}
+
+	/** Lets a job wait in the line of the standstill. It keeps its place until it is settled. */
+	#keep(job: Job): void {
+		const begin = (place: Place): void => {
+			const leaving = (settle: (result: unknown) => void) => (result: unknown) => {
+				place.leave();
+				settle(result);
+			};
+			this.#jobs.add({ ...job, place, resolve: leaving(job.resolve), reject: leaving(job.reject) });
+		};
+		if (job.place !== undefined) job.place.wait();
+		else this.#standstill.join({ prepares: false, begin, reject: job.reject });
 	}
 
 	/**
@@ -304,45 +338,28 @@ export class GroupCommit {
 		return [];
 	}
 
-	/** Keeps a transaction for later while a prepared one waits for its decision. */
-	#keeps(begin: () => void, reject: (error: unknown) => void): boolean {
-		return this.#standstill.keeps(begin, () =>
-			reject(
-				new FlotillaError(
-					'FLOTILLA_DATABASE_UNAVAILABLE',
-					`Database ${this.#database} takes no writes: a transaction with other services waits for its coordinator. See \`flotilla transactions list\`.`,
-				),
-			),
-		);
+	/** Runs a function in its own transaction. */
+	#alone<T>(run: () => Promise<RunOutcome<T>>): Promise<T> {
+		return new Promise((resolve, reject) => this.#takeTurn(run, { resolve, reject }));
 	}
 
-	/**
-	 * Runs a function in its own transaction.
-	 *
-	 * @param isKept Whether it has to wait; then `begin` is called later.
-	 */
-	#alone<T>(
-		run: () => Promise<RunOutcome<T>>,
-		isKept: (begin: () => void, reject: (error: unknown) => void) => boolean = () => false,
-	): Promise<T> {
-		return new Promise((resolve, reject) => {
-			const begin = (): void =>
-				this.#turns.take(async () => {
-					let turn: WriteTurn | undefined;
-					try {
-						if (this.#agreement !== undefined) turn = await this.#agreement.begin(true);
-						if (isKept(begin, reject)) return;
-						const [ran] = await Promise.allSettled([this.#runAlone(run)]);
-						if (turn !== undefined && !(await turn.commit())) begin();
-						else if (ran.status === 'fulfilled') resolve(ran.value);
-						else reject(ran.reason);
-					} catch (error) {
-						reject(this.#mapped(error));
-					} finally {
-						turn?.end();
-					}
-				});
-			begin();
+	#takeTurn<T>(run: () => Promise<RunOutcome<T>>, caller: Caller<T>): void {
+		const { resolve, reject, place } = caller;
+		this.#turns.take(async () => {
+			let turn: WriteTurn | undefined;
+			try {
+				if (this.#agreement !== undefined) turn = await this.#agreement.begin(true);
+				if (place !== undefined && (this.#standstill.holds || !place.isGranted))
+					return place.wait();
+				const [ran] = await Promise.allSettled([this.#runAlone(run)]);
+				if (turn !== undefined && !(await turn.commit())) this.#takeTurn(run, caller);
+				else if (ran.status === 'fulfilled') resolve(ran.value);
+				else reject(ran.reason);
+			} catch (error) {
+				reject(this.#mapped(error));
+			} finally {
+				turn?.end();
+			}
 		});
 	}
 

@@ -25,7 +25,7 @@ export interface SqliteDatabaseOptions {
 	/** The name of the service. */
 	readonly name: string;
 	/** Starts each group of transactions in a new turn, and ends long waits. */
-	readonly clock: Pick<Clock, 'defer' | 'setTimer'>;
+	readonly clock: Pick<Clock, 'defer' | 'setTimer' | 'monotonicMs'>;
 	/** Decides when outside waits are detected. Default: `clock.defer`. */
 	readonly endOfTurn?: EndOfTurn;
 	/** The only writing connection. The database closes it, like the reader. */

@@ -146,6 +146,19 @@ export class Group {
 		this.#ask('release', encodeLine({ database, id })).catch(() => {});
 	}
 
+	/** Resolves when this member is first in the line of a database; with false if it has asked again before. */
+	async waitInLine(database: string, waitedMs: number): Promise<boolean> {
+		const { member } = this.network;
+		const lastsMs = replicationLimits.writeTurnMs;
+		const request = encodeLine({ database, member, id: member, lastsMs, waitedMs });
+		return decodeLine<boolean>(await this.#ask('wait', request));
+	}
+
+	leaveLine(database: string): void {
+		// If the message is lost, the place expires.
+		this.#ask('leave', encodeLine({ database, id: this.network.member })).catch(() => {});
+	}
+
 	/** Sends an entry to each leader until `outcome` resolves. Throws like `current`; the entry may still count. */
 	propose<T>(entry: Uint8Array, outcome: Promise<T>): Promise<T> {
 		return this.wait.retry(() => this.#ask('propose', entry).then(() => outcome), outcome);

@@ -22,12 +22,14 @@ interface LeaderParts {
 }
 
 /** The requests that a leader serves, by the names of its methods. */
-export const leaderRequests = ['turn', 'release', 'propose'] as const;
+export const leaderRequests = ['turn', 'release', 'propose', 'wait', 'leave'] as const;
 
 /** The leader's part in writes, for one term: it grants turns, and proposes the entries of all members. */
 export class Leader {
 	readonly #parts: LeaderParts;
 	readonly #turns = new Map<string, Turns>();
+	/** For each database, the members whose transactions prepare, or wait for a prepared one: see `Standstill`. */
+	readonly #lines = new Map<string, Turns>();
 	/** The ids of the last proposal, and of the last decided one. Entries of different databases overlap. */
 	#proposed: string;
 	#decided: string;
@@ -64,8 +66,23 @@ export class Leader {
 		return new Uint8Array();
 	}
 
+	/** Responds when the member is first in the line, or has asked again. */
+	async wait(body: Uint8Array): Promise<Uint8Array> {
+		const request = decodeLine<TurnRequest>(body);
+		const line = this.#turnsOf(request.database, this.#lines);
+		const isFirst = await line.take(request);
+		if (line.isClosed) throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'The leader has changed.');
+		return encodeLine(isFirst);
+	}
+
+	async leave(body: Uint8Array): Promise<Uint8Array> {
+		const { database, id } = decodeLine<Pick<TurnRequest, 'database' | 'id'>>(body);
+		this.#turnsOf(database, this.#lines).release(id);
+		return new Uint8Array();
+	}
+
 	close(): void {
-		for (const turns of this.#turns.values()) turns.close();
+		for (const turns of [...this.#turns.values(), ...this.#lines.values()]) turns.close();
 	}
 
 	async #append(data: Uint8Array): Promise<number> {
@@ -82,10 +99,10 @@ export class Leader {
 		}
 	}
 
-	#turnsOf(database: string): Turns {
+	#turnsOf(database: string, all = this.#turns): Turns {
 		const { timers, stores } = this.#parts;
-		const turns = this.#turns.get(database) ?? new Turns(timers, stores.appliedIndex());
-		this.#turns.set(database, turns);
+		const turns = all.get(database) ?? new Turns(timers, stores.appliedIndex());
+		all.set(database, turns);
 		return turns;
 	}
 }

@@ -9,7 +9,7 @@ export const replicationLimits = {
 	quorumTimeoutMs: 3_000,
 	/** The same while its process starts. Before the first majority there is no timeout. */
 	startQuorumTimeoutMs: 60_000,
-	/** How long other members wait for the one whose turn it is to write. */
+	/** How long other members wait for the one whose turn it is to write, or that is first in line and has gone silent. */
 	writeTurnMs: 500,
 	/** The longest such wait, for a transaction that has outlasted a turn. */
 	writeTurnMaxMs: 60_000,

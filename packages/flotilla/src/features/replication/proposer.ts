@@ -1,14 +1,16 @@
-import type { Agreement, WriteTurn } from '../../database/sqlite/agreement.ts';
+import type { Agreement, SharedLine, WriteTurn } from '../../database/sqlite/agreement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Changes, encodeEntry } from './entry.ts';
 import type { Group } from './group.ts';
 import { replicationLimits } from './limits.ts';
+import { MemberLine } from './member-line.ts';
 import type { Recorder } from './recorder.ts';
 import { unreplicable } from './schema-rules.ts';
 import type { Store } from './store.ts';
 
 /** Takes the transactions of one database at one member through the log, one group after another. */
 export class Proposer implements Agreement {
+	readonly line: SharedLine;
 	readonly #group: Group;
 	readonly #store: Store;
 	readonly #recorder: Recorder;
@@ -20,6 +22,7 @@ export class Proposer implements Agreement {
 	#lastRunMs = 0;
 
 	constructor(group: Group, store: Store, recorder: Recorder) {
+		this.line = new MemberLine(group, store.file.name);
 		this.#group = group;
 		this.#store = store;
 		this.#recorder = recorder;

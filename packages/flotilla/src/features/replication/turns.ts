@@ -7,9 +7,13 @@ export interface TurnRequest {
 	readonly id: string;
 	/** The turn passes on if no proposal arrives within this time. */
 	readonly lastsMs: number; // Part of the wire format between members.
+	/** How long it had waited before this request, which puts it ahead of later arrivals. Default: 0. */
+	readonly waitedMs?: number;
 }
 
 interface Waiter extends TurnRequest {
+	/** The time of its arrival, on the monotonic clock of the leader. */
+	readonly sinceMs: number;
 	readonly respond: (isGranted: boolean) => void;
 }
 
@@ -20,14 +24,15 @@ interface Waiter extends TurnRequest {
 export class Turns {
 	/** No decided entry for this database has a higher index. */
 	decidedIndex: number;
-	readonly #clock: Pick<Clock, 'setTimer'>;
-	/** By member, in the order of arrival. */
+	isClosed = false;
+	readonly #clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
+	/** By member. */
 	readonly #waiting = new Map<string, Waiter>();
 	#holder: { readonly request: TurnRequest; readonly timer: Timer } | undefined;
 	/** The proposals that are being decided, by the id of their turn. */
 	readonly #deciding = new Map<string, Promise<void>>();
 
-	constructor(clock: Pick<Clock, 'setTimer'>, decidedIndex: number) {
+	constructor(clock: Pick<Clock, 'setTimer' | 'monotonicMs'>, decidedIndex: number) {
 		this.decidedIndex = decidedIndex;
 		this.#clock = clock;
 	}
@@ -36,16 +41,19 @@ export class Turns {
 	take(request: TurnRequest): Promise<boolean> {
 		return new Promise((respond) => {
 			this.#waiting.get(request.member)?.respond(false);
-			this.#waiting.set(request.member, { ...request, respond });
-			if (this.#holder?.request.member === request.member) this.release(this.#holder.request.id);
+			const sinceMs = this.#clock.monotonicMs() - (request.waitedMs ?? 0);
+			this.#waiting.set(request.member, { ...request, sinceMs, respond });
+			if (this.#holder?.request.member === request.member) this.#endTurn();
 			this.#grant();
 		});
 	}
 
+	/** Ends a turn, or the wait for it. */
 	release(id: string): void {
-		if (this.#holder?.request.id !== id) return;
-		this.#holder.timer.cancel();
-		this.#holder = undefined;
+		const waiter = this.#waiting.values().find((one) => one.id === id);
+		if (waiter !== undefined) this.#waiting.delete(waiter.member);
+		waiter?.respond(false);
+		if (this.#holder?.request.id === id) this.#endTurn();
 		this.#grant();
 	}
 
@@ -68,13 +76,19 @@ export class Turns {
 
 	/** Rejects all waiters. */
 	close(): void {
+		this.isClosed = true;
 		for (const { respond } of this.#waiting.values()) respond(false);
 		this.#waiting.clear();
 		this.#holder?.timer.cancel();
 	}
 
+	#endTurn(): void {
+		this.#holder?.timer.cancel();
+		this.#holder = undefined;
+	}
+
 	#grant(): void {
-		const [request] = this.#waiting.values();
+		const [request] = [...this.#waiting.values()].sort((one, other) => one.sinceMs - other.sinceMs);
 		if (request === undefined || this.#holder !== undefined || this.#deciding.size > 0) return;
 		this.#waiting.delete(request.member);
 		const timer = this.#clock.setTimer(request.lastsMs, () => this.release(request.id));

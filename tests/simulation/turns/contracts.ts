@@ -1,0 +1,10 @@
+import { contract } from 'flotilla';
+import { z } from 'zod';
+
+export const East = contract('east', { version: 1, commands: { change: {} } });
+export const West = contract('west', { version: 1, commands: { change: {} } });
+
+export const Teller = contract('teller', {
+	version: 1,
+	commands: { transfer: { input: z.object({ order: z.array(z.enum(['east', 'west'])) }) } },
+});

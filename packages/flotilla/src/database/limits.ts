@@ -13,6 +13,8 @@ export const databaseLimits = {
 	rowUpdateAttempts: 10,
 	/** SQLite transactions that share a COMMIT. More would delay the first of them for little gain. */
 	transactionsPerCommit: 256,
+	/** Bytes of items, such as messages, that the platform puts into one transaction or one statement. A larger item is alone. */
+	batchBytes: 1_048_576,
 	/** Snapshots of one SQLite database that run before other queued work. */
 	snapshotsPerTurn: 256,
 	/** Turns of the event loop that a growing batch of SQLite transactions or snapshots may wait. More gain little. */

@@ -219,6 +219,12 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 			await fleet.client(Tracking).scan({ parcel: `${length}`, step: 0, note: 'x'.repeat(length) });
 		}
 		await until(() => site.logged(/an event failed.*Raise max_payload/).length === 2);
+		for (const size of [/20\d{3} bytes/, /1048\d{3} bytes/]) {
+			assert.equal(
+				site.logged(new RegExp(`will not be retried.*${size.source}.*the limit is \\d+`)).length,
+				1,
+			);
+		}
 		assert.equal((await site.relayed(1)).length, 1);
 	});
 

@@ -799,7 +799,7 @@ export const bank: readonly Mutant[] = [
 		name: 'writers beside a prepared transaction',
 		story: 'SQLite has rolled the transaction back until its decision, so others may write.',
 		file: 'packages/flotilla/src/database/sqlite/standstill.ts',
-		changes: [['		return this.#prepared?.id !== undefined;\n', '		return false;\n']],
+		changes: [['{ id: this.#parts.findPrepared() }', '{ id: undefined }']],
 		simulations: [embeddedWallets],
 	},
 	{

@@ -4,7 +4,7 @@ import { FlotillaError } from 'flotilla';
 import type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from 'flotilla/engine';
 import { rejectUnknownOptions } from 'flotilla/engine';
 import { follow } from './follow.ts';
-import { publishError, unlessMissing } from './nats-errors.ts';
+import { isTooLarge, publishError, tooLarge, unlessMissing } from './nats-errors.ts';
 
 // The options name no type of nats.js: its declarations fail in projects with `exactOptionalPropertyTypes`.
 
@@ -87,8 +87,18 @@ class NatsClient implements BrokerClient {
 			// With the topic, because two outbound connectors may publish one event to one stream.
 			await manager.jetstream().publish(subject, json, { msgID: `${topic}/${id}`, headers: head });
 		} catch (cause) {
-			throw publishError(subject, cause);
+			if (!isTooLarge(cause)) throw publishError(subject, cause);
+			const limitBytes = await this.#limitBytes(manager, subject);
+			throw tooLarge(subject, { bytes: Buffer.byteLength(json), limitBytes }, cause);
 		}
+	}
+
+	/** The largest message that both the server and the stream of a subject take. */
+	async #limitBytes(manager: JetStreamManager, subject: string): Promise<number> {
+		const ofServer = this.#connection?.info?.max_payload ?? Infinity;
+		const [stream] = await manager.streams.list(subject).next();
+		const ofStream = stream?.config.max_msg_size ?? -1;
+		return ofStream > 0 ? Math.min(ofServer, ofStream) : ofServer;
 	}
 
 	async *follow(

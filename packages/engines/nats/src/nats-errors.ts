@@ -7,13 +7,23 @@ const MESSAGE_TOO_LARGE = 10_054;
 type NatsError = Error & { readonly code?: unknown };
 
 /** Distinguishes the failure of one event from an outage. */
+export function isTooLarge(cause: unknown): boolean {
+	const { code, message } = cause as NatsError;
+	return code === MESSAGE_TOO_LARGE || message.includes('max_payload');
+}
+
+export function tooLarge(
+	subject: string,
+	details: { readonly bytes: number; readonly limitBytes: number },
+	cause: unknown,
+): FlotillaError {
+	const message = `NATS rejected an event of ${details.bytes} bytes for '${subject}'; the limit is ${details.limitBytes} with its headers. Raise max_payload of the server or max_msg_size of the stream, and retry the event, or discard it.`;
+	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message, { details, cause });
+}
+
 export function publishError(subject: string, cause: unknown): FlotillaError {
-	const { name, code, message } = cause as NatsError;
-	if (code === MESSAGE_TOO_LARGE || message.includes('max_payload')) {
-		const text = `NATS rejected an event for '${subject}'. Raise max_payload of the server or max_msg_size of the stream, or drop the event.`;
-		return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', text, { cause });
-	}
-	// The client uses this name forevery request that gets no response.
+	const { name, message } = cause as NatsError;
+	// The client uses this name for every request that gets no response.
 	if (name === 'JetStreamNotEnabled') return noStream(subject);
 	const text = `NATS did not confirm an event: ${message}`;
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', text, { cause, effect: 'unknown' });

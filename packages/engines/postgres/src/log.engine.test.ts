@@ -234,3 +234,38 @@ test('an earlier version rejects the start while it runs, and cannot write event
 	await shop.arrived('unnumbered');
 	await assert.rejects(emit('late'), /flotilla_log_needs_a_newer_version/);
 });
+
+test('events that need several statements keep their order', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const prefix = `log_${randomUUID().slice(0, 8)}_`;
+	opened.defer(dropDatabases(prefix));
+	const dataDir = await mkdtemp(join(tmpdir(), 'log-'));
+	opened.defer(() => rm(dataDir, { recursive: true }));
+	const ids = Array.from({ length: 250 }, (_, id) => `${id}`);
+	const Bulk = contract('orders', {
+		version: 1,
+		commands: { placeAll: {} },
+		events: { placed: { data: Id.extend({ note: z.string() }), key: 'id' } },
+	});
+	const bulk = service(Bulk, { migrations: [] }, ({ tx }) => ({
+		commands: {
+			placeAll: () =>
+				tx((t) => {
+					for (const id of ids) t.emit.placed({ id, note: 'x'.repeat(10_000) });
+				}),
+		},
+	}));
+	const databases = postgres({ url: server ?? '', prefix });
+	const fleet = opened.use(
+		await run(app('shop', [bulk]), { dataDir, databases, logLevel: 'error' }),
+	);
+	await fleet.client(Bulk).placeAll();
+	const log = connect(server ?? '', { max: 1, database: `${prefix}orders` });
+	opened.defer(() => log.end());
+	const rows =
+		await log`select ordering_key from flotilla_log where position > 0 order by position`;
+	assert.deepEqual(
+		rows.map((row) => row.ordering_key),
+		ids,
+	);
+});

@@ -4,7 +4,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { byteBatches, inByteBatches, smallerBatches } from './byte-batches.ts';
 
 const tooLarge = (bytes: number, limitBytes: number) =>
-	new FlotillaError('FLOTILLA_DATABASE_STATEMENT', 'Too large.', {
+	new FlotillaError('FLOTILLA_TRANSACTION_TOO_LARGE', 'Too large.', {
 		details: { bytes, limitBytes },
 	});
 

@@ -4,7 +4,7 @@
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { databaseLimits } from './limits.ts';
 
-/** Cuts a list, in order, into batches of at most `limitBytes`. A larger item gets a batch of its own. */
+/** Cuts a list, in order, into batches of at most `limitBytes`. A larger item gets its own batch. */
 export function byteBatches<T>(
 	items: readonly T[],
 	bytesOf: (item: T) => number,
@@ -30,7 +30,7 @@ export function byteBatches<T>(
 export function isTooLarge(error: unknown): error is FlotillaError {
 	return (
 		isFlotillaError(error, 'FLOTILLA_BODY_TOO_LARGE') ||
-		(isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT') && 'limitBytes' in error.details)
+		isFlotillaError(error, 'FLOTILLA_TRANSACTION_TOO_LARGE')
 	);
 }
 

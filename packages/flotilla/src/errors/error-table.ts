@@ -263,6 +263,13 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Fix the SQL as described in the message.',
 	},
+	FLOTILLA_TRANSACTION_TOO_LARGE: {
+		when: 'One transaction changes more than a replicated database can log at once. `details` has `bytes` and `limitBytes`.',
+		effect: 'none',
+		status: 413,
+		remedy:
+			'Write less data in one transaction: change many rows in batches, and store large files elsewhere.',
+	},
 	FLOTILLA_DATABASE_CONTENTION: {
 		when: 'A transaction conflicted with others on every attempt, or timed out waiting for a row lock.',
 		effect: 'none',

@@ -13,7 +13,7 @@ export interface BrokerClient {
 	/**
 	 * Resolves when the broker has stored the event; settles within 30 s. The next event of its key comes only afterwards.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the broker rejects this event. Any other error means that
+	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the broker rejects this event, which then fails at once; name its size and the limit. Any other error means that
 	 *   it takes none at present; it may have stored this one.
 	 */
 	publish(topic: string, event: PublishedEvent): Promise<void>;

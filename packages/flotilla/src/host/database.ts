@@ -87,6 +87,9 @@ export interface Database {
 	 */
 	purge?(): void;
 
+	/** Bytes that one transaction may change; beyond it, `FLOTILLA_TRANSACTION_TOO_LARGE`. Absent if there is no such limit. */
+	readonly transactionBytes?: number;
+
 	/** The time on which the members of a replicated database agree, in milliseconds since 1970. Absent on others. */
 	nowMs?(): number;
 

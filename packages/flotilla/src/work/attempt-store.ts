@@ -1,5 +1,6 @@
 import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
+import { setBased } from '../database/set-based.ts';
 import { list, sql } from '../database/sql.ts';
 import type { SqlSession } from '../host/database.ts';
 
@@ -75,7 +76,7 @@ export function writeAttempts(
 
 /** Deletes the rows of work that ended or was discarded without a further attempt. */
 export function sweepAttempts(session: SqlSession, beforeMs: number): void {
-	issue(session, sql`delete from flotilla_attempts where changed_at_ms < ${beforeMs}`);
+	issue(session, setBased(sql`delete from flotilla_attempts where changed_at_ms < ${beforeMs}`));
 }
 
 function* inBatches<T>(items: readonly T[]): Generator<readonly T[]> {

@@ -1,6 +1,7 @@
 import { batched, rowSource } from '../database/batched-rows.ts';
 import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
+import { setBased } from '../database/set-based.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
 import { workLimits } from './limits.ts';
@@ -274,8 +275,10 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
  * @param keys Selects their scopes and keys.
  */
 export async function eraseResults(session: SqlSession, keys: Sql): Promise<void> {
-	await session.query(sql`
+	await session.query(
+		setBased(sql`
 		update flotilla_once
 		set outcome = ${wasErased /* Stored spelling */}, value = case when outcome = 'answer' then '"done"' else '"none"' end
-		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`);
+		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`),
+	);
 }

@@ -1,3 +1,4 @@
+import { isTooLarge } from '../database/byte-batches.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { backoffMs } from '../host/backoff.ts';
@@ -46,7 +47,7 @@ export function withDefaults(
 }
 
 /**
- * Decides what follows a failed attempt, for every kind of work.
+ * Decides what follows a failed attempt, for every kind of work. Work that is too large for an engine fails at once.
  *
  * @param random Returns a number from 0 to 1. Called only for a policy with jitter.
  * @returns The delay until the next attempt in whole milliseconds, or `undefined` if the work has failed.
@@ -56,6 +57,7 @@ export function retryDelayMs(
 	{ attempts, counted = attempts, error }: Failures,
 	random: () => number,
 ): number | undefined {
+	if (isTooLarge(error)) return undefined;
 	const crash = isFlotillaError(error, 'FLOTILLA_WORK_CRASHED') ? error.details : undefined;
 	const hasStarted = !isFlotillaError(error) || error.details.notStarted !== true;
 	const hasFailed =

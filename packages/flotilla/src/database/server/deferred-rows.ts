@@ -5,6 +5,7 @@ import type {
 	SqlResult,
 	SqlStatement,
 } from '../../host/database.ts';
+import { byteBatches } from '../byte-batches.ts';
 import { platformTextOf } from './statement-traits.ts';
 
 /** A statement that writes deferred rows. */
@@ -15,6 +16,8 @@ export interface BatchWrite {
 
 interface Entry {
 	readonly batch: BatchedRows;
+	/** About the size of its rows. */
+	readonly bytes: number;
 	isWritten: boolean;
 }
 
@@ -29,8 +32,11 @@ export class DeferredRows {
 		this.#dialect = dialect;
 	}
 
-	add(batch: BatchedRows): void {
-		this.#entries.push({ batch, isWritten: false });
+	/** @param values Those of the statement that the rows replace. */
+	add(batch: BatchedRows, values: SqlStatement['values']): void {
+		let bytes = 0;
+		for (const value of values) bytes += typeof value === 'string' ? value.length : 8;
+		this.#entries.push({ batch, bytes, isWritten: false });
 	}
 
 	savepoint(): void {
@@ -72,26 +78,27 @@ export class DeferredRows {
 	}
 
 	#insert(kind: BatchKind): readonly BatchWrite[] {
-		const rows = this.#take(kind);
-		return rows.length === 0 ? [] : [{ statement: kind.insert(rows, this.#dialect) }];
+		return this.#take(kind).map((rows) => ({ statement: kind.insert(rows, this.#dialect) }));
 	}
 
 	#insertLast(kind: BatchKind): readonly BatchWrite[] {
-		const rows = this.#take(kind);
-		const onResult = (result: SqlResult): void => kind.inserted?.(rows, result);
-		const statements = kind.insertLast?.(rows, this.#dialect) ?? [];
-		return statements.map((statement) => ({ statement, onResult }));
+		const batches = this.#take(kind);
+		return (batches.length === 0 ? [[]] : batches).flatMap((rows) => {
+			const onResult = (result: SqlResult): void => kind.inserted?.(rows, result);
+			const statements = kind.insertLast?.(rows, this.#dialect) ?? [];
+			return statements.map((statement) => ({ statement, onResult }));
+		});
 	}
 
-	#take(kind: BatchKind): readonly unknown[] {
-		const rows: unknown[] = [];
-		for (const entry of this.#entries) {
-			if (entry.isWritten || entry.batch.kind !== kind) continue;
+	/** Returns the rows for each statement. They become one parameter, whose size both sides limit. */
+	#take(kind: BatchKind): readonly (readonly unknown[])[] {
+		const taken = this.#entries.filter(({ isWritten, batch }) => !isWritten && batch.kind === kind);
+		for (const entry of taken) {
 			entry.isWritten = true;
 			this.#writtenSinceSavepoint.push(entry);
-			for (const row of entry.batch.rows) rows.push(row);
 		}
-		return rows;
+		const batches = byteBatches(taken, ({ bytes }) => bytes);
+		return batches.map((entries) => entries.flatMap(({ batch }) => batch.rows));
 	}
 }
 

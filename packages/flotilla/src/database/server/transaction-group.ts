@@ -220,7 +220,7 @@ export class TransactionGroup {
 		rejectUnportableValues(statement);
 		const { batch, strings } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
-			this.#rows.add(batch);
+			this.#rows.add(batch, statement.values);
 			return oneInsert;
 		}
 		if (this.#isShared && (outlivesFunction(strings) || this.#isOverdue(run))) {

@@ -35,6 +35,12 @@ export interface Contender {
 /** The use of the writing connection for one SQLite transaction. */
 export interface WriteTurn {
 	/**
+	 * Checks that a later turn could commit the changes so far, together with the decision about them.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_TRANSACTION_TOO_LARGE`
+	 */
+	checkPreparable(): void;
+	/**
 	 * Takes the place of COMMIT. After a rollback, it only confirms that the reads were current.
 	 *
 	 * @returns False if another process wrote first. The transaction had no effect, and must run again.

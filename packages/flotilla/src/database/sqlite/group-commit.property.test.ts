@@ -146,6 +146,7 @@ function openWorld(options: {
 	const clock = {
 		defer: (callback: () => void) => void setImmediate(callback),
 		setTimer: () => assert.fail(),
+		monotonicMs: () => 0,
 	};
 	const { rerun } = options;
 	const database = new SqliteDatabase({ name: 'test', clock, writer, ...(rerun && { rerun }) });

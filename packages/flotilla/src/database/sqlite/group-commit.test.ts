@@ -279,6 +279,7 @@ test('after a failed sync, closing leaves the write-ahead log alone', async () =
 	const clock = {
 		defer: (callback: () => void) => void setImmediate(callback),
 		setTimer: () => assert.fail(),
+		monotonicMs: () => 0,
 	};
 	const reader = openSqliteReader(path);
 	const database = new SqliteDatabase({ name: 'test', clock, writer: connection, reader });
@@ -402,6 +403,7 @@ function openWorld(options: Pick<SqliteDatabaseOptions, 'rerun' | 'reader' | 'di
 	const clock = {
 		defer: (callback: () => void) => void setImmediate(callback),
 		setTimer: () => assert.fail(),
+		monotonicMs: () => 0,
 	};
 	const database = new SqliteDatabase({ name: 'test', clock, writer: connection, ...options });
 	return {

@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { ScriptSession, SqlSession, SqlStatement } from '../../host/database.ts';
+import { isTooLarge, smallerBatches } from '../byte-batches.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-run.ts';
@@ -158,12 +159,14 @@ export class GroupCommit {
 			statements.push(statement);
 			return this.#execute(statement);
 		};
-		const run = async (): Promise<RunOutcome<T>> => {
+		const run = async (turn?: WriteTurn): Promise<RunOutcome<T>> => {
 			statements.length = 0;
 			if (this.#hasDeferredConstraints()) throw this.#cannotPrepare();
 			const outcome = await this.#detector.run(execute, work);
 			if (outcome.type !== 'returned') return outcome;
 			this.#mapping(() => {
+				// The decision to commit must not fail.
+				turn?.checkPreparable();
 				this.#control.rollBackToSavepoint.run([]);
 				insertPrepared(this.#connection, { id, statements }, this.#agreement?.nowMs());
 			});
@@ -241,11 +244,8 @@ export class GroupCommit {
 				group = this.#admitted(group === jobs ? this.#jobs.filled(jobs) : group);
 				if (group.length > 0) groups.unshift(...(await this.#runGroup(group, turn)));
 			} catch (error) {
-				const { code } = this.#mapped(error);
-				// The changes were rejected, for their size for example. Those of fewer jobs may pass.
-				const isRejected =
-					code === 'FLOTILLA_DATABASE_STATEMENT' || code === 'FLOTILLA_DATABASE_CONSTRAINT';
-				if (isRejected && group.length > 1) groups.unshift(...around(group, group.length >> 1));
+				const smaller = group.length > 1 ? splitAfter(group, this.#mapped(error)) : undefined;
+				if (smaller !== undefined) groups.unshift(...smaller);
 				else this.#rejectAll(group, () => this.#mapped(error));
 			} finally {
 				turn?.end();
@@ -343,7 +343,7 @@ export class GroupCommit {
 		return new Promise((resolve, reject) => this.#takeTurn(run, { resolve, reject }));
 	}
 
-	#takeTurn<T>(run: () => Promise<RunOutcome<T>>, caller: Caller<T>): void {
+	#takeTurn<T>(run: (turn?: WriteTurn) => Promise<RunOutcome<T>>, caller: Caller<T>): void {
 		const { resolve, reject, place } = caller;
 		this.#turns.take(async () => {
 			let turn: WriteTurn | undefined;
@@ -351,7 +351,7 @@ export class GroupCommit {
 				if (this.#agreement !== undefined) turn = await this.#agreement.begin(true);
 				if (place !== undefined && (this.#standstill.holds || !place.isGranted))
 					return place.wait();
-				const [ran] = await Promise.allSettled([this.#runAlone(run)]);
+				const [ran] = await Promise.allSettled([this.#runAlone(() => run(turn))]);
 				if (turn !== undefined && !(await turn.commit())) this.#takeTurn(run, caller);
 				else if (ran.status === 'fulfilled') resolve(ran.value);
 				else reject(ran.reason);
@@ -486,6 +486,18 @@ function respond(job: Job): void {
 	const { outcome } = job;
 	if (outcome?.type === 'returned') job.resolve(outcome.value);
 	else job.reject(outcome?.error);
+}
+
+/** Splits a group whose changes were rejected, because those of fewer jobs may pass. `undefined` for other errors. */
+function splitAfter(
+	group: readonly Job[],
+	error: FlotillaError,
+): readonly (readonly Job[])[] | undefined {
+	const { code } = error;
+	if (isTooLarge(error)) return smallerBatches(group, error);
+	const isRejected =
+		code === 'FLOTILLA_DATABASE_STATEMENT' || code === 'FLOTILLA_DATABASE_CONSTRAINT';
+	return isRejected ? around(group, group.length >> 1) : undefined;
 }
 
 /** Splits a group into the jobs before this one, the job itself, and those after it. */

@@ -1,5 +1,6 @@
 import { backgroundContext } from '../../context/background.ts';
 import { TraceContext } from '../../context/trace-context.ts';
+import { inByteBatches, isTooLarge } from '../../database/byte-batches.ts';
 import type { Writer } from '../../database/session.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -24,8 +25,20 @@ export interface InboxParts {
 
 type Outcome = 'emitted' | 'duplicate' | 'skipped' | 'failed';
 
+/** A failed message that was too large for the database is kept without its headers and its body. */
+interface KeptMessage extends BrokerMessage {
+	/** Why they are missing. */
+	readonly omitted?: string;
+}
+
+/** A message that has failed again. */
+interface Refailed {
+	readonly cursor: string;
+	readonly error: string;
+}
+
 interface Evaluated {
-	readonly message: BrokerMessage;
+	readonly message: KeptMessage;
 	readonly verdict: Verdict;
 }
 
@@ -50,7 +63,7 @@ export class Inbox {
 	/**
 	 * Takes the messages that follow a cursor; at least one.
 	 *
-	 * @returns Whether it did. Otherwise another instance has moved the cursor, and nothing has changed.
+	 * @returns Whether it took all. Otherwise another instance has moved the cursor.
 	 * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` at a newer schema version, after taking the messages before it.
 	 */
 	async take(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
@@ -68,7 +81,17 @@ export class Inbox {
 		return this.#advance(after, [{ message, verdict: { kind: 'failed', error } }]);
 	}
 
-	async #advance(after: string | undefined, evaluated: readonly Evaluated[]): Promise<boolean> {
+	/** Takes messages in as many transactions as their sizes need. */
+	#advance(after: string | undefined, evaluated: readonly Evaluated[]): Promise<boolean> {
+		let cursor = after;
+		return inTransactions(evaluated, async (batch) => {
+			const hasMoved = await this.#move(cursor, batch);
+			cursor = batch.at(-1)?.message.cursor;
+			return hasMoved;
+		});
+	}
+
+	async #move(after: string | undefined, evaluated: readonly Evaluated[]): Promise<boolean> {
 		const { inbound, host, unit } = this.#parts;
 		const { cursor } = (evaluated.at(-1) as Evaluated).message;
 		const outcomes = await this.#enter(evaluated, async (t) => {
@@ -91,13 +114,24 @@ export class Inbox {
 	 * @param cursors At least one.
 	 * @returns Those that have failed again.
 	 */
-	async retry(
-		cursors: readonly string[],
-	): Promise<readonly { readonly cursor: string; readonly error: string }[]> {
+	async retry(cursors: readonly string[]): Promise<readonly Refailed[]> {
 		const rows = await this.#rows(sql`
 			select place, head, body from feed_rejected where place in (${list(cursors)}) order by entry`);
-		if (rows.length === 0) return [];
-		const evaluated = this.#evaluate(rows.map(messageOf));
+		const refailed: Refailed[] = [];
+		const hasEnded = await inTransactions(this.#evaluate(rows.map(messageOf)), async (batch) => {
+			if (!(await this.#reenter(batch))) return false;
+			for (const { message, verdict } of batch) {
+				if (verdict.kind === 'failed')
+					refailed.push({ cursor: message.cursor, error: verdict.error });
+			}
+			return true;
+		});
+		// Otherwise a concurrent request has removed one of them.
+		return hasEnded ? refailed : this.retry(cursors);
+	}
+
+	/** Enters failed messages again, if all of them are still there. */
+	async #reenter(evaluated: readonly Evaluated[]): Promise<boolean> {
 		const outcomes = await this.#enter(evaluated, async (t) => {
 			const places = list(evaluated.map(({ message }) => message.cursor));
 			const { changes } =
@@ -108,11 +142,7 @@ export class Inbox {
 			}
 			return true;
 		});
-		// A concurrent request has removed one of them.
-		if (outcomes.length === 0) return this.retry(cursors);
-		return evaluated.flatMap(({ message: { cursor }, verdict }) =>
-			verdict.kind === 'failed' ? { cursor, error: verdict.error } : [],
-		);
+		return outcomes.length > 0;
 	}
 
 	/** Deletes a failed message. @returns Whether it was there. */
@@ -125,11 +155,14 @@ export class Inbox {
 		return wasThere;
 	}
 
-	#evaluate(messages: readonly BrokerMessage[]): readonly Evaluated[] {
+	#evaluate(messages: readonly KeptMessage[]): readonly Evaluated[] {
 		const { inbound, unit } = this.#parts;
 		return messages.map((message) => ({
 			message,
-			verdict: evaluate(inbound, message, unit.limits),
+			verdict:
+				message.omitted === undefined
+					? evaluate(inbound, message, unit.limits)
+					: { kind: 'failed', error: message.omitted },
 		}));
 	}
 
@@ -208,11 +241,30 @@ export class Inbox {
 	}
 }
 
+/** Runs `enter` for batches that fit into a transaction. A message that does not fit even alone has failed. */
+function inTransactions(
+	evaluated: readonly Evaluated[],
+	enter: (batch: readonly Evaluated[]) => Promise<boolean>,
+): Promise<boolean> {
+	const fail = (message: KeptMessage, error: string): Promise<boolean> =>
+		enter([{ message, verdict: { kind: 'failed', error } }]);
+	return inByteBatches(evaluated, {
+		bytesOf: ({ message }) => message.body.length,
+		run: enter,
+		tooLarge: ({ message }, error) =>
+			fail(message, error.message).catch((again: unknown) => {
+				if (!isTooLarge(again)) throw again;
+				const omitted = `The message has ${message.body.length} bytes, and was not kept, so it can only be discarded. ${again.message}`;
+				return fail({ ...message, headers: {}, body: new Uint8Array(), omitted }, omitted);
+			}),
+	});
+}
+
 async function forget(t: Writer, cursor: string): Promise<boolean> {
 	const { changes } = await t.run`delete from feed_rejected where place = ${cursor}`;
 	return changes > 0;
 }
 
-function messageOf({ place, head, body }: SqlRow): BrokerMessage {
+function messageOf({ place, head, body }: SqlRow): KeptMessage {
 	return { ...JSON.parse(String(head)), cursor: place, body };
 }

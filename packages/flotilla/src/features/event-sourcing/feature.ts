@@ -57,6 +57,7 @@ class EventSourcing implements FeatureInstance {
 					codeHash,
 					cache,
 					isShared: unit.database.shared,
+					transactionBytes: unit.database.transactionBytes,
 					limits: unit.limits,
 				}),
 			);

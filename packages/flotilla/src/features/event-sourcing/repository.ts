@@ -23,7 +23,7 @@ import { decidedEvents, type Model } from './fold.ts';
 import { eventHash } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 import { Replay, type Until } from './replay.ts';
-import { readSnapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
+import { readSnapshot, type Snapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
 import { stateChanges } from './state-changes.ts';
 import { dropEmptyHead, type Head, lockHead, lockNewHead, moveHead, readHead } from './streams.ts';
 
@@ -36,6 +36,8 @@ export interface RepositoryParts {
 	readonly cache: SnapshotCache;
 	/** Whether other transactions write at the same time. */
 	readonly isShared: boolean;
+	/** See `Database`. */
+	readonly transactionBytes: number | undefined;
 	readonly limits: Limits;
 }
 
@@ -200,12 +202,28 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		const { cache, codeHash } = this.#parts;
 		const snapshot = replay.snapshot();
 		const isDue =
-			log !== undefined && version - replay.savedVersion >= this.#parts.limits.eventsPerSnapshot;
+			log !== undefined &&
+			version - replay.savedVersion >= this.#parts.limits.eventsPerSnapshot &&
+			this.#reserveRoom(log, snapshot);
 		if (isDue) writeSnapshot(log.access.session, { stream, codeHash }, snapshot);
 		cache.set(
 			stream,
 			Object.assign(snapshot, { hash, savedVersion: isDue ? version : replay.savedVersion }),
 		);
+	}
+
+	/** A snapshot only saves time, so it must not make its transaction too large. It leaves half for other rows. */
+	#reserveRoom(log: LogWriter, { state }: Snapshot): boolean {
+		const { transactionBytes } = this.#parts;
+		if (transactionBytes === undefined) return true;
+		const snapshotBytes = log.snapshotBytes + Buffer.byteLength(state);
+		const eventBytes = log.events.reduce(
+			(sum, { data, personal = '' }) => sum + Buffer.byteLength(data) + personal.length,
+			0,
+		);
+		if (snapshotBytes + eventBytes > transactionBytes / 2) return false;
+		log.snapshotBytes = snapshotBytes;
+		return true;
 	}
 
 	#streamOf(id: string): string {

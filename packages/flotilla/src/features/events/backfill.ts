@@ -1,6 +1,7 @@
 // The cursor of a reader passes the events to which it does not subscribe. When it subscribes later, those since its
 // start point become missed events. Their keys are parked, and a parked key delivers its missed events first.
 
+import { setBased } from '../../database/set-based.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { newestPosition } from './log.ts';
@@ -77,13 +78,17 @@ async function backfill(
 			where reader = ${reader} and ordering_key = passed.ordering_key),
 		${cursor.position + 1})`;
 	const isOurs = sql`reader = ${reader} and event = ${event}`;
-	await session.query(sql`
+	await session.query(
+		setBased(sql`
 		insert into flotilla_missed (reader, ordering_key, position, event)
 		select ${reader}, ordering_key, position, event from flotilla_log as passed
 		where position > ${position} and event = ${event} and position < ${nextOfKey}
-		on conflict do nothing`);
-	await session.query(sql`
-		delete from flotilla_missed as passed where ${isOurs} and position >= ${nextOfKey}`);
+		on conflict do nothing`),
+	);
+	await session.query(
+		setBased(sql`
+		delete from flotilla_missed as passed where ${isOurs} and position >= ${nextOfKey}`),
+	);
 	const isOvertaken = sql`exists (
 		select 1 from flotilla_log as later
 		where later.ordering_key = passed.ordering_key and later.position > passed.position
@@ -91,11 +96,13 @@ async function backfill(
 	const { rows } = await session.query(sql`
 		select count(*) as missed, count(case when ${isOvertaken} then 1 end) as overtaken
 		from flotilla_missed as passed where ${isOurs}`);
-	await session.query(sql`
+	await session.query(
+		setBased(sql`
 		insert into flotilla_parked (reader, ordering_key, position, attempts, next_at_ms, error)
 		select distinct reader, ordering_key, cast(${cursor.position + 1} as bigint), 0, 0, ''
 		from flotilla_missed where ${isOurs}
-		on conflict do nothing`);
+		on conflict do nothing`),
+	);
 	const [missed, overtaken] = [Number(rows[0]?.missed), Number(rows[0]?.overtaken)];
 	return { event, missed, overtaken, hasExpired };
 }

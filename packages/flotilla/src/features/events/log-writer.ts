@@ -34,6 +34,8 @@ export class LogWriter implements LogHandle {
 	readonly events: LogEvent[] = [];
 	/** Whether the transaction deletes personal data, which must then leave the files too. */
 	hasErased = false;
+	/** Bytes of the snapshots of aggregates in the transaction, if its size has a limit. */
+	snapshotBytes = 0;
 	readonly #appended: Appended[] = [];
 	readonly #isShared: boolean;
 	#lastTurn: Promise<unknown> | undefined;

@@ -1,5 +1,6 @@
 import type { Context } from '../../context/context.ts';
 import { issue } from '../../database/issue.ts';
+import { setBased } from '../../database/set-based.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eraseResults, type RecordKey } from '../../work/idempotency-store.ts';
@@ -53,5 +54,5 @@ async function eraseMentions(session: SqlSession, person: string): Promise<void>
 		session,
 		sql`select scope, key from flotilla_mentions where person = ${person}`,
 	);
-	await session.query(sql`delete from flotilla_mentions where person = ${person}`);
+	await session.query(setBased(sql`delete from flotilla_mentions where person = ${person}`));
 }

@@ -1,3 +1,4 @@
+import { setBased } from '../../database/set-based.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
@@ -104,13 +105,15 @@ export async function setParkedAside(
 	reader: string,
 	event: string,
 ): Promise<void> {
-	await session.query(sql`
+	await session.query(
+		setBased(sql`
 		insert into flotilla_missed (reader, ordering_key, position, event)
 		select reader, waiting.ordering_key, waiting.position, event
 		from flotilla_parked as parked join flotilla_log as waiting
 			on waiting.ordering_key = parked.ordering_key and waiting.position >= parked.position
 		where reader = ${reader} and event = ${event}
-		on conflict do nothing`);
+		on conflict do nothing`),
+	);
 }
 
 /** Counts the parked keys of a reader, by whether their next event has failed. */
@@ -126,8 +129,10 @@ export async function countParked(
 
 /** Makes the parked keys of a reader due, except those that wait for an operator. */
 export async function retryParked(session: SqlSession, reader: string): Promise<void> {
-	await session.query(sql`
-		update flotilla_parked set next_at_ms = 0 where reader = ${reader} and next_at_ms <> ${neverMs}`);
+	await session.query(
+		setBased(sql`
+		update flotilla_parked set next_at_ms = 0 where reader = ${reader} and next_at_ms <> ${neverMs}`),
+	);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { setBased } from '../../database/set-based.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { RetryPolicies } from './event-messages.ts';
@@ -124,7 +125,7 @@ export async function renewReader(
 	for (const event of declined) {
 		await removeStartPoints(session, { reader, event });
 		await session.query(
-			sql`delete from flotilla_missed where reader = ${reader} and event = ${event}`,
+			setBased(sql`delete from flotilla_missed where reader = ${reader} and event = ${event}`),
 		);
 	}
 	// The version that subscribes may come back, or may not have come yet.
@@ -206,8 +207,8 @@ export async function moveReader(
 
 /** Removes a reader. The log may then delete events that it has not seen. */
 export async function dropReader(session: SqlSession, reader: string): Promise<void> {
-	await session.query(sql`delete from flotilla_parked where reader = ${reader}`);
-	await session.query(sql`delete from flotilla_missed where reader = ${reader}`);
+	await session.query(setBased(sql`delete from flotilla_parked where reader = ${reader}`));
+	await session.query(setBased(sql`delete from flotilla_missed where reader = ${reader}`));
 	await session.query(sql`delete from flotilla_start_points where reader = ${reader}`);
 	await session.query(sql`delete from flotilla_readers where reader = ${reader}`);
 	await session.query(sql`delete from flotilla_shares where reader = ${reader}`);

@@ -1,5 +1,6 @@
 // A service may subscribe to an event later than its emitter begins to emit it, as in a rollout. A start point
 // records where in the log such a subscription begins. `backfill.ts` delivers what the cursor has passed since.
+import { setBased } from '../../database/set-based.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
@@ -104,8 +105,10 @@ export async function expireStartPoints(session: SqlSession, nowMs: number): Pro
 		sql`delete from flotilla_start_points where event = ${wildcard} and until_ms < ${nowMs}`,
 	);
 	const isDue = sql`until_ms <> ${expired} and until_ms < ${nowMs}`;
-	await session.query(sql`
+	await session.query(
+		setBased(sql`
 		delete from flotilla_missed
-		where (reader, event) in (select reader, event from flotilla_start_points where ${isDue})`);
+		where (reader, event) in (select reader, event from flotilla_start_points where ${isDue})`),
+	);
 	await session.query(sql`update flotilla_start_points set until_ms = ${expired} where ${isDue}`);
 }

@@ -1,7 +1,9 @@
 /** Fixed bounds of replicated databases. */
 export const replicationLimits = {
-	/** Bytes of the keys and new values that one transaction changes; beyond it, `FLOTILLA_DATABASE_STATEMENT`. */
+	/** Bytes of the keys and new values that one transaction changes; beyond it, `FLOTILLA_TRANSACTION_TOO_LARGE`. */
 	changesBytes: 4_194_304,
+	/** Bytes of these that a transaction of `atomic` leaves for its decision. */
+	decisionBytes: 16_384,
 	/**
 	 * How long a member waits for a majority. Then a read or a transaction fails with `FLOTILLA_UNAVAILABLE`, or with
 	 * `FLOTILLA_COMMIT_UNKNOWN` if it was proposed.

@@ -1,11 +1,10 @@
 import type { Agreement, SharedLine, WriteTurn } from '../../database/sqlite/agreement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { type Changes, encodeEntry } from './entry.ts';
+import { type Changes, encodeEntry, type Step } from './entry.ts';
 import type { Group } from './group.ts';
 import { replicationLimits } from './limits.ts';
 import { MemberLine } from './member-line.ts';
 import type { Recorder } from './recorder.ts';
-import { unreplicable } from './schema-rules.ts';
 import type { Store } from './store.ts';
 
 /** Takes the transactions of one database at one member through the log, one group after another. */
@@ -53,16 +52,19 @@ export class Proposer implements Agreement {
 		let isProposed = false;
 		this.#recorder.start();
 		return {
+			checkPreparable: () =>
+				checkSize(database, bytesOf(this.#recorder.steps()) + replicationLimits.decisionBytes),
 			commit: async () => {
-				const steps = this.#recorder.inTransaction
-					? this.#store.stage(id, this.#recorder.stop())
-					: [];
+				const recorded = this.#recorder.inTransaction ? this.#recorder.stop() : undefined;
+				// Saves staging what cannot be proposed.
+				checkSize(database, bytesOf(recorded ?? []));
+				const steps = recorded === undefined ? [] : this.#store.stage(id, recorded);
 				this.#recorder.discard();
 				this.#lastRunMs = this.nowMs() - atMs;
 				release();
 				if (steps.length === 0) return this.#counted(await this.#isCurrent(base));
 				const entry = encodeEntry({ kind: 'changes', database, id, base, atMs, isAlone, steps });
-				checkSize(database, entry);
+				checkSize(database, entry.length);
 				isProposed = true;
 				return this.#counted(await this.#propose(id, entry));
 			},
@@ -100,9 +102,14 @@ export class Proposer implements Agreement {
 	}
 }
 
-function checkSize(database: string, { length }: Uint8Array): void {
-	if (length <= replicationLimits.changesBytes) return;
-	throw unreplicable(
-		`a transaction that changes ${length} bytes of ${database}; the limit is ${replicationLimits.changesBytes}. Change fewer rows at a time`,
-	);
+function bytesOf(steps: readonly Step[]): number {
+	return steps.reduce((sum, { length }) => sum + length, 0);
+}
+
+function checkSize(database: string, bytes: number): void {
+	const limitBytes = replicationLimits.changesBytes;
+	if (bytes <= limitBytes) return;
+	const message = `A replicated database rejects a transaction that changes ${bytes} bytes of ${database}; the limit is ${limitBytes}. Nothing was changed.`;
+	const details = { bytes, limitBytes };
+	throw new FlotillaError('FLOTILLA_TRANSACTION_TOO_LARGE', message, { details });
 }

@@ -1,8 +1,10 @@
 import { withoutTextsAndComments } from '../../database/portable-sql.ts';
+import { isSetBased } from '../../database/set-based.ts';
 import type {
 	ChangesetConnection,
 	SqliteConnection,
 	SqliteStatement,
+	SqliteValue,
 } from '../../database/sqlite/sqlite-connection.ts';
 import type { Step } from './entry.ts';
 import { checkDropped, guardTables, unreplicable } from './schema-rules.ts';
@@ -19,12 +21,17 @@ const statements =
 /**
  * The connection on which transactions run. It records changes of the schema as SQL, and all others as rows, so
  * `random()` and the time have one result for all members.
+ *
+ * It also records `setBased` statements as SQL, but only under the first savepoint: a step cannot be cut when a later
+ * one is rolled back. If their rows make a group too large, it is split until their transaction comes first.
  */
 export class Recorder implements SqliteConnection {
 	readonly #connection: ChangesetConnection;
 	#steps: Step[] = [];
 	#endChangeset: (() => Uint8Array) | undefined;
 	#isGuarded = true;
+	/** The savepoints since `start`, one for each transaction of the group. */
+	#savepoints = 0;
 
 	constructor(connection: ChangesetConnection) {
 		this.#connection = connection;
@@ -37,7 +44,15 @@ export class Recorder implements SqliteConnection {
 	start(): void {
 		this.#steps = [];
 		this.#isGuarded = true;
+		this.#savepoints = 0;
 		this.#record();
+	}
+
+	/** Returns the steps so far, and continues. Call it only under the first savepoint. */
+	steps(): readonly Step[] {
+		const steps = [...this.stop()];
+		this.#record();
+		return steps;
 	}
 
 	/** Returns the steps since `start`. Rows that were rolled back are not among them. */
@@ -60,8 +75,16 @@ export class Recorder implements SqliteConnection {
 	}
 
 	prepare(sql: string): SqliteStatement {
-		if (!changesSchema.test(withoutTextsAndComments(sql))) return this.#connection.prepare(sql);
-		throw unreplicable('to change its schema in a transaction. Use a migration');
+		if (changesSchema.test(withoutTextsAndComments(sql))) {
+			throw unreplicable('to change its schema in a transaction. Use a migration');
+		}
+		const statement = this.#connection.prepare(sql);
+		if (isSetBased(sql)) {
+			return withRun(statement, (values) => this.#runSetBased(sql, statement, values));
+		}
+		if (sql.startsWith('savepoint ')) return followedBy(statement, () => this.#savepoints++);
+		if (sql.startsWith('rollback to ')) return followedBy(statement, () => this.#rolledBack());
+		return statement;
 	}
 
 	exec(script: string): void {
@@ -87,6 +110,31 @@ export class Recorder implements SqliteConnection {
 		this.#endChangeset ??= this.#connection.recordChanges();
 	}
 
+	#runSetBased(sql: string, statement: SqliteStatement, values: readonly SqliteValue[]): number {
+		if (this.#savepoints !== 1) return statement.run(values);
+		this.stop();
+		try {
+			const changes = statement.run(values);
+			if (changes > 0) this.#steps.push(this.#withLiterals(sql, values));
+			return changes;
+		} finally {
+			this.#record();
+		}
+	}
+
+	#withLiterals(sql: string, values: readonly SqliteValue[]): string {
+		const quote = this.#connection.prepare('select quote(?1) as literal');
+		const literals = values.map((value) => quote.all([value])[0]?.literal);
+		return sql.replaceAll(/\?(\d+)/g, (_, number) => `(${literals[number - 1]})`);
+	}
+
+	/** Nothing precedes the first savepoint. After a later one, the open changeset leaves out what was rolled back. */
+	#rolledBack(): void {
+		if (this.#savepoints !== 1) return;
+		this.discard();
+		this.#record();
+	}
+
 	#changeSchema(sql: string, code: string): void {
 		const [, kind, name] = runsCode.exec(code) ?? [];
 		if (kind !== undefined) {
@@ -105,4 +153,16 @@ export class Recorder implements SqliteConnection {
 	#schemaVersion(): unknown {
 		return this.#connection.prepare('pragma schema_version').all([])[0]?.schema_version;
 	}
+}
+
+function withRun(statement: SqliteStatement, run: SqliteStatement['run']): SqliteStatement {
+	return { givesRows: statement.givesRows, all: statement.all.bind(statement), run };
+}
+
+function followedBy(statement: SqliteStatement, next: () => void): SqliteStatement {
+	return withRun(statement, (values) => {
+		const changes = statement.run(values);
+		next();
+		return changes;
+	});
 }

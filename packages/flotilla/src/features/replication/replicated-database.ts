@@ -12,6 +12,7 @@ import type {
 	SqlSession,
 } from '../../host/database.ts';
 import type { Group } from './group.ts';
+import { replicationLimits } from './limits.ts';
 import { Proposer } from './proposer.ts';
 import { Recorder } from './recorder.ts';
 import type { Store } from './store.ts';
@@ -21,6 +22,7 @@ export class ReplicatedDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect = 'sqlite';
 	readonly shared: boolean = true;
+	readonly transactionBytes: number = replicationLimits.changesBytes;
 	readonly replica: ReadReplica;
 	readonly #group: Group;
 	readonly #store: Store;

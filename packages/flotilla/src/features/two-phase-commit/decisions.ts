@@ -1,5 +1,6 @@
 import type { Migration } from '../../database/migration.ts';
 import type { Writer } from '../../database/session.ts';
+import { setBased } from '../../database/set-based.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
@@ -59,9 +60,11 @@ export function recover(database: Database, transaction: string, nowMs: number):
 			insert into flotilla_decisions (id, outcome, participants, decided_at_ms)
 			values (${transaction}, 'abort', '[]', ${nowMs}) on conflict (id) do nothing`);
 		// No coordinator of that time can still decide.
-		await session.query(sql`
+		await session.query(
+			setBased(sql`
 			delete from flotilla_decisions
-			where outcome = 'abort' and decided_at_ms < ${nowMs - formatLimits.idempotencyWindowMs}`);
+			where outcome = 'abort' and decided_at_ms < ${nowMs - formatLimits.idempotencyWindowMs}`),
+		);
 		return (await findOutcome(session, transaction)) as Outcome;
 	}, 'read-committed');
 }

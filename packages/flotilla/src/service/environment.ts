@@ -193,8 +193,9 @@ type Times =
 	| {
 			/**
 			 * Minute, hour, day of the month, month and day of the week, with ranges, lists, steps and names:
-			 * `0 3 * * *`, `*\/15 9-17 * * mon-fri`. A time skipped by daylight saving runs at the next valid minute;
-			 * one that occurs twice runs once.
+			 * `0 3 * * *`, `*\/15 9-17 * * mon-fri`, `0 22-2 L * *`, `0 9 * * fri#2`; or a macro such as `@daily`. A time
+			 * skipped by daylight saving runs at the next valid minute, and one that occurs twice runs once. An expression
+			 * with all 24 hours runs in every hour that exists.
 			 */
 			readonly cron: string;
 			/** The time zone, such as `Europe/Berlin` or `UTC`. */

@@ -49,6 +49,13 @@ for (const [what, cron, timeZone, after, expected] of [
 		['2026-10-25T00:15', '2026-10-25T01:15', '2026-10-25T02:15'],
 	],
 	[
+		'also if its hours are written as a range',
+		'*/30 0-23 * * *',
+		'Europe/Berlin',
+		'2026-10-25T00:00Z',
+		['2026-10-25T00:30', '2026-10-25T01:00', '2026-10-25T01:30', '2026-10-25T02:00'],
+	],
+	[
 		'and makes up for none that there is not',
 		'15 * * * *',
 		'Europe/Berlin',
@@ -74,6 +81,31 @@ for (const [what, cron, timeZone, after, expected] of [
 ] as const) {
 	test(`cron: ${what}`, () => {
 		assert.deepEqual(times(cron, timeZone, after, expected.length), expected);
+	});
+}
+
+// 2028 is a leap year, and begins on a Saturday.
+for (const [cron, expected] of [
+	['@yearly', '2029-01-01 2030-01-01'],
+	['@annually', '2029-01-01'],
+	['@monthly', '2028-02-01 2028-03-01'],
+	['@weekly', '2028-01-02 2028-01-09'],
+	[' @DAILY ', '2028-01-02 2028-01-03'],
+	['@midnight', '2028-01-02'],
+	['@hourly', '2028-01-01T01:00 2028-01-01T02:00'],
+	['0 0 L * *', '2028-01-31 2028-02-29 2028-03-31 2028-04-30'],
+	['0 0 L feb ?', '2028-02-29 2029-02-28'],
+	['0 0 15,L-2 * *', '2028-01-15 2028-01-29 2028-02-15 2028-02-27'],
+	['0 0 * * 5L', '2028-01-28 2028-02-25 2028-03-31'],
+	['0 0 ? * 7L,mon#1', '2028-01-03 2028-01-30 2028-02-07 2028-02-27'],
+	['0 0 * * fri#1', '2028-01-07 2028-02-04'],
+	['0 0 * feb tue#5', '2028-02-29 2056-02-29'],
+	['0 0 1 nov-feb *', '2028-02-01 2028-11-01 2028-12-01 2029-01-01'],
+	['0 0 30-1 * *', '2028-01-30 2028-01-31 2028-02-01 2028-03-01'],
+] as const) {
+	test(`cron: '${cron}' comes on ${expected}`, () => {
+		const found = times(cron, 'UTC', '2028-01-01T00:00Z', expected.split(' ').length);
+		assert.equal(found.join(' ').replaceAll('T00:00', ''), expected);
 	});
 }
 
@@ -113,6 +145,7 @@ function byLooking(
 			day: wall.getUTCDate(),
 			month: wall.getUTCMonth() + 1,
 			weekday: wall.getUTCDay(),
+			lastDay: new Date(Date.UTC(wall.getUTCFullYear(), wall.getUTCMonth() + 1, 0)).getUTCDate(),
 		};
 		const [hour, minute] = [wall.getUTCHours(), wall.getUTCMinutes()];
 		return cron.minutes.has(minute) && cron.hours.has(hour) && cron.isOn(day);

@@ -3,8 +3,10 @@ import { type Cron, parseCron, type WallTime } from './cron.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-/** Between two 29ths of February there are 8 years at most. */
-const searchMs = 8 * 366 * 24 * hourMs;
+const yearMs = 366 * 24 * hourMs;
+const intervalMaxMs = 8 * yearMs;
+/** Between two 29ths of February on the same day of the week there are 40 years at most. */
+const searchMs = 40 * yearMs;
 /** No clock is turned by more. */
 const turnMaxMs = 3 * hourMs;
 
@@ -19,7 +21,7 @@ export type NextTime = (afterMs: number) => number;
 export function timesOf(timing: Timing): NextTime {
 	if ('everyMs' in timing) {
 		const { everyMs } = timing;
-		if (!(Number.isInteger(everyMs) && everyMs >= 1_000 && everyMs <= searchMs)) {
+		if (!(Number.isInteger(everyMs) && everyMs >= 1_000 && everyMs <= intervalMaxMs)) {
 			throw new TypeError(`everyMs is ${everyMs}, but must be a whole number from 1000`);
 		}
 		return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
@@ -29,9 +31,16 @@ export function timesOf(timing: Timing): NextTime {
 		throw new TypeError("timeZone is missing: set one, such as 'UTC'");
 	const cron = parseCron(timing.cron);
 	const next = timesOfDay(cron, offsetsOf(timing.timeZone));
-	if (next(Date.UTC(2000, 0)) === undefined)
-		throw new TypeError(`the day of '${timing.cron}' never comes`);
+	if (!hasDay(cron)) throw new TypeError(`the day of '${timing.cron}' never comes`);
 	return (afterMs) => next(afterMs) as number;
+}
+
+/** Looks at the calendar alone, which is much cheaper than asking `Intl` for the offset of each day. */
+function hasDay(cron: Cron): boolean {
+	for (let wallMs = 0; wallMs < searchMs; wallMs += 24 * hourMs) {
+		if (cron.isOn(wallTimeOf(wallMs))) return true;
+	}
+	return false;
 }
 
 /** The difference of a zone to UTC at a moment, in milliseconds: positive in the east. */
@@ -67,7 +76,7 @@ function offsetsOf(timeZone: string): OffsetAt {
 
 /**
  * The times of a cron expression in a zone whose clocks are turned in summer. A time that is skipped then runs
- * at the next minute that exists, and one that comes twice runs once. One whose hour is `*` runs by the hour:
+ * at the next minute that exists, and one that comes twice runs once. One with all 24 hours runs by the hour:
  * it neither makes up for a skipped hour nor leaves out a repeated one.
  */
 function timesOfDay(cron: Cron, offsetAt: OffsetAt): (afterMs: number) => number | undefined {
@@ -119,5 +128,6 @@ function wallTimeOf(wallMs: number): WallTime {
 		day: date.getUTCDate(),
 		month: date.getUTCMonth() + 1,
 		weekday: date.getUTCDay(),
+		lastDay: new Date(Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + 1, 0)).getUTCDate(),
 	};
 }

@@ -1,7 +1,7 @@
 // The trips of ../../saga on DBOS.
 import { DBOS } from '@dbos-inc/dbos-sdk';
-import pg from 'pg';
 import { steps } from '../../saga/trips.ts';
+import { newPool } from './pool.mjs';
 
 class Rejected extends Error {}
 
@@ -61,11 +61,4 @@ export async function open({ databaseUrl, callsServices, work }) {
 			await Promise.all([services.end(), system.end()]);
 		},
 	};
-}
-
-/** Ten connections, as by default. They may still be open when the pool has ended and the database is dropped. */
-function newPool(connectionString) {
-	const pool = new pg.Pool({ connectionString });
-	pool.on('error', () => {});
-	return pool.on('connect', (client) => client.on('error', () => {}));
 }

@@ -1,0 +1,8 @@
+import pg from 'pg';
+
+/** Ten connections, as by default. They may still be open when the pool has ended and the database is dropped. */
+export function newPool(connectionString) {
+	const pool = new pg.Pool({ connectionString });
+	pool.on('error', () => {});
+	return pool.on('connect', (client) => client.on('error', () => {}));
+}

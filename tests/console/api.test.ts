@@ -110,6 +110,45 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	});
 });
 
+test('a bulk action counts first, needs `all` without a filter, runs once, and can be stopped', async () => {
+	await using app = await troubledApp();
+	const { api } = app;
+	for (const guest of ['ada', 'bob', 'eve']) await app.plan({ guest });
+	const filter = { command: 'greet', state: 'failed' } as const;
+	await found(
+		() => api.jobs({ ...filter, sinceMs: 1 }),
+		({ rows }) => rows.length === 3,
+	);
+	const unknown = await api.try.jobs({ service: 'cars' });
+	assert.match(unknown.ok ? '' : unknown.error.data.reason, /no service 'cars'/);
+	const reached = (id: string, state: string) =>
+		found(
+			() => api.bulk({}),
+			({ rows }) => rows.find((row) => row.id === id && row.state === state),
+		);
+	const prepare = async (own: Record<string, string>, state = 'ready') =>
+		reached((await api.prepareBulk({ list: 'jobs', action: 'discard', filter: own })).id, state);
+	const start = (id: string) => api.startBulk({ ...confirmed, id, perSecond: 1 });
+	assert.match((await prepare({ comand: 'greet' }, 'failed')).problem, /comand: Unknown field/);
+	await assert.rejects(start((await prepare({})).id), { code: 'rejected' });
+
+	const { id, total } = await prepare(filter);
+	assert.equal(total, 3);
+	await start(id);
+	await api.stopBulk({ ...confirmed, id });
+	const { changed } = await reached(id, 'stopped');
+	assert.equal((await api.jobs(filter)).rows.length, 3 - changed);
+	await assert.rejects(start(id), { code: 'rejected' });
+	const { rows } = await api.audit({});
+	assert.deepEqual(rows.map(({ action, outcome }) => `${action} ${outcome}`).reverse(), [
+		'discard in bulk rejected',
+		'discard in bulk done',
+		'stop done',
+		'discard in bulk: stopped done',
+		'discard in bulk rejected',
+	]);
+});
+
 test('a process that is unreachable hides no other, and is reported', async () => {
 	await using app = await troubledApp();
 	const moved = join(app.data, '../away');

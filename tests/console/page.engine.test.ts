@@ -170,6 +170,44 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	]);
 });
 
+test('an operator finds sagas and jobs, and changes them in bulk', { skip }, async () => {
+	await using app = await troubledApp();
+	for (let guest = 0; guest < 52; guest++) await app.plan({ guest: `g${guest}` });
+	await found(
+		() => app.api.work({}),
+		({ sagas }) => sagas.filter(({ attempts }) => attempts > 0).length === 52,
+	);
+	await using browser = await openBrowser();
+	await using tab = await browser.open(`${app.url}/#/work`);
+	const { page } = tab;
+	const [dialog, sagas] = [page.getByRole('dialog'), page.getByRole('region', { name: 'Sagas' })];
+	await page.getByRole('link', { name: 'Find sagas' }).click();
+	await page.getByRole('link', { name: 'Further rows' }).click();
+	await page.getByRole('link', { name: 'First rows' }).waitFor();
+	assert.equal(await sagas.getByRole('link', { name: 'trips@1/book' }).count(), 2);
+
+	await sagas.getByRole('button', { name: 'Terminate all' }).click();
+	await dialog.getByRole('heading', { name: 'Terminate 52 sagas?' }).waitFor();
+	assert.ok(await dialog.getByRole('button', { name: 'Terminate' }).isDisabled());
+	await dialog.getByLabel('I mean all of them').check();
+	await check(tab, 'bulk-question');
+	await dialog.getByRole('button', { name: 'Terminate' }).click();
+	await page.getByRole('row', { name: /Terminate 52 sagas none done 52 changed/ }).waitFor();
+	await page.getByLabel('State').selectOption('terminated');
+	await sagas.getByText('terminated').nth(49).waitFor();
+	await check(tab, 'saga-finder');
+
+	await page.goto(`${app.url}/#/work?list=jobs&command=greet`);
+	await page.getByLabel('Error').fill('"g1');
+	await page.getByLabel('Created since').fill('2020-01-01T00:00');
+	await page.getByRole('button', { name: 'Discard all' }).click();
+	await dialog.getByRole('heading', { name: 'Discard 11 jobs?' }).waitFor();
+	await dialog.getByRole('button', { name: 'Discard' }).click();
+	await page.getByText('No job matches.').waitFor();
+	await page.setViewportSize(viewports.phone);
+	await check(tab, 'job-finder');
+});
+
 test('a waterfall of 10,000 spans has only the rows in sight, and follows the keyboard', {
 	skip,
 }, async (t) => {

@@ -27,7 +27,7 @@ const saga = await found(
 	() => api.work({}),
 	({ sagas }) => {
 		for (const { id, attempts } of sagas) if (attempts > 1) failing.add(id);
-		return sagas.find(({ id, state }) => failing.has(id) && state === 'notConfirmed');
+		return sagas.find(({ id, reason }) => failing.has(id) && reason === 'notConfirmed');
 	},
 );
 await setTimeout(40_000);

@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';
-import { adminClient, WorkAdmin } from 'flotilla/admin';
+import { adminClient, applyInBulk, selectInBulk, WorkAdmin } from 'flotilla/admin';
 import { type Handled, handled, type Kind, kinds, Source } from './poison/app.ts';
 
 const app = import.meta.resolve('./poison/app.ts');
@@ -56,7 +56,12 @@ async function poisoned(kind: Kind, options: Partial<SimulateOptions>) {
 			await submitting;
 			crashesBeforeRetry = crashes;
 			// A message is decoded within this call, which therefore gets no response.
-			const retrying = adminClient(WorkAdmin, world).retryAll({ kind }, { timeoutMs: 5_000 });
+			const retrying = selectInBulk(adminClient(WorkAdmin, world), {
+				action: 'retry',
+				filter: { kind },
+			}).then((selection) =>
+				applyInBulk(selection, { perSecond: 1_000, sleep: (ms) => world.sleep(ms) }),
+			);
 			await Promise.all([retrying.catch(() => {}), supervise(20)]);
 			errors = failed[kind](world);
 		},

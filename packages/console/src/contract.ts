@@ -12,9 +12,11 @@ import { type QueryName, queries, Trace } from '@flotilla/opentelemetry/queries'
 import {
 	FailedWorkSchema,
 	GroupStatus,
+	JobFilter,
 	JobSummary,
 	LockStatus,
 	ReaderStatus,
+	SagaFilter,
 	SagaSummary,
 	TransactionInDoubt,
 } from 'flotilla/admin';
@@ -74,6 +76,42 @@ const Work = z.object({
 
 /** The work that is waiting in the app now. */
 export type Work = z.infer<typeof Work>;
+
+const BulkProposal = z.object({
+	list: z.enum(['sagas', 'jobs', 'work']),
+	action: z.enum(['retry', 'discard', 'compensate', 'terminate']),
+	filter: z
+		.record(name, z.union([name, z.number(), z.boolean()]))
+		.describe('As for `sagas` or `jobs`. For `work`: its `kind`, and optionally its `state`.'),
+	service: name.optional(),
+});
+
+/** An action on all sagas, jobs or failed work that match a filter. */
+export type BulkProposal = z.infer<typeof BulkProposal>;
+
+const BulkAction = BulkProposal.extend({
+	id: z.string(),
+	state: z.enum(['counting', 'ready', 'running', 'done', 'stopped', 'failed']),
+	total: z.int().describe('The number of items that matched when it became ready.'),
+	changed: z.int(),
+	skipped: z.int().describe('The number of items that no longer matched at their turn.'),
+	stillFailed: z.int(),
+	problem: z.string().describe('Why it has failed, or why items may be missing; or empty.'),
+});
+
+/** A bulk action with its progress. */
+export type BulkAction = z.infer<typeof BulkAction>;
+
+const Reason = z.object({ reason: z.string() });
+
+const Place = z.object({ service: name.optional(), cursor: z.string().optional() });
+
+const pageOf = <Item extends z.ZodType>(item: Item) =>
+	z.object({
+		rows: z.array(ofService(item)),
+		next: z.string().optional().describe('The cursor of the next page.'),
+		unreachable: z.array(z.string()),
+	});
 
 const get = (path: string, description: string) =>
 	({ description, auth, http: `GET /${path}` }) as const;
@@ -141,9 +179,26 @@ export const Console = belowApi(
 				input: z.object({}),
 				output: Work,
 			},
+			sagas: {
+				...get('sagas', 'Searches the sagas, newest first.'),
+				input: SagaFilter.and(Place),
+				output: pageOf(SagaSummary),
+				errors: { failed: error(Reason, { status: 424 }) },
+			},
+			jobs: {
+				...get('jobs', 'Searches the jobs, oldest first.'),
+				input: JobFilter.and(Place),
+				output: pageOf(JobSummary),
+				errors: { failed: error(Reason, { status: 424 }) },
+			},
+			bulk: {
+				...get('bulk', 'Lists the latest bulk actions with their progress, newest first.'),
+				input: z.object({}),
+				output: z.object({ rows: z.array(BulkAction) }),
+			},
 			saga: {
 				...get('saga', 'Returns a saga with its journal, if a process has it.'),
-				input: z.object({ id: name }),
+				input: z.object({ id: name, service: name.optional() }),
 				output: z.object({ saga: SagaJournal.nullable() }),
 			},
 			mesh: {
@@ -187,11 +242,29 @@ export const Console = belowApi(
 				id: name,
 				action: z.enum(['retry', 'discard']),
 			}),
-			decideSaga: change('decide-saga', 'Resumes a saga now, or compensates it.', {
+			decideSaga: change('decide-saga', 'Resumes a saga now, compensates it, or terminates it.', {
 				service: name,
 				id: name,
-				action: z.enum(['retry', 'compensate']),
+				action: z.enum(['retry', 'compensate', 'terminate']),
 			}),
+			prepareBulk: {
+				description: 'Begins to count the items of a bulk action. It changes nothing.',
+				auth,
+				http: 'POST /prepare-bulk',
+				input: BulkProposal,
+				output: z.object({ id: z.string() }),
+				errors: { busy: error(Reason, { status: 409 }) },
+			},
+			startBulk: change(
+				'start-bulk',
+				'Begins to change the items that a bulk action has counted.',
+				{
+					id: name,
+					perSecond: z.int().min(1),
+					all: z.boolean().optional().describe('Must be true if the filter is empty.'),
+				},
+			),
+			stopBulk: change('stop-bulk', 'Stops a bulk action after its present batch.', { id: name }),
 			beginFault: change('begin-fault', 'Breaks a process for a while.', {
 				process: processName,
 				kind: FaultKind,

@@ -2,6 +2,10 @@
 export const limits = {
 	/** The rows of each list in a response. Lists of work have the urgent ones first. */
 	resultRows: 200,
+	/** The rows of a page of the search for sagas or jobs. */
+	searchRows: 50,
+	/** The bulk actions that are kept. A new one replaces the oldest that is not busy. */
+	bulkActions: 8,
 	/** A process that takes longer to respond to a query counts as unreachable. */
 	questionMs: 2_000,
 	/** If a process takes longer to respond to a change, the outcome is unknown. */

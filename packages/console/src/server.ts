@@ -3,6 +3,7 @@ import { bearerToken, credentials, gateway, loopback } from '@flotilla/gateway';
 import { app } from 'flotilla';
 import { run } from 'flotilla/run';
 import { AuditLog } from './audit-log.ts';
+import { BulkActions } from './bulk-actions.ts';
 import { Faults } from './faults.ts';
 import type { ConsoleOptions } from './options.ts';
 import { processesOn } from './processes.ts';
@@ -26,11 +27,13 @@ export async function serveConsole(
 		...(isDevelopment ? [loopback({ principal: operator('developer') })] : []),
 	);
 	await using opened = new AsyncDisposableStack();
+	const audit = opened.use(new AuditLog(join(directory, 'audit.sqlite')));
 	const service = consoleService({
 		store,
 		remote: options.remote,
 		processes: () => processesOn(options.dataDirectories()),
-		audit: opened.use(new AuditLog(join(directory, 'audit.sqlite'))),
+		audit,
+		bulk: opened.use(new BulkActions(audit)),
 		faults: opened.use(injectFault && new Faults(injectFault, store)),
 	});
 	const fleet = opened.use(

@@ -13,17 +13,19 @@ import {
 	WorkAdmin,
 } from 'flotilla/admin';
 import type { AuditLog } from './audit-log.ts';
+import type { BulkActions } from './bulk-actions.ts';
 import { type AuditEntry, Console } from './contract.ts';
 import type { Faults } from './faults.ts';
 import { limits } from './limits.ts';
 import { connectTo, type LocalProcess } from './processes.ts';
-import { Lists, nowhere, readWork } from './work.ts';
+import { Lists, nowhere, readWork, search } from './work.ts';
 
 interface ConsoleParts {
 	readonly store: Store;
 	readonly processes: () => Promise<readonly LocalProcess[]>;
 	readonly remote: AdminEndpoint | undefined;
 	readonly audit: AuditLog;
+	readonly bulk: BulkActions;
 	/** `undefined` if no supervisor would bring a process back. */
 	readonly faults: Faults | undefined;
 }
@@ -45,7 +47,7 @@ const NO_FAULTS = 'Only the processes of `flotilla up` can be broken.';
 
 /** Implements the API as a service like any other. */
 export function consoleService(parts: ConsoleParts): Service {
-	const { store, processes, remote, audit, faults } = parts;
+	const { store, processes, remote, audit, bulk, faults } = parts;
 	const decide = (call: CommandCall, decision: Decision) => audited(audit, call, decision);
 	const connect = async () => connectTo(await processes(), remote) ?? nowhere;
 	const inService = (name: string, command: Command) => async () =>
@@ -55,9 +57,20 @@ export function consoleService(parts: ConsoleParts): Service {
 			...queriesOf(store),
 			trace: async (input) => ({ trace: await store.trace(input) }),
 			work: async () => readWork(await connect()),
-			saga: async ({ id }) => {
+			sagas: async ({ service, cursor, ...filter }, { errors }) => {
+				const { list } = adminClient(SagasAdmin, await connect());
+				return search((page) => list(filter, page), { service, cursor }, errors);
+			},
+			jobs: async ({ service, cursor, ...filter }, { errors }) => {
+				const { list } = adminClient(JobsAdmin, await connect());
+				return search((page) => list(filter, page), { service, cursor }, errors);
+			},
+			bulk: async () => ({ rows: bulk.list() }),
+			saga: async ({ id, service }) => {
 				const sagas = adminClient(SagasAdmin, await connect());
-				const [saga = null] = await new Lists().all('sagas', (page) => sagas.show({ id }, page));
+				const [saga = null] = await new Lists().all('sagas', (page) =>
+					sagas.show({ id }, { ...page, service }),
+				);
 				return { saga };
 			},
 			mesh: async () => {
@@ -101,6 +114,17 @@ export function consoleService(parts: ConsoleParts): Service {
 						adminClient(SagasAdmin, app)[action]({ id }, options),
 					),
 				}),
+			prepareBulk: async (proposal, { commandId, errors }) => {
+				if (bulk.prepare(commandId, proposal, await connect())) return { id: commandId };
+				throw errors.busy({ reason: 'Too many bulk actions are busy. Wait for one, or stop one.' });
+			},
+			startBulk: ({ id, perSecond, all }, call) =>
+				decide(call, {
+					...bulk.describe(id),
+					apply: async () => bulk.start(id, { perSecond, all, subject: nameOf(call.principal) }),
+				}),
+			stopBulk: ({ id }, call) =>
+				decide(call, { ...bulk.describe(id), action: 'stop', apply: () => bulk.stop(id) }),
 			beginFault: ({ process, kind, forSeconds }, call) =>
 				decide(call, {
 					action: kind === 'kill' ? kind : `${kind} for ${forSeconds} s`,

@@ -1,4 +1,5 @@
 import { basename, isAbsolute } from 'node:path';
+import { isFlotillaError } from 'flotilla';
 import {
 	type AdminCallOptions,
 	type AdminConnection,
@@ -52,6 +53,21 @@ export class Lists {
 			this.unreachable.add(name);
 			return undefined;
 		}
+	}
+}
+
+/** Reads one page of a search. @param errors Makes the error that shows the operator why it has failed. */
+export async function search<Item>(
+	query: Query<Item>,
+	place: Pick<AdminCallOptions, 'service' | 'cursor'>,
+	errors: { failed(data: { reason: string }): Error },
+): Promise<{ rows: Item[]; next: string | undefined; unreachable: string[] }> {
+	try {
+		const page = await query({ ...place, limit: limits.searchRows });
+		const next = page.hasMore ? page.cursor : undefined;
+		return { rows: [...page.items], next, unreachable: page.failures.map(placeOf) };
+	} catch (error) {
+		throw isFlotillaError(error) ? errors.failed({ reason: error.message }) : error;
 	}
 }
 

@@ -14,6 +14,15 @@ export {
 	administerServices,
 } from './admin/administer.ts';
 export {
+	applyInBulk,
+	type BulkClient,
+	type BulkOptions,
+	type BulkProgress,
+	type BulkSelection,
+	selectInBulk,
+} from './admin/bulk-action.ts';
+export type { BulkBatch, BulkItem, BulkRequest, BulkResult } from './admin/bulk-contract.ts';
+export {
 	type AdminClient,
 	type AdminConnection,
 	type AdminOrigin,
@@ -42,14 +51,15 @@ export { type LeaseStatus, LeasesAdmin } from './admin/lease-contract.ts';
 export { type OperationDescription, OperationsAdmin } from './admin/operations-contract.ts';
 export type { Listing, Pager, SortKey } from './admin/page.ts';
 export { type LinkStatus, ProcessesAdmin, type ProcessStatus } from './admin/process-contract.ts';
+export type { QueueFilter } from './admin/queue-filter.ts';
 export type { AdminCallOptions, AdminPage, AdminRequest } from './admin/request.ts';
 export type { AdminFailure } from './admin/route.ts';
 export type { ById, NoInput, SchemaOf } from './admin/schemas.ts';
 export {
 	type FailedWorkDetails,
 	FailedWorkSchema,
-	type RetrySummary,
 	WorkAdmin,
+	type WorkBulkFilter,
 	type WorkFilter,
 	type WorkId,
 } from './admin/work-contract.ts';
@@ -69,8 +79,9 @@ export {
 	ReaderStatus,
 } from './features/events/admin-contract.ts';
 export {
+	type JobAction,
 	type JobDetails,
-	type JobFilter,
+	JobFilter,
 	JobSummary,
 	JobsAdmin,
 } from './features/jobs/admin-contract.ts';
@@ -85,8 +96,10 @@ export {
 	ReplicationAdmin,
 } from './features/replication/admin-contract.ts';
 export {
+	type SagaAction,
 	type SagaDetails,
-	type SagaFilter,
+	type SagaJournal,
+	SagaFilter,
 	type SagaStepDetails,
 	SagaSummary,
 	SagasAdmin,

@@ -1,6 +1,7 @@
 // Runs apps, and their supporting processes.
 
 export type { PendingMigration } from './database/migrate.ts';
+export type { ReplayVerdict } from './features/sagas/replay-check.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';
@@ -21,4 +22,5 @@ export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
 export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
 export { checkData, checkOptions, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
+export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';
 export type { PeerAddress, Peers, TransportOptions } from './transport/discovery/peers.ts';

@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { type AdminConnection, adminClient, allPages, WorkAdmin } from 'flotilla/admin';
+import {
+	type AdminConnection,
+	adminClient,
+	allPages,
+	applyInBulk,
+	selectInBulk,
+	WorkAdmin,
+} from 'flotilla/admin';
 import { type Attempt, attempted } from './app.ts';
 
 /** A running `retriesApp` whose work has four attempts. */
@@ -12,7 +19,7 @@ export interface Operated {
 	until(condition: () => Promise<boolean>, withinMs: number): Promise<void>;
 }
 
-/** Takes failed work of every kind through `list`, `show`, `retry`, `retryAll` and `discard`. */
+/** Takes failed work of every kind through `list`, `show`, `retry`, a retry in bulk and `discard`. */
 export async function operate({ app, submit, until }: Operated): Promise<void> {
 	const work = adminClient(WorkAdmin, app);
 	using handlers = watchHandlers();
@@ -89,8 +96,14 @@ export async function operate({ app, submit, until }: Operated): Promise<void> {
 	}
 	for (const { service, kind } of again) {
 		const isLeft = kind === 'saga' || kind === 'projection';
-		const { items } = await work.retryAll({ kind, state: 'failed' });
-		assert.deepEqual(items, isLeft ? [{ service, retried: 1, stillFailed: 0 }] : []);
+		const selection = await selectInBulk(work, {
+			action: 'retry',
+			filter: { kind, state: 'failed' },
+		});
+		assert.deepEqual([...selection.items.keys()], isLeft ? [service] : []);
+		const progress = await applyInBulk(selection, { perSecond: 1, sleep: async () => {} });
+		const total = isLeft ? 1 : 0;
+		assert.deepEqual(progress, { total, changed: total, skipped: 0, stillFailed: 0 });
 	}
 	await allDone();
 	assert.deepEqual(handlers.completed.sort(), ['projection', 'step']);

@@ -38,7 +38,7 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 		}));
 		const sagas = (...args: readonly string[]) => flotilla(directory, 'sagas', ...args);
 		const dataDir = join(directory, '.flotilla/agency');
-		await using fleet = await run(app('agency', [trips]), { dataDir, logLevel: 'error' });
+		await using fleet = await run(app('agency', [trips]), { dataDir, logLevel: 'error', limits: { sagaStepAttempts: 2 } });
 		const { book } = fleet.client(Trips);
 		const ada = book({ id: 'ada' });
 		const bob = book({ id: 'bob' });
@@ -50,7 +50,7 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 		}
 		assert.match(
 			(await sagas('list')).stdout,
-			/ trips@1\/book +failed +.+ ago +5 +Error: the printer burns$/m,
+			/ trips@1\/book +failed +.+ ago +2 +Error: the printer burns$/m,
 		);
 		const idOf = new Map<string, string>();
 		for (const { id } of listed) {
@@ -78,5 +78,45 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 		const ended = await sagas('compensate', idOf.get('ada') ?? '');
 		assert.equal(ended.code, 2);
 		assert.match(ended.stderr, /There is no saga '.+' that goes forward here/);
+	});
+});
+
+const naps = (before: string): string => `
+	import { app, contract, service } from 'flotilla';
+	const Naps = contract('naps', { version: 1, commands: { nap: {} } });
+	export default app('naps', [
+		service(Naps, { migrations: [] }, ({ saga, resilient }) => {
+			const bank = resilient('bank');
+			return {
+				commands: {
+					nap: () => saga(async (s) => { ${before}; await s.sleep('night', 1e9); }),
+				},
+			};
+		}),
+	]);`;
+
+test('`sagas check` replays the sagas of a live app against other code, and runs no step', async () => {
+	const step = "await s.step('pay', () => bank.run(() => process.exit(9)))";
+	const files = { 'patched.ts': naps(`if (s.patched('pay')) ${step}`), 'unguarded.ts': naps(step) };
+	await inDirectory(files, async (directory) => {
+		const Naps = contract('naps', { version: 1, commands: { nap: {} } });
+		const live = service(Naps, { migrations: [] }, ({ saga }) => ({
+			commands: { nap: () => saga((s) => s.sleep('night', 1e9)) },
+		}));
+		const dataDir = join(directory, '.flotilla/naps');
+		await using fleet = await run(app('naps', [live]), { dataDir, logLevel: 'error' });
+		const napping = assert.rejects(fleet.client(Naps).nap(undefined, { timeoutMs: 60_000 }), {
+			code: 'FLOTILLA_SAGA_TERMINATED',
+		});
+		const sagas = (...args: readonly string[]) => flotilla(directory, 'sagas', ...args);
+		while (rowsOf(await sagas('list', '--state', 'waiting', '--json')).length === 0);
+
+		const patched = await sagas('check', 'patched.ts');
+		assert.deepEqual([patched.code, patched.stdout], [0, 'This code can continue 1 of 1 unfinished saga.\n']);
+		const unguarded = await sagas('check', 'unguarded.ts');
+		assert.equal(unguarded.code, 1);
+		assert.match(unguarded.stdout, /naps@1\/nap: 1 saga cannot continue.*'sleep night', but the code continues with 'pay'/);
+		await sagas('terminate', '--all', '--yes');
+		await napping;
 	});
 });

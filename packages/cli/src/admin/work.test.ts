@@ -63,8 +63,16 @@ test('an inbound connector waits at its limit of failed messages, until an opera
 
 		assert.match((await work('retry', '--all')).stderr, /--all requires --kind/);
 		isValid = (parcel) => parcel.endsWith('0');
-		const all = await work('retry', '--all', '--kind', 'connector');
-		assert.match(all.stdout, /^carrier: retried 100 messages, 900 still failed/);
+		const all = await work(
+			'retry',
+			'--all',
+			'--kind',
+			'connector',
+			'--yes',
+			'--per-second',
+			'10000',
+		);
+		assert.match(all.stdout, /^Retried 100 of 1,000 messages, 900 still failed/);
 		assert.equal(all.code, 1);
 		assert.match((await work('show', '10')).stderr, /There is no failed work with the id '10'/);
 	});

@@ -41,7 +41,7 @@ test('no command prints the control characters of a process, a gateway or a file
 			'sagas/show': {
 				id: '1',
 				command: '',
-				state: '',
+				state: 'failed',
 				isOpen: true,
 				traceId: '',
 				steps: [],

@@ -1,12 +1,18 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { FailedWork, WorkKind } from '../work/failed-work.ts';
 import type { Listing, Pager } from './page.ts';
-import type { WorkFilter } from './work-contract.ts';
+
+/** Selects failed work within a store. */
+export interface StoreFilter {
+	readonly state?: FailedWork['state'] | undefined;
+	/** 1 to 100. */
+	readonly ids?: readonly string[] | undefined;
+}
 
 /** The failed work of one kind in one service. */
 export interface FailedWorkStore {
 	/** A retry must not change the sort key of an item. */
-	list(filter: Omit<WorkFilter, 'kind'>, page: Pager): Promise<Listing<FailedWork>>;
+	list(filter: StoreFilter, page: Pager): Promise<Listing<FailedWork>>;
 	payload(id: string): Promise<unknown>;
 	/**
 	 * Makes work due now, resets its attempts, and wakes the instance that does it.

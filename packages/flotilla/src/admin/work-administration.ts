@@ -1,12 +1,12 @@
 import type { FailedWork, WorkKind } from '../work/failed-work.ts';
 import { type Administration, administerServices } from './administer.ts';
+import type { BulkBatch, BulkResult } from './bulk-contract.ts';
 import { type FailedWorkStore, type FailedWorkStores, stillFailed } from './failed-work-store.ts';
-import { adminLimits } from './limits.ts';
 import { type Listing, Pager, type SortKey } from './page.ts';
 import {
 	type FailedWorkDetails,
-	type RetrySummary,
 	WorkAdmin,
+	type WorkBulkFilter,
 	type WorkFilter,
 	type WorkId,
 	workKinds,
@@ -27,6 +27,7 @@ export function administerWork(features: readonly FailedWorkStores[]): Administr
 		queries: {
 			list: (filter, page) => listAll(stores, filter, page),
 			show: (wanted) => withWork(stores, wanted, detailsOf),
+			select: ({ filter: { kind, state } }, page) => stores.get(kind)?.list({ state }, page),
 		},
 		commands: {
 			retry: (wanted) =>
@@ -35,10 +36,7 @@ export function administerWork(features: readonly FailedWorkStores[]): Administr
 					if (reason !== undefined) throw stillFailed(reason);
 					return work;
 				}),
-			retryAll: ({ kind, state }) => {
-				const store = stores.get(kind);
-				return store && retryAll(store, state);
-			},
+			apply: (batch) => retryBatch(stores, batch),
 			discard: (wanted) =>
 				withWork(stores, wanted, async (store, work) => {
 					const details = await detailsOf(store, work);
@@ -51,10 +49,11 @@ export function administerWork(features: readonly FailedWorkStores[]): Administr
 /** Lists one kind after another. A sort key is the rank of the kind, followed by the key within its store. */
 async function listAll(
 	stores: Stores,
-	{ kind: wanted, ...filter }: WorkFilter,
+	{ kind: wanted, state, id }: WorkFilter,
 	page: Pager,
 ): Promise<Listing<FailedWork>> {
 	const [lastRank = -1, ...lastKey] = page.after ?? [];
+	const filter = { state, ids: id === undefined ? undefined : [id] };
 	const keys = new Map<FailedWork, SortKey>();
 	for (const [rank, kind] of workKinds.entries()) {
 		const store = stores.get(kind);
@@ -75,7 +74,7 @@ async function withWork<T>(
 ): Promise<T | undefined> {
 	const store = stores.get(kind);
 	if (store === undefined) return undefined;
-	const [entry] = (await store.list({ id }, new Pager(undefined, 1))).entries;
+	const [entry] = (await store.list({ ids: [id] }, new Pager(undefined, 1))).entries;
 	return entry && action(store, entry.item);
 }
 
@@ -83,20 +82,16 @@ async function detailsOf(store: FailedWorkStore, work: FailedWork): Promise<Fail
 	return { ...work, payload: await store.payload(work.id) };
 }
 
-/** Passes through the list once, so work that fails again immediately is not retried twice. */
-async function retryAll(
-	store: FailedWorkStore,
-	state: WorkFilter['state'],
-): Promise<RetrySummary | undefined> {
-	const summary = { retried: 0, stillFailed: 0 };
-	for (let after: SortKey | undefined; ; ) {
-		const page = new Pager(after, adminLimits.retryBatchSize - 1);
-		const { entries } = await store.list({ state }, page);
-		if (entries.length === 0) return after && summary;
-		const reasons = await store.retry(entries.map(({ item }) => item.id));
-		summary.retried += entries.length - reasons.length;
-		summary.stillFailed += reasons.length;
-		if (entries.length < page.count) return summary;
-		after = entries.at(-1)?.key;
-	}
+/** Retries the items of a batch that still match its filter. */
+async function retryBatch(
+	stores: Stores,
+	{ filter: { kind, state }, items }: BulkBatch<'retry', WorkBulkFilter>,
+): Promise<BulkResult> {
+	const store = stores.get(kind);
+	const ids = items.map(({ id }) => id);
+	const listing = await store?.list({ state, ids }, new Pager(undefined, ids.length));
+	const matching = listing?.entries.map(({ item }) => item.id) ?? [];
+	if (store === undefined || matching.length === 0) return { changed: 0, stillFailed: 0 };
+	const reasons = await store.retry(matching);
+	return { changed: matching.length - reasons.length, stillFailed: reasons.length };
 }

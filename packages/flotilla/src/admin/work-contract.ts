@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { FailedWork, WorkKind } from '../work/failed-work.ts';
+import { type BulkApply, type BulkSelect, bulkOperations } from './bulk-contract.ts';
 import { type AdminContract, type AdminOperation, adminContract } from './contract.ts';
 import { objectOf, type SchemaOf } from './schemas.ts';
 
@@ -22,11 +23,9 @@ export interface FailedWorkDetails extends FailedWork {
 	readonly payload?: unknown;
 }
 
-/** The result of retrying all work of one kind in one service. */
-export interface RetrySummary {
-	readonly retried: number;
-	/** The number of messages that are still invalid, or of projections that need a rebuild. */
-	readonly stillFailed: number;
+/** Selects the failed work of a bulk action. */
+export interface WorkBulkFilter extends Pick<WorkFilter, 'state'> {
+	readonly kind: WorkKind;
 }
 
 const kind = z.enum(workKinds);
@@ -48,6 +47,8 @@ export const FailedWorkSchema: SchemaOf<FailedWork> = objectOf<FailedWork>(field
 
 const Details = objectOf<FailedWorkDetails>({ ...fields, payload: z.unknown().optional() });
 const WorkId = objectOf<WorkId>({ kind, id });
+const BulkFilter = objectOf<WorkBulkFilter>({ kind, state: state.optional() });
+const bulk = bulkOperations('pieces of failed work', ['retry'], BulkFilter);
 
 /**
  * The admin operations behind `flotilla work`. The `service` of a call or an item is the one whose database has the work:
@@ -61,13 +62,11 @@ export const WorkAdmin: AdminContract<{
 	queries: {
 		list: AdminOperation<WorkFilter, FailedWork>;
 		show: AdminOperation<WorkId, FailedWorkDetails>;
+		select: BulkSelect<'retry', WorkBulkFilter>;
 	};
 	commands: {
 		retry: AdminOperation<WorkId, FailedWork>;
-		retryAll: AdminOperation<
-			{ kind: WorkKind; state?: FailedWork['state'] | undefined },
-			RetrySummary
-		>;
+		apply: BulkApply<'retry', WorkBulkFilter>;
 		discard: AdminOperation<WorkId, FailedWorkDetails>;
 	};
 }> = adminContract('work', {
@@ -83,6 +82,7 @@ export const WorkAdmin: AdminContract<{
 			output: FailedWorkSchema,
 		},
 		show: { description: 'Show failed work with its payload.', input: WorkId, output: Details },
+		select: bulk.select,
 	},
 	commands: {
 		retry: {
@@ -91,12 +91,7 @@ export const WorkAdmin: AdminContract<{
 			input: WorkId,
 			output: FailedWorkSchema,
 		},
-		retryAll: {
-			description: 'Retry all failed work of one kind now.',
-			timeoutMs: 600_000,
-			input: z.object({ kind, state: state.optional() }),
-			output: objectOf<RetrySummary>({ retried: z.int(), stillFailed: z.int() }),
-		},
+		apply: bulk.apply,
 		discard: {
 			description: 'Give up a failed job, event or message.',
 			requiresService: true,

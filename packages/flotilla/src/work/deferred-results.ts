@@ -41,6 +41,11 @@ export class DeferredResults {
 		for (const wake of this.#waiting.get(key) ?? []) wake(record ?? 'look', scope);
 	}
 
+	/** Lets all callers read their records: an operator may have ended their sagas. */
+	lookAgain(): void {
+		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('look');
+	}
+
 	/** Releases all callers: this process is stopping, and their sagas resume elsewhere or later. */
 	leave(): void {
 		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('leave');

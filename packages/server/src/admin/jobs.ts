@@ -1,21 +1,34 @@
-import { adminClient, type JobDetails, type JobSummary, JobsAdmin } from 'flotilla/admin';
+import {
+	adminClient,
+	type JobAction,
+	type JobDetails,
+	type JobFilter,
+	type JobSummary,
+	JobsAdmin,
+} from 'flotilla/admin';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
+import { type BulkArguments, isEmpty, rejectBulkOptions, runBulk } from './bulk.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
+import { type QueueArguments, queueFilterOf, serviceWith } from './queue-arguments.ts';
 
 const DAY_MS = 86_400_000;
 
+type FilterArguments = QueueArguments & Pick<JobFilter, 'key' | 'state' | 'failing'>;
+type ChangeArguments = FilterArguments & BulkArguments;
+
 const jobsOf = (options: TargetArguments) => adminClient(JobsAdmin, connectTo(options));
 
-export async function list(options: ListArguments & { readonly failing?: boolean }): Promise<void> {
+export async function list(options: ListArguments & FilterArguments): Promise<void> {
 	const client = jobsOf(options);
+	const filter = filterOf(options);
 	await printList(
-		(page) => client.list({ failing: options.failing }, page),
+		(page) => client.list(filter, page),
 		options,
 		(jobs) => {
-			if (jobs.length === 0) return 'No job waits here.';
+			if (jobs.length === 0) return isEmpty(filter) ? 'No job waits here.' : 'No job matches.';
 			const rows = jobs
 				.toSorted(byUrgency)
 				.map((job) => [
@@ -36,19 +49,36 @@ export async function show(id: string, options: TargetArguments): Promise<void> 
 	printRows(jobs, options.json, () => jobs.map(description).join('\n\n'));
 }
 
-export async function retry(id: string, options: TargetArguments): Promise<void> {
-	const page = await jobsOf(options).retry({ id });
+export async function retry(id: string | undefined, options: ChangeArguments): Promise<void> {
+	if (id === undefined) return changeMany('retry', options);
+	const page = await changeOne('retry', id, options);
 	const jobs = found(page, missing(id, ' that waits for a later time or a decision'));
 	printRows(jobs, options.json, () =>
 		jobs.map(({ command }) => `${command} runs again.`).join('\n'),
 	);
 }
 
-export async function discard(id: string, options: TargetArguments): Promise<void> {
-	const jobs = found(await jobsOf(options).discard({ id }), missing(id));
+export async function discard(id: string | undefined, options: ChangeArguments): Promise<void> {
+	if (id === undefined) return changeMany('discard', options);
+	const jobs = found(await changeOne('discard', id, options), missing(id));
 	printRows(jobs, options.json, () =>
 		jobs.map((job) => `This job will never run again:\n${description(job)}`).join('\n'),
 	);
+}
+
+async function changeOne(action: JobAction, id: string, options: ChangeArguments) {
+	rejectBulkOptions(filterOf(options), options);
+	const client = jobsOf(options);
+	return client[action]({ id }, { service: await serviceWith(client, id, options.service) });
+}
+
+function changeMany(action: JobAction, options: ChangeArguments): Promise<void> {
+	return runBulk(jobsOf(options), { action, filter: filterOf(options), noun: 'job' }, options);
+}
+
+function filterOf(options: FilterArguments): JobFilter {
+	const { key, state, failing } = options;
+	return { ...queueFilterOf(options), key, state, failing };
 }
 
 function missing(id: string, condition = ''): string {

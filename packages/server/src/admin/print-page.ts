@@ -41,8 +41,10 @@ export function printPage<Item>(
 	requireComplete(page);
 }
 
+type Coverage = Pick<AdminPage<unknown>, 'failures' | 'isComplete'>;
+
 /** Reports the failures of a page. If they may hide items, it says so and sets the exit code. */
-export function requireComplete(page: AdminPage<unknown>): void {
+export function requireComplete(page: Coverage): void {
 	reportFailures(page);
 	if (page.isComplete) return;
 	console.error('The result is incomplete.');
@@ -63,6 +65,6 @@ export function found<Item>(page: AdminPage<Item>, missing: string): readonly [I
 	);
 }
 
-export function reportFailures({ failures }: AdminPage<unknown>): void {
+export function reportFailures({ failures }: Coverage): void {
 	for (const failure of failures) console.error(`warning: ${printable(describeFailure(failure))}`);
 }

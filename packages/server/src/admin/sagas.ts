@@ -1,5 +1,6 @@
 import {
 	adminClient,
+	type SagaAction,
 	type SagaDetails,
 	type SagaFilter,
 	type SagaSummary,
@@ -8,28 +9,44 @@ import {
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
+import { type BulkArguments, isEmpty, rejectBulkOptions, runBulk } from './bulk.ts';
+import type { CheckArguments } from './check-sagas.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
+import { type QueueArguments, queueFilterOf, serviceWith } from './queue-arguments.ts';
+
+type FilterArguments = QueueArguments & Pick<SagaFilter, 'idPrefix' | 'state' | 'open' | 'failing'>;
+type ChangeArguments = FilterArguments & BulkArguments;
+
+const ACTIONS = {
+	retry: { condition: ' that has failed', result: 'resumes.' },
+	compensate: { condition: ' that goes forward', result: 'is being compensated.' },
+	terminate: {
+		condition: ' that is open',
+		result: 'has ended. Its completed steps stay in effect.',
+	},
+} as const;
 
 const sagasOf = (options: TargetArguments) => adminClient(SagasAdmin, connectTo(options));
 
-export async function list(options: ListArguments & SagaFilter): Promise<void> {
+export async function list(options: ListArguments & FilterArguments): Promise<void> {
 	const client = sagasOf(options);
-	const { open, failing } = options;
+	const filter = filterOf(options);
 	await printList(
-		(page) => client.list({ open, failing }, page),
+		(page) => client.list(filter, page),
 		options,
 		(sagas) => {
-			if (sagas.length === 0) return 'There are no sagas here.';
+			if (sagas.length === 0)
+				return isEmpty(filter) ? 'There are no sagas here.' : 'No saga matches.';
 			const rows = sagas
 				.toSorted(byUrgency)
-				.map(({ id, command, state, attempts, error, beganAtMs }) => [
-					id,
-					command,
-					state,
-					`${duration(Date.now() - beganAtMs)} ago`,
-					String(attempts),
-					firstLine(error),
+				.map((saga) => [
+					saga.id,
+					saga.command,
+					stateOf(saga),
+					`${duration(Date.now() - saga.beganAtMs)} ago`,
+					String(saga.attempts),
+					firstLine(saga.error),
 				]);
 			return table([['ID', 'COMMAND', 'STATE', 'BEGAN', 'FAILURES', 'LAST ERROR'], ...rows]);
 		},
@@ -41,18 +58,41 @@ export async function show(id: string, options: TargetArguments): Promise<void> 
 	printRows(sagas, options.json, () => sagas.map(description).join('\n\n'));
 }
 
-export async function retry(id: string, options: TargetArguments): Promise<void> {
-	const sagas = found(await sagasOf(options).retry({ id }), missing(id, ' that has failed'));
+export function retry(id: string | undefined, options: ChangeArguments): Promise<void> {
+	return change('retry', id, options);
+}
+
+export function compensate(id: string | undefined, options: ChangeArguments): Promise<void> {
+	return change('compensate', id, options);
+}
+
+export function terminate(id: string | undefined, options: ChangeArguments): Promise<void> {
+	return change('terminate', id, options);
+}
+
+async function change(
+	action: SagaAction,
+	id: string | undefined,
+	options: ChangeArguments,
+): Promise<void> {
+	const [client, filter] = [sagasOf(options), filterOf(options)];
+	if (id === undefined) return runBulk(client, { action, filter, noun: 'saga' }, options);
+	rejectBulkOptions(filter, options);
+	const service = await serviceWith(client, id, options.service);
+	const { condition, result } = ACTIONS[action];
+	const sagas = found(await client[action]({ id }, { service }), missing(id, condition));
 	printRows(sagas, options.json, () =>
-		sagas.map(({ command }) => `${command} resumes.`).join('\n'),
+		sagas.map(({ command }) => `${command || id} ${result}`).join('\n'),
 	);
 }
 
-export async function compensate(id: string, options: TargetArguments): Promise<void> {
-	const sagas = found(await sagasOf(options).compensate({ id }), missing(id, ' that goes forward'));
-	printRows(sagas, options.json, () =>
-		sagas.map(({ command }) => `${command} is being compensated.`).join('\n'),
-	);
+function filterOf(options: FilterArguments): SagaFilter {
+	const { idPrefix, state, open, failing } = options;
+	return { ...queueFilterOf(options), idPrefix, state, open, failing };
+}
+
+function stateOf({ state, reason }: SagaSummary): string {
+	return state === 'rejected' ? `${state}: ${reason}` : state;
 }
 
 function missing(id: string, condition = ''): string {
@@ -80,6 +120,7 @@ function description(saga: SagaDetails & { readonly service: string }): string {
 		tenant: principal?.tenant,
 		began: new Date(saga.beganAtMs).toISOString(),
 		state,
+		reason: saga.reason,
 		failures: String(attempts),
 	});
 	const timeline = steps.map(({ name, state: stepState, atMs, result }) => [
@@ -96,4 +137,10 @@ function description(saga: SagaDetails & { readonly service: string }): string {
 
 function shortened(text: string): string {
 	return text.length <= 80 ? text : `${text.slice(0, 79)}…`;
+}
+
+/** Only this command loads the runtime and the app. */
+export async function check(path: string | undefined, options: CheckArguments): Promise<void> {
+	const { checkSagas } = await import('./check-sagas.ts');
+	await checkSagas(path, options);
 }

@@ -6,23 +6,21 @@ import {
 	WorkAdmin,
 	type WorkFilter,
 } from 'flotilla/admin';
-import { exitCodes } from '../exit-codes.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
+import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
+import { type BulkArguments, rejectBulkOptions, runBulk } from './bulk.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, type ListArguments, printList, printPage } from './print-page.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
 
 interface ChoiceArguments extends TargetArguments, Pick<WorkFilter, 'kind'> {
 	readonly service?: string;
 	readonly instance?: string;
 }
 
-interface RetryArguments extends ChoiceArguments, Pick<WorkFilter, 'state'> {
-	readonly all?: boolean;
-}
+type RetryArguments = ChoiceArguments & BulkArguments & Pick<WorkFilter, 'state'>;
 
 type Located<Work> = Work & { readonly service: string };
 
@@ -61,6 +59,7 @@ export async function retry(id: string | undefined, options: RetryArguments): Pr
 	if (id === undefined || options.all || options.state !== undefined) {
 		throw new UsageError('Give either an id, or --all with --kind and optionally --state.');
 	}
+	rejectBulkOptions({}, options);
 	const items = await callOnOne('retry', id, options);
 	printRows(items, options.json, () =>
 		items.map((work) => `Retried the ${nameOf(work)}.`).join('\n'),
@@ -75,17 +74,10 @@ export async function discard(id: string, options: ChoiceArguments): Promise<voi
 }
 
 async function retryAll(options: RetryArguments): Promise<void> {
-	const { kind, state, service, instance } = options;
+	const { kind, state } = options;
 	if (kind === undefined) throw new UsageError('--all requires --kind. Nothing was retried.');
-	const page = await workOf(options).retryAll({ kind, state }, { service, instance });
-	printPage(page, options, (summaries) => {
-		const lines = summaries.map(({ service: name, retried, stillFailed }) => {
-			const rest = stillFailed > 0 ? `, ${stillFailed} still failed (see \`flotilla work\`)` : '';
-			return `${name}: retried ${quantity(retried, nounOf(kind))}${rest}.`;
-		});
-		return lines.join('\n') || 'No failed work matches.';
-	});
-	if (page.items.some(({ stillFailed }) => stillFailed > 0)) process.exitCode = exitCodes.found;
+	const filter = { kind, state };
+	await runBulk(workOf(options), { action: 'retry', filter, noun: nounOf(kind) }, options);
 }
 
 /** Finds the one piece of work with an id, and calls an operation on it. */

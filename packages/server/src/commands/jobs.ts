@@ -1,17 +1,39 @@
 import type { Command } from 'commander';
-import { addPaging, operatorCommand } from './operator-command.ts';
+import type { JobSummary } from 'flotilla/admin';
+import { addBulk, addPaging, operatorCommand } from './operator-command.ts';
+import { addQueueFilter } from './queue-options.ts';
+
+const STATES: readonly JobSummary['state'][] = ['due', 'delayed', 'retrying', 'failed'];
 
 /** `flotilla jobs`: shows the jobs that have not ended, and decides about those that failed. */
 export function addJobs(cli: Command): void {
 	const about = 'List, retry or discard background jobs';
 	const add = operatorCommand(cli, 'jobs', about, () => import('../admin/jobs.ts'));
-	const job = ['<ID>', 'the id of the job'] as const;
 	const id = '0197-…';
-	addPaging(add('list', 'List pending and failed jobs')).option(
-		'--failing',
-		'only jobs that have failed at least once',
+	addPaging(
+		addFilter(add('list', 'List pending and failed jobs', '', '--state failed --since 2h')),
+	).option('--id <ID>', 'only this job');
+	add('show', 'Show a job with its input and last error', id).argument('<ID>', 'the id of the job');
+	addChoice(
+		add(
+			'retry',
+			'Run failed or delayed jobs now',
+			id,
+			'every/closeDay',
+			'--state failed --per-second 20',
+		),
 	);
-	add('show', 'Show a job with its input and last error', id).argument(...job);
-	add('retry', 'Run a failed or delayed job now', id, 'every/closeDay').argument(...job);
-	add('discard', 'Delete a job', id).argument(...job);
+	addChoice(add('discard', 'Cancel jobs: delete them', id, '--command remind --dry-run'));
+}
+
+function addFilter(command: Command): Command {
+	return addQueueFilter(command, STATES).option('--key <KEY>', 'only jobs with this key');
+}
+
+/** Adds the ways to choose the jobs to change. */
+function addChoice(command: Command): Command {
+	return addBulk(addFilter(command))
+		.argument('[ID]', 'the id of one job, instead of a filter')
+		.option('--service <NAME>', 'only this service')
+		.option('--all', 'all jobs, without a filter');
 }

@@ -30,6 +30,18 @@ export function addPaging(command: Command): Command {
 		.option('--all', 'print all pages');
 }
 
+/** Adds the options of a command that changes many items. */
+export function addBulk(command: Command): Command {
+	return command
+		.option('--dry-run', 'only print how many match')
+		.option('--yes', 'do not ask for a confirmation')
+		.option(
+			'--per-second <N>',
+			'the most changes in a second (default: 100)',
+			wholeNumber(1, 100_000),
+		);
+}
+
 /**
  * Adds a command whose subcommands call the operator API, such as `flotilla jobs`.
  *

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { WorkKind } from 'flotilla/admin';
-import { addPaging, operatorCommand } from './operator-command.ts';
+import { addBulk, addPaging, operatorCommand } from './operator-command.ts';
 
 const KINDS: readonly WorkKind[] = ['event', 'job', 'saga', 'projection', 'connector'];
 
@@ -16,7 +16,7 @@ export function addWork(cli: Command): void {
 		'<ID>',
 		id,
 	);
-	addChoice(add('retry', 'Retry failed work now', 'mail/7f3a', '--all --kind job'))
+	addBulk(addChoice(add('retry', 'Retry failed work now', 'mail/7f3a', '--all --kind job')))
 		.argument('[ID]', id)
 		.option('--all', 'retry all failed work of one --kind')
 		.addOption(stateOption('with --all: only work in this state'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collected, parseDuration, parseList, wholeNumber } from './arguments.ts';
+import { collected, parseDuration, parseList, parseTime, wholeNumber } from './arguments.ts';
 
 test('durations have a unit, and become milliseconds', () => {
 	assert.deepEqual(
@@ -9,6 +9,19 @@ test('durations have a unit, and become milliseconds', () => {
 	);
 	for (const wrong of ['30', '', '-1s', '1 s', '1d', 'soon']) {
 		assert.throws(() => parseDuration(wrong), /Write a duration such as 500ms/, wrong);
+	}
+});
+
+test('a time is a duration before now, a day in UTC, or a time with its zone', (t) => {
+	t.mock.timers.enable({ apis: ['Date'], now: Date.UTC(2026, 4, 31) });
+	assert.deepEqual(['2h', '7d', '2026-05-01', '2026-05-01T14:00+02:00'].map(parseTime), [
+		Date.UTC(2026, 4, 30, 22),
+		Date.UTC(2026, 4, 24),
+		Date.UTC(2026, 4, 1),
+		Date.UTC(2026, 4, 1, 12),
+	]);
+	for (const wrong of ['', '7', '2w', 'May 1', '2026-02-30', '2026-13-01', '2026-05-01T14:00']) {
+		assert.throws(() => parseTime(wrong), /Write /, wrong);
 	}
 });
 

@@ -14,6 +14,24 @@ export function parseDuration(text: string): number {
 	return Math.round(Number(number) * UNITS[unit as keyof typeof UNITS]);
 }
 
+/**
+ * Reads a time: a duration before now such as `2h` or `7d`, a day in UTC, or a time of ISO 8601 with its zone.
+ *
+ * @returns Milliseconds since 1970.
+ * @throws {InvalidArgumentError} The text is none of these.
+ */
+export function parseTime(text: string): number {
+	if (/^\d+d$/.test(text)) return Date.now() - Number.parseInt(text, 10) * 24 * UNITS.h;
+	if (/^[\d.]+[a-z]+$/.test(text)) return Date.now() - parseDuration(text);
+	const [, day] = /^(\d{4}-\d\d-\d\d)(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.exec(text) ?? [];
+	const ms = Date.parse(text);
+	// `Date` takes February 30 for a day in March.
+	if (day && !Number.isNaN(ms) && new Date(day).toISOString().startsWith(day)) return ms;
+	throw new InvalidArgumentError(
+		'Write how long ago (2h, 7d), a day in UTC (2026-05-31), or a time with its zone (2026-05-31T14:00+02:00).',
+	);
+}
+
 /** Makes a parser of whole numbers in a range. */
 export function wholeNumber(least: number, most: number): (text: string) => number {
 	return (text) => {

@@ -54,21 +54,27 @@ async function request(target: string, init: RequestInit): Promise<unknown> {
 	);
 }
 
-/** Sends a confirmed command, and refreshes all views. */
-export async function send(
-	name: keyof Commands,
+/** Makes an idempotency key. `randomUUID` is missing without HTTPS. */
+export function newKey(): string {
+	return crypto.getRandomValues(new Uint32Array(4)).join('-');
+}
+
+/** Sends a command, and refreshes all views. */
+export async function send<Name extends keyof Commands>(
+	name: Name,
 	input: object,
 	idempotencyKey: string,
-): Promise<void> {
+): Promise<OutputOf<Commands[Name]['output']>> {
 	try {
-		await request(
+		const output = await request(
 			name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`),
 			{
 				method: 'POST',
 				headers: { 'content-type': 'application/json', 'idempotency-key': idempotencyKey },
-				body: JSON.stringify({ ...input, confirm: true }),
+				body: JSON.stringify(input),
 			},
 		);
+		return output as OutputOf<Commands[Name]['output']>;
 	} finally {
 		changesMade.value++;
 	}
@@ -80,6 +86,8 @@ interface QueryOptions<Value> {
 	readonly everyMs?: number;
 	/** New rows push the others down, so it waits while the user points at one or reads it. */
 	readonly isList?: boolean;
+	/** Refreshes also while the user has paused the page. */
+	readonly isAlwaysLive?: boolean;
 	/** Stops refreshing after a result. */
 	readonly isFinal?: (value: Value) => boolean;
 }
@@ -88,7 +96,13 @@ interface QueryOptions<Value> {
 export function useQuery<Name extends keyof Queries>(
 	name: Name,
 	input: Question<Name>,
-	{ inRange = false, everyMs = 3_000, isList, isFinal }: QueryOptions<Result<Name>> = {},
+	{
+		inRange = false,
+		everyMs = 3_000,
+		isList,
+		isAlwaysLive,
+		isFinal,
+	}: QueryOptions<Result<Name>> = {},
 ): Loading<Result<Name>> {
 	const { minutes, fromMs, toMs } = parameters.value;
 	const key = JSON.stringify([name, input, inRange && [minutes, fromMs, toMs]]);
@@ -119,7 +133,7 @@ export function useQuery<Name extends keyof Queries>(
 		const refresh = (): void => {
 			const isHeld =
 				isList && document.querySelector('tbody:hover, tbody:focus-within, .log-line[open]');
-			if (isLive.value && !document.hidden && !isLoading && !isHeld) void load();
+			if ((isLive.value || isAlwaysLive) && !document.hidden && !isLoading && !isHeld) void load();
 		};
 		void load();
 		const timer = setInterval(refresh, everyMs);

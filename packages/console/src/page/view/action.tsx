@@ -1,7 +1,8 @@
 import { signal } from '@preact/signals';
 import type { InputOf } from 'flotilla/client';
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Commands, send } from '../state/api.ts';
+import { type Commands, newKey, send } from '../state/api.ts';
 import { Notice } from './elements.tsx';
 
 interface Proposal {
@@ -37,24 +38,43 @@ export function Confirmation() {
 	return proposed.value ? <Question {...proposed.value} /> : null;
 }
 
-function Question({ label, question, effect, isHarmful, command, input }: Proposal) {
+function Question({ effect, command, input, ...texts }: Proposal) {
+	return (
+		<Dialog
+			{...texts}
+			onConfirm={(key) => send(command, { ...input, confirm: true }, key)}
+			onClose={() => {
+				proposed.value = undefined;
+			}}
+		>
+			<p>{effect}</p>
+		</Dialog>
+	);
+}
+
+interface DialogProps extends Pick<Proposal, 'label' | 'question' | 'isHarmful'> {
+	/** Makes the change. Without it, the user cannot confirm yet. */
+	readonly onConfirm: ((idempotencyKey: string) => Promise<unknown>) | undefined;
+	readonly onClose: () => void;
+	readonly children: ComponentChildren;
+}
+
+/** Asks before a change, and shows its error. */
+export function Dialog({ label, question, isHarmful, onConfirm, onClose, children }: DialogProps) {
 	const dialog = useRef<HTMLDialogElement>(null);
-	// One key for all attempts. `randomUUID` is missing without HTTPS.
-	const [key] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-'));
+	// One key for all attempts.
+	const [key] = useState(newKey);
 	const [state, setState] = useState<{ readonly isBusy?: true; readonly error?: string }>({});
 	useLayoutEffect(() => dialog.current?.showModal(), []);
 	const close = (): void => dialog.current?.close();
-	const forget = (): void => {
-		proposed.value = undefined;
-	};
 	const confirm = (): void => {
 		setState({ isBusy: true });
-		send(command, input, key).then(close, ({ message }: Error) => setState({ error: message }));
+		onConfirm?.(key).then(close, ({ message }: Error) => setState({ error: message }));
 	};
 	return (
-		<dialog ref={dialog} aria-label={question} onClose={forget}>
+		<dialog ref={dialog} aria-label={question} onClose={onClose}>
 			<h2>{question}</h2>
-			<p>{effect}</p>
+			{children}
 			<p class="quiet">The audit log records this change.</p>
 			{state.error && <Notice tone="bad">{state.error}</Notice>}
 			<div class="actions">
@@ -64,7 +84,7 @@ function Question({ label, question, effect, isHarmful, command, input }: Propos
 				<button
 					type="button"
 					class={isHarmful ? 'primary bad' : 'primary'}
-					disabled={state.isBusy}
+					disabled={state.isBusy || onConfirm === undefined}
 					onClick={confirm}
 				>
 					{label}

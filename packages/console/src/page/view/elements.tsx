@@ -71,6 +71,17 @@ export function ServiceName({ name }: { readonly name: string }) {
 	);
 }
 
+/** A name with an id below it. */
+export function Named({ id, children }: Parent & { readonly id: string }) {
+	return (
+		<>
+			{children}
+			<br />
+			<code class="quiet">{id}</code>
+		</>
+	);
+}
+
 /** A bar beside a number. `share` is 0 to 1. */
 export function Meter({ share, tone = 'plain' }: { readonly share: number; readonly tone?: Tone }) {
 	return (

@@ -57,3 +57,19 @@ export function Search({ name, label, hint }: FilterProps & { readonly hint: str
 		</label>
 	);
 }
+
+/** A local date and time. The address holds it in milliseconds since 1970. */
+export function Moment({ name, label }: FilterProps) {
+	const ms = Number(parameters.value[name]);
+	const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
+	return (
+		<label class="field">
+			{label}
+			<input
+				type="datetime-local"
+				value={local.toJSON()?.slice(0, 16) ?? ''}
+				onChange={({ currentTarget: { value } }) => change({ [name]: value && Date.parse(value) })}
+			/>
+		</label>
+	);
+}

@@ -1,9 +1,10 @@
 import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { Action } from '../view/action.tsx';
-import { Badge, Card, ServiceName } from '../view/elements.tsx';
+import { Badge, Card, Named, ServiceName } from '../view/elements.tsx';
 import { duration } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
+import { BulkButton } from './bulk.tsx';
 import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
 
 type Row = Work['failed'][number];
@@ -16,8 +17,22 @@ const DISCARD_EFFECTS: Partial<Record<Row['kind'], string>> = {
 };
 
 export function FailedWork({ failed }: Work) {
+	const note = (
+		<>
+			Failed: waits for you. Retrying: another attempt is scheduled
+			{[...new Set(failed.map(({ kind }) => kind))].map((kind) => (
+				<BulkButton
+					key={kind}
+					label={`Retry all ${kind}s`}
+					list="work"
+					action="retry"
+					filter={{ kind }}
+				/>
+			))}
+		</>
+	);
 	return (
-		<Card title="Failed work" note="Failed: waits for you. Retrying: another attempt is scheduled">
+		<Card title="Failed work" note={note}>
 			<Table
 				rows={failed}
 				first={FIRST_ROWS}
@@ -35,13 +50,11 @@ export function FailedWork({ failed }: Work) {
 	);
 }
 
-function nameAndId({ kind, name, id }: Row) {
+function nameAndId({ service, kind, name, id }: Row) {
 	return (
-		<>
-			{kind === 'saga' ? <a href={linkTo('work', { id })}>{name}</a> : name}
-			<br />
-			<code class="quiet">{id}</code>
-		</>
+		<Named id={id}>
+			{kind === 'saga' ? <a href={linkTo('work', { id, service })}>{name}</a> : name}
+		</Named>
 	);
 }
 

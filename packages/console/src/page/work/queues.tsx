@@ -1,7 +1,8 @@
 import type { Result } from '../state/api.ts';
+import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { Action } from '../view/action.tsx';
-import { Badge, Card, ErrorText, ServiceName } from '../view/elements.tsx';
+import { Badge, Card, ErrorText, Named, ServiceName } from '../view/elements.tsx';
 import { count, duration } from '../view/format.ts';
 import { type Column, Table } from '../view/table.tsx';
 
@@ -9,7 +10,12 @@ export type Work = Result<'work'>;
 
 export const FIRST_ROWS = 5;
 
-const JOB_TONES = { due: 'plain', delayed: 'plain', retrying: 'warn', failed: 'bad' } as const;
+export const JOB_TONES = {
+	due: 'plain',
+	delayed: 'plain',
+	retrying: 'warn',
+	failed: 'bad',
+} as const;
 
 export const failureColumns: readonly Column<{
 	readonly attempts: number;
@@ -52,6 +58,20 @@ export function Readers({ readers }: Work) {
 }
 
 export function Jobs({ jobs }: Work) {
+	return (
+		<Card title="Jobs" note={<a href={linkTo('work', { list: 'jobs' })}>Find jobs</a>}>
+			<JobTable rows={jobs} first={FIRST_ROWS} empty="No job waits." />
+		</Card>
+	);
+}
+
+interface JobTableProps {
+	readonly rows: Work['jobs'];
+	readonly first?: number;
+	readonly empty: string;
+}
+
+export function JobTable(table: JobTableProps) {
 	const actions = ({ service, id, command, state }: Work['jobs'][number]) => (
 		<div class="actions">
 			{state !== 'due' && (
@@ -76,28 +96,25 @@ export function Jobs({ jobs }: Work) {
 		</div>
 	);
 	return (
-		<Card title="Jobs">
-			<Table
-				rows={jobs}
-				first={FIRST_ROWS}
-				keyOf={({ service, id }) => `${service} ${id}`}
-				empty="No job waits."
-				columns={[
-					['Command', ({ command }) => command],
-					['From', ({ service }) => <ServiceName name={service} />],
-					[
-						'State',
-						({ state, dueAtMs }) => (
-							<Badge tone={JOB_TONES[state]}>
-								{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : state}
-							</Badge>
-						),
-					],
-					['Age', ({ sentAtMs }) => duration(nowMs() - sentAtMs), ({ sentAtMs }) => -sentAtMs],
-					...failureColumns,
-					['Actions', actions],
-				]}
-			/>
-		</Card>
+		<Table
+			{...table}
+			keyOf={({ service, id }) => `${service} ${id}`}
+			columns={[
+				['Command and id', ({ command, id }) => <Named id={id}>{command}</Named>],
+				['Key', ({ key }) => key],
+				['From', ({ service }) => <ServiceName name={service} />],
+				[
+					'State',
+					({ state, dueAtMs }) => (
+						<Badge tone={JOB_TONES[state]}>
+							{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : state}
+						</Badge>
+					),
+				],
+				['Age', ({ sentAtMs }) => duration(nowMs() - sentAtMs), ({ sentAtMs }) => -sentAtMs],
+				...failureColumns,
+				['Actions', actions],
+			]}
+		/>
 	);
 }

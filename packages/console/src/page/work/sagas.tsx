@@ -4,7 +4,16 @@ import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { endOf, treeOf } from '../traces/span-tree.ts';
 import { Action } from '../view/action.tsx';
-import { Badge, Card, ErrorText, Facts, Loaded, Notice, type Tone } from '../view/elements.tsx';
+import {
+	Badge,
+	Card,
+	ErrorText,
+	Facts,
+	Loaded,
+	Named,
+	Notice,
+	type Tone,
+} from '../view/elements.tsx';
 import { duration, exactTime, time } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
 import { Lanes, type Stretch } from './lanes.tsx';
@@ -13,47 +22,76 @@ import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
 type Saga = Work['sagas'][number];
 type Journal = NonNullable<Result<'saga'>['saga']>;
 
-const TONES: Readonly<Record<string, Tone>> = {
-	failed: 'bad',
-	completed: 'good',
-	done: 'good',
+export const SAGA_TONES: Readonly<Record<Saga['state'], Tone>> = {
 	running: 'plain',
 	waiting: 'plain',
+	retrying: 'warn',
+	compensating: 'warn',
+	failed: 'bad',
+	expected: 'plain',
+	completed: 'good',
+	rejected: 'warn',
+	compensated: 'warn',
+	terminated: 'bad',
+};
+
+const STEP_TONES: Readonly<Record<string, Tone>> = {
+	failed: 'bad',
+	done: 'good',
 	begun: 'plain',
 	waits: 'plain',
 };
 
 const lastedMs = (saga: Saga): number =>
 	(saga.isOpen ? nowMs() : saga.changedAtMs) - saga.beganAtMs;
-const stateOf = ({ state }: { readonly state: string }) => (
-	<Badge tone={TONES[state] ?? 'warn'}>{state}</Badge>
+
+const stateOf = ({ state, reason }: Saga) => (
+	<Badge tone={SAGA_TONES[state]}>{state === 'rejected' ? `${state}: ${reason}` : state}</Badge>
+);
+
+const nameOf = ({ service, id, command }: Saga) => (
+	<Named id={id}>
+		<a href={linkTo('work', { id, service })}>{command || 'Not begun'}</a>
+	</Named>
 );
 
 export function SagaList({ sagas }: Work) {
+	const note = (
+		<>
+			Failing ones first
+			<a href={linkTo('work', { list: 'sagas' })}>Find sagas</a>
+		</>
+	);
 	return (
-		<Card title="Sagas" note="Failing ones first">
-			<Table
-				rows={sagas}
-				first={FIRST_ROWS}
-				keyOf={({ id }) => id}
-				columns={[
-					['Command', ({ id, command }) => <a href={linkTo('work', { id })}>{command}</a>],
-					['State', stateOf],
-					['Began', ({ beganAtMs }) => time(beganAtMs)],
-					['Duration', (saga) => duration(lastedMs(saga)), lastedMs],
-					...failureColumns,
-				]}
-			/>
+		<Card title="Sagas" note={note}>
+			<SagaTable rows={sagas} first={FIRST_ROWS} />
 		</Card>
 	);
 }
 
-export function SagaView({ id }: { readonly id: string }) {
+export function SagaTable(table: { readonly rows: readonly Saga[]; readonly first?: number }) {
 	return (
-		<Loaded from={useQuery('saga', { id })}>
-			{({ saga }) =>
-				saga ? (
-					<WholeSaga {...saga} />
+		<Table
+			{...table}
+			keyOf={({ service, id }) => `${service} ${id}`}
+			empty="No saga matches."
+			columns={[
+				['Command and id', nameOf],
+				['State', stateOf],
+				['Began', ({ beganAtMs }) => time(beganAtMs)],
+				['Duration', (saga) => duration(lastedMs(saga)), lastedMs],
+				...failureColumns,
+			]}
+		/>
+	);
+}
+
+export function SagaView(saga: { readonly id: string; readonly service: string | undefined }) {
+	return (
+		<Loaded from={useQuery('saga', saga)}>
+			{({ saga: found }) =>
+				found ? (
+					<WholeSaga {...found} />
 				) : (
 					<p class="card empty">No reachable process has this saga.</p>
 				)
@@ -87,7 +125,7 @@ function WholeSaga(saga: Journal) {
 						input={{ service, id, action: 'retry' }}
 					/>
 				)}
-				{saga.isOpen && state !== 'compensating' && (
+				{saga.isOpen && state !== 'compensating' && state !== 'expected' && (
 					<Action
 						label="Compensate"
 						isHarmful
@@ -95,6 +133,16 @@ function WholeSaga(saga: Journal) {
 						effect="It compensates all its steps, the last one first."
 						command="decideSaga"
 						input={{ service, id, action: 'compensate' }}
+					/>
+				)}
+				{saga.isOpen && state !== 'expected' && (
+					<Action
+						label="Terminate"
+						isHarmful
+						question="Terminate this saga?"
+						effect="It ends without compensation: its completed steps stay in effect."
+						command="decideSaga"
+						input={{ service, id, action: 'terminate' }}
 					/>
 				)}
 			</div>
@@ -109,6 +157,14 @@ function WholeSaga(saga: Journal) {
 					'Failures in a row': attempts,
 				}}
 			/>
+			{saga.reason && (
+				<Notice tone={state === 'terminated' ? 'bad' : 'warn'}>
+					<b>
+						{state === 'rejected' ? 'It ended with the declared error' : 'It does not complete:'}
+					</b>{' '}
+					{saga.reason}
+				</Notice>
+			)}
 			{isFailing && (
 				<Notice tone="bad">
 					<b>
@@ -138,7 +194,10 @@ function WholeSaga(saga: Journal) {
 					empty="No step has begun."
 					columns={[
 						['Step', ({ name }) => name],
-						['State', stateOf],
+						[
+							'State',
+							(step) => <Badge tone={STEP_TONES[step.state] ?? 'warn'}>{step.state}</Badge>,
+						],
 						['Written', ({ atMs }) => exactTime(atMs)],
 					]}
 				/>

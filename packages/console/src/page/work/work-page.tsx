@@ -3,17 +3,31 @@ import { type Result, useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { Facts, Loaded, Notice } from '../view/elements.tsx';
 import { count } from '../view/format.ts';
+import { BulkActions } from './bulk.tsx';
 import { Locks, Members, Transactions } from './coordination.tsx';
 import { FailedWork } from './failed-work.tsx';
+import { JobFinder, SagaFinder } from './finder.tsx';
 import { Jobs, Readers } from './queues.tsx';
 import { SagaList, SagaView } from './sagas.tsx';
 
 const listed = ({ length }: readonly unknown[]): string =>
 	length < limits.resultRows ? `${length}` : `${length} or more`;
 
+const FINDERS = new Map([
+	['sagas', SagaFinder],
+	['jobs', JobFinder],
+]);
+
 export function WorkPage() {
-	const { id } = parameters.value;
-	return id ? <SagaView id={id} /> : <Overview />;
+	const { id, service, list = '' } = parameters.value;
+	if (id) return <SagaView id={id} service={service} />;
+	const View = FINDERS.get(list) ?? Overview;
+	return (
+		<>
+			<BulkActions />
+			<View />
+		</>
+	);
 }
 
 function Overview() {
@@ -39,8 +53,8 @@ function AllWork(work: Result<'work'>) {
 			)}
 			{truncated.length > 0 && (
 				<Notice tone="warn">
-					Only the first {limits.resultRows} {truncated.join(' and ')} are shown. The command line
-					lists all of them.
+					Only the first {limits.resultRows} {truncated.join(' and ')} are shown. To see all, use
+					“Find” or the command line.
 				</Notice>
 			)}
 			<Facts

@@ -1,5 +1,5 @@
 import { type FailedWorkStores, failedWorkStores } from '../../admin/failed-work-store.ts';
-import { sql } from '../../database/sql.ts';
+import { list, sql } from '../../database/sql.ts';
 import type { SqlRow } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
 import type { Inbox } from './inbox.ts';
@@ -9,12 +9,12 @@ export function failedMessages(
 	connectors: ReadonlyMap<string, { readonly inbox: Inbox }>,
 ): FailedWorkStores {
 	return failedWorkStores('connector', connectors, ({ inbox }) => ({
-		list: async ({ state, id }, page) => {
+		list: async ({ state, ids }, page) => {
 			// Only an operator retries a message.
 			if (state === 'retrying') return page.of<FailedWork>([], () => []);
 			const from = sql`
 				select entry, place, head, error from feed_rejected
-				${id === undefined ? sql`` : sql`where place = ${id}`}`;
+				${ids === undefined ? sql`` : sql`where place in (${list(ids)})`}`;
 			return inbox.database.snapshot((session) =>
 				page.select(session, { from, orderBy: ['entry', 'place'] }, described),
 			);

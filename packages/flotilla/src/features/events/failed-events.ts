@@ -1,7 +1,10 @@
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
-import { type FailedWorkStores, failedWorkStores } from '../../admin/failed-work-store.ts';
+import {
+	type FailedWorkStores,
+	failedWorkStores,
+	type StoreFilter,
+} from '../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import type { WorkFilter } from '../../admin/work-contract.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
@@ -24,7 +27,7 @@ export function failedEvents(logs: ReadonlyMap<string, AdministeredQueue>): Fail
 			await changeQueue(log, (session) =>
 				session.query(sql`
 					update flotilla_parked set attempts = 1, next_at_ms = 0
-					where attempts > 0 and (${anyOf(ids.map((id) => rowOf(parseId(id))))})`),
+					where attempts > 0 and ${rowsOf(ids)}`),
 			);
 			return [];
 		},
@@ -49,13 +52,17 @@ function rowOf({ reader, key }: ReaderAndKey): Sql {
 	return sql`reader = ${reader} and ordering_key = ${key}`;
 }
 
+function rowsOf(ids: readonly string[]): Sql {
+	return sql`(${anyOf(ids.map((id) => rowOf(parseId(id))))})`;
+}
+
 function anyOf(conditions: readonly Sql[]): Sql {
 	return conditions.reduce((left, right) => sql`${left} or ${right}`, sql`1 = 0`);
 }
 
 async function listFailed(
 	session: SqlSession,
-	{ state, id }: WorkFilter,
+	{ state, ids }: StoreFilter,
 	page: Pager,
 ): Promise<Listing<FailedWork>> {
 	const isSubscribed = anyOf(
@@ -73,7 +80,7 @@ async function listFailed(
 	const hasFailed = sql`(next_at_ms = ${neverMs})`;
 	const from = sql`
 		select parked.*, coalesce(${missed}, ${logged}, '') as name from flotilla_parked as parked
-		where attempts > 0 ${id === undefined ? sql`` : sql`and ${rowOf(parseId(id))}`}
+		where attempts > 0 ${ids === undefined ? sql`` : sql`and ${rowsOf(ids)}`}
 			${state === undefined ? sql`` : sql`and ${state === 'failed' ? sql`` : sql`not`} ${hasFailed}`}`;
 	return page.select(session, { from, orderBy: ['reader', 'ordering_key'] }, (row) => {
 		const nextAtMs = Number(row.next_at_ms);

@@ -1,5 +1,7 @@
 import { z } from 'zod';
+import { type BulkApply, type BulkSelect, bulkOperations } from '../../admin/bulk-contract.ts';
 import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
+import { filterText, type QueueFilter, queueFilterFields } from '../../admin/queue-filter.ts';
 import { ById, objectOf, PrincipalSchema, type SchemaOf } from '../../admin/schemas.ts';
 import type { Principal } from '../../context/principal.ts';
 
@@ -28,7 +30,10 @@ export interface JobDetails extends JobSummary {
 }
 
 /** Selects jobs. */
-export interface JobFilter {
+export interface JobFilter extends QueueFilter {
+	/** Its ordering key. */
+	readonly key?: string | undefined;
+	readonly state?: JobSummary['state'] | undefined;
 	/** Only the jobs that have failed at least once (true), or only the others (false). */
 	readonly failing?: boolean | undefined;
 }
@@ -45,6 +50,22 @@ const summary = {
 	sentAtMs: z.number(),
 };
 
+/** The schema of a `JobFilter`. */
+export const JobFilter: SchemaOf<JobFilter> = objectOf<JobFilter>({
+	...queueFilterFields,
+	key: filterText.describe('The ordering key.'),
+	state: summary.state.optional(),
+	failing: z.boolean().optional().describe('Whether the job has failed at least once.'),
+});
+
+/**
+ * The changes that operators make to jobs. In bulk, `retry` takes delayed jobs only if the filter has the state `delayed`,
+ * and `discard` leaves schedules out.
+ */
+export type JobAction = 'retry' | 'discard';
+
+const bulk = bulkOperations('jobs', ['retry', 'discard'], JobFilter);
+
 /** The schema of a `JobSummary`. */
 export const JobSummary: SchemaOf<JobSummary> = objectOf<JobSummary>(summary);
 
@@ -57,22 +78,30 @@ const JobDetails = objectOf<JobDetails>({
 /** The admin operations behind `flotilla jobs`. */
 export const JobsAdmin: AdminContract<{
 	scope: 'service';
-	queries: { list: AdminOperation<JobFilter, JobSummary>; show: AdminOperation<ById, JobDetails> };
-	commands: { retry: AdminOperation<ById, JobDetails>; discard: AdminOperation<ById, JobDetails> };
+	queries: {
+		list: AdminOperation<JobFilter, JobSummary>;
+		show: AdminOperation<ById, JobDetails>;
+		select: BulkSelect<JobAction, JobFilter>;
+	};
+	commands: {
+		retry: AdminOperation<ById, JobDetails>;
+		discard: AdminOperation<ById, JobDetails>;
+		apply: BulkApply<JobAction, JobFilter>;
+	};
 }> = adminContract('jobs', {
 	scope: 'service',
 	queries: {
 		list: {
 			description: 'List the jobs, oldest first, and then the schedules.',
-			input: objectOf<JobFilter>({
-				failing: z.boolean().optional().describe('Whether the job has failed at least once.'),
-			}),
+			input: JobFilter,
 			output: JobSummary,
 		},
 		show: { description: 'Show a job with its input.', input: ById, output: JobDetails },
+		select: bulk.select,
 	},
 	commands: {
 		retry: { description: 'Run a failed or delayed job now.', input: ById, output: JobDetails },
 		discard: { description: 'Delete a job.', input: ById, output: JobDetails },
+		apply: bulk.apply,
 	},
 });

@@ -1,17 +1,25 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import { applyToRows, type BulkTable, selectRows } from '../../admin/bulk-table.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
+	type StoreFilter,
 	stillFailed,
 } from '../../admin/failed-work-store.ts';
+import { conditionOf, contains, isCommand, whether } from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import type { WorkFilter } from '../../admin/work-contract.ts';
 import { madeKeys } from '../../call/made-keys.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
-import { type JobDetails, type JobFilter, type JobSummary, JobsAdmin } from './admin-contract.ts';
+import {
+	type JobAction,
+	type JobDetails,
+	type JobFilter,
+	type JobSummary,
+	JobsAdmin,
+} from './admin-contract.ts';
 import { shownState, storedRejected } from './job-store.ts';
 import { admitNext } from './key-order.ts';
 import { isScheduled } from './schedule.ts';
@@ -23,13 +31,15 @@ export function administerJobs(queues: ReadonlyMap<string, AdministeredQueue>): 
 			list: (filter, page) =>
 				readQueue(queue, (session, now) => listJobs(session, now, filter, page)),
 			show: ({ id }) => readQueue(queue, (session, now) => findJob(session, id, now)),
+			select: (request, page) => selectRows(queue, jobTable, { request, page }),
 		},
 		commands: {
 			retry: ({ id }) =>
 				changeQueue(queue, async (session, now) =>
-					(await retryJobs(session, [id], now)) ? findJob(session, id, now) : undefined,
+					(await retryJobs(session, [id], now)).length > 0 ? findJob(session, id, now) : undefined,
 				),
 			discard: ({ id }) => changeQueue(queue, (session, now) => discardJob(session, id, now)),
+			apply: (batch) => applyToRows(queue, jobTable, batch),
 		},
 	}));
 }
@@ -62,28 +72,52 @@ const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error,
 // Stored spelling
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 
+function matches(filter: JobFilter, now: Sql): Sql {
+	return conditionOf(filter, {
+		id: (id) => sql`id = ${id}`,
+		key: (key) => sql`ordering_key = ${key}`,
+		command: isCommand,
+		state: (state) => sql`${shownState(now)} = ${state}`,
+		error: (text) => contains(sql`error`, text),
+		sinceMs: (ms) => sql`sent_at_ms >= ${ms}`,
+		untilMs: (ms) => sql`sent_at_ms < ${ms}`,
+		failing: whether(isFailing),
+	});
+}
+
+const jobTable: BulkTable<JobAction, JobFilter> = {
+	matching: ({ action, filter }, now) => {
+		// A retry after an outage must not send next month's reminders.
+		const isMeant = filter.state === 'delayed' ? sql`` : sql`and ${isFailing}`;
+		const allowed = action === 'retry' ? sql`${allowsRetry(now)} ${isMeant}` : allowsDiscard;
+		return sql`
+			select id, sent_at_ms as created_at_ms from flotilla_jobs
+			where ${allowed} and ${matches(filter, now)}`;
+	},
+	actions: { retry: retryJobs, discard: discardJobs },
+};
+
 /** Ids begin with their time, and no attempt changes them. */
 function listJobs(
 	session: SqlSession,
 	now: Sql,
-	{ failing }: JobFilter,
+	filter: JobFilter,
 	page: Pager,
 ): Promise<Listing<JobSummary>> {
-	const where =
-		failing === undefined ? sql`` : sql`where ${failing ? sql`` : sql`not`} ${isFailing}`;
-	const from = sql`select ${columns}, ${shownState(now)} as shown from flotilla_jobs ${where}`;
+	const from = sql`
+		select ${columns}, ${shownState(now)} as shown from flotilla_jobs where ${matches(filter, now)}`;
 	return page.select(session, { from, orderBy: ['id'] }, described);
 }
 
 function listFailed(
 	session: SqlSession,
 	now: Sql,
-	{ state, id }: WorkFilter,
+	{ state, ids }: StoreFilter,
 	page: Pager,
 ): Promise<Listing<FailedWork>> {
 	const from = sql`
 		select ${columns}, ${shownState(now)} as shown from flotilla_jobs
-		where ${isFailing} ${id === undefined ? sql`` : sql`and id = ${id}`}
+		where ${isFailing} ${ids === undefined ? sql`` : sql`and id in (${list(ids)})`}
 			${state === undefined ? sql`` : sql`and ${shownState(now)} = ${state}`}`;
 	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
 		kind: 'job',
@@ -123,39 +157,55 @@ function described(row: SqlRow): JobSummary {
 	};
 }
 
+const allowsRetry = (now: Sql): Sql => sql`(state not in ('waiting', 'behind') or due_ms > ${now})`;
+
 /**
  * Makes jobs due now, unless they are. A job keeps its idempotency key, because one of its calls may have taken effect.
  * After a declared error none has, and the old key would only replay that error.
  *
- * @returns Whether it has changed any.
+ * @returns The ids that it has changed.
  */
-async function retryJobs(session: SqlSession, ids: readonly string[], now: Sql): Promise<boolean> {
-	const { changes } = await session.query(sql`
+async function retryJobs(
+	session: SqlSession,
+	ids: readonly string[],
+	now: Sql,
+): Promise<readonly string[]> {
+	const { rows } = await session.query(sql`
 		update flotilla_jobs set
 			idempotency_key = case when state = ${storedRejected} or attempts = 0
 				then ${madeKeys.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
 			attempts = case when state = ${storedRejected} or attempts = 0 then 0 else 1 end,
 			state = 'waiting', due_ms = 0
-		where id in (${list(ids)}) and (state not in ('waiting', 'behind') or due_ms > ${now})`);
-	return changes > 0;
+		where id in (${list(ids)}) and ${allowsRetry(now)}
+		returning id`);
+	return rows.map(({ id }) => String(id));
 }
 
-/** Deletes a job. A schedule would come back at the next start, so it stays. */
+/** A schedule would come back at the next start, so it stays. */
+const allowsDiscard = sql`id not like 'every/%'`;
+
+/** Deletes jobs, and lets the next ones of their keys run. @returns The ids that it has deleted. */
+async function discardJobs(
+	session: SqlSession,
+	ids: readonly string[],
+): Promise<readonly string[]> {
+	const { rows } = await session.query(sql`
+		delete from flotilla_jobs where id in (${list(ids)}) and ${allowsDiscard}
+		returning id, service, ordering_key`);
+	const keyed = rows.filter((row) => row.ordering_key !== null);
+	const keys = new Map(keyed.map((row) => [`${row.service} ${row.ordering_key}`, row]));
+	for (const { service, ordering_key: key } of keys.values()) {
+		await admitNext(session, { service: String(service), orderingKey: String(key) });
+	}
+	return rows.map(({ id }) => String(id));
+}
+
+/** @returns The job as it was; nothing if it does not exist, or is a schedule. */
 async function discardJob(
 	session: SqlSession,
 	id: string,
 	now: Sql,
 ): Promise<JobDetails | undefined> {
 	const found = await findJob(session, id, now);
-	const { rows } = await session.query(sql`
-		delete from flotilla_jobs where id = ${id} and id not like 'every/%'
-		returning service, ordering_key`);
-	const [discarded] = rows;
-	if (discarded === undefined) return undefined;
-	const { service, ordering_key: key } = discarded;
-	await admitNext(session, {
-		service: String(service),
-		orderingKey: key === null ? undefined : String(key),
-	});
-	return found;
+	return (await discardJobs(session, [id])).length > 0 ? found : undefined;
 }

@@ -18,10 +18,12 @@ export function failedProjections(
 		const rebuild = (id: string): string =>
 			`\`flotilla events rebuild ${service}/${id.slice(0, id.lastIndexOf('/'))}\``;
 		return {
-			list: async ({ state, id }, page) => {
+			list: async ({ state, ids }, page) => {
 				const wanted = (await failed())
 					.map(described)
-					.filter((work) => work.state === (state ?? work.state) && work.id === (id ?? work.id));
+					.filter(
+						(work) => work.state === (state ?? work.state) && (ids?.includes(work.id) ?? true),
+					);
 				return page.slice(wanted, (work) => [work.id]);
 			},
 			payload: async () => undefined,

@@ -1,39 +1,58 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import { applyToRows, type BulkTable, selectRows } from '../../admin/bulk-table.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
+	type StoreFilter,
 	stillFailed,
 } from '../../admin/failed-work-store.ts';
+import {
+	type Conditions,
+	conditionOf,
+	contains,
+	isCommand,
+	startsWith,
+	whether,
+} from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import type { WorkFilter } from '../../admin/work-contract.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import type { ById } from '../../admin/schemas.ts';
+import { list, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
 import {
+	type SagaAction,
 	type SagaDetails,
 	type SagaFilter,
+	type SagaJournal,
 	type SagaSummary,
 	SagasAdmin,
 } from './admin-contract.ts';
-import { compensateSagas } from './interventions.ts';
+import { allows, compensateSagas, retrySagas } from './interventions.ts';
 import type { Rejection } from './saga.ts';
-import { toEntry } from './saga-store.ts';
-import { completedOutcome, sagaStateOf } from './stored-names.ts';
+import { toEntry, toSaga, withJournals } from './saga-store.ts';
+import { isFailing, isOpen, isUnfinished, shownState } from './shown-state.ts';
+
+/** The sagas of one service. */
+export interface AdministeredSagas extends AdministeredQueue {
+	/** Terminates sagas, and responds to their callers. */
+	readonly terminate: (session: SqlSession, ids: readonly string[], reason: string) => Promise<readonly string[]>;
+}
 
 /** Implements `SagasAdmin`. @param queues By name of the service. */
-export function administerSagas(queues: ReadonlyMap<string, AdministeredQueue>): Administration {
+export function administerSagas(queues: ReadonlyMap<string, AdministeredSagas>): Administration {
 	return administerServices(SagasAdmin, queues, (queue) => ({
 		queries: {
 			list: (filter, page) => readQueue(queue, (session) => listSagas(session, filter, page)),
 			show: ({ id }) => readQueue(queue, (session) => findSaga(session, id)),
+			journals: (_, page) => readQueue(queue, (session) => listJournals(session, page)),
+			select: (request, page) => selectRows(queue, tableOf(queue), { request, page }),
 		},
 		commands: {
-			retry: ({ id }) =>
-				changeQueue(queue, async (session) =>
-					(await retrySagas(session, [id])) ? findSaga(session, id) : undefined,
-				),
-			compensate: ({ id }) => changeQueue(queue, (session) => compensateNow(session, id)),
+			retry: (saga) => changeOne(queue, 'retry', saga),
+			compensate: (saga) => changeOne(queue, 'compensate', saga),
+			terminate: (saga) => changeOne(queue, 'terminate', saga),
+			apply: (batch) => applyToRows(queue, tableOf(queue), batch),
 		},
 	}));
 }
@@ -49,44 +68,88 @@ export function failedSagas(queues: ReadonlyMap<string, AdministeredQueue>): Fai
 		},
 		discard: async (id) => {
 			throw stillFailed(
-				`A saga cannot be discarded, because its steps may have taken effect. Run \`flotilla sagas compensate ${id}\`.`,
+				`A saga cannot be discarded, because its steps may have taken effect. Run \`flotilla sagas compensate ${id}\`, or \`terminate\` to leave them in effect.`,
 			);
 		},
 	}));
 }
 
-const isOpen = sql`(state <> 'ended')`;
-const isFailing = sql`(state = 'blocked' or state <> 'ended' and attempts > 0)`;
+const conditions: Conditions<SagaFilter> = {
+	id: (id) => sql`id = ${id}`,
+	idPrefix: (prefix) => startsWith(sql`id`, prefix),
+	command: isCommand,
+	state: (state) => sql`${shownState} = ${state}`,
+	error: (text) => sql`${contains(sql`error`, text)}
+		or ${startsWith(sql`outcome`, `{"code":${JSON.stringify(text)}`)}`,
+	sinceMs: (ms) => sql`began_at_ms >= ${ms}`,
+	untilMs: (ms) => sql`began_at_ms < ${ms}`,
+	open: whether(isOpen),
+	failing: whether(isFailing),
+};
 
+const byOperator = 'an operator has decided so.';
+
+const tableOf = ({ terminate }: AdministeredSagas): BulkTable<SagaAction, SagaFilter> => ({
+	matching: ({ action, filter }) => sql`
+		select id, began_at_ms as created_at_ms from flotilla_sagas
+		where ${allows[action]} and ${conditionOf(filter, conditions)}`,
+	actions: {
+		retry: retrySagas,
+		compensate: (session, ids, now) => compensateSagas(session, ids, byOperator, now),
+		terminate: (session, ids) => terminate(session, ids, byOperator),
+	},
+});
+
+/** @returns The saga after the change; nothing if it does not exist, or does not allow the action. */
+function changeOne(
+	queue: AdministeredSagas,
+	action: SagaAction,
+	{ id }: ById,
+): Promise<SagaDetails | undefined> {
+	return changeQueue(queue, async (session, now) => {
+		const changed = await tableOf(queue).actions[action](session, [id], now);
+		return changed.length === 0 ? undefined : findSaga(session, id);
+	});
+}
+
+const columns = sql`id, operation, state, ${shownState} as shown, outcome, attempts, error,
+	wake_at_ms, began_at_ms, changed_at_ms`;
+
+/** Each page reads the table. An index by time would spare operators that, at the cost of every saga. */
 function listSagas(
 	session: SqlSession,
-	{ open, failing }: SagaFilter,
+	filter: SagaFilter,
 	page: Pager,
 ): Promise<Listing<SagaSummary>> {
-	const only = (wanted: boolean | undefined, condition: Sql): Sql =>
-		wanted === undefined ? sql`` : sql`and ${wanted ? sql`` : sql`not`} ${condition}`;
 	const from = sql`
-		select *, -began_at_ms as newest from flotilla_sagas
-		where 1 = 1 ${only(open, isOpen)} ${only(failing, isFailing)}`;
+		select ${columns}, -began_at_ms as newest from flotilla_sagas
+		where ${conditionOf(filter, conditions)}`;
 	return page.select(session, { from, orderBy: ['newest', 'id'] }, described);
+}
+
+async function listJournals(session: SqlSession, page: Pager): Promise<Listing<SagaJournal>> {
+	const from = sql`select * from flotilla_sagas where ${isUnfinished}`;
+	const { entries } = await page.select(session, { from, orderBy: ['id'] }, (row) => toSaga(row));
+	const sagas = await withJournals(session, entries.map(({ item }) => item));
+	const journals = sagas.map((stored) => ({ id: stored.saga.id, command: stored.saga.operation, journal: JSON.stringify(stored) }));
+	return page.of(journals, ({ id }) => [id]);
 }
 
 function listFailed(
 	session: SqlSession,
-	{ state, id }: WorkFilter,
+	{ state, ids }: StoreFilter,
 	page: Pager,
 ): Promise<Listing<FailedWork>> {
-	const shown = sql`case when state = 'blocked' then 'failed' else 'retrying' end`;
+	const hasFailed = whether(sql`${shownState} = 'failed'`);
 	const from = sql`
-		select id, operation, attempts, error, wake_at_ms, ${shown} as shown from flotilla_sagas
-		where state in ('running', 'undoing', 'blocked') and ${isFailing}
-			${id === undefined ? sql`` : sql`and id = ${id}`}
-			${state === undefined ? sql`` : sql`and ${shown} = ${state}`}`;
+		select ${columns} from flotilla_sagas
+		where ${isFailing} and ${ids === undefined ? isUnfinished : sql`id in (${list(ids)})`}
+			${state === undefined ? sql`` : sql`and ${hasFailed(state === 'failed')}`}`;
 	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
 		kind: 'saga',
 		id: String(row.id),
 		name: String(row.operation),
-		state: row.shown as FailedWork['state'],
+		state: row.shown === 'failed' ? 'failed' : 'retrying',
 		attempts: Number(row.attempts),
 		error: String(row.error),
 		nextAttemptAtMs: row.shown === 'failed' ? undefined : Number(row.wake_at_ms) || undefined,
@@ -94,16 +157,19 @@ function listFailed(
 }
 
 async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
-	const { rows } = await session.query(sql`select * from flotilla_sagas where id = ${id}`);
+	const { rows } = await session.query(sql`
+		select ${columns}, input, context from flotilla_sagas where id = ${id}`);
 	const steps = await session.query(sql`
 		select * from flotilla_saga_steps where saga = ${id} order by number, step`);
 	const [row] = rows;
+	// A saga that is only expected has no context.
+	const { principal, traceparent = '' } = JSON.parse(String(row?.context || '{}'));
 	return (
 		row && {
 			...described(row),
 			input: row.input === '' ? undefined : JSON.parse(String(row.input)),
-			principal: JSON.parse(String(row.context)).principal,
-			traceId: JSON.parse(String(row.context)).traceparent.split('-')[1],
+			principal,
+			traceId: traceparent.split('-')[1] ?? '',
 			steps: steps.rows.map((step) => {
 				const { step: name, state, value } = toEntry(step);
 				return {
@@ -121,7 +187,8 @@ function described(row: SqlRow): SagaSummary {
 	return {
 		id: String(row.id),
 		command: String(row.operation),
-		state: stateOf(row),
+		state: row.shown as SagaSummary['state'],
+		reason: reasonOf(String(row.outcome)),
 		isOpen: row.state !== 'ended',
 		wakeAtMs: Number(row.wake_at_ms) || undefined,
 		attempts: Number(row.attempts),
@@ -131,32 +198,8 @@ function described(row: SqlRow): SagaSummary {
 	};
 }
 
-/** The state, and for an ended saga its end: `completed`, `compensated`, or the code of a declared error. */
-function stateOf({ state, outcome, owner, attempts }: SqlRow): string {
-	if (state === 'running' && Number(attempts) > 0) return 'retrying';
-	if (state === 'sleeping' || (state === 'running' && owner === '')) return 'waiting';
-	if (state !== 'ended') return sagaStateOf(state);
-	if (outcome === completedOutcome) return 'completed';
-	const rejection = JSON.parse(String(outcome)) as Rejection;
-	return 'code' in rejection ? rejection.code : 'compensated';
-}
-
-/**
- * Makes failed and retrying sagas due now. One attempt remains, which does not count against a step, so that the next one
- * goes through the attempt log.
- *
- * @returns Whether it has changed any.
- */
-async function retrySagas(session: SqlSession, ids: readonly string[]): Promise<boolean> {
-	const { changes } = await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, attempts = 1, bugs = 0,
-			state = case when outcome = '' then 'running' else 'undoing' end
-		where id in (${list(ids)}) and (state = 'blocked' or owner = '' and attempts > 0)`);
-	return changes > 0;
-}
-
-/** Compensates a saga that has not ended, whatever it does now: its owner can write no more. */
-async function compensateNow(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
-	const changed = await compensateSagas(session, [id], 'an operator has decided so.');
-	return changed.length === 0 ? undefined : findSaga(session, id);
+function reasonOf(outcome: string): string | undefined {
+	if (!outcome.startsWith('{')) return undefined;
+	const rejection = JSON.parse(outcome) as Rejection;
+	return 'code' in rejection ? rejection.code : rejection.reason;
 }

@@ -1,5 +1,4 @@
 import type { Administration } from '../../admin/administer.ts';
-import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import type { Context } from '../../context/context.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -14,6 +13,7 @@ import { boundMembers } from '../../work/bound-members.ts';
 import { callingCommand, callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
+import type { AdministeredSagas } from './administration.ts';
 import { sagasMigrations } from './migration.ts';
 import { findLiving } from './saga-queue.ts';
 import { readStatus } from './saga-results.ts';
@@ -85,12 +85,8 @@ class SagasFeature implements FeatureInstance {
 		return failedSagas(this.#administered());
 	}
 
-	#administered(): ReadonlyMap<string, AdministeredQueue> {
-		const { clock } = this.#parts.host;
-		const queues = [...this.#sagas].map(([service, sagas]) => {
-			return [service, { database: sagas.database, clock, wake: () => sagas.wakeAll() }] as const;
-		});
-		return new Map(queues);
+	#administered(): ReadonlyMap<string, AdministeredSagas> {
+		return new Map([...this.#sagas].map(([service, sagas]) => [service, sagas.administered]));
 	}
 
 	async start(): Promise<void> {

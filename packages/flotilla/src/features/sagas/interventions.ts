@@ -1,22 +1,64 @@
-import { list, sql } from '../../database/sql.ts';
+// The changes that operators, transactions and parents make to sagas. Each takes at most 1_000 ids, and returns those that it has changed.
+
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Rejection } from './saga.ts';
-import type { BegunSaga } from './saga-store.ts';
+import { terminated } from '../../work/deferred-results.ts';
+import { type ResponseParts, respond } from './saga-response.ts';
+import { type BegunSaga, toSaga } from './saga-store.ts';
 import { completedOutcome } from './stored-names.ts';
 import type { Suspension } from './waits.ts';
 
-/** Compensates sagas that have not ended, whatever they do now: their owners can write no more. Returns their ids. */
-export async function compensateSagas(
+/** The sagas that each intervention changes. */
+export const allows: Readonly<Record<'retry' | 'compensate' | 'terminate', Sql>> = {
+	retry: sql`(state = 'blocked' or state <> 'ended' and owner = '' and attempts > 0)`,
+	compensate: sql`state not in ('ended', 'undoing', 'expected')`,
+	terminate: sql`state not in ('ended', 'expected')`,
+};
+
+/**
+ * Makes failed and retrying sagas due now. One attempt remains, which does not count against a step, so that the next one
+ * goes through the attempt log.
+ */
+export function retrySagas(
+	session: SqlSession,
+	ids: readonly string[],
+): Promise<readonly string[]> {
+	const columns = sql`wake_at_ms = 0, attempts = 1, bugs = 0,
+		state = case when outcome = '' then 'running' else 'undoing' end`;
+	return update(session, ids, { columns, condition: allows.retry });
+}
+
+/** Compensates sagas that go forward or have failed, whatever they do now: their owners can write no more. */
+export function compensateSagas(
 	session: SqlSession,
 	ids: readonly string[],
 	reason: string,
+	now: Sql,
 ): Promise<readonly string[]> {
 	const rejection: Rejection = { reason };
+	const columns = sql`state = 'undoing', owner = '', epoch = epoch + 1,
+		outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end,
+		attempts = 0, bugs = 0, wake_at_ms = 0, changed_at_ms = ${now}`;
+	return update(session, ids, { columns, condition: allows.compensate });
+}
+
+/** Ends sagas without compensation: their completed steps stay in effect, and their owners can write no more. */
+export async function terminateSagas(
+	session: SqlSession,
+	ids: readonly string[],
+	reason: string,
+	parts: ResponseParts,
+): Promise<readonly string[]> {
+	const rejection: Rejection = { reason, isTerminated: true };
+	const response = { outcome: terminated, value: reason };
+	const { now } = parts;
 	const { rows } = await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0, owner = '', epoch = epoch + 1,
-			state = 'undoing', outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end
-		where id in (${list(ids)}) and state in ('running', 'sleeping', 'blocked')
-		returning id`);
+		update flotilla_sagas set state = 'ended', owner = '', epoch = epoch + 1,
+			outcome = ${JSON.stringify(rejection)}, response = ${JSON.stringify(response)},
+			wake_at_ms = ${now}, changed_at_ms = ${now}
+		where id in (${list(ids)}) and ${allows.terminate} returning *`);
+	for (const row of rows) await respond(session, toSaga(row), response, parts);
 	return rows.map(({ id }) => String(id));
 }
 
@@ -41,4 +83,14 @@ export async function compensateChild(
 		select 1 as found from flotilla_sagas where id = ${id} and state <> 'ended'`);
 	if (rows.length === 0) return undefined;
 	return { untilMs: Infinity, signalled: Number(signals.rows[0]?.signals) };
+}
+
+async function update(
+	session: SqlSession,
+	ids: readonly string[],
+	{ columns, condition }: { readonly columns: Sql; readonly condition: Sql },
+): Promise<readonly string[]> {
+	const { rows } = await session.query(sql`
+		update flotilla_sagas set ${columns} where id in (${list(ids)}) and ${condition} returning id`);
+	return rows.map(({ id }) => String(id));
 }

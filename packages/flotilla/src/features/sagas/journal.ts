@@ -1,6 +1,6 @@
 import { fnv1a } from '../../contract/fnv1a.ts';
+import { byteBatches } from '../../database/byte-batches.ts';
 import { defaultLimits, type Limits } from '../../limits.ts';
-import { sagaLimits } from './limits.ts';
 
 /** A step of a run, as its journal knows it. */
 export interface Entry {
@@ -141,15 +141,11 @@ export class Journal {
 	 */
 	get overflow(): Changes | undefined {
 		const unwritten = [...this.#unwritten.values()].sort(byNumber);
-		let length = 0;
-		const end = unwritten.findIndex((entry, index) => {
-			length += lengthOf(entry);
-			return index > 0 && length > sagaLimits.writeLength;
-		});
-		if (end < 0) return undefined;
-		const { number: next } = unwritten[end] as Entry;
+		const [entries = [], rest] = byteBatches(unwritten, bytesOf);
+		const next = rest?.[0]?.number;
+		if (next === undefined) return undefined;
 		const taken = [...this.#taken].filter(([, number]) => number < next);
-		return { entries: unwritten.slice(0, end), taken: taken.map(([signal]) => signal) };
+		return { entries, taken: taken.map(([signal]) => signal) };
 	}
 
 	/** The same with a change that counts only if it is written. Throws like `note`. */
@@ -197,7 +193,7 @@ function byNumber(left: Entry, right: Entry): number {
 	return left.number - right.number;
 }
 
-/** The constant also bounds the number of parameters of a statement. */
-function lengthOf({ step, value, compensation }: Entry): number {
-	return 1_000 + step.length + value.length + (JSON.stringify(compensation)?.length ?? 0);
+/** At most: a character takes up to 3 bytes. The constant also bounds the number of parameters of a statement. */
+function bytesOf({ step, value, compensation }: Entry): number {
+	return 1_000 + 3 * (step.length + value.length + (JSON.stringify(compensation)?.length ?? 0));
 }

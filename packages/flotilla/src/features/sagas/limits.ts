@@ -8,8 +8,6 @@ export const sagaLimits = {
 	takeoverBatchSize: 50,
 	/** Sagas that one statement deletes, or whose owners it checks. */
 	sweepBatchSize: 500,
-	/** Characters of journal entries that one transaction writes, unless a single entry is longer. */
-	writeLength: 500_000,
 	/** Steps from which on a saga logs that it should continue as new. */
 	longJournalSteps: 1_000,
 	/** How long a replay waits for code that awaits something other than a step. */

@@ -1,5 +1,5 @@
 import { errorText } from '../../errors/error-text.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { Attempt } from './attempt.ts';
 import type { Attempts } from './handle.ts';
 import { incompatibilityOf } from './incompatibility.ts';
@@ -13,7 +13,7 @@ export type ReplayVerdict =
 	| {
 			/**
 			 * - `newer`: a later version has written the journal, so the saga waits for that one.
-			 * - `unchecked`: the handler calls a service or reads before `saga`, which a check cannot do.
+			 * - `unchecked`: the handler calls a service or reads outside of its steps, which a check cannot do.
 			 */
 			readonly verdict: 'incompatible' | 'newer' | 'unchecked';
 			/** The rest of a sentence. */
@@ -56,6 +56,8 @@ export async function checkReplay(
 	const ending = await attempt.run(() => calls.run());
 	if (ending.type !== 'failed') return { verdict: 'compatible' };
 	const found = incompatibilityOf(ending.error);
+	if (isFlotillaError((ending.error as Error | undefined)?.cause, 'FLOTILLA_CANCELLED'))
+		return { verdict: 'unchecked', problem: 'its code reads between its steps' };
 	if (found === undefined) return { verdict: 'unchecked', problem: errorText(ending.error) };
 	return { verdict: found.isNewer ? 'newer' : 'incompatible', problem: found.problem };
 }

@@ -1,3 +1,4 @@
+import { setBased } from '../../database/set-based.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Lane } from './places.ts';
@@ -117,9 +118,9 @@ export async function releaseSagas(session: SqlSession, owner: string): Promise<
 
 /** Makes the sagas due that wait only because they have failed. */
 export async function retryFailedSagas(session: SqlSession): Promise<void> {
-	await session.query(sql`
+	await session.query(setBased(sql`
 		update flotilla_sagas set wake_at_ms = 0
-		where state in ('running', 'undoing') and owner = '' and attempts > 0`);
+		where state in ('running', 'undoing') and owner = '' and attempts > 0`));
 }
 
 export async function hasSagasInFlight(session: SqlSession): Promise<boolean> {

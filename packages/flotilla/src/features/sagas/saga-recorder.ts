@@ -17,7 +17,7 @@ import { sagaLimits } from './limits.ts';
 import { outageOf } from './outage.ts';
 import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
-import { type CallerRecord, inputDigestOf, respond } from './saga-response.ts';
+import { type CallerRecord, inputDigestOf, type ResponseParts, respond } from './saga-response.ts';
 import { type NextState, type OwnedSaga, renewSaga, writeSaga } from './saga-store.ts';
 import { readOutside } from './signals.ts';
 import { completedOutcome } from './stored-names.ts';
@@ -45,6 +45,11 @@ export class SagaRecorder {
 	/** The present on the same clock, as a piece of SQL. */
 	get now(): Sql {
 		return sharedNow(this.#parts.database, this.#parts.host.clock);
+	}
+
+	get responseParts(): ResponseParts {
+		const { host, limits } = this.#parts;
+		return { now: this.now, crypto: host.crypto, expiresAtMs: recordExpiry(host.clock.wallMs(), limits) };
 	}
 
 	/** Reads the time and the signals of a saga. */
@@ -118,20 +123,17 @@ export class SagaRecorder {
 		decision: Decided<'complete' | 'reject'>,
 		calls: SagaCalls,
 	): Promise<void> {
-		const { host, limits, onEnded } = this.#parts;
 		const isCompleted = decision.next === 'complete';
 		const response = isCompleted
 			? await calls.result(decision.result)
 			: calls.rejection(decision.rejection);
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
 		const next = { state: 'ended', outcome, response: JSON.stringify(response) } as const;
-		const expiresAtMs = recordExpiry(host.clock.wallMs(), limits);
 		let caller: CallerRecord | undefined;
 		await this.#enter(saga, journal, next, async (session) => {
-			const parts = { now: this.now, crypto: host.crypto, expiresAtMs };
-			caller = await respond(session, saga, response, parts);
+			caller = await respond(session, saga, response, this.responseParts);
 		});
-		onEnded(saga, caller);
+		this.#parts.onEnded(saga, caller);
 	}
 
 	#renew(saga: OwnedSaga, journal: Journal, decision: Decided<'continue'>): Promise<void> {

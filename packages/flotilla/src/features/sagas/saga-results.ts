@@ -9,40 +9,31 @@ import type { SagaStatus } from '../../service/saga-control.ts';
 import { stoppedSagaError, succeeded } from '../../work/command-record.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { RecordKey } from '../../work/idempotency-store.ts';
-import type { Rejection } from './saga.ts';
 import { isSagaId } from './saga-input.ts';
 import type { SagaResponse } from './saga-response.ts';
-import { completedOutcome, sagaStateOf, stepStateOf } from './stored-names.ts';
+import { shownState } from './shown-state.ts';
+import { stepStateOf } from './stored-names.ts';
 
 /** Implements `sagaStatus`. It leaves the values of the steps in the database, because they may be large. */
 export async function readStatus(session: SqlSession, id: string): Promise<SagaStatus | undefined> {
 	if (!isSagaId(id)) return undefined;
 	const found = await session.query(sql`
-		select state, outcome from flotilla_sagas where id = ${id} and state <> 'expected'`);
+		select state, ${shownState} as shown from flotilla_sagas where id = ${id} and state <> 'expected'`);
 	const [saga] = found.rows;
 	if (saga === undefined) return undefined;
 	const { rows } = await session.query(sql`
 		select step, state, at_ms from flotilla_saga_steps
 		where saga = ${id} and state not in ('patched', 'unpatched') order by number`);
-	const stored = sagaStateOf(saga.state);
-	const open = stored === 'sleeping' ? 'running' : (stored as SagaStatus['state']);
+	const isRunning = saga.shown === 'waiting' || saga.shown === 'retrying';
 	return {
-		state: stored === 'ended' ? endOf(String(saga.outcome)) : open,
-		hasEnded: stored === 'ended',
+		state: isRunning ? 'running' : (saga.shown as SagaStatus['state']),
+		hasEnded: saga.state === 'ended',
 		steps: rows.map((row) => ({
 			name: String(row.step),
 			state: stepStateOf(row.state) as SagaStatus['steps'][number]['state'],
 			atMs: Number(row.at_ms),
 		})),
 	};
-}
-
-/** The state of a saga that has ended, by its stored outcome. */
-export function endOf(outcome: string): SagaStatus['state'] {
-	if (outcome === completedOutcome) return 'completed';
-	const rejection = JSON.parse(outcome) as Rejection;
-	if ('code' in rejection) return 'rejected';
-	return rejection.isTerminated ? 'terminated' : 'compensated';
 }
 
 /** Names the end of a saga for `DeferredResults`. */

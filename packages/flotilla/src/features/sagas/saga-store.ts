@@ -1,5 +1,6 @@
 import { batched, rowSource } from '../../database/batched-rows.ts';
 import type { Writer } from '../../database/session.ts';
+import { setBased } from '../../database/set-based.ts';
 import { serverNow } from '../../database/shared-clock.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
@@ -125,14 +126,14 @@ export async function renewSaga(
 		update flotilla_sagas
 		set run = run + 1, input = ${input}, schema_version = ${schemaVersion}, input_digest = ${inputDigest}
 		where id = ${id}`;
-	await t.run`delete from flotilla_saga_steps where saga = ${id}`;
+	await t.run`${setBased(sql`delete from flotilla_saga_steps where saga = ${id}`)}`;
 	await t.run`delete from flotilla_saga_signals where saga = ${id} and name like 'flotilla:%'`;
 }
 
 /** Deletes sagas with their journals and signals. @param ids A list or a query. */
 export async function deleteSagas(t: Writes, ids: Sql): Promise<void> {
-	await t.run`delete from flotilla_saga_steps where saga in (${ids})`;
-	await t.run`delete from flotilla_saga_signals where saga in (${ids})`;
+	await t.run`${setBased(sql`delete from flotilla_saga_steps where saga in (${ids})`)}`;
+	await t.run`${setBased(sql`delete from flotilla_saga_signals where saga in (${ids})`)}`;
 	await t.run`delete from flotilla_sagas where id in (${ids})`;
 }
 

@@ -108,7 +108,8 @@ export class SagaTransaction implements TransactionRun {
 			throw invalid(subject, 'a saga cannot cancel itself. Throw a declared error instead');
 		const text = storableText(`${reason}`.slice(0, sagaLimits.errorLength));
 		return this.#inTurn(subject, async () => {
-			const isCancelled = (await compensateSagas(this.#session, [id], text)).length > 0;
+			const now = sharedNow(this.#parts.database, this.#parts.clock);
+			const isCancelled = (await compensateSagas(this.#session, [id], text, now)).length > 0;
 			this.#wakes ||= isCancelled;
 			return isCancelled;
 		});

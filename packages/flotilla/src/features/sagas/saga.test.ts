@@ -69,7 +69,7 @@ test('a server outside that is unreachable or busy counts only against a given m
 test('changes that one transaction cannot hold are written oldest first, each signal with its entry', () => {
 	const journal = new Journal();
 	for (const [index, step] of ['a', 'b', 'c', 'd', 'e'].entries()) {
-		journal.note({ step, state: 'done', value: 'x'.repeat(200_000), isCompensable: false });
+		journal.note({ step, state: 'done', value: 'x'.repeat(150_000), isCompensable: false });
 		journal.take(index);
 	}
 	const writes: string[] = [];

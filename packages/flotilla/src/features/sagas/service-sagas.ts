@@ -8,6 +8,8 @@ import { loggerOf } from '../../service/running-service.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import type { AdministeredSagas } from './administration.ts';
+import { terminateSagas } from './interventions.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
 import type { ReplayCheckParts } from './replay-check.ts';
 import { type SagaCommand, sagaCommandsOf } from './saga-calls.ts';
@@ -31,6 +33,7 @@ export class ServiceSagas {
 	readonly database: Database;
 	readonly keeper: SagaKeeper;
 	readonly handleParts: HandleParts;
+	readonly administered: AdministeredSagas;
 	readonly #service: Service;
 	readonly #starter: SagaStarter;
 	readonly #commands = new Map<string, SagaCommand>();
@@ -52,7 +55,7 @@ export class ServiceSagas {
 			: undefined;
 		const released = (): void => this.keeper.wake();
 		const count = new SagaCount(common);
-		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.ended(...ended) });
+		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });
 		const runner = new SagaRunner({
 			...common,
 			unit,
@@ -71,7 +74,19 @@ export class ServiceSagas {
 		this.#service = service;
 		this.#starter = starter;
 		this.#checkParts = common;
-		const wakeAll = (): void => this.wakeAll();
+		const wakeAll = (): void => {
+			released();
+			database.notify(sagasMessage);
+		};
+		this.administered = {
+			database,
+			clock,
+			terminate: (session, ids, reason) => terminateSagas(session, ids, reason, recorder.responseParts),
+			wake: () => {
+				wakeAll();
+				this.#callers?.deferredResults.lookAgain();
+			},
+		};
 		const ofTransactions = { ...common, starter, commands: this.handleParts.commands, wakeAll };
 		unit.join({
 			begin: (context, session) => new SagaTransaction(ofTransactions, context, session),
@@ -111,14 +126,8 @@ export class ServiceSagas {
 		return awaitResult(command, id, { database: this.database, results, context });
 	}
 
-	/** Called when sagas can resume, here or in another process. */
-	wakeAll(): void {
-		this.keeper.wake();
-		this.database.notify(sagasMessage);
-	}
-
 	/** Wakes those in this process that wait for a saga. */
-	ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
+	#ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
 		const results = this.#callers?.deferredResults;
 		if (caller !== undefined) results?.recorded(caller.key, caller.record);
 		results?.recorded(endKey(id));

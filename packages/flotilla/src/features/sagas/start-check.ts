@@ -5,9 +5,7 @@ import { incompatibleText } from './incompatibility.ts';
 import { sagaLimits } from './limits.ts';
 import { checkReplay, type ReplayCheckParts } from './replay-check.ts';
 import { type StoredSaga, toSaga, withJournals } from './saga-store.ts';
-
-/** The stored states of the sagas that have started and not ended. */
-export const openStates: Sql = sql`('running', 'sleeping', 'undoing', 'blocked')`;
+import { isUnfinished } from './shown-state.ts';
 
 /** Sagas that an error or a log line names. */
 const examplesMax = 5;
@@ -56,7 +54,7 @@ export async function checkSagasAtStart(
 
 /** Chooses at most `count` sagas. If there are more, it takes one for each shape of a journal first. */
 async function sample(session: SqlSession, count: number): Promise<readonly string[]> {
-	const isCandidate = sql`state in ${openStates} and error not like ${`%${incompatibleText}%`}`;
+	const isCandidate = sql`${isUnfinished} and error not like ${`%${incompatibleText}%`}`;
 	const idsOf = async (query: Sql): Promise<string[]> =>
 		(await session.query(query)).rows.map(({ id }) => String(id));
 	const some = await idsOf(
@@ -70,12 +68,12 @@ async function sample(session: SqlSession, count: number): Promise<readonly stri
 }
 
 /** Reads those of some sagas that have not ended, with their journals. */
-export async function readOpenSagas(
+async function readOpenSagas(
 	session: SqlSession,
 	ids: readonly string[],
 ): Promise<readonly StoredSaga[]> {
 	const { rows } = await session.query(sql`
-		select * from flotilla_sagas where id in (${list(['', ...ids])}) and state in ${openStates} order by id`);
+		select * from flotilla_sagas where id in (${list(['', ...ids])}) and ${isUnfinished} order by id`);
 	return withJournals(
 		session,
 		rows.map((row) => toSaga(row)),

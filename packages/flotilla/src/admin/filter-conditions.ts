@@ -1,0 +1,40 @@
+// The SQL of filters. It avoids `like`, which ignores case only in SQLite and would treat `%` and `_` as wildcards.
+
+import { type Sql, sql } from '../database/sql.ts';
+
+/** Makes the condition of each field of a filter. The compiler checks that none is forgotten. */
+export type Conditions<Filter> = {
+	readonly [Field in keyof Filter]-?: (value: NonNullable<Filter[Field]>) => Sql;
+};
+
+/** The condition that a row matches all fields that are set. */
+export function conditionOf<Filter extends object>(
+	filter: Filter,
+	conditions: Conditions<Filter>,
+): Sql {
+	return (Object.keys(conditions) as (keyof Filter)[]).reduce((all, field) => {
+		const value = filter[field];
+		if (value === undefined || value === null) return all;
+		return sql`${all} and (${conditions[field](value)})`;
+	}, sql`1 = 1`);
+}
+
+/** For a boolean field: the condition, or its opposite. */
+export function whether(condition: Sql): (isWanted: boolean) => Sql {
+	return (isWanted) => (isWanted ? condition : sql`not (${condition})`);
+}
+
+export function startsWith(column: Sql, prefix: string): Sql {
+	return sql`substr(${column}, 1, length(cast(${prefix} as text))) = ${prefix}`;
+}
+
+export function contains(column: Sql, part: string): Sql {
+	return sql`replace(${column}, ${part}, '') <> ${column}`;
+}
+
+/** Whether the column `operation` has this address, or a command of this name. */
+export function isCommand(command: string): Sql {
+	const name = `/${command}`;
+	return sql`operation = ${command}
+		or substr(operation, length(operation) - length(cast(${name} as text)) + 1) = ${name}`;
+}

@@ -8,7 +8,10 @@ import { testSagaControl } from './testing-saga-control.ts';
 test('sagas on three members of replicated databases', async (t) => {
 	await using replay = new Replay();
 	const members = await freeAddresses(['a', 'b', 'c']);
-	const options = { host: { ...nodeHost(), logs: replay.sink }, transport: { token: 'a secret of the tests' } };
+	const options = {
+		host: { ...nodeHost(), logs: replay.sink },
+		transport: { token: 'a secret of the tests' },
+	};
 	await testSagaControl(t, async (app) => {
 		const starts = Object.keys(members).map((member) =>
 			replay.start(app, member, { ...options, databases: replicated({ member, members }) }),

@@ -4,8 +4,8 @@ import { type App, app, contract, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { z } from 'zod';
 import { testOnPostgres } from '../crash/on-postgres.ts';
-import { testSagaControl } from './testing-saga-control.ts';
 import { Replay } from './testing-replay.ts';
+import { testSagaControl } from './testing-saga-control.ts';
 
 // https://github.com/Effect-TS/effect/issues/7015: a durable sleep with a fraction of a millisecond could not be stored.
 testOnPostgres('a saga waits for fractions of a millisecond', ['naps'], async (database) => {

@@ -98,8 +98,8 @@ export {
 export {
 	type SagaAction,
 	type SagaDetails,
-	type SagaJournal,
 	SagaFilter,
+	type SagaJournal,
 	type SagaStepDetails,
 	SagaSummary,
 	SagasAdmin,

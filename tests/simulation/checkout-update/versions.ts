@@ -1,5 +1,5 @@
-import shop from '../../../examples/shop/app/src/app-by-saga.ts';
 import { type App, app, type Saga, type Service } from 'flotilla';
+import shop from '../../../examples/shop/app/src/app-by-saga.ts';
 
 type Steps = Pick<Saga<never, never>, 'step' | 'sleep' | 'patched'>;
 

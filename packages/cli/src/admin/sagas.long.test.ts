@@ -38,7 +38,11 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 		}));
 		const sagas = (...args: readonly string[]) => flotilla(directory, 'sagas', ...args);
 		const dataDir = join(directory, '.flotilla/agency');
-		await using fleet = await run(app('agency', [trips]), { dataDir, logLevel: 'error', limits: { sagaStepAttempts: 2 } });
+		await using fleet = await run(app('agency', [trips]), {
+			dataDir,
+			logLevel: 'error',
+			limits: { sagaStepAttempts: 2 },
+		});
 		const { book } = fleet.client(Trips);
 		const ada = book({ id: 'ada' });
 		const bob = book({ id: 'bob' });
@@ -112,10 +116,16 @@ test('`sagas check` replays the sagas of a live app against other code, and runs
 		while (rowsOf(await sagas('list', '--state', 'waiting', '--json')).length === 0);
 
 		const patched = await sagas('check', 'patched.ts');
-		assert.deepEqual([patched.code, patched.stdout], [0, 'This code can continue 1 of 1 unfinished saga.\n']);
+		assert.deepEqual(
+			[patched.code, patched.stdout],
+			[0, 'This code can continue 1 of 1 unfinished saga.\n'],
+		);
 		const unguarded = await sagas('check', 'unguarded.ts');
 		assert.equal(unguarded.code, 1);
-		assert.match(unguarded.stdout, /naps@1\/nap: 1 saga cannot continue.*'sleep night', but the code continues with 'pay'/);
+		assert.match(
+			unguarded.stdout,
+			/naps@1\/nap: 1 saga cannot continue.*'sleep night', but the code continues with 'pay'/,
+		);
 		await sagas('terminate', '--all', '--yes');
 		await napping;
 	});

@@ -1,4 +1,5 @@
 import type { Logger } from '../call/logger.ts';
+import { currentContext, currentTenant } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { type Attempts, handlePartsOf, orchestrate } from '../features/sagas/handle.ts';
 import { checkReplay, type ReplayVerdict } from '../features/sagas/replay-check.ts';
@@ -9,7 +10,6 @@ import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
 import { callingCommand } from '../work/calling-context.ts';
-import { currentContext, currentTenant } from '../context/current.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import type { RunOptions } from './run-options.ts';
 import { readSettings } from './service-settings.ts';
@@ -28,7 +28,10 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a limit is invalid. The checker throws it for the settings of a service.
  */
-export function sagaChecker(app: App, options: Pick<RunOptions, 'settings' | 'limits'> = {}): SagaChecker {
+export function sagaChecker(
+	app: App,
+	options: Pick<RunOptions, 'settings' | 'limits'> = {},
+): SagaChecker {
 	const host = nodeHost();
 	const limits = resolveLimits(options.limits);
 	const checkers = new Map<string, Promise<(journal: string) => Promise<ReplayVerdict>>>();
@@ -38,7 +41,8 @@ export function sagaChecker(app: App, options: Pick<RunOptions, 'settings' | 'li
 	};
 	return async ({ service: name, journal }) => {
 		const service = app.services.find(({ contract }) => contract.name === name);
-		if (service === undefined) return { verdict: 'unchecked', problem: `the app has no service '${name}'` };
+		if (service === undefined)
+			return { verdict: 'unchecked', problem: `the app has no service '${name}'` };
 		const checker = checkers.get(name) ?? open(service);
 		checkers.set(name, checker);
 		return (await checker)(journal);
@@ -47,7 +51,11 @@ export function sagaChecker(app: App, options: Pick<RunOptions, 'settings' | 'li
 
 function checkerOf(
 	service: Service,
-	{ host, limits, settings }: { readonly host: Host; readonly limits: Limits; readonly settings: unknown },
+	{
+		host,
+		limits,
+		settings,
+	}: { readonly host: Host; readonly limits: Limits; readonly settings: unknown },
 ): (journal: string) => Promise<ReplayVerdict> {
 	const { contract } = service;
 	const attempts: Attempts = new WeakMap();
@@ -65,7 +73,8 @@ function checkerOf(
 		get: (_, name) => (Object.hasOwn(members, name) ? Reflect.get(members, name) : inert),
 	});
 	const commands = sagaCommandsOf(contract, service.implement(environment as never));
-	return (journal) => checkReplay(JSON.parse(journal), { host, limits, log: silent, commands, attempts });
+	return (journal) =>
+		checkReplay(JSON.parse(journal), { host, limits, log: silent, commands, attempts });
 }
 
 /** Stands for any other member of an environment. A service may take it apart while it is built, but a handler cannot use it. */

@@ -1,8 +1,8 @@
 import { adminClient, pages, SagasAdmin } from 'flotilla/admin';
 import { type ReplayVerdict, sagaChecker } from 'flotilla/run';
-import { openProject } from '../project/open-project.ts';
 import { runLimitsOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { openProject } from '../project/open-project.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
@@ -26,7 +26,10 @@ const PAGE_ITEMS = 50;
 export async function checkSagas(path: string | undefined, options: CheckArguments): Promise<void> {
 	const client = adminClient(SagasAdmin, connectTo(options));
 	const { app, settings } = await openProject(path, {});
-	const check = sagaChecker(app, { limits: runLimitsOf(settings), ...(settings.settings && { settings: settings.settings }) });
+	const check = sagaChecker(app, {
+		limits: runLimitsOf(settings),
+		...(settings.settings && { settings: settings.settings }),
+	});
 	const findings = new Map<string, Finding>();
 	let total = 0;
 	const place = { service: options.service, limit: PAGE_ITEMS };
@@ -55,5 +58,8 @@ function textOf(findings: readonly Finding[], total: number): string {
 		return `${command}: ${quantity(sagas, 'saga')} ${what}, such as ${example}: ${problem}.`;
 	});
 	const compatible = findings.reduce((left, { sagas }) => left - sagas, total);
-	return [...lines, `This code can continue ${compatible} of ${quantity(total, 'unfinished saga')}.`].join('\n');
+	return [
+		...lines,
+		`This code can continue ${compatible} of ${quantity(total, 'unfinished saga')}.`,
+	].join('\n');
 }

@@ -32,10 +32,18 @@ export function addSagas(cli: Command): void {
 		'<ID>',
 		'the id of the saga',
 	);
-	add('check', 'Replay the unfinished sagas of a running app against the code here', '', '--address shop:9100')
+	add(
+		'check',
+		'Replay the unfinished sagas of a running app against the code here',
+		'',
+		'--address shop:9100',
+	)
 		.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts')
 		.option('--service <NAME>', 'only this service')
-		.addHelpText('after', '\nExit codes: 0 this code can continue them, 1 it cannot continue some, 2 the app cannot be asked');
+		.addHelpText(
+			'after',
+			'\nExit codes: 0 this code can continue them, 1 it cannot continue some, 2 the app cannot be asked',
+		);
 	addChoice(add('retry', 'Retry failed sagas now', id, '--state failed --per-second 20'));
 	addChoice(
 		add(

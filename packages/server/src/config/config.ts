@@ -242,17 +242,21 @@ export interface LimitsConfig {
 	readonly sagaInputLength?: number | undefined;
 	/** Size of the result of a step, and of the data of a signal, as JSON. Must be an integer from 1024 to 4194304. Default: `262144`. Variable: `FLOTILLA_LIMITS_SAGA_VALUE_LENGTH`. */
 	readonly sagaValueLength?: number | undefined;
-	/** Steps of one saga. Must be an integer from 10 to 10000. Default: `1000`. Variable: `FLOTILLA_LIMITS_SAGA_STEPS`. */
+	/** Steps in one journal of a saga. `s.continueAsNew` begins another one. Must be an integer from 10 to 50000. Default: `10000`. Variable: `FLOTILLA_LIMITS_SAGA_STEPS`. */
 	readonly sagaSteps?: number | undefined;
-	/** Sagas of one service that an instance runs concurrently, for each call depth. The others wait in the database. Must be an integer from 1 to 10000. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_CONCURRENCY`. */
+	/** Time after which an attempt of a step or of its compensation is aborted and retried. `timeoutMs` of a step overrides it. Must be an integer from 1 to 86400000. Default: `300000`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_TIMEOUT_MS`. */
+	readonly sagaStepTimeoutMs?: number | undefined;
+	/** Unfinished sagas of a service that a start replays against its code. With 0 it starts even if it cannot continue some. Must be an integer from 0 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_SAGA_REPLAY_CHECKS`. */
+	readonly sagaReplayChecks?: number | undefined;
+	/** Sagas of one command that an instance runs concurrently, for each call depth. Those that have run for 2 seconds do not count, up to 20 times as many. The others wait in the database. Must be an integer from 1 to 10000. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_CONCURRENCY`. */
 	readonly sagaConcurrency?: number | undefined;
-	/** Attempts of a step, after which its saga has failed. Outages do not count. `retry` of a step overrides it. Must be an integer from 1 to Infinity. Default: `5`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_ATTEMPTS`. */
+	/** Attempts of a step, after which its saga has failed: by default about eight hours. Outages do not count. `retry` of a step overrides it. Must be an integer from 1 to Infinity. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_ATTEMPTS`. */
 	readonly sagaStepAttempts?: number | undefined;
-	/** Attempts of a compensation, after which its saga has failed: by default about an hour. Must be an integer from 1 to Infinity. Default: `66`. Variable: `FLOTILLA_LIMITS_SAGA_COMPENSATION_ATTEMPTS`. */
+	/** Attempts of a compensation, after which its saga has failed: by default about an hour. Outages do not count. Must be an integer from 1 to Infinity. Default: `66`. Variable: `FLOTILLA_LIMITS_SAGA_COMPENSATION_ATTEMPTS`. */
 	readonly sagaCompensationAttempts?: number | undefined;
 	/** Longest delay between two attempts of a saga. `retry` of a step overrides it. Must be an integer from 1000 to 86400000. Default: `60000`. Variable: `FLOTILLA_LIMITS_SAGA_BACKOFF_MAX_MS`. */
 	readonly sagaBackoffMaxMs?: number | undefined;
-	/** Unfinished sagas of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 100000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_PENDING_SAGAS`. */
+	/** Unfinished sagas of one service, counted at intervals; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 100000000. Default: `10000000`. Variable: `FLOTILLA_LIMITS_PENDING_SAGAS`. */
 	readonly pendingSagas?: number | undefined;
 	/** How long a saga and its journal are kept after it has ended. Must be an integer from 60000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_SAGA_RETENTION_MS`. */
 	readonly sagaRetentionMs?: number | undefined;

@@ -36,7 +36,11 @@ import { isFailing, isOpen, isUnfinished, shownState } from './shown-state.ts';
 /** The sagas of one service. */
 export interface AdministeredSagas extends AdministeredQueue {
 	/** Terminates sagas, and responds to their callers. */
-	readonly terminate: (session: SqlSession, ids: readonly string[], reason: string) => Promise<readonly string[]>;
+	readonly terminate: (
+		session: SqlSession,
+		ids: readonly string[],
+		reason: string,
+	) => Promise<readonly string[]>;
 }
 
 /** Implements `SagasAdmin`. @param queues By name of the service. */
@@ -130,8 +134,15 @@ function listSagas(
 async function listJournals(session: SqlSession, page: Pager): Promise<Listing<SagaJournal>> {
 	const from = sql`select * from flotilla_sagas where ${isUnfinished}`;
 	const { entries } = await page.select(session, { from, orderBy: ['id'] }, (row) => toSaga(row));
-	const sagas = await withJournals(session, entries.map(({ item }) => item));
-	const journals = sagas.map((stored) => ({ id: stored.saga.id, command: stored.saga.operation, journal: JSON.stringify(stored) }));
+	const sagas = await withJournals(
+		session,
+		entries.map(({ item }) => item),
+	);
+	const journals = sagas.map((stored) => ({
+		id: stored.saga.id,
+		command: stored.saga.operation,
+		journal: JSON.stringify(stored),
+	}));
 	return page.of(journals, ({ id }) => [id]);
 }
 

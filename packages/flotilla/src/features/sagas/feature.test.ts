@@ -165,7 +165,12 @@ async function openWorld(
 			return Number((await advancing(clock, Promise.resolve(found)))?.rows[0]?.records);
 		},
 		operate: async (what: Parameters<World['operate']>[0]) => {
-			const queue = { database: database as Database, clock, wake: () => {}, terminate: async () => [] };
+			const queue = {
+				database: database as Database,
+				clock,
+				wake: () => {},
+				terminate: async () => [],
+			};
 			const ask = (operation: string, id?: string): Promise<readonly Shown[]> =>
 				callHandler(administerSagas(new Map([['trips', queue]])), operation, { id });
 			const [saga] = await advancing(clock, ask('list'));

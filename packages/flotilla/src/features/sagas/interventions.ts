@@ -2,8 +2,8 @@
 
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import type { Rejection } from './saga.ts';
 import { terminated } from '../../work/deferred-results.ts';
+import type { Rejection } from './saga.ts';
 import { type ResponseParts, respond } from './saga-response.ts';
 import { type BegunSaga, toSaga } from './saga-store.ts';
 import { completedOutcome } from './stored-names.ts';

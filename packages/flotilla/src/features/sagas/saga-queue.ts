@@ -118,9 +118,11 @@ export async function releaseSagas(session: SqlSession, owner: string): Promise<
 
 /** Makes the sagas due that wait only because they have failed. */
 export async function retryFailedSagas(session: SqlSession): Promise<void> {
-	await session.query(setBased(sql`
+	await session.query(
+		setBased(sql`
 		update flotilla_sagas set wake_at_ms = 0
-		where state in ('running', 'undoing') and owner = '' and attempts > 0`));
+		where state in ('running', 'undoing') and owner = '' and attempts > 0`),
+	);
 }
 
 export async function hasSagasInFlight(session: SqlSession): Promise<boolean> {

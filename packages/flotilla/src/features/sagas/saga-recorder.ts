@@ -49,7 +49,11 @@ export class SagaRecorder {
 
 	get responseParts(): ResponseParts {
 		const { host, limits } = this.#parts;
-		return { now: this.now, crypto: host.crypto, expiresAtMs: recordExpiry(host.clock.wallMs(), limits) };
+		return {
+			now: this.now,
+			crypto: host.crypto,
+			expiresAtMs: recordExpiry(host.clock.wallMs(), limits),
+		};
 	}
 
 	/** Reads the time and the signals of a saga. */

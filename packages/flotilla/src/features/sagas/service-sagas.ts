@@ -9,8 +9,8 @@ import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { AdministeredSagas } from './administration.ts';
-import { terminateSagas } from './interventions.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
+import { terminateSagas } from './interventions.ts';
 import type { ReplayCheckParts } from './replay-check.ts';
 import { type SagaCommand, sagaCommandsOf } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
@@ -81,7 +81,8 @@ export class ServiceSagas {
 		this.administered = {
 			database,
 			clock,
-			terminate: (session, ids, reason) => terminateSagas(session, ids, reason, recorder.responseParts),
+			terminate: (session, ids, reason) =>
+				terminateSagas(session, ids, reason, recorder.responseParts),
 			wake: () => {
 				wakeAll();
 				this.#callers?.deferredResults.lookAgain();

@@ -4,10 +4,10 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CUSTOMERS } from './checkout/customers.ts';
 import { countedShop, orderBudgets } from './checkout/order-counts.ts';
-import { rowsAt } from './checkout/postgres-server.ts';
 import { services } from './checkout/shop-kind.ts';
 import { flotillaPostgres, flotillaSagaPostgres } from './checkout/shop-kinds.ts';
 import { countedPostgres } from './load/counted-postgres.ts';
+import { holdSnapshot } from './load/hold-snapshot.ts';
 import { noPostgres } from './load/missing.ts';
 import { openScratch } from './load/scratch.ts';
 import { NotesFleet } from './scale/notes-fleet.ts';
@@ -101,23 +101,4 @@ async function assertWithin<Key extends string>(
 		reports.push(report);
 	}
 	assert.fail(`over budget:\n${reports.join('\n')}`);
-}
-
-/** Runs a query that keeps its snapshot until it is disposed, as `pg_dump` does. */
-async function holdSnapshot(url: string): Promise<AsyncDisposable> {
-	const text = 'select pg_sleep(3600) as uncounted';
-	const query = rowsAt(url, 'public', text).catch(() => {});
-	const ofHolder = (column: string) =>
-		rowsAt(
-			url,
-			'public',
-			`select ${column} from pg_stat_activity where query = '${text}' and backend_xmin is not null`,
-		);
-	while ((await ofHolder('pid')).length === 0) await sleep(10);
-	return {
-		[Symbol.asyncDispose]: async () => {
-			await ofHolder('pg_cancel_backend(pid)');
-			await query;
-		},
-	};
 }

@@ -17,6 +17,7 @@ const coreTables = [
 	'attempts',
 	'decisions',
 	'erased',
+	'job_lanes',
 	'jobs',
 	'leases',
 	'log',

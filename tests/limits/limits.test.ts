@@ -167,6 +167,8 @@ const values: Limits = {
 	jobInputLength: 1_024,
 	jobsPerTransaction: 2,
 	jobConcurrency: 80,
+	urgentJobReserve: 3,
+	missedRuns: 2,
 	pendingJobs: 2,
 	rejectedJobRetentionMs: hourMs,
 	sagaInputLength: 1_024,
@@ -324,7 +326,7 @@ const checks: Record<keyof Limits, Check> = {
 		await bench.inCommand(({ tx }) =>
 			tx(
 				(t) =>
-					t.run`insert into flotilla_leases (name, holder, renewal) values ('jobs', 'crashed', 1)`,
+					t.run`insert into flotilla_leases (name, holder, renewal) values ('jobs/crashed', 'crashed', 1)`,
 			),
 		);
 		await bench.start({}, { databases: sharedDatabases });
@@ -418,6 +420,32 @@ const checks: Record<keyof Limits, Check> = {
 		await bench.until(() => seen.started >= value / 2);
 		await bench.until(() => seen.ended === value, 10);
 		assert.equal(seen.most, value / 2, 'one command may use half');
+	},
+	async urgentJobReserve(bench, value) {
+		const { seen, work } = overlapping(bench);
+		const input = bench.input(work);
+		const enqueue = (priority: 'normal' | 'background', count: number) =>
+			bench.inCommand(({ tx }) =>
+				tx((t) => times(count, () => t.enqueue.lab.command(input, { priority }))),
+			);
+		const share = limitTable.jobConcurrency.default / 2;
+		await enqueue('background', share);
+		await bench.until(() => seen.started === share);
+		await enqueue('normal', 10);
+		await bench.until(() => seen.started > share);
+		await bench.until(() => seen.ended === share + 10, 10);
+		assert.equal(seen.most, share + value);
+	},
+	async missedRuns(bench, value) {
+		let runs = 0;
+		const input = bench.input(() => void runs++);
+		const options = { jobKey: 'a', schedule: { everyMs: hourMs, missed: 'all' } } as const;
+		await bench.inCommand(({ tx }) => tx((t) => t.enqueue.lab.command(input, options)));
+		bench.clock.advance(10 * hourMs);
+		const isPlanned = async () =>
+			(await bench.count(`flotilla_jobs where due_ms > ${bench.clock.wallMs()}`)) === 1;
+		await bench.until(isPlanned, 10);
+		assert.equal(runs, 1 + value);
 	},
 	async pendingJobs(bench, value, name) {
 		const input = bench.input(() => {});
@@ -668,7 +696,7 @@ test('a process with a long lease renews it often enough for one with the shorte
 	const endless = bench.input(() => never);
 	await bench.inCommand(({ tx }) => tx((t) => t.enqueue.lab.command(endless)));
 	const isRenewed = async () =>
-		(await bench.count("flotilla_leases where name = 'jobs' and renewal >= 3")) === 1;
+		(await bench.count("flotilla_leases where name like 'jobs/%' and renewal >= 3")) === 1;
 	assert.ok((await bench.until(isRenewed, 50)) < limitTable.leaseMs.min);
 });
 

@@ -2,6 +2,7 @@ import { blindBugs } from './blind-bugs.ts';
 import { consistencyBugs } from './consistency-bugs.ts';
 import { coreBugs } from './core-bugs.ts';
 import { groupBugs } from './group-bugs.ts';
+import { jobBugs } from './job-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
@@ -44,6 +45,7 @@ const crowd = 'a crowd changes one row in two databases';
 /** The bugs that the simulator must find. */
 export const bank: readonly Mutant[] = [
 	...coreBugs,
+	...jobBugs,
 	...lockBugs,
 	...replicationBugs,
 	...runtimeBugs,
@@ -224,7 +226,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'key of a job not stable',
 		story: 'Each call of a job is a separate call, so each gets its own key.',
-		file: 'packages/flotilla/src/features/jobs/feature.ts',
+		file: 'packages/flotilla/src/features/jobs/job-attempt.ts',
 		changes: [
 			[
 				'const options = {\n\t\t\tidempotencyKey,',
@@ -237,19 +239,22 @@ export const bank: readonly Mutant[] = [
 		name: 'a job lets nobody in behind it',
 		story:
 			'A job that has ended is deleted. The dispatcher reads the queue again and finds the next one.',
-		file: 'packages/flotilla/src/features/jobs/job-store.ts',
-		changes: [['return admitNext(session, job);', 'return;']],
+		file: 'packages/flotilla/src/features/jobs/key-order.ts',
+		changes: [['row.ordering_key !== null', 'false']],
 		simulations: [reminders],
 	},
 	{
 		name: 'schedule run by two instances',
-		story: 'Every instance keeps the times by itself, so that none depends on another one.',
-		file: 'packages/flotilla/src/features/jobs/job-dispatcher.ts',
+		story: 'Every instance runs the schedules by itself, so that none depends on another one.',
+		file: 'packages/flotilla/src/features/jobs/claim.ts',
 		changes: [
-			['this.#lease = onDemandLease(', 'onDemandLease('],
 			[
-				'await this.#parts.call(job,',
-				'await this.#parts.call({ ...job, idempotencyKey: job.idempotencyKey + (isScheduled(job) ? this.#parts.instance : "") },',
+				'list(free.map(({ entry })',
+				"list(free.filter(({ id }) => !String(id).startsWith('every/')).map(({ entry })",
+			],
+			[
+				'free.map(toJob)',
+				"free.map(toJob).map((job) => (job.id.startsWith('every/') ? { ...job, idempotencyKey: job.idempotencyKey + worker.name } : job))",
 			],
 		],
 		simulations: [laterReminders],
@@ -836,7 +841,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'job runs without its schema version',
 		story: 'The sender of a job calls the command itself, so the input has its version.',
-		file: 'packages/flotilla/src/features/jobs/feature.ts',
+		file: 'packages/flotilla/src/features/jobs/job-attempt.ts',
 		changes: [['			schemaVersion,\n', '']],
 		simulations: [units],
 	},

@@ -25,6 +25,7 @@ const files = [
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
 	'../simulation/contexts.sim.ts',
+	'../simulation/lanes.sim.ts',
 	'../simulation/ledger.sim.ts',
 	'../simulation/guests.sim.ts',
 	'../simulation/levels.sim.ts',

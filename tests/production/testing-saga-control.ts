@@ -1,4 +1,4 @@
-// What code can do with sagas, on any engine. Each behaviour has its own ids and texts, so they can share an app.
+// Starts, signals, cancels and awaits sagas, on any engine. Each behaviour has its own ids and texts, so they can share an app.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
@@ -166,7 +166,7 @@ const behaviours: Readonly<Record<string, (subject: Subject) => Promise<void>>> 
 		assert.equal(await subject.status('bad'), undefined);
 	},
 
-	async 'signals that come before the start are kept, and a late one tells its sender'(subject) {
+	async 'signals that come before the start are kept, and a late one is reported to its sender'(subject) {
 		assert.equal(await subject.tx((t) => t.signal('early', 'word', 'one')), 'early');
 		assert.equal(await subject.status('early'), undefined);
 		const outcome = await subject.tx(async (t) => {

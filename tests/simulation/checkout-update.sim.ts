@@ -4,11 +4,10 @@ import { Orders } from '@shop/contracts';
 import { principalOf } from '../../examples/shop/app/src/testing-customers.ts';
 import { checkoutsEnd, neverWrong } from '../../examples/shop/app/src/testing-rules.ts';
 
-/** The versions of a rollout from the shop without screening. */
-export const rolloutTo = (version: string) => ({
-	old: import.meta.resolve('./checkout-update/old.ts'),
-	new: import.meta.resolve(`./checkout-update/${version}.ts`),
-});
+const old = import.meta.resolve('./checkout-update/old.ts');
+
+/** A rollout of the same change without `s.patched`. */
+export const unguarded = { old, new: import.meta.resolve('./checkout-update/unguarded.ts') };
 
 export const placeOrders: Scenario = async (world) => {
 	neverWrong(world);
@@ -32,7 +31,7 @@ export const placeOrders: Scenario = async (world) => {
 	});
 };
 
-const rollout = rolloutTo('patched');
+const rollout = { old, new: import.meta.resolve('./checkout-update/patched.ts') };
 
 export const patched = simulation(
 	'the checkout is updated and rolled back while orders are in flight',

@@ -15,10 +15,9 @@ test('idle instances hold no lease for jobs, sagas or projections, and take them
 		const held = (): readonly string[] => {
 			const rows = world.rows('orders')`
 				select name from flotilla_leases
-				where name = 'jobs' or name like 'sagas/%' or name like 'view %' order by name`;
+				where name like 'jobs/%' or name like 'sagas/%' or name like 'view %' order by name`;
 			return rows.map(({ name }) => String(name).replace(/\/.*/, ''));
 		};
-		// Each instance takes the lease of jobs once after its start, to declare its schedules.
 		await world.sleep(10_000);
 		for (const count of [1, 2]) {
 			await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Scenario, simulate, type World } from '@flotilla/simulator';
-import { adminClient, WorkAdmin } from 'flotilla/admin';
+import { adminClient, applyInBulk, selectInBulk, WorkAdmin } from 'flotilla/admin';
 import { Source, Store } from './sizes/app.ts';
 
 const app = import.meta.resolve('./sizes/app.ts');
@@ -72,8 +72,13 @@ test('an inbound connector keeps a message that can never fit as failed work, an
 		for (const message of [huge, 'x'.repeat(huge.bytes), small])
 			world.broker.publish('items', message);
 		await until(world, () => emitted(world).length > 0);
-		const retried = await adminClient(WorkAdmin, world).retryAll({ kind: 'connector' });
-		assert.deepEqual(retried.items, [{ service: 'partner', retried: 0, stillFailed: 2 }]);
+		const request = { action: 'retry', filter: { kind: 'connector' } } as const;
+		const selection = await selectInBulk(adminClient(WorkAdmin, world), request);
+		const retried = await applyInBulk(selection, {
+			perSecond: 100,
+			sleep: (ms) => world.sleep(ms),
+		});
+		assert.deepEqual(retried, { total: 2, changed: 0, skipped: 0, stillFailed: 2 });
 		const [grown, unkept] = await failedWork(world);
 		assert.match(grown?.error ?? '', sizeAndLimit);
 		assert.match(unkept?.error ?? '', /has 4500000 bytes, and was not kept.*the limit is 4194304/);

@@ -85,6 +85,7 @@ export {
 	JobSummary,
 	JobsAdmin,
 } from './features/jobs/admin-contract.ts';
+export { type ByCommand, type LaneSummary, LanesAdmin } from './features/jobs/lanes-contract.ts';
 export { LockStatus, LocksAdmin } from './features/locks/admin-contract.ts';
 export {
 	type ProjectionProgress,

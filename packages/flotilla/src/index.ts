@@ -20,6 +20,7 @@ export {
 	error,
 	type HttpBinding,
 	type HttpRoute,
+	type LaneOptions,
 	type PersonalFields,
 	type QueryDefinition,
 	type StreamOf,

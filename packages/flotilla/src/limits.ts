@@ -255,7 +255,22 @@ export const limitTable = {
 		max: 1_024,
 		unit: 'count',
 		description:
-			'Jobs that one service runs concurrently. One command may use half of them, unless its contract sets another number.',
+			'Jobs that one instance of a service runs concurrently. One command may use half of them, unless its lane sets another number. A command that runs no job may always start one.',
+	},
+	urgentJobReserve: {
+		min: 0,
+		default: 16,
+		max: 1_024,
+		unit: 'count',
+		description: "Slots beyond `jobConcurrency` that only jobs with `priority: 'normal'` may use.",
+	},
+	missedRuns: {
+		min: 1,
+		default: 100,
+		max: 1_000,
+		unit: 'count',
+		description:
+			"Runs that a schedule with `missed: 'all'` may be behind. After the first missed one it continues with the latest so many.",
 	},
 	jobAttempts: {
 		min: 1,
@@ -277,7 +292,7 @@ export const limitTable = {
 		max: 1_000_000_000,
 		unit: 'count',
 		description:
-			'Unfinished jobs of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`.',
+			'Unfinished jobs and schedules of one service, counted at most every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`.',
 	},
 	rejectedJobRetentionMs: {
 		min: 60_000,

@@ -28,13 +28,15 @@ export function startsWith(column: Sql, prefix: string): Sql {
 	return sql`substr(${column}, 1, length(cast(${prefix} as text))) = ${prefix}`;
 }
 
+export function endsWith(column: Sql, suffix: string): Sql {
+	return sql`substr(${column}, length(${column}) - length(cast(${suffix} as text)) + 1) = ${suffix}`;
+}
+
 export function contains(column: Sql, part: string): Sql {
 	return sql`replace(${column}, ${part}, '') <> ${column}`;
 }
 
 /** Whether the column `operation` has this address, or a command of this name. */
 export function isCommand(command: string): Sql {
-	const name = `/${command}`;
-	return sql`operation = ${command}
-		or substr(operation, length(operation) - length(cast(${name} as text)) + 1) = ${name}`;
+	return sql`operation = ${command} or ${endsWith(sql`operation`, `/${command}`)}`;
 }

@@ -202,10 +202,10 @@ export class Attempts {
 /** How long an attempt may be silent before a parallel one starts; `undefined` disables hedging. */
 function silentMsOf(
 	{ policy }: CalledService,
-	{ operation, branch }: CallContext,
+	{ operation, branch, job }: CallContext,
 	limits: Limits,
 ): number | undefined {
-	if (operation.streaming || branch !== undefined) return undefined;
+	if (operation.streaming || branch !== undefined || job !== undefined) return undefined;
 	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 

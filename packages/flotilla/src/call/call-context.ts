@@ -11,8 +11,9 @@ import type { Branch } from './atomic-calls.ts';
 import { CommandLife } from './command-life.ts';
 import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
+import type { JobLink } from './job-link.ts';
 import type { Logger } from './logger.ts';
-import { freshKey, isUnique, madeKeys, sagaOf } from './made-keys.ts';
+import { freshKey, isUnique, madeKeys, sagaOf, scheduledAtMs } from './made-keys.ts';
 import type { SentInput } from './sent-input.ts';
 
 /** The options of a call. */
@@ -43,6 +44,8 @@ export interface InvokeOptions {
 	readonly peer?: string | undefined;
 	/** Set only for a call from another instance: cancelled when its caller stops waiting. */
 	readonly cancellation?: Cancellation;
+	/** Set only for a job. */
+	readonly job?: JobLink | undefined;
 	/** Set only for a call from another instance, and for a job: its place below the calls of its sender. */
 	readonly remote?: {
 		readonly peer: string | undefined;
@@ -57,7 +60,8 @@ export interface InvokeOptions {
 export class CallContext implements Context {
 	readonly operation: Operation;
 	readonly trace: TraceContext;
-	readonly deadlineMs: number;
+	/** The heartbeats of a job postpone it. */
+	deadlineMs: number;
 	readonly priority: Priority;
 	readonly principal: Principal | undefined;
 	readonly peer: string | undefined;
@@ -86,6 +90,10 @@ export class CallContext implements Context {
 	readonly branch: Branch | undefined;
 	/** The saga whose code this is, as `trips/ID`. */
 	readonly saga: string | undefined;
+	/** Set for the call of a job. */
+	readonly job: JobLink | undefined;
+	/** Replaced while the handler of a job runs. */
+	heartbeat: (progress?: unknown) => void = ignoreHeartbeat;
 	/** The state of a command; `undefined` for queries. */
 	readonly command: CommandLife | undefined;
 	/** The state of the calling command, whose effects include those of the commands that it calls. */
@@ -115,6 +123,7 @@ export class CallContext implements Context {
 		this.followsCommand = parts.followsCommand === true;
 		this.inner = parts.inner;
 		this.branch = parts.branch;
+		this.job = parts.job;
 		this.#idempotencyKey = parts.idempotencyKey ?? parts.inner?.idempotencyKey;
 		this.hasNewKey = this.#idempotencyKey === undefined;
 		if (parts.operation.kind === 'command') {
@@ -197,6 +206,16 @@ export class CallContext implements Context {
 		return Math.max(0, this.deadlineMs - this.#host.clock.monotonicMs());
 	}
 
+	get lastProgress(): unknown {
+		const text = this.job?.lastProgress;
+		return text === undefined ? undefined : JSON.parse(text);
+	}
+
+	get scheduledAt(): Date | undefined {
+		const atMs = scheduledAtMs(this.#idempotencyKey ?? '');
+		return atMs === undefined ? undefined : new Date(atMs);
+	}
+
 	get signal(): AbortSignal {
 		return this.cancellation.signal;
 	}
@@ -213,6 +232,8 @@ export class CallContext implements Context {
 		return this.#logger;
 	}
 }
+
+function ignoreHeartbeat(): void {}
 
 export interface CallContextParts {
 	readonly operation: Operation;
@@ -235,6 +256,7 @@ export interface CallContextParts {
 	readonly followsCommand?: boolean | undefined;
 	readonly inner: InnerCommand | undefined;
 	readonly branch: Branch | undefined;
+	readonly job?: JobLink | undefined;
 	readonly consistency?: Consistency | undefined;
 	readonly seen?: Seen | undefined;
 	/** The saga whose code makes the call, as `trips/ID`. */

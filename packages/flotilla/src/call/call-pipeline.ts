@@ -31,6 +31,7 @@ import {
 import { Deadlines, type Expiring } from './deadlines.ts';
 import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.ts';
 import type { InnerCommand } from './inner-commands.ts';
+import { JobCalls } from './job-calls.ts';
 import type { Logger } from './logger.ts';
 import { isUnique } from './made-keys.ts';
 import { type SentInput, upcastError, upcastInput } from './sent-input.ts';
@@ -42,6 +43,8 @@ export interface LocalOperation {
 	/** The handler with everything around it, such as the idempotency of a command. */
 	readonly run: (input: never, call: never) => unknown;
 	readonly logger: Logger;
+	/** Whether `run` only passes the call on to another version of the operation. */
+	readonly isForwarding?: boolean;
 }
 
 export interface CallPipelineParts {
@@ -55,6 +58,8 @@ interface Registered extends LocalOperation {
 	readonly activities: CallActivities;
 	/** Whether it runs in another process; `run` then sends the call there. */
 	readonly isRemote: boolean;
+	/** Replaces `run` for the call of a job. */
+	readonly runJob: LocalOperation['run'];
 }
 
 /**
@@ -68,6 +73,7 @@ export class CallPipeline {
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
+	readonly #jobs: JobCalls;
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
 	#inFlight = 0;
@@ -83,6 +89,7 @@ export class CallPipeline {
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
+		this.#jobs = new JobCalls(host.clock, this.#deadlines, limits.callTimeoutMs);
 		const { metrics } = telemetry;
 		metrics.gauge('flotilla.calls.limit', 'The most calls in progress.', {}).value =
 			limits.callsInFlight;
@@ -108,9 +115,11 @@ export class CallPipeline {
 	}
 
 	#register(local: LocalOperation, isRemote: boolean): Registered {
-		const { operation } = local;
+		const { operation, run, isForwarding } = local;
 		const activities = new CallActivities(this.#telemetry, operation, isRemote);
-		const registered = { ...local, activities, isRemote };
+		const runJob: Registered['runJob'] =
+			isRemote || isForwarding ? run : (input, call) => this.#jobs.run(run, input, call);
+		const registered = { ...local, activities, isRemote, runJob };
 		this.#operations.set(operation.address, registered);
 		return registered;
 	}
@@ -309,8 +318,9 @@ export class CallPipeline {
 		if (forged !== undefined) return forged;
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
-		const ownMs =
-			startMs + (options?.timeoutMs ?? operation.timeoutMs ?? this.limits.callTimeoutMs);
+		const timeoutMs = options?.timeoutMs ?? operation.timeoutMs ?? this.limits.callTimeoutMs;
+		// `JobCalls` keeps the time of a job.
+		const ownMs = options?.job === undefined ? startMs + timeoutMs : Infinity;
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
 		const given = parent?.cancellation.reason;
@@ -343,6 +353,7 @@ export class CallPipeline {
 			followsCommand: options?.followsCommand,
 			inner,
 			branch: branchOf(operation, parent, options),
+			job: options?.job,
 			consistency,
 			seen: parent === undefined ? options?.seen : parent.seen,
 			host: this.#host,
@@ -549,7 +560,11 @@ class PendingCall implements Expiring {
 		this.#caller.deadlines.add(this);
 		// Only a call that can be cancelled has a `release`.
 		if (release !== undefined) {
-			call.cancellation.subscribe((reason) => this.#fail(cancelledError(call, reason)));
+			call.cancellation.subscribe((reason) => {
+				const awaitsHandler =
+					call.job !== undefined && reason.code === 'FLOTILLA_DEADLINE_EXCEEDED';
+				if (!awaitsHandler) this.#fail(cancelledError(call, reason));
+			});
 		}
 		const { input } = this.#target.operation;
 		if (input === undefined) this.#run(undefined);
@@ -591,7 +606,8 @@ class PendingCall implements Expiring {
 		if (this.#responded) return;
 		const { call } = this.#opened;
 		try {
-			const result = runInContext(call, this.#target.run, input as never, call as never);
+			const run = call.job === undefined ? this.#target.run : this.#target.runJob;
+			const result = runInContext(call, run, input as never, call as never);
 			if (isThenable(result)) {
 				result.then(
 					(value) => this.#afterRun(value),

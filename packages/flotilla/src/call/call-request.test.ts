@@ -48,6 +48,7 @@ test('a request arrives as it was sent', () => {
 			onlyRecorded: perhaps(fc.constant(true)),
 			followsCommand: perhaps(fc.constant(true)),
 			consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
+			job: fc.option(fc.string(), { nil: undefined }),
 			schemaVersion: perhaps(fc.integer({ min: 1 })),
 			seen: perhaps(fc.string()),
 			transaction: perhaps(fc.uuid().map((id) => `wallets/${id}`)),

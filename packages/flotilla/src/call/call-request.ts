@@ -13,6 +13,7 @@ import {
 	whole,
 } from '../transport/fields.ts';
 import { malformed } from '../transport/frame.ts';
+import type { JobReport } from './job-link.ts';
 
 /** A call between instances, encoded as JSON without the undefined fields. */
 export interface CallRequest {
@@ -48,6 +49,8 @@ export interface CallRequest {
 	readonly seen: string | undefined;
 	/** The schema version of the input; 1 if absent. */
 	readonly schemaVersion: number | undefined;
+	/** Only for a job: the last progress of an earlier attempt, as JSON; empty for none. */
+	readonly job: string | undefined;
 	/** The input in wire form. It is the last field, so that descriptions of frames show it. */
 	readonly input: unknown;
 }
@@ -81,6 +84,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		consistency: isConsistency(fields.consistency) ? fields.consistency : undefined,
 		seen: optional(fields, 'seen', text),
 		schemaVersion: optional(fields, 'schemaVersion', positive),
+		job: optional(fields, 'job', text),
 		input: fields.input,
 	};
 }
@@ -99,6 +103,13 @@ export function decodeDeclaredError(body: Uint8Array): {
 	const fields = fieldsOf(body);
 	const isReplayed = fields.isReplayed === true;
 	return { code: text(fields, 'code'), data: fields.data, isReplayed };
+}
+
+/** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */
+export function decodeJobReport(body: Uint8Array): JobReport {
+	const fields = fieldsOf(body);
+	const isSagaRunning = fields.isSagaRunning === true;
+	return { progress: optional(fields, 'progress', text), isSagaRunning };
 }
 
 /** Databases get the id as a part of a statement. */

@@ -11,6 +11,7 @@ import type { InvokeOptions } from './call-context.ts';
 import type { CallPipeline } from './call-pipeline.ts';
 import { type CallRequest, decodeRequest, encodeDeclaredError } from './call-request.ts';
 import { ItemFlow } from './item-flow.ts';
+import type { JobLink } from './job-link.ts';
 
 /** Runs the calls of other instances. */
 export class CallServer {
@@ -121,10 +122,20 @@ function optionsOf(
 		followsCommand: request.followsCommand,
 		consistency: request.consistency,
 		seen: sessionOf(request, incoming),
+		job: jobOf(request, incoming),
 		cancellation,
 		remote: { peer: from, depth, priority, branch },
 		wire: true,
 		onReplay,
+	};
+}
+
+/** The reports of a job travel as items before its response. */
+function jobOf({ job }: CallRequest, incoming: IncomingRequest): JobLink | undefined {
+	if (job === undefined) return undefined;
+	return {
+		lastProgress: job === '' ? undefined : job,
+		report: (report) => incoming.item(JSON.stringify(report)),
 	};
 }
 

@@ -51,6 +51,12 @@ export function isUnique(key: string): boolean {
 	return key.startsWith(madeKeys.job) || sagaOf(key) !== undefined;
 }
 
+/** The time of the run of a schedule, in milliseconds since 1970, from its key; `undefined` for any other key. */
+export function scheduledAtMs(key: string): number | undefined {
+	const time = /^flotilla:job:(?:every|schedule)\/\S+ (\d+)/.exec(key)?.[1];
+	return time === undefined ? undefined : Number(time);
+}
+
 /** When a fresh key was made, in milliseconds since 1970; `undefined` for any other key. */
 export function madeAtMs(key: string): number | undefined {
 	if (!key.startsWith(madeKeys.fresh)) return undefined;

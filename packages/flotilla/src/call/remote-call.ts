@@ -9,7 +9,12 @@ import { decodeError } from '../transport/error-body.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import { Attempts } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
-import { callHandler, decodeDeclaredError, encodeRequest } from './call-request.ts';
+import {
+	callHandler,
+	decodeDeclaredError,
+	decodeJobReport,
+	encodeRequest,
+} from './call-request.ts';
 import { RemoteItems } from './remote-items.ts';
 
 /**
@@ -73,6 +78,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,
 		seen: call.seen?.text,
 		schemaVersion: sent.schemaVersion === 1 ? undefined : sent.schemaVersion,
+		job: call.job && (call.job.lastProgress ?? ''),
 		input: sent.input,
 	});
 }
@@ -88,6 +94,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
 		const number = connection.request(callHandler, requestOf(call, connection), {
 			frame: (kind, body) => {
 				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
+				if (kind === frameKind.item && call.job) return call.job.report(decodeJobReport(body));
 				const isReplay = kind === frameKind.replay;
 				if (call.command !== undefined) call.command.source = isReplay ? 'record' : 'handler';
 				if (kind === frameKind.reply || isReplay) {

@@ -7,6 +7,7 @@ import type {
 	Deprecation,
 	ErrorOf,
 	HttpBinding,
+	LaneOptions,
 	OperationDefinition,
 	StreamOf,
 	Upcaster,
@@ -42,10 +43,8 @@ export interface Operation {
 	readonly deprecated: Deprecation | undefined;
 	/** Whether the results of the command are not recorded. */
 	readonly idempotent: boolean;
-	/** How many jobs of the command run at once; `undefined` for half of the limit `jobConcurrency`. */
-	readonly concurrency: number | undefined;
-	/** How many jobs of the command start in a second; `undefined` for no limit. */
-	readonly perSecond: number | undefined;
+	/** How the jobs of the command run. */
+	readonly lane: LaneOptions;
 }
 
 export interface DeclaredErrorType {
@@ -98,7 +97,14 @@ const knownKeys = [
 	'deprecated',
 	'slo',
 ];
-const commandKeys = ['idempotent', 'concurrency', 'perSecond', 'from'];
+/** The names of `LaneOptions`. */
+export const laneKeys: readonly string[] = [
+	'concurrency',
+	'perSecond',
+	'fair',
+	'concurrencyPerGroup',
+];
+const commandKeys = ['idempotent', ...laneKeys, 'from'];
 
 /** Validates and compiles every operation of a contract. */
 export function compileOperations(
@@ -139,10 +145,6 @@ function compileOperation(
 	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : undefined } = given;
 	if (timeoutMs !== undefined && (!streaming || timeoutMs !== Infinity))
 		checkRange(address, 'timeoutMs', timeoutMs, 1, 3_600_000, false);
-	const { concurrency, perSecond } = given;
-	if (concurrency !== undefined)
-		checkRange(address, 'concurrency', concurrency, 1, jobConcurrencyMax);
-	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
 	if (given.auth !== undefined && !/^[\x21\x23-\x5b\x5d-\x7e]{1,255}$/.test(given.auth)) {
 		reject(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);
 	}
@@ -170,9 +172,21 @@ function compileOperation(
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
 		idempotent: given.idempotent ?? false,
-		concurrency,
-		perSecond,
+		lane: checkedLane(address, given),
 	};
+}
+
+/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` */
+export function checkedLane(address: string, given: LaneOptions): LaneOptions {
+	const { concurrency, perSecond, fair, concurrencyPerGroup } = given;
+	for (const [name, value] of Object.entries({ concurrency, concurrencyPerGroup })) {
+		if (value !== undefined) checkRange(address, name, value, 1, jobConcurrencyMax);
+	}
+	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
+	if (typeof (fair ?? false) !== 'boolean') reject(address, 'fair must be true or false');
+	return Object.fromEntries(
+		Object.entries(given).filter(([name, value]) => laneKeys.includes(name) && value !== undefined),
+	);
 }
 
 function checkedDeprecation(address: string, given: Deprecation): Deprecation {

@@ -123,23 +123,28 @@ export interface QueryDefinition extends OperationDefinition {}
  */
 export type Upcaster = (old: Readonly<Record<string, unknown>>) => object;
 
+/** How the jobs of a command run. Each enqueuing service keeps to it for itself, across all its instances. */
+export interface LaneOptions {
+	/**
+	 * How many jobs run at once, 1 to 1_024. A job counts until its handler has returned and its saga has ended. By default
+	 * each instance runs up to half of its limit `jobConcurrency`.
+	 */
+	readonly concurrency?: number;
+	/** How many jobs start per second, 0.001 to 1_000. Default: no limit. Use it for an external server with a rate limit. */
+	readonly perSecond?: number;
+	/** Whether the groups of jobs take turns, so that the backlog of one does not delay the others. A group is a tenant by default. */
+	readonly fair?: boolean;
+	/** How many jobs of one group run at once, 1 to 1_024. It implies `fair`. Default: no limit. */
+	readonly concurrencyPerGroup?: number;
+}
+
 /** An operation that changes state, in one transaction. */
-export interface CommandDefinition extends OperationDefinition {
+export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	/**
 	 * Whether running the command twice has the same effect as once. Its results are then not recorded.
 	 * Required for services without a database, and for results that must not be stored, such as tokens.
 	 */
 	readonly idempotent?: boolean;
-	/**
-	 * How many jobs of this command an enqueuing service runs at once, 1 to 1_024, within its limit `jobConcurrency`;
-	 * half of that by default. A job stops counting at its timeout, even if its handler still runs, and when its saga has begun.
-	 */
-	readonly concurrency?: number;
-	/**
-	 * How many jobs of this command an enqueuing service starts per second, 0.001 to 1_000. Default: no limit. Use it for
-	 * an external server with a rate limit.
-	 */
-	readonly perSecond?: number;
 	/**
 	 * The upcasters of the input, as for an event. They convert the input of jobs and of other services' calls that were
 	 * made with an earlier schema version. Requests through the gateway must have the current form.

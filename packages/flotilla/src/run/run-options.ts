@@ -1,3 +1,4 @@
+import type { LaneOptions } from '../contract/definition.ts';
 import { type OptionNames, rejectUnknownOptions } from '../errors/unknown-options.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Databases } from '../host/database.ts';
@@ -32,6 +33,11 @@ export interface RunOptions {
 	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`. Services without an entry have the usual ones.
 	 */
 	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
+	/**
+	 * Overrides what the contracts say about the jobs of commands: `{ 'mailer.send': { concurrency: 4, perSecond: 10 } }`. It
+	 * applies in the enqueuing services. Give all their instances the same values.
+	 */
+	readonly lanes?: Readonly<Record<string, LaneOptions>>;
 	/**
 	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
 	 * audits and caches. Simulations run only the features of the app.
@@ -82,6 +88,7 @@ const runOptions: OptionNames<RunOptions> = {
 	serve: true,
 	transport: true,
 	policies: true,
+	lanes: true,
 	middleware: true,
 	settings: true,
 	databases: true,

@@ -2,6 +2,7 @@ import { checkMigrations, migrate } from '../database/migrate.ts';
 import { waitOptionsOf } from '../database/migration-waits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
+import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
 import type { Host } from '../host/host.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
@@ -99,6 +100,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			isSimulated: options.host !== undefined,
 			observers: observersOf(options),
 			lockStore: options.lockStore,
+			lanes: options.lanes,
 			otherDirectories: storage.otherDirectories,
 			app,
 			middleware,
@@ -179,6 +181,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
+	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
 	const settings = await readSettings(app, services, options.settings, host);
 	return { services, settings, rerunShare, limits, networking };
 }

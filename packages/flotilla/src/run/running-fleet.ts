@@ -16,7 +16,7 @@ import { eitherRegistry } from '../host/registry.ts';
 import type { Limits } from '../limits.ts';
 import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
 import type { GroupMember } from '../service/database-group.ts';
-import type { FeatureFactory, FeatureInstance } from '../service/feature.ts';
+import type { FeatureFactory, FeatureInstance, FeatureParts } from '../service/feature.ts';
 import { missingTransactionMembers } from '../service/feature-members.ts';
 import { startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
@@ -51,6 +51,7 @@ interface RunningFleetParts {
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
+	readonly lanes: FeatureParts['lanes'];
 	/** Surrounds each call, outside of the features of the app and its services. */
 	readonly middleware: FeatureInstance['middleware'];
 	/** The registry on the database server, if there is one. The fleet closes it. */
@@ -132,10 +133,10 @@ export class RunningFleet implements Fleet {
 		this.#quarantine = new Quarantine(host.clock);
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
-		const { broker, lockStore, otherDirectories } = parts;
+		const { broker, lockStore, lanes, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		const features = createFeatures(
-			{ ...given, limits, lockStore, directory: directory.path, otherDirectories },
+			{ ...given, limits, lockStore, lanes, directory: directory.path, otherDirectories },
 			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
 		this.#features = features.map(({ instance }) => instance);
@@ -174,6 +175,7 @@ export class RunningFleet implements Fleet {
 
 	/** Starts to deliver events and to accept calls from other processes. */
 	async start(): Promise<void> {
+		for (const feature of this.#features) await feature.load?.();
 		for (const feature of this.#features) await feature.start?.();
 		await this.#peers.listen();
 		const { address } = this.#peers;

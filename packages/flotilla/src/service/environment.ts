@@ -17,6 +17,7 @@ import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { EventSource } from './event-stream.ts';
 import type { Saga } from './saga.ts';
 import type { SagaObserver } from './saga-control.ts';
+import type { Timing } from './timing.ts';
 import type { Needs, Transaction } from './transaction.ts';
 import type { AddedBy } from './uses.ts';
 
@@ -128,6 +129,18 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	readonly consistency: Consistency;
 	/** Aborts when the caller stops waiting. */
 	readonly signal: AbortSignal;
+	/**
+	 * In a job: shows that the handler is alive, which restarts its `timeoutMs`. It is cheap, so call it often. In any other
+	 * call it does nothing.
+	 *
+	 * @param progress JSON of at most 4_096 characters. The latest is stored about once a second, for operators and retries.
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: the progress is too large.
+	 */
+	readonly heartbeat: (progress?: unknown) => void;
+	/** In a job: the last stored progress of its earlier attempts; `undefined` if there is none. Check its form. */
+	readonly lastProgress: unknown;
+	/** In the run of a schedule: the time that it runs for, however late it is. Otherwise `undefined`. */
+	readonly scheduledAt: Date | undefined;
 	/** Creates the declared errors: `throw errors.notFound({ id })`. */
 	readonly errors: ErrorMakers<D>;
 	/**
@@ -182,27 +195,6 @@ type Timings<Operations> = {
 		? never
 		: Timing;
 };
-
-/** The times at which a command runs. */
-export type Timing = Times & {
-	/** As for a job. The next run replaces a failed one. */
-	readonly retry?: RetryPolicy;
-};
-
-type Times =
-	| {
-			/**
-			 * Minute, hour, day of the month, month and day of the week, with ranges, lists, steps and names:
-			 * `0 3 * * *`, `*\/15 9-17 * * mon-fri`, `0 22-2 L * *`, `0 9 * * fri#2`; or a macro such as `@daily`. A time
-			 * skipped by daylight saving runs at the next valid minute, and one that occurs twice runs once. An expression
-			 * with all 24 hours runs in every hour that exists.
-			 */
-			readonly cron: string;
-			/** The time zone, such as `Europe/Berlin` or `UTC`. */
-			readonly timeZone: string;
-	  }
-	/** The interval in milliseconds, 1_000 or more. Runs are aligned to the Unix epoch. */
-	| { readonly everyMs: number };
 
 type Queries<D> = D extends { readonly queries: infer Operations }
 	? { readonly queries: { readonly [Name in keyof Operations]: Handler<Operations[Name]> } }

@@ -13,6 +13,7 @@ const hooks: OptionNames<FeatureInstance> = {
 	implementationMembers: true,
 	implemented: true,
 	middleware: true,
+	load: true,
 	start: true,
 	ready: true,
 	drain: true,

@@ -2,6 +2,7 @@ import type { Administrations } from '../admin/administer.ts';
 import type { FailedWorkStores } from '../admin/failed-work-store.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
+import type { LaneOptions } from '../contract/definition.ts';
 import type { Migration } from '../database/migration.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -117,6 +118,8 @@ export interface FeatureInstance<
 	 *   which it has committed.
 	 */
 	middleware?(call: ServedCall, next: () => Promise<unknown>): unknown;
+	/** Imports code that only some processes need. It is called for all features before the first one starts. */
+	load?(): Promise<void>;
 	/** Starts to work. The databases are migrated, and no other instance has connected yet. */
 	start?(): Promise<void>;
 	/** Resolves when other instances know everything they need. Rejects if the process stops before. */
@@ -167,6 +170,8 @@ export interface FeatureParts {
 	readonly peers: Peers;
 	/** The limits of this process, with the defaults filled in. */
 	readonly limits: Limits;
+	/** The option `lanes` of this process. */
+	readonly lanes?: Readonly<Record<string, LaneOptions>> | undefined;
 	/** The broker of connectors, if one is configured. */
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */

@@ -25,7 +25,8 @@ export function serveOlderVersion(
 		const target = current.operations.get(operation.name) as Operation;
 		const route = { operation, target, conversion: conversions[operation.name] ?? {}, calls };
 		const run = operation.streaming ? streamBy(route) : respondBy(route);
-		calls.register({ operation, run: countedIfDeprecated(operation, run, telemetry), logger });
+		const counted = countedIfDeprecated(operation, run, telemetry);
+		calls.register({ operation, run: counted, logger, isForwarding: true });
 	}
 }
 
@@ -46,6 +47,7 @@ function respondBy({ operation, target, conversion, calls }: Route) {
 		let isReplay = false;
 		const own = command && {
 			idempotencyKey: call.idempotencyKey,
+			job: call.job,
 			onlyRecorded,
 			onReplay: () => {
 				isReplay = true;

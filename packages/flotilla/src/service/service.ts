@@ -5,9 +5,10 @@ import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
 import { checkUpcasters } from './check-upcasters.ts';
-import type { Environment, Implementation, Timing } from './environment.ts';
+import type { Environment, Implementation } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
 import { missingFeature, optionalFeatures } from './optional-features.ts';
+import type { Timing } from './timing.ts';
 import type { Needs } from './transaction.ts';
 import { checkFeatures, type Feature, type FeatureValue } from './uses.ts';
 

@@ -3,6 +3,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
 import type { Writer } from '../database/session.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
+import type { JobCancellers, JobKeyOptions } from './job-keys.ts';
 import type { SagaTransaction } from './saga-control.ts';
 import type { AddedBy } from './uses.ts';
 
@@ -34,6 +35,8 @@ export interface BaseTransaction<C, N extends Needs> extends Writer, SagaTransac
 	 * it returns. The call has the principal of this transaction, and one idempotency key for all attempts.
 	 */
 	readonly enqueue: { readonly [Name in keyof N]: Enqueuers<N[Name]> };
+	/** Cancels the job or the schedule that was enqueued with a `jobKey`: `await t.cancelJob.mailer.remind(jobKey)`. */
+	readonly cancelJob: { readonly [Name in keyof N]: JobCancellers<N[Name]> };
 }
 
 export type Emitters<Events> = {
@@ -52,7 +55,7 @@ export type Enqueuers<C> =
 		: never;
 
 /** When and in which order a job runs. */
-export interface EnqueueOptions {
+export interface EnqueueOptions extends JobKeyOptions {
 	/** The time until the job is due, in milliseconds: 0 to 10 years. Default: 0. */
 	readonly delayMs?: number;
 	/** The time when the job is due, instead of `delayMs`. A time in the past means immediately. */
@@ -62,7 +65,9 @@ export interface EnqueueOptions {
 	 * another, in the order in which they were enqueued.
 	 */
 	readonly key?: string;
-	/** Default: `background`, which runs after the due jobs of normal priority. */
+	/** Its group for `fair` and `concurrencyPerGroup` of the command, 1 to 255 characters. Default: its tenant. */
+	readonly group?: string;
+	/** Default: `background`. Jobs of `normal` priority run first, and have a reserve of slots. */
 	readonly priority?: 'normal' | 'background';
 	/**
 	 * Runs the job for this tenant, 1 to 255 characters, as a schedule must. Its principal is then the enqueuing service:

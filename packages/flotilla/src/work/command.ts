@@ -214,8 +214,9 @@ export class CommandRunner {
 	async #replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord): Promise<unknown> {
 		checkSameInput(call, recorded, run.inputDigest);
 		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, 'record');
-		// A job needs no response.
+		// A job needs no response. If it has to wait for the saga, it asks again.
 		if (call.idempotencyKey.startsWith(madeKeys.job)) {
+			call.job?.report({ isSagaRunning: true });
 			return responseOf(call, { ...recorded, outcome: succeeded }, 'record');
 		}
 		const source = call.command?.state === 'delegated' ? 'saga' : 'record';

@@ -14,6 +14,8 @@ import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
 import { type QueueArguments, queueFilterOf, serviceWith } from './queue-arguments.ts';
 
+export { lanes, pause, resume } from './lanes.ts';
+
 const DAY_MS = 86_400_000;
 
 type FilterArguments = QueueArguments & Pick<JobFilter, 'key' | 'state' | 'failing'>;
@@ -91,7 +93,8 @@ function byUrgency(left: JobSummary, right: JobSummary): number {
 	return rank(right) - rank(left) || left.dueAtMs - right.dueAtMs;
 }
 
-function stateOf({ state, dueAtMs }: JobSummary): string {
+function stateOf({ state, dueAtMs, startedAtMs, progress }: JobSummary): string {
+	if (startedAtMs !== undefined) return progress ? `running: ${progress.slice(0, 40)}` : 'running';
 	if (state !== 'delayed') return state;
 	const waitMs = Math.max(0, dueAtMs - Date.now());
 	// Far away, the day says more than the hours until then.
@@ -111,6 +114,7 @@ function description(job: JobDetails & { readonly service: string }): string {
 		key: job.key,
 		sent: new Date(job.sentAtMs).toISOString(),
 		state: stateOf(job),
+		progress: job.progress,
 		failures: String(job.attempts),
 		'last error': job.error,
 	});

@@ -24,6 +24,10 @@ export function addJobs(cli: Command): void {
 		),
 	);
 	addChoice(add('discard', 'Cancel jobs: delete them', id, '--command remind --dry-run'));
+	const command = ['<COMMAND>', 'the command of the jobs, as SERVICE.COMMAND'] as const;
+	addPaging(add('lanes', 'List the commands whose jobs are paused, limited or running'));
+	add('pause', 'Start no more jobs of a command', 'mailer.receipt').argument(...command);
+	add('resume', 'Start the jobs of a paused command again', 'mailer.receipt').argument(...command);
 }
 
 function addFilter(command: Command): Command {

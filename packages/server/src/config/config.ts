@@ -92,6 +92,8 @@ export interface Config {
 	readonly mesh?: MeshConfig | undefined;
 	/** Limits for calls to other processes, by name of the called service. */
 	readonly policies?: Readonly<Record<string, NonNullable<RunOptions['policies']>[string]>> | undefined;
+	/** Overrides the limits that contracts set for the jobs of commands. */
+	readonly lanes?: Readonly<Record<string, NonNullable<RunOptions['lanes']>[string]>> | undefined;
 	/** The number of instances in this process, one per thread. They take the ports after `transport.listen` and `operations`. Must be an integer from 1 to 64. Default: `1`. Variable: `FLOTILLA_CPUS`. */
 	readonly cpus?: number | undefined;
 	/** The processes that `flotilla up` starts and `flotilla deploy` describes. */
@@ -228,13 +230,17 @@ export interface LimitsConfig {
 	readonly jobInputLength?: number | undefined;
 	/** Jobs that one transaction enqueues. Must be an integer from 1 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_JOBS_PER_TRANSACTION`. */
 	readonly jobsPerTransaction?: number | undefined;
-	/** Jobs that one service runs concurrently. One command may use half of them, unless its contract sets another number. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_JOB_CONCURRENCY`. */
+	/** Jobs that one instance of a service runs concurrently. One command may use half of them, unless its lane sets another number. A command that runs no job may always start one. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_JOB_CONCURRENCY`. */
 	readonly jobConcurrency?: number | undefined;
+	/** Slots beyond `jobConcurrency` that only jobs with `priority: 'normal'` may use. Must be an integer from 0 to 1024. Default: `16`. Variable: `FLOTILLA_LIMITS_URGENT_JOB_RESERVE`. */
+	readonly urgentJobReserve?: number | undefined;
+	/** Runs that a schedule with `missed: 'all'` may be behind. After the first missed one it continues with the latest so many. Must be an integer from 1 to 1000. Default: `100`. Variable: `FLOTILLA_LIMITS_MISSED_RUNS`. */
+	readonly missedRuns?: number | undefined;
 	/** Attempts of a job, after which it has failed. `retry` of a job overrides it. Must be an integer from 1 to Infinity. Default: `20`. Variable: `FLOTILLA_LIMITS_JOB_ATTEMPTS`. */
 	readonly jobAttempts?: number | undefined;
 	/** Longest delay between two attempts of a job. `retry` of a job overrides it. Must be an integer from 1000 to 86400000. Default: `3600000`. Variable: `FLOTILLA_LIMITS_JOB_BACKOFF_MAX_MS`. */
 	readonly jobBackoffMaxMs?: number | undefined;
-	/** Unfinished jobs of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 1000000000. Default: `1000000`. Variable: `FLOTILLA_LIMITS_PENDING_JOBS`. */
+	/** Unfinished jobs and schedules of one service, counted at most every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 1000000000. Default: `1000000`. Variable: `FLOTILLA_LIMITS_PENDING_JOBS`. */
 	readonly pendingJobs?: number | undefined;
 	/** How long a job is kept after its command rejected it with a declared error. Must be an integer from 60000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_REJECTED_JOB_RETENTION_MS`. */
 	readonly rejectedJobRetentionMs?: number | undefined;

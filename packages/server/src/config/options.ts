@@ -418,6 +418,13 @@ const policy = object("NonNullable<RunOptions['policies']>[string]", {
 	attemptTimeoutMs: positive,
 });
 
+const lane = object("NonNullable<RunOptions['lanes']>[string]", {
+	concurrency: positive,
+	perSecond: number('a positive number', (value) => value > 0),
+	fair: boolean,
+	concurrencyPerGroup: positive,
+});
+
 const fleet: Options = {
 	serve: {
 		type: { ...services, parse: (text) => (text === 'none' ? [] : services.parse?.(text)) },
@@ -439,6 +446,11 @@ const fleet: Options = {
 		type: record(policy, `{ SERVICE: ${policy.expected} }`),
 		description:
 			'Limits for [calls to other processes](../explanation/resilience.md), by name of the called service.',
+	},
+	lanes: {
+		type: record(lane, `{ 'SERVICE.COMMAND': ${lane.expected} }`),
+		description:
+			'Overrides the limits that contracts set for [the jobs of commands](../explanation/jobs.md#lanes).',
 	},
 	cpus: {
 		type: cpus,

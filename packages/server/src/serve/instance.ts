@@ -91,6 +91,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 		...defined({ serve, logLevel, broker, lockStore, policies, middleware, rerunTransactions }),
 		...defined({
 			adminToken,
+			lanes: settings.lanes,
 			settings: settings.settings,
 			transport: transportOf(settings),
 			operations:

@@ -15,7 +15,7 @@ import { adviseOn } from '../serve/port-in-use.ts';
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_LOCKED`
  */
 export async function admitFleet(app: App, settings: Settings, directory: string): Promise<void> {
-	const { host, port, policies = {}, settings: ofServices = {} } = settings;
+	const { host, port, policies = {}, lanes = {}, settings: ofServices = {} } = settings;
 	if (settings.mesh?.url !== undefined) {
 		const message =
 			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh.url` (FLOTILLA_MESH).';
@@ -29,6 +29,7 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 	const { network, disk } = nodeHost();
 	await checkOptions(app, {
 		policies,
+		lanes,
 		settings: ofServices,
 		transport: { registry: staticRegistry({}) },
 	});

@@ -57,6 +57,13 @@ export function Readers({ readers }: Work) {
 	);
 }
 
+/** For how long a job has been running, and what its handler has reported last. */
+function progressOf({ startedAtMs, progress }: Work['jobs'][number]): string {
+	const running =
+		startedAtMs === undefined ? [] : [`running for ${duration(nowMs() - startedAtMs)}`];
+	return [...running, ...(progress === undefined ? [] : [progress.slice(0, 80)])].join(': ');
+}
+
 export function Jobs({ jobs }: Work) {
 	return (
 		<Card title="Jobs" note={<a href={linkTo('work', { list: 'jobs' })}>Find jobs</a>}>
@@ -111,6 +118,7 @@ export function JobTable(table: JobTableProps) {
 						</Badge>
 					),
 				],
+				['Progress', progressOf],
 				['Age', ({ sentAtMs }) => duration(nowMs() - sentAtMs), ({ sentAtMs }) => -sentAtMs],
 				...failureColumns,
 				['Actions', actions],

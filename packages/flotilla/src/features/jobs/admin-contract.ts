@@ -21,6 +21,10 @@ export interface JobSummary {
 	/** The last error; empty if there was none. */
 	readonly error: string;
 	readonly sentAtMs: number;
+	/** Set while it runs, or waits for its saga: since when. */
+	readonly startedAtMs?: number | undefined;
+	/** The last progress that its handler has reported, as JSON. */
+	readonly progress?: string | undefined;
 }
 
 /** A job with the data that may be personal. */
@@ -31,7 +35,7 @@ export interface JobDetails extends JobSummary {
 
 /** Selects jobs. */
 export interface JobFilter extends QueueFilter {
-	/** Its ordering key. */
+	/** Its ordering key, or its `jobKey`. */
 	readonly key?: string | undefined;
 	readonly state?: JobSummary['state'] | undefined;
 	/** Only the jobs that have failed at least once (true), or only the others (false). */
@@ -48,12 +52,14 @@ const summary = {
 	attempts: z.int(),
 	error: z.string(),
 	sentAtMs: z.number(),
+	startedAtMs: z.number().optional(),
+	progress: z.string().optional(),
 };
 
 /** The schema of a `JobFilter`. */
 export const JobFilter: SchemaOf<JobFilter> = objectOf<JobFilter>({
 	...queueFilterFields,
-	key: filterText.describe('The ordering key.'),
+	key: filterText.describe('The ordering key, or the job key.'),
 	state: summary.state.optional(),
 	failing: z.boolean().optional().describe('Whether the job has failed at least once.'),
 });

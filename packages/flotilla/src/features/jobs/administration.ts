@@ -7,7 +7,13 @@ import {
 	type StoreFilter,
 	stillFailed,
 } from '../../admin/failed-work-store.ts';
-import { conditionOf, contains, isCommand, whether } from '../../admin/filter-conditions.ts';
+import {
+	conditionOf,
+	contains,
+	endsWith,
+	isCommand,
+	whether,
+} from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
 import { madeKeys } from '../../call/made-keys.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
@@ -22,7 +28,7 @@ import {
 } from './admin-contract.ts';
 import { shownState, storedRejected } from './job-store.ts';
 import { admitNext } from './key-order.ts';
-import { isScheduled } from './schedule.ts';
+import { enqueuedPrefix, isScheduled } from './schedule.ts';
 
 /** Implements `JobsAdmin`. @param queues By name of the service. */
 export function administerJobs(queues: ReadonlyMap<string, AdministeredQueue>): Administration {
@@ -56,7 +62,7 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 			return [];
 		},
 		discard: async (id) => {
-			if (isScheduled({ id })) {
+			if (isScheduled({ id }) || id.startsWith(enqueuedPrefix)) {
 				throw stillFailed(
 					`The schedule ${id} cannot be discarded. Its next run replaces this one.`,
 				);
@@ -67,7 +73,7 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 	}));
 }
 
-const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms`;
+const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms, started_ms, progress`;
 
 // Stored spelling
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
@@ -75,7 +81,7 @@ const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 function matches(filter: JobFilter, now: Sql): Sql {
 	return conditionOf(filter, {
 		id: (id) => sql`id = ${id}`,
-		key: (key) => sql`ordering_key = ${key}`,
+		key: (key) => sql`ordering_key = ${key} or ${endsWith(sql`job_key`, `/${key}`)}`,
 		command: isCommand,
 		state: (state) => sql`${shownState(now)} = ${state}`,
 		error: (text) => contains(sql`error`, text),
@@ -89,7 +95,9 @@ const jobTable: BulkTable<JobAction, JobFilter> = {
 	matching: ({ action, filter }, now) => {
 		// A retry after an outage must not send next month's reminders.
 		const isMeant = filter.state === 'delayed' ? sql`` : sql`and ${isFailing}`;
-		const allowed = action === 'retry' ? sql`${allowsRetry(now)} ${isMeant}` : allowsDiscard;
+		// Nor must a discard of failed runs end the schedules of customers.
+		const isOnce = sql`${allowsDiscard} and schedule is null`;
+		const allowed = action === 'retry' ? sql`${allowsRetry(now)} ${isMeant}` : isOnce;
 		return sql`
 			select id, sent_at_ms as created_at_ms from flotilla_jobs
 			where ${allowed} and ${matches(filter, now)}`;
@@ -154,10 +162,13 @@ function described(row: SqlRow): JobSummary {
 		attempts: Number(row.attempts),
 		error: String(row.error),
 		sentAtMs: Number(row.sent_at_ms),
+		startedAtMs: row.started_ms === null ? undefined : Number(row.started_ms),
+		progress: row.progress === null ? undefined : String(row.progress),
 	};
 }
 
-const allowsRetry = (now: Sql): Sql => sql`(state not in ('waiting', 'behind') or due_ms > ${now})`;
+const allowsRetry = (now: Sql): Sql =>
+	sql`(started_ms is null and (state not in ('waiting', 'behind') or due_ms > ${now}))`;
 
 /**
  * Makes jobs due now, unless they are. A job keeps its idempotency key, because one of its calls may have taken effect.

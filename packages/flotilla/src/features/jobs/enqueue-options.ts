@@ -8,6 +8,14 @@ type Check = (value: unknown, nowMs: number) => boolean;
 
 const isDue = (waitMs: unknown): boolean => Number(waitMs) <= jobLimits.delayMaxMs;
 
+const keyRule: readonly [string, Check] = [
+	`a string of 1 to ${formatLimits.orderingKeyLength} characters`,
+	(value) =>
+		typeof value === 'string' && value !== '' && value.length <= formatLimits.orderingKeyLength,
+];
+
+const namesOf = (value: unknown): readonly string[] => Object.keys(value ?? {}).sort();
+
 /** The valid values of each option, in words and as a check: the compiler does not see callers in plain JavaScript. */
 const rules: Readonly<Record<Exclude<keyof EnqueueOptions, 'retry'>, readonly [string, Check]>> = {
 	delayMs: [
@@ -19,10 +27,18 @@ const rules: Readonly<Record<Exclude<keyof EnqueueOptions, 'retry'>, readonly [s
 		(value, nowMs) =>
 			Object.prototype.toString.call(value) === '[object Date]' && isDue(Number(value) - nowMs),
 	],
-	key: [
-		`a string of 1 to ${formatLimits.orderingKeyLength} characters`,
+	key: keyRule,
+	group: keyRule,
+	jobKey: keyRule,
+	ifExists: ["'replace' or 'keep'", (value) => value === 'replace' || value === 'keep'],
+	schedule: [
+		'{ cron, timeZone } or { everyMs }, and perhaps `missed`',
 		(value) =>
-			typeof value === 'string' && value !== '' && value.length <= formatLimits.orderingKeyLength,
+			['cron,timeZone', 'everyMs'].includes(
+				namesOf(value)
+					.filter((name) => name !== 'missed')
+					.join(),
+			),
 	],
 	priority: ["'normal' or 'background'", (value) => value === 'normal' || value === 'background'],
 	tenant: [`a string of 1 to ${tenantLengthMax} characters`, isTenant],
@@ -36,11 +52,18 @@ export function problemOfOptions(options: EnqueueOptions, nowMs: number): string
 		if (!Object.hasOwn(rules, name)) return `it has no option \`${name}\``;
 		const [wanted, isValid] = rules[name as keyof typeof rules];
 		if (value === undefined || isValid(value, nowMs)) continue;
-		const shown = typeof value === 'string' ? `'${value.slice(0, 40)}'` : String(value);
-		return `\`${name}\` is ${shown}, but must be ${wanted}`;
+		return `\`${name}\` is ${shown(value)}, but must be ${wanted}`;
 	}
-	if (options.delayMs === undefined || options.at === undefined) {
-		return problemOfRetryPolicy(options.retry);
-	}
-	return 'it has both `delayMs` and `at`';
+	const [first, second] = (['delayMs', 'at', 'schedule'] as const).filter(
+		(name) => options[name] !== undefined,
+	);
+	if (second !== undefined) return `it has both \`${first}\` and \`${second}\``;
+	const keyed = (['schedule', 'ifExists'] as const).find((name) => options[name] !== undefined);
+	if (keyed !== undefined && options.jobKey === undefined) return `\`${keyed}\` needs a \`jobKey\``;
+	return problemOfRetryPolicy(options.retry);
+}
+
+function shown(value: unknown): string {
+	if (typeof value === 'string') return `'${value.slice(0, 40)}'`;
+	return namesOf(value).length > 0 ? `{ ${namesOf(value).join(', ')} }` : String(value);
 }

@@ -1,29 +1,37 @@
 import type { Context } from '../../context/context.ts';
+import { commandsByNeed } from '../../contract/commands-by-name.ts';
+import { reported } from '../../database/reported.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
+import { sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
+import type { CancelledJob } from '../../service/job-keys.ts';
 import type { Service } from '../../service/service.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
-import type { NewJob } from './job.ts';
-import { commandsByNeed, JobBatch, type JobBatchParts } from './job-batch.ts';
+import type { Job, NewJob } from './job.ts';
+import { JobBatch, type JobBatchParts } from './job-batch.ts';
 import type { JobCount } from './job-count.ts';
-import { insertJobs } from './job-store.ts';
+import type { JobDispatcher } from './job-dispatcher.ts';
+import { cancelJob, keepJob } from './job-keys.ts';
+import type { Opening } from './job-rows.ts';
+import { firstKeyOf, insertIfNew, insertJobs, type PlacedJob } from './job-store.ts';
+import type { QueueClock } from './queue-clock.ts';
+import type { StoredTimings } from './stored-timings.ts';
 
 export interface EnqueuerParts {
 	readonly service: Service;
 	readonly database: Database;
 	readonly count: JobCount;
 	readonly host: Host;
-	/** Called when jobs have been committed, here or in another process. */
-	readonly wake: () => void;
+	readonly queueClock: QueueClock;
+	/** `undefined` early in the start of the process. The dispatcher then finds the jobs by itself. */
+	readonly dispatcher: () => JobDispatcher | undefined;
+	readonly timings: StoredTimings;
 	readonly limits: Limits;
 }
 
-/** Notifies the other processes of a database about due jobs. */
-export const jobsMessage = 'jobs';
-
-/** Adds `t.enqueue` to the transactions of one service, and announces the jobs after the commit. */
+/** Adds `t.enqueue` and `t.cancelJob` to the transactions of one service. */
 export class Enqueuer implements TransactionPart {
 	readonly #parts: EnqueuerParts;
 	readonly #commands: JobBatchParts['commands'];
@@ -31,43 +39,140 @@ export class Enqueuer implements TransactionPart {
 	constructor(parts: EnqueuerParts) {
 		this.#parts = parts;
 		this.#commands = commandsByNeed(parts.service.needs);
-		parts.database.onNotify((message) => {
-			// An empty message means that any other one may have been lost.
-			if (message === jobsMessage || message === '') parts.wake();
-		});
 	}
 
-	begin(context: Context): TransactionRun {
-		const { service, database, count, host, limits } = this.#parts;
-		const { clock, random } = host;
-		const isFull = (): boolean => count.isFull;
+	begin(context: Context, session: SqlSession): TransactionRun {
+		const { service, count, host, limits, timings } = this.#parts;
+		const changes = new JobChanges(session, this.#parts);
 		const batch = new JobBatch({
 			sender: service.contract.name,
 			commands: this.#commands,
 			context,
-			clock,
-			random,
-			isFull,
+			clock: host.clock,
+			random: host.random,
+			isFull: () => count.isFull,
+			cancel: (jobKey) => changes.cancel(jobKey),
+			timings,
 			limits,
 		});
-		let jobs: readonly NewJob[] = [];
 		return {
-			members: { enqueue: batch.enqueue },
-			write: (session: SqlSession) => {
-				jobs = batch.close();
-				insertJobs(session, jobs, sharedNow(database, clock));
-			},
-			committed: () => {
-				if (jobs.length > 0) this.#committed();
-			},
+			members: { enqueue: batch.enqueue, cancelJob: batch.cancelJob },
+			write: () => changes.write(batch.close()),
+			committed: () => changes.committed(),
 		};
 	}
+}
 
-	#committed(): void {
-		const { count, database, wake } = this.#parts;
-		wake();
-		database.notify(jobsMessage);
-		// Without a count, the limit holds from the next one on.
-		count.refresh().catch(() => {});
+/** Writes the jobs of one run of a transaction, and hands them to the dispatcher after the commit. */
+class JobChanges {
+	readonly #session: SqlSession;
+	readonly #parts: EnqueuerParts;
+	readonly #openings: Opening[] = [];
+	readonly #claimed: Job[] = [];
+	#epoch = 0;
+	#count = 0;
+	/** Settles after the last cancellation, which its caller may not have awaited. */
+	#cancelling: Promise<unknown> | undefined;
+
+	constructor(session: SqlSession, parts: EnqueuerParts) {
+		this.#session = session;
+		this.#parts = parts;
+	}
+
+	cancel(jobKey: string): Promise<CancelledJob> {
+		const cancelling = reported(this.#cancel(jobKey));
+		this.#cancelling = reported(Promise.all([this.#cancelling, cancelling]));
+		return cancelling;
+	}
+
+	write(jobs: readonly NewJob[]): void | Promise<void> {
+		this.#count = jobs.length;
+		const hasKeys =
+			this.#cancelling !== undefined || jobs.some(({ jobKey }) => jobKey !== undefined);
+		return hasKeys ? this.#writeWithKeys(jobs) : this.#insert(jobs);
+	}
+
+	committed(): void {
+		if (this.#count + this.#openings.length === 0) return;
+		const { count, dispatcher } = this.#parts;
+		dispatcher()?.committed(this.#openings, { jobs: this.#claimed, epoch: this.#epoch });
+		count.added(this.#count);
+	}
+
+	async #cancel(jobKey: string): Promise<CancelledJob> {
+		const { found, openings } = await cancelJob(this.#session, jobKey);
+		this.#openings.push(...openings);
+		return found;
+	}
+
+	/** Keeps the order of the jobs, which is that of their ordering keys. */
+	async #writeWithKeys(jobs: readonly NewJob[]): Promise<void> {
+		await this.#cancelling;
+		const plain: NewJob[] = [];
+		for (const job of jobs) {
+			if (job.jobKey === undefined) plain.push(job);
+			else {
+				this.#insert(plain.splice(0));
+				await this.#put(await this.#withFirstRun(job), job.jobKey);
+			}
+		}
+		this.#insert(plain);
+	}
+
+	async #put(job: NewJob, jobKey: string): Promise<void> {
+		const { database, host } = this.#parts;
+		const placed = this.#place(job);
+		this.#openings.push(this.#openingOf(placed));
+		// A concurrent transaction may insert the key after the cancellation.
+		while (!(await insertIfNew(this.#session, placed, sharedNow(database, host.clock)))) {
+			if (job.keepsExisting && (await keepJob(this.#session, jobKey))) return;
+			await this.#cancel(jobKey);
+		}
+	}
+
+	async #withFirstRun(job: NewJob): Promise<NewJob> {
+		if (job.schedule === undefined) return job;
+		const { database, host, timings } = this.#parts;
+		const { rows } = await this.#session.query(
+			sql`select ${sharedNow(database, host.clock)} as now`,
+		);
+		return { ...job, due: { atMs: timings.compile(job.schedule).next(Number(rows[0]?.now)) } };
+	}
+
+	#insert(jobs: readonly NewJob[]): void {
+		if (jobs.length === 0) return;
+		const { database, host } = this.#parts;
+		const placed = jobs.map((job) => this.#claim(this.#place(job)));
+		for (const job of placed)
+			if (job.worker === undefined) this.#openings.push(this.#openingOf(job));
+		insertJobs(this.#session, placed, sharedNow(database, host.clock));
+	}
+
+	/** Claims a job for this instance if it needs nothing but a slot, and one is free. */
+	#claim(job: PlacedJob): PlacedJob {
+		const dispatcher = this.#parts.dispatcher();
+		const { place, orderingKey } = job;
+		if (dispatcher === undefined || place === undefined || orderingKey !== undefined) return job;
+		if (this.#claimed.length >= dispatcher.roomFor(job)) return job;
+		if (this.#claimed.length === 0) this.#epoch = dispatcher.epoch;
+		this.#claimed.push({
+			...job,
+			idempotencyKey: firstKeyOf(job),
+			place,
+			dueMs: 0,
+			attempts: 0,
+			takeovers: 0,
+		});
+		return { ...job, worker: dispatcher.worker };
+	}
+
+	#place(job: NewJob): PlacedJob {
+		return job.due === 'now' ? { ...job, place: this.#parts.queueClock.nextPlace() } : job;
+	}
+
+	/** Call it before the database reads its clock, so that the time is not later than the stored one. */
+	#openingOf({ due, operation, priority, place = 0 }: PlacedJob): Opening {
+		if (due === 'now') return { operation, priority, place };
+		return { dueMs: 'atMs' in due ? due.atMs : this.#parts.queueClock.nowMs() + due.afterMs };
 	}
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, mkdtempDisposable, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { sleep } from '../../call/sleep.ts';
 import { advancing } from '../../call/testing-advancing.ts';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
@@ -12,6 +13,7 @@ import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Call } from '../../service/environment.ts';
+import { olderVersion } from '../../service/older-version.ts';
 import { service } from '../../service/service.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 
@@ -180,6 +182,13 @@ test('a job that cannot run is rejected when it is enqueued, and the transaction
 	await rejected({ at: new Date('tomorrow') }, /`at` is Invalid Date/);
 	await rejected({ at: new Date(), delayMs: 1 }, /both/);
 	await rejected({ key: '' }, /`key` is '', but must be a string of 1 to 255 characters/);
+	await rejected({ ifExists: 'keep' }, /`ifExists` needs a `jobKey`/);
+	await rejected({ schedule: { everyMs: 1_000 } }, /`schedule` needs a `jobKey`/);
+	const scheduled = (schedule: object) => ({ jobKey: 'a', schedule });
+	await rejected({ ...scheduled({ everyMs: 1_000 }), delayMs: 1 }, /both `delayMs` and `schedule`/);
+	await rejected(scheduled({ cron: '0 3 * * *' }), /`schedule` is \{ cron \}, but must be/);
+	await rejected(scheduled({ cron: '0 3 * * *', timeZone: 'Mars' }), /'Mars' is not a time zone/);
+	await rejected(scheduled({ everyMs: 1_000, missed: 'some' }), /missed is 'some'/);
 	await assert.rejects(world.place([7 as never]), /to/);
 });
 
@@ -228,4 +237,40 @@ test('a service can enqueue jobs to itself', async () => {
 	} finally {
 		await rm(directory, { recursive: true, force: true });
 	}
+});
+
+test('a job of an older major version has its heartbeats, and too much progress is rejected', async () => {
+	const commands = { convert: { idempotent: true, timeoutMs: 1_000 } } as const;
+	const Old = contract('studio', { version: 1, commands });
+	const Current = contract('studio', { version: 2, commands });
+	const clock = new ManualClock();
+	const seen: unknown[] = [];
+	const studio = service(Current, () => ({
+		commands: {
+			convert: async (_, { heartbeat, lastProgress, signal }) => {
+				seen.push(lastProgress);
+				for (let step = 1; step <= 5; step++) {
+					await sleep(clock, 600, undefined);
+					heartbeat({ step, isAborted: signal.aborted });
+				}
+				if (lastProgress === undefined) heartbeat('x'.repeat(5_000));
+			},
+		},
+	}));
+	const orders = service(Orders, { needs: { studio: Old }, migrations: [] }, ({ tx }) => ({
+		commands: { place: () => tx((t) => t.enqueue.studio.convert()) },
+	}));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'jobs-'));
+	const host = { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } };
+	const fleet = await run(app('tested', [orders, studio, olderVersion(Old, Current, {})]), {
+		dataDir: directory.path,
+		host,
+	});
+	await fleet.client(Orders).place({ to: [] });
+	for (let turn = 0; seen.length < 2 && turn < 10_000; turn++) {
+		clock.advance(10);
+		await new Promise(setImmediate);
+	}
+	await advancing(clock, fleet.close(), 100);
+	assert.deepEqual(seen, [undefined, { step: 5, isAborted: false }]);
 });

@@ -2,17 +2,21 @@ import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import type { Contract } from '../../contract/contract.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
+import { reported } from '../../database/reported.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
+import type { CancelledJob } from '../../service/job-keys.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { problemOfOptions } from './enqueue-options.ts';
 import type { NewJob } from './job.ts';
+import { laneName } from './lane-overrides.ts';
+import { enqueuedPrefix } from './schedule.ts';
+import type { StoredTimings } from './stored-timings.ts';
 
 export interface JobBatchParts {
 	/** The name of the enqueuing service. */
@@ -24,29 +28,23 @@ export interface JobBatchParts {
 	readonly random: RandomSource;
 	/** Whether the service has as many jobs as it may. */
 	readonly isFull: () => boolean;
+	/** Cancels a stored job. */
+	readonly cancel: (jobKey: string) => Promise<CancelledJob>;
+	readonly timings: StoredTimings;
 	readonly limits: Limits;
 }
 
 type Enqueue = (input?: unknown, options?: EnqueueOptions) => void;
-
-/** The commands of the needed services: by the name in `needs`, and then by their own names. */
-export function commandsByNeed(
-	needs: Readonly<Record<string, Contract>>,
-): JobBatchParts['commands'] {
-	return Object.fromEntries(
-		Object.entries(needs).map(([need, { operations }]) => {
-			const commands = [...operations.values()].filter(({ kind }) => kind === 'command');
-			return [need, Object.fromEntries(commands.map((command) => [command.name, command]))];
-		}),
-	);
-}
+type Cancel = (jobKey: string, options?: Pick<EnqueueOptions, 'tenant'>) => Promise<CancelledJob>;
 
 /** The jobs of one run of a transaction. */
 export class JobBatch {
 	/** The functions of `t.enqueue`, which validate a job and collect it. */
 	readonly enqueue: Readonly<Record<string, Readonly<Record<string, Enqueue>>>>;
+	/** The functions of `t.cancelJob`. */
+	readonly cancelJob: Readonly<Record<string, Readonly<Record<string, Cancel>>>>;
 	readonly #parts: JobBatchParts;
-	readonly #jobs: NewJob[] = [];
+	#jobs: NewJob[] = [];
 	#closed = false;
 
 	constructor(parts: JobBatchParts) {
@@ -59,12 +57,44 @@ export class JobBatch {
 						this.#add(command, input, options),
 			),
 		);
+		this.cancelJob = boundMembers(parts.commands, (commands) =>
+			boundMembers(
+				commands,
+				(command): Cancel =>
+					(jobKey, options) =>
+						this.#cancel(command, jobKey, options),
+			),
+		);
 	}
 
 	/** Rejects further jobs, and returns the collected ones in order. */
 	close(): readonly NewJob[] {
 		this.#closed = true;
 		return this.#jobs;
+	}
+
+	#cancel(
+		command: Operation,
+		key: string,
+		options: Pick<EnqueueOptions, 'tenant'> = {},
+	): Promise<CancelledJob> {
+		const problem = problemOfOptions({ ...options, jobKey: key ?? '' }, this.#parts.clock.wallMs());
+		if (problem !== undefined) {
+			const message = `No job of ${command.address} was cancelled: ${problem}.`;
+			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
+		}
+		const jobKey = storedKeyOf(
+			command,
+			options.tenant ?? this.#parts.context.principal?.tenant,
+			key,
+		);
+		const isCollected = this.#jobs.some((job) => job.jobKey === jobKey);
+		if (isCollected) this.#jobs = this.#jobs.filter((job) => job.jobKey !== jobKey);
+		return reported(
+			this.#parts
+				.cancel(jobKey)
+				.then((found) => (found === 'none' && isCollected ? 'cancelled' : found)),
+		);
 	}
 
 	#add(command: Operation, input: unknown, options: EnqueueOptions = {}): void {
@@ -89,10 +119,10 @@ function jobOf(
 	command: Operation,
 	input: unknown,
 	options: EnqueueOptions,
-	{ sender, context, clock, random, limits }: JobBatchParts,
+	{ sender, context, clock, random, limits, timings }: JobBatchParts,
 ): NewJob {
 	const nowMs = clock.wallMs();
-	const problem = problemOfOptions(options, nowMs);
+	const problem = problemOfOptions(options, nowMs) ?? problemOfSchedule(options, timings);
 	if (problem !== undefined) throw rejection('FLOTILLA_INPUT_INVALID', command, problem);
 	const { key, priority = 'background', tenant } = options;
 	const principal =
@@ -104,19 +134,48 @@ function jobOf(
 			? { json: '' }
 			: storedJson(command.input, input, limits, 'jobInputLength');
 	if ('problem' in stored) throw rejection('FLOTILLA_INPUT_INVALID', command, stored.problem);
+	const jobKey = options.jobKey && storedKeyOf(command, principal?.tenant, options.jobKey);
+	const schedule = options.schedule && JSON.stringify(options.schedule);
 	return {
-		id: uuidV7(clock, random),
+		id: `${schedule === undefined ? '' : enqueuedPrefix}${uuidV7(clock, random)}`,
 		service: command.service,
 		operation: command.address,
-		orderingKey: key,
+		// So a job waits for the one that it has replaced.
+		orderingKey: key ?? jobKey,
 		input: stored.json,
 		schemaVersion: schemaVersionOf(command),
-		context: originOf({ trace: context.trace, principal }),
+		// Each run of a schedule has its own trace.
+		context:
+			schedule === undefined
+				? originOf({ trace: context.trace, principal })
+				: JSON.stringify({ principal }),
 		priority,
 		retry: options.retry && { ...options.retry },
 		due: dueOf(options),
 		sentAtMs: nowMs,
+		group: options.group ?? principal?.tenant ?? '',
+		jobKey,
+		keepsExisting: options.ifExists === 'keep',
+		schedule,
 	};
+}
+
+/** A job key as it is stored, and as operators see it: `mailer.remind/acme/42`. It outlives a major version of the command. */
+function storedKeyOf(command: Operation, tenant: string | undefined, key: string): string {
+	const escaped = (tenant ?? '').replaceAll('%', '%25').replaceAll('/', '%2F');
+	return `${laneName(command)}/${escaped}/${key}`;
+}
+
+function problemOfSchedule(
+	{ schedule }: EnqueueOptions,
+	timings: StoredTimings,
+): string | undefined {
+	try {
+		if (schedule !== undefined) timings.compile(JSON.stringify(schedule));
+		return undefined;
+	} catch (error) {
+		return `its \`schedule\` is invalid: ${(error as Error).message}`;
+	}
 }
 
 function dueOf({ delayMs = 0, at }: EnqueueOptions): NewJob['due'] {

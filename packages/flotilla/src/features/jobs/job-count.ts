@@ -22,7 +22,12 @@ export class JobCount {
 	readonly #parts: JobCountParts;
 	readonly #gauges: Readonly<Record<keyof JobCounts, Gauge>>;
 	#countedMs = Number.NEGATIVE_INFINITY;
-	#isFull = false;
+	#tookMs = 0;
+	#total = 0;
+	/** The jobs that this instance has enqueued since the last count. */
+	#added = 0;
+	/** The attempts that it has recorded since then. */
+	#ended = 0;
 
 	constructor(parts: JobCountParts) {
 		this.#parts = parts;
@@ -37,19 +42,44 @@ export class JobCount {
 
 	/** Whether the service has as many jobs as it may. */
 	get isFull(): boolean {
-		return this.#isFull;
+		return this.#total >= this.#parts.limits.pendingJobs;
 	}
 
-	/** Counts the jobs, unless that was done a moment ago. */
-	async refresh(): Promise<void> {
-		const { database, clock, limits } = this.#parts;
+	/** Called after a commit that has enqueued jobs. */
+	added(count: number): void {
+		this.#added += count;
+		// Without a count, the limit holds from the next one on.
+		if (this.#isDue) this.refresh().catch(() => {});
+	}
+
+	/** Called after a commit that has recorded attempts. */
+	ended(count: number): void {
+		this.#ended += count;
+	}
+
+	/** A long queue is counted less often, unless it changes fast or is near its limit. So is one with many dead rows. */
+	get #isDue(): boolean {
+		const { clock, limits } = this.#parts;
 		const sinceMs = clock.monotonicMs() - this.#countedMs;
-		if (sinceMs < jobLimits.countIntervalMs) return;
+		if (sinceMs < jobLimits.countIntervalMs) return false;
+		if (this.#total + this.#added >= limits.pendingJobs) return true;
+		const affordable = (sinceMs / 1_000) * jobLimits.countedPerSecond + this.#added + this.#ended;
+		const restMs = Math.min(this.#tookMs / jobLimits.surveyShare, jobLimits.surveyIntervalMaxMs);
+		return affordable >= this.#total && sinceMs >= restMs;
+	}
+
+	/** Counts the jobs, unless that was done recently. */
+	async refresh(): Promise<void> {
+		if (!this.#isDue) return;
+		const { database, clock, limits } = this.#parts;
 		this.#countedMs = clock.monotonicMs();
+		this.#added = 0;
+		this.#ended = 0;
 		const now = sharedNow(database, clock);
 		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
+		this.#tookMs = clock.monotonicMs() - this.#countedMs;
 		for (const state of states) this.#gauges[state].value = counts[state];
-		this.#isFull = states.reduce((sum, state) => sum + counts[state], 0) >= limits.pendingJobs;
+		this.#total = states.reduce((sum, state) => sum + counts[state], 0);
 		if (counts.failed === 0) return;
 		await database.transaction(
 			(session) => deleteRejected(session, now, limits.rejectedJobRetentionMs),

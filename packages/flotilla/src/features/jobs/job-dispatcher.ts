@@ -1,116 +1,149 @@
 import { sleep } from '../../call/sleep.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
 import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
+import { sql } from '../../database/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import type { Host } from '../../host/host.ts';
-import type { Limits } from '../../limits.ts';
-import type { Telemetry } from '../../telemetry/telemetry.ts';
-import { reportFailure } from '../../work/failed-work.ts';
-import { type Decision, decide, type Job, type Outcome } from './job.ts';
+import { announcedBy, announcementOf, jobsMessage } from './announcements.ts';
+import type { Worker } from './claim.ts';
+import { ClaimedJobs } from './claimed-jobs.ts';
+import type { Job } from './job.ts';
+import type { JobAttemptParts } from './job-attempt.ts';
 import type { JobCount } from './job-count.ts';
-import { type JobLimits, JobQueue } from './job-queue.ts';
-import { newestEntry, readDueJobs, recordDecision, retryFailed } from './job-store.ts';
-import { admitDelayed, putBehind } from './key-order.ts';
+import type { Opening } from './job-rows.ts';
+import { Lanes, type Line } from './lanes.ts';
 import { jobLimits } from './limits.ts';
-import {
-	declareSchedules,
-	findRescheduled,
-	isScheduled,
-	recordRun,
-	type Schedule,
-} from './schedule.ts';
+import type { QueueClock } from './queue-clock.ts';
+import { pollValidityMs, QueueWatcher } from './queue-watcher.ts';
+import { workerPrefix } from './survey.ts';
+import { isEmpty, type Turn, type TurnResult, takeTurn } from './turn.ts';
 
-export interface JobDispatcherParts {
+export interface JobDispatcherParts extends JobAttemptParts {
 	/** The database of the sending service. */
 	readonly database: Database;
 	readonly count: JobCount;
+	readonly queueClock: QueueClock;
 	/** The name of this instance. */
 	readonly instance: string;
-	readonly paceOf: (operation: string) => JobLimits;
-	/** The schedules of the service, by the ids of their jobs. */
-	readonly schedules: ReadonlyMap<string, Schedule>;
-	/** Calls the command of a job. Never rejects. @param mayHaveRun Whether this may not be its first attempt. */
-	readonly call: (job: Job, mayHaveRun: boolean) => Promise<Outcome>;
-	readonly host: Pick<Host, 'clock' | 'random'>;
-	readonly telemetry: Telemetry;
-	readonly limits: Limits;
 }
 
 /**
- * Runs the jobs of one service. Where several instances share the database, only the holder of a lease runs
- * them. After a crash its successor repeats the calls that were in flight, under the same idempotency keys.
- * While no job is due, nobody holds the lease, and all instances poll.
+ * Runs jobs of one service in this instance. Every instance claims jobs as far as it has free slots, and holds a lease
+ * while it has any. When a lease expires, the others repeat the calls under the same idempotency keys.
  */
 export class JobDispatcher {
+	/** The name under which this instance claims jobs. */
+	readonly worker: string;
 	readonly #parts: JobDispatcherParts;
 	readonly #clock: Clock;
-	readonly #queue: JobQueue;
+	readonly #lanes: Lanes;
+	readonly #claimed: ClaimedJobs;
+	readonly #watcher: QueueWatcher;
 	readonly #lease: Lease | undefined;
 	readonly #task: BackgroundTask;
-	readonly #inFlight = new Set<Promise<void>>();
-	/**
-	 * The time of the last reading, on the clock of the database. An earlier one next means that the clock was
-	 * set back. Then, and when this instance begins, jobs that have failed run again at once, and schedules are
-	 * checked.
-	 */
-	#readAtMs = Infinity;
-	/** The difference between that clock and the monotonic one at the last reading. */
-	#offsetMs: number | undefined;
-	/** The newest job and the time when this instance took over. A predecessor may have started the jobs that were due. */
-	#takeover = { entry: 0, atMs: 0 };
-	/** When the stored schedules were last compared with those of this version, on the monotonic clock. */
-	#comparedAtMs = Number.NEGATIVE_INFINITY;
-	/** Until when it keeps the lease without due jobs, on the monotonic clock. */
-	#keepsUntilMs = Number.NEGATIVE_INFINITY;
+	/** The lines to which this instance has added jobs since its last turn. */
+	readonly #unannounced = new Map<string, Line>();
+	/** The earliest times of the timed jobs, and of those that await a saga, on the clock of the database. */
+	#dueMs = Infinity;
+	#checkMs = Infinity;
+	#isWaking = false;
+	/** Whether a turn in flight may claim jobs. */
+	#isClaiming = false;
 	#closing: Promise<void> | undefined;
 
 	constructor(parts: JobDispatcherParts) {
-		const { database, host, telemetry, paceOf } = parts;
+		const { database, host, telemetry, limits, schedules, queueClock } = parts;
+		const { clock } = host;
+		const worker = `${workerPrefix}/${uuidV7(clock, host.random)}`;
+		this.worker = worker;
 		this.#parts = parts;
-		this.#clock = host.clock;
-		this.#queue = new JobQueue(paceOf, parts.limits.jobConcurrency);
-		this.#lease = onDemandLease(
-			'jobs',
-			parts,
-			() => this.#queue.isBusy || this.#clock.monotonicMs() < this.#keepsUntilMs,
-		);
+		this.#clock = clock;
+		this.#lanes = new Lanes(parts.optionsOf, limits);
+		this.#claimed = new ClaimedJobs(parts, this.#lanes, () => this.#wakeSoon());
+		this.#watcher = new QueueWatcher({
+			database,
+			clock,
+			queueClock,
+			worker,
+			schedules,
+			leaseMs: limits.leaseMs,
+		});
+		this.#lease = onDemandLease(worker, parts, () => this.#isClaiming || this.#claimed.isBusy);
 		this.#task = new BackgroundTask({
-			clock: host.clock,
-			lease: this.#lease,
+			clock,
 			run: () => this.#dispatch(),
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => {
 				const fields = { service: database.name, error: String(error) };
-				telemetry.log('warn', 'jobs could not be read', fields);
-			},
-			onActive: () => {
-				// A free lease was released in good order, and must not cut the delays of failed jobs short.
-				if (this.#lease?.held !== false) this.#readAtMs = Infinity;
-				this.#comparedAtMs = Number.NEGATIVE_INFINITY;
-			},
-			onInactive: () => {
-				this.#queue.clear();
-				this.#keepsUntilMs = Number.NEGATIVE_INFINITY;
-				return Promise.all(this.#inFlight);
+				telemetry.log('warn', 'the queue of jobs could not be read or written', fields);
 			},
 		});
+		database.onNotify((message) => this.#notified(message));
 	}
 
 	start(): void {
+		this.#lease?.start((isActive) => {
+			if (!isActive) this.#claimed.abandon();
+		});
 		this.#task.start();
 	}
 
-	/** Called when there may be jobs to run. */
-	wake(): void {
+	/** Notifies all instances that anything about the jobs may have changed. */
+	wakeAll(): void {
+		this.#wake();
+		this.#parts.database.notify(jobsMessage);
+	}
+
+	#wake(): void {
+		this.#watcher.invalidate();
 		this.#task.wake();
 	}
 
-	/** Starts no more jobs. Once those in flight have ended, another instance takes over, however long calls still drain. */
+	/** Resolves when no instance can start a job of a lane that was paused before. */
+	async awaitPause(): Promise<void> {
+		this.#watcher.invalidate();
+		await this.#task.runNow();
+		const waitMs = this.#parts.database.shared ? pollValidityMs : 0;
+		if (waitMs > 0) await sleep(this.#clock, waitMs, undefined);
+	}
+
+	/** How many jobs of a line a transaction may claim for this instance as it enqueues them. */
+	roomFor(line: Line): number {
+		return this.#mayStart ? this.#lanes.roomWithoutClaim(line) : 0;
+	}
+
+	/** See `ClaimedJobs`. */
+	get epoch(): number {
+		return this.#claimed.epoch;
+	}
+
+	/**
+	 * Called after the commit of a transaction that has changed jobs.
+	 *
+	 * @param claimed The jobs that it has claimed, and the `epoch` at that time.
+	 */
+	committed(
+		openings: readonly Opening[],
+		claimed: { readonly jobs: readonly Job[]; readonly epoch: number },
+	): void {
+		const mayStart = this.#mayStart && claimed.epoch === this.epoch;
+		if (mayStart && claimed.jobs.length > 0) void this.#lease?.claim();
+		for (const job of claimed.jobs) {
+			if (mayStart) this.#claimed.offer(job);
+			else this.#claimed.decline(job.id);
+		}
+		if (openings.length === 0) return;
+		this.#added(openings);
+		if (this.#task.isActive) this.#wakeSoon();
+		else this.#announce();
+	}
+
+	/** Starts no more jobs. */
 	drain(): void {
-		this.#closing ??= this.#task.close();
+		this.#closing ??= this.#close();
 	}
 
 	/** Records the outcomes of the jobs in flight, whose calls have ended. */
@@ -119,175 +152,172 @@ export class JobDispatcher {
 		await this.#closing;
 	}
 
+	async #close(): Promise<void> {
+		// A turn in progress may still start jobs.
+		await this.#task.runNow();
+		await this.#claimed.idle();
+		await this.#task.runNow();
+		await this.#task.close();
+		await this.#lease?.close();
+	}
+
+	get #mayStart(): boolean {
+		return this.#closing === undefined && this.#watcher.isCurrent && this.#lease?.held !== false;
+	}
+
+	#notified(message: string): void {
+		if (message === jobsMessage) this.#wake();
+		// Any other message may have been lost. Behind a pooler this one comes all the time.
+		if (message === '') {
+			this.#watcher.hurry();
+			this.#task.wake();
+		}
+		const announced = announcedBy(message);
+		if (announced === undefined) return;
+		this.#note(announced);
+		this.#wakeSoon();
+	}
+
+	/** The jobs that end or commit together share a turn. */
+	#wakeSoon(): void {
+		if (this.#isWaking) return;
+		this.#isWaking = true;
+		this.#clock.defer(() => {
+			this.#isWaking = false;
+			this.#task.wake();
+		});
+	}
+
 	async #dispatch(): Promise<void> {
 		try {
-			await this.#compareSchedules();
-			const waitMs = await this.#read();
-			await this.#parts.count.refresh();
-			this.#task.wakeIn(waitMs);
+			if (this.#watcher.waitMs === 0 && this.#closing === undefined) await this.#look();
+			await this.#takeTurn();
 		} finally {
-			// Jobs in memory may be waiting for a rate limit.
-			if (this.#task.isActive) this.#task.wakeIn(this.#run());
+			this.#announce();
 		}
-	}
-
-	/**
-	 * Instances of two versions take turns with the lease, and each plans the next run by its own times. So an idle instance
-	 * corrects the schedules. It then keeps the lease until they have run, or the two could postpone a run forever.
-	 */
-	async #compareSchedules(): Promise<void> {
-		const { database, schedules } = this.#parts;
-		const nowMs = this.#clock.monotonicMs();
-		const hasBegun = this.#readAtMs < Infinity;
-		if (this.#lease?.held !== false || schedules.size === 0 || !hasBegun) return;
-		if (nowMs - this.#comparedAtMs < jobLimits.countIntervalMs) return;
-		const now = sharedNow(database, this.#clock);
-		const delayMs = await database.snapshot(
-			(session) => findRescheduled(session, schedules, now),
-			'read-committed',
+		const waitMs = Math.min(
+			this.#claimed.waitMs,
+			this.#closing === undefined ? this.#waitMs() : Infinity,
 		);
-		this.#comparedAtMs = nowMs;
-		if (delayMs === 0 || !(await this.#lease.claim())) return;
-		this.#keepsUntilMs = nowMs + delayMs + databaseLimits.idleLeaseMs;
-		this.#readAtMs = Infinity;
+		if (waitMs === 0) this.#task.wake();
+		else this.#task.wakeIn(waitMs);
 	}
 
-	/** Reads due jobs until there are no more, or enough of each command. Returns the time until the next one is due. */
-	async #read(): Promise<number> {
-		const { database } = this.#parts;
-		for (;;) {
-			const now = sharedNow(database, this.#clock);
-			const { count, without } = this.#queue.reading();
-			const { jobs, leaders, nowMs, nextMs } = await database.snapshot(
-				(session) => readDueJobs(session, { now, without, count }),
+	#waitMs(): number {
+		const checkMs = this.#claimed.roomForChecks > 0 ? this.#checkMs : Infinity;
+		const timedMs = Math.min(this.#dueMs, checkMs) - this.#parts.queueClock.nowMs();
+		// A job that is due already was skipped, because another transaction has locked it; or it is one of very many.
+		const laneMs = this.#lanes.waitMs(this.#clock.monotonicMs());
+		return Math.min(this.#watcher.waitMs, laneMs, timedMs > 0 ? timedMs : jobLimits.lockedDelayMs);
+	}
+
+	async #look(): Promise<void> {
+		const survey = await this.#watcher.look((paused) => this.#lanes.setPaused(paused));
+		for (const opening of survey?.openings ?? []) this.#note(opening);
+		for (const [operation, started] of survey?.started ?? [])
+			this.#lanes.observe(operation, started);
+		if (survey !== undefined) this.#claimed.reconcile(survey.own);
+		await this.#parts.count.refresh();
+	}
+
+	async #takeTurn(): Promise<void> {
+		const { database, limits, count } = this.#parts;
+		const turn = this.#plan(await this.#mayClaim());
+		if (isEmpty(turn)) return;
+		let result: TurnResult;
+		this.#isClaiming = turn.requests.length + turn.checks > 0;
+		try {
+			result = await database.transaction(
+				(session) =>
+					takeTurn(session, turn, { worker: this.#asWorker(), missedRuns: limits.missedRuns }),
 				'read-committed',
 			);
-			if (!this.#task.isActive) return 0;
-			this.#reportJump(nowMs - this.#clock.monotonicMs());
-			const hasWork = nowMs < this.#readAtMs || jobs.length + leaders.length > 0 || nextMs <= 0;
-			if (hasWork && this.#lease !== undefined) {
-				const wasHeld = this.#lease.held;
-				if (!(await this.#lease.claim()) || !this.#task.isActive) return 0;
-				// Another instance may have run these jobs in the meantime.
-				if (!wasHeld) continue;
-			}
-			if (nowMs < this.#readAtMs) {
-				await this.#begin(nowMs);
-				this.#readAtMs = nowMs;
-				continue;
-			}
-			this.#readAtMs = nowMs;
-			this.#queue.accept(jobs);
-			this.#run();
-			if (leaders.length > 0 || nextMs <= 0) {
-				await database.transaction(async (session) => {
-					if (nextMs <= 0) await admitDelayed(session, now);
-					if (leaders.length > 0) await putBehind(session, leaders);
-				}, 'read-committed');
-				continue;
-			}
-			// A notification of another instance may be lost.
-			const pollMs = database.shared ? databaseLimits.pollIntervalMs : jobLimits.countIntervalMs;
-			if (jobs.length < count) return Math.min(pollMs, nextMs);
+		} catch (error) {
+			this.#restore(turn);
+			throw error;
+		} finally {
+			this.#isClaiming = false;
+		}
+		this.#apply(result);
+		count.ended(turn.endings.length);
+	}
+
+	#asWorker(): Worker {
+		const { database } = this.#parts;
+		const hasLease = sql`exists (select 1 from flotilla_leases where name = ${this.worker})`;
+		return {
+			name: this.worker,
+			isAlive: database.shared ? hasLease : sql`1 = 1`,
+			dialect: database.dialect,
+			now: sharedNow(database, this.#clock),
+		};
+	}
+
+	/** Whether there are jobs to claim, and this instance has its lease. */
+	async #mayClaim(): Promise<boolean> {
+		const hasWork =
+			this.#lanes.waitMs(this.#clock.monotonicMs()) === 0 ||
+			this.#checkMs <= this.#parts.queueClock.nowMs();
+		if (!hasWork || this.#closing !== undefined) return false;
+		if (this.#lease === undefined) return true;
+		if (!this.#lease.held) this.#claimed.epoch++;
+		if (await this.#lease.claim()) return this.#closing === undefined;
+		throw new Error('This instance could not take its lease.');
+	}
+
+	#plan(mayClaim: boolean): Turn {
+		const nowMs = this.#parts.queueClock.nowMs();
+		const writes = this.#claimed.takeWrites();
+		const dueFromMs = this.#dueMs <= nowMs && this.#closing === undefined ? this.#dueMs : undefined;
+		const checks = mayClaim && this.#checkMs <= nowMs ? this.#claimed.roomForChecks : 0;
+		// The turn finds the next times.
+		if (dueFromMs !== undefined) this.#dueMs = Infinity;
+		if (checks > 0) this.#checkMs = Infinity;
+		const requests = mayClaim ? this.#lanes.plan(this.#clock.monotonicMs()) : [];
+		return { ...writes, dueFromMs, checks, requests };
+	}
+
+	#restore(turn: Turn): void {
+		this.#claimed.restore(turn);
+		this.#note({ dueMs: turn.dueFromMs ?? Infinity });
+		if (turn.checks > 0) this.#checkMs = 0;
+		for (const request of turn.requests) {
+			this.#lanes.settle(request, { jobs: [], rest: request.from }, this.#clock.monotonicMs());
 		}
 	}
 
-	/** Jobs follow the clock, because it may be right now: after a correction, or a sleep of the machine. */
-	#reportJump(offsetMs: number): void {
-		const { database, telemetry } = this.#parts;
-		const jumpMs = offsetMs - (this.#offsetMs ?? offsetMs);
-		this.#offsetMs = offsetMs;
-		if (Math.abs(jumpMs) <= databaseLimits.clockJumpMs) return;
-		telemetry.log('error', 'the clock of jobs has jumped', {
-			service: database.name,
-			days: Math.round(jumpMs / 86_400_000),
-			remedy:
-				'Delayed jobs and sleeping sagas run early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
-		});
+	#apply({ openings, claims, awaiting }: TurnResult): void {
+		for (const [request, claim] of claims) {
+			this.#lanes.settle(request, claim, this.#clock.monotonicMs());
+			const intervalMs = 1_000 / (request.options.perSecond ?? Infinity);
+			for (const [index, job] of claim.jobs.entries()) this.#claimed.start(job, index * intervalMs);
+		}
+		for (const job of awaiting) this.#claimed.check(job);
+		this.#added(openings);
 	}
 
-	async #begin(nowMs: number): Promise<void> {
-		const { database, schedules } = this.#parts;
-		await database.transaction(async (session) => {
-			await retryFailed(session, sharedNow(database, this.#clock));
-			await declareSchedules(session, schedules.values(), nowMs);
-			this.#takeover = { entry: await newestEntry(session), atMs: nowMs };
-		}, 'read-committed');
-	}
-
-	/** Starts the jobs that may run now. Returns the time until a limit for each second allows another one. */
-	#run(): number {
-		for (;;) {
-			const next = this.#queue.next(this.#clock.monotonicMs());
-			if (typeof next === 'number') return next;
-			const ending = this.#finish(next).finally(() => this.#inFlight.delete(ending));
-			this.#inFlight.add(ending);
+	#added(openings: readonly Opening[]): void {
+		for (const opening of openings) {
+			this.#note(opening);
+			if ('place' in opening)
+				this.#unannounced.set(`${opening.operation} ${opening.priority}`, opening);
 		}
 	}
 
-	async #finish(job: Job): Promise<void> {
-		const { schedules, host, limits } = this.#parts;
-		const wasDue = job.entry <= this.#takeover.entry && job.dueMs <= this.#takeover.atMs;
-		const outcome = await this.#parts.call(job, wasDue || job.attempts > 0);
-		const { retry = job.retry } = schedules.get(job.id) ?? {};
-		const decided = decide({ ...job, retry }, outcome, {
-			limits,
-			random: () => host.random.next(),
-		});
-		// A schedule that this version no longer has, nor any other one for hours.
-		const isGone = isScheduled(job) && !schedules.has(job.id);
-		const decision: Decision = isGone && decided.state === 'failed' ? { state: 'ended' } : decided;
-		this.#report(job, decision);
-		await this.#record(job, decision);
-		this.#queue.ended(job);
-		if (!this.#task.isActive) return;
-		const hasChanged =
-			job.orderingKey !== undefined || decision.state === 'retrying' || isScheduled(job);
-		// The next job of its key can be read only now.
-		if (this.#run() < Infinity || hasChanged || this.#queue.isLow) this.wake();
+	#note(opening: Opening): void {
+		if ('place' in opening) this.#lanes.open(opening, opening.place);
+		else if ('dueMs' in opening) this.#dueMs = Math.min(this.#dueMs, opening.dueMs);
+		else this.#checkMs = Math.min(this.#checkMs, opening.checkMs);
 	}
 
-	/** Records the decision, however long the database is unavailable: without it, the job would run again. */
-	async #record(job: Job, decision: Decision): Promise<void> {
-		const { database, schedules } = this.#parts;
-		const schedule = schedules.get(job.id);
-		for (;;) {
-			try {
-				const now = sharedNow(database, this.#clock);
-				await database.transaction(
-					(session) =>
-						schedule === undefined
-							? recordDecision(session, job, decision, now)
-							: recordRun(session, schedule, job, { decision, now }),
-					'read-committed',
-				);
-				return;
-			} catch (error) {
-				if (this.#closing !== undefined) return;
-				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
-			}
-			await sleep(this.#clock, databaseLimits.pollIntervalMs, undefined);
+	/** Notifies the other instances about the jobs that this one has added, and cannot claim itself. */
+	#announce(): void {
+		const mayClaim = this.#closing === undefined;
+		for (const [name, line] of this.#unannounced) {
+			if (mayClaim && this.#lanes.isNext(line, this.#clock.monotonicMs())) continue;
+			this.#unannounced.delete(name);
+			const place = this.#lanes.headOf(line);
+			if (place !== undefined) this.#parts.database.notify(announcementOf(line, place));
 		}
-	}
-
-	#report(job: Job, decision: Decision): void {
-		if (decision.state === 'ended') return;
-		const { database, telemetry } = this.#parts;
-		const { state, attempts, error } = decision;
-		reportFailure(telemetry, database.name, {
-			kind: 'job',
-			id: job.id,
-			name: job.operation,
-			// A schedule always has a next run.
-			state: state === 'retrying' || isScheduled(job) ? 'retrying' : 'failed',
-			attempts,
-			// The data after the code of a declared error may be personal. It stays with the job.
-			error: state === 'rejected' ? (error.split(' ')[0] as string) : error,
-		});
-	}
-
-	#log(message: string, { id, operation }: Job, fields: Readonly<Record<string, unknown>>): void {
-		const { database, telemetry } = this.#parts;
-		telemetry.log('warn', message, { service: database.name, job: id, operation, ...fields });
 	}
 }

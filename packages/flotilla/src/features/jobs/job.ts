@@ -1,6 +1,7 @@
 import type { Priority } from '../../context/context.ts';
 import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
+import { jobLimits } from './limits.ts';
 
 /** A command that is called later, as its sender committed it. */
 export interface NewJob {
@@ -22,18 +23,32 @@ export interface NewJob {
 	/** When it is due: at once, after some milliseconds, or at a time. */
 	readonly due: 'now' | { readonly afterMs: number } | { readonly atMs: number };
 	readonly sentAtMs: number;
+	/** Its group in a fair lane; empty for none. */
+	readonly group: string;
+	/** The option `jobKey`, together with its command and tenant. */
+	readonly jobKey?: string | undefined;
+	readonly keepsExisting?: boolean | undefined;
+	/** The timing of an enqueued schedule, as JSON. */
+	readonly schedule?: string | undefined;
 }
 
-/** A job that waits for its call, or for the next one. */
-export interface Job extends Omit<NewJob, 'due'> {
-	/** Its place in the order of sending. */
-	readonly entry: number;
+/** A job that an instance has claimed. */
+export interface Job
+	extends Omit<NewJob, 'due' | 'sentAtMs' | 'group' | 'jobKey' | 'keepsExisting'> {
 	/** The idempotency key of all its calls. */
 	readonly idempotencyKey: string;
 	/** The time from which on it may be called; 0 for at once. */
 	readonly dueMs: number;
+	/** Its place in line: the time at which it was found to be due. */
+	readonly place: number;
 	/** The number of failed calls. */
 	readonly attempts: number;
+	/** How often it was taken from an instance that had gone, since its last outcome. */
+	readonly takeovers: number;
+	/** The last progress of its handler, as JSON. */
+	readonly progress?: string | undefined;
+	/** Set while it waits for its saga: the time at which that began. */
+	readonly sagaSinceMs?: number | undefined;
 }
 
 /** The end of a call. */
@@ -58,6 +73,18 @@ export type Decision =
 			readonly attempts: number;
 			readonly error: string;
 	  };
+
+/** The state of a job whose saga still runs. It keeps its key and its slot, and asks again later. */
+export interface Awaiting {
+	readonly state: 'awaiting';
+	readonly error: string;
+}
+
+/** The time until a job asks again for its saga: a quarter of the time that the saga has taken so far. */
+export function checkDelayMs(sagaAgeMs: number): number {
+	const { sagaCheckMinMs, sagaCheckMaxMs } = jobLimits;
+	return Math.min(Math.max(Math.ceil(sagaAgeMs / 4), sagaCheckMinMs), sagaCheckMaxMs);
+}
 
 /** Decides about a job after a call. A declared error is a response, which another call would only repeat. */
 export function decide(

@@ -1,94 +1,8 @@
 import assert from 'node:assert/strict';
-import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { callHandler } from '../../admin/testing-handlers.ts';
-import { sql } from '../../database/sql.ts';
-import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
-import type { SqlSession } from '../../host/database.ts';
-import { nodeHost } from '../../node/node-host.ts';
-import { NodeSqliteConnection } from '../../node/sqlite-connection.ts';
-import { administerJobs } from './administration.ts';
-import type { Decision, Job, NewJob } from './job.ts';
-import { type DueJobs, insertJobs, readDueJobs, recordDecision } from './job-store.ts';
-import { admitDelayed, putBehind } from './key-order.ts';
-import { jobsMigrations } from './migration.ts';
-
-/** The jobs of a service, at a time that the test sets, in a database that counts the rows it looks at. */
-class Store {
-	nowMs = 1_000;
-	rowsSeen = 0;
-	readonly #database: SqliteDatabase;
-	#sent = 0;
-
-	constructor() {
-		const driver = new DatabaseSync(':memory:');
-		driver.function('seen', () => ++this.rowsSeen);
-		for (const { sql: text } of jobsMigrations) {
-			driver.exec(typeof text === 'string' ? text : text.sqlite);
-		}
-		const writer = new NodeSqliteConnection(driver);
-		this.#database = new SqliteDatabase({ name: 'jobs', clock: nodeHost().clock, writer });
-	}
-
-	async enqueue(count: number, given: Partial<NewJob> = {}): Promise<void> {
-		const jobs = Array.from({ length: count }, (): NewJob => {
-			const id = `${++this.#sent}`;
-			return {
-				id,
-				service: 'mailer',
-				operation: 'mailer@1/send',
-				orderingKey: undefined,
-				input: '',
-				context: '{}',
-				priority: 'background',
-				due: 'now',
-				sentAtMs: 0,
-				schemaVersion: 1,
-				...given,
-			};
-		});
-		await this.#write(async (session) => insertJobs(session, jobs, sql`${this.nowMs}`));
-	}
-
-	/** Reads as the dispatcher does, until every job has its place. */
-	async due(): Promise<readonly Job[]> {
-		for (;;) {
-			const { jobs, leaders, nextMs } = await this.read();
-			if (leaders.length === 0 && nextMs > 0) return jobs;
-			await this.#write((session) => admitDelayed(session, sql`${this.nowMs}`));
-			await this.#write((session) => putBehind(session, leaders));
-		}
-	}
-
-	read(): Promise<DueJobs> {
-		const range = { now: sql`${this.nowMs}`, without: [], count: 64 };
-		return this.#database.snapshot((session) => readDueJobs(session, range));
-	}
-
-	async end(job: Job, decision: Decision): Promise<void> {
-		await this.#write((session) => recordDecision(session, job, decision, sql`${this.nowMs}`));
-	}
-
-	/** Does to a job as an operator wants. */
-	async operate(action: 'retry' | 'discard', id: string): Promise<void> {
-		const clock = Object.assign(nodeHost().clock, { wallMs: () => this.nowMs });
-		const queue = { database: this.#database, clock, wake: () => {} };
-		await callHandler(administerJobs(new Map([['orders', queue]])), action, { id });
-	}
-
-	/** From now on `rowsSeen` counts, and nothing can be written. */
-	async count(): Promise<void> {
-		await this.#write(async (session) => {
-			await session.query(sql`alter table flotilla_jobs rename to kept_jobs`);
-			await session.query(sql`create view flotilla_jobs as select * from kept_jobs where seen()`);
-		});
-	}
-
-	#write(work: (session: SqlSession) => Promise<void>): Promise<void> {
-		return this.#database.transaction(work);
-	}
-}
+import type { Decision, Job } from './job.ts';
+import { Store } from './testing-store.ts';
 
 const ids = (jobs: readonly Job[]): readonly string[] => jobs.map(({ id }) => id);
 /** Every kind of decision after a call. */
@@ -111,9 +25,8 @@ test('a reading looks at few rows, however many jobs wait behind others or were 
 	await store.enqueue(1, { orderingKey: 'later' });
 	await store.enqueue(1);
 	assert.deepEqual(ids(await store.due()), ['101', '102', '3602', '3603']);
-	await store.count();
-	await store.read();
-	assert.ok(store.rowsSeen > 0 && store.rowsSeen < 20, `it looked at ${store.rowsSeen} rows`);
+	const rows = await store.rowsRead(() => store.claim());
+	assert.ok(rows > 0 && rows < 20, `it looked at ${rows} rows`);
 });
 
 /** A job as the documents describe it. */

@@ -1,22 +1,23 @@
-import { madeKeys } from '../../call/made-keys.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
-import type { SqlSession } from '../../host/database.ts';
+import { madeKeys, scheduledAtMs } from '../../call/made-keys.ts';
+import type { Timing } from '../../service/timing.ts';
 import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job } from './job.ts';
+import { jobLimits } from './limits.ts';
 import type { NextTime } from './timing.ts';
 
 /**
  * A command that runs at certain times. It is a job that never ends: after each run it waits for its next
- * time, so that runs do not pile up. The idempotency key of a run contains its time.
+ * time, so that runs do not overlap. The idempotency key of a run contains its time.
  */
 export interface Schedule {
-	/** The id of its job: `every/closeDay`. */
+	/** The id of its job: `every/closeDay` if the implementation declares it, `schedule/0197…` if it was enqueued. */
 	readonly id: string;
-	/** The called service, which is the scheduling one. */
+	/** The called service. */
 	readonly service: string;
 	/** The address of the command. */
 	readonly operation: string;
 	readonly next: NextTime;
+	readonly missed?: Timing['missed'] | undefined;
 	readonly retry: RetryPolicy | undefined;
 }
 
@@ -28,101 +29,80 @@ export interface Run {
 	readonly error: string;
 }
 
-/** Stored in job ids and idempotency keys, so it must not change. */
-const prefix = 'every/';
+/** Stored in job ids and idempotency keys, so they must not change. */
+const declaredPrefix = 'every/';
+export const enqueuedPrefix = 'schedule/';
 
 /** The idempotency key of the run that is due at a time. */
-function keyOf(id: string, dueMs: number): string {
+export function keyOfRun(id: string, dueMs: number): string {
 	return `${madeKeys.job}${id} ${dueMs}`;
 }
 
 export function scheduleId(command: string): string {
-	return `${prefix}${command}`;
+	return `${declaredPrefix}${command}`;
 }
 
-/** Whether a job stands for a schedule; of another version of the service, perhaps. */
+/** Whether a job stands for a schedule that an implementation declares; of another version of the service, perhaps. */
 export function isScheduled({ id }: Pick<Job, 'id'>): boolean {
-	return id.startsWith(prefix);
+	return id.startsWith(declaredPrefix);
 }
 
 /**
- * Decides when a schedule runs next. A failed run is tried again until the next one is due, which takes its
- * place. Times that have passed in the meantime are skipped.
+ * Whether a run is left out, because no instance was there at its time. One that has only waited in its lane is not
+ * missed, nor is one that may have begun.
+ */
+export function isSkipped(
+	{ next, missed }: Pick<Schedule, 'next' | 'missed'>,
+	{
+		dueMs,
+		place,
+		attempts,
+		takeovers,
+		sagaSinceMs,
+	}: Pick<Job, 'dueMs' | 'place' | 'attempts' | 'takeovers' | 'sagaSinceMs'>,
+): boolean {
+	const isAskedFor = dueMs === 0;
+	if (missed !== 'skip' || isAskedFor || attempts + takeovers > 0 || sagaSinceMs !== undefined)
+		return false;
+	return place >= Math.min(dueMs + jobLimits.lateRunMs, next(dueMs));
+}
+
+/**
+ * Decides when a schedule runs next. A failed run is tried again until the next one is due, which takes its place, and times
+ * that have passed in the meantime are left out. With `missed: 'all'` neither happens.
  */
 export function nextRun(
-	{ id, next }: Pick<Schedule, 'id' | 'next'>,
+	{ id, next, missed }: Pick<Schedule, 'id' | 'next' | 'missed'>,
 	job: Pick<Job, 'dueMs' | 'idempotencyKey'>,
 	decision: Decision,
-	nowMs: number,
+	{ nowMs, missedRuns }: { readonly nowMs: number; readonly missedRuns: number },
 ): Run {
-	const dueMs = next(Math.max(nowMs, job.dueMs));
+	const { idempotencyKey } = job;
+	const dueMs =
+		missed === 'all'
+			? nextMissed(next, scheduledAtMs(idempotencyKey) ?? nowMs, nowMs, missedRuns)
+			: next(Math.max(nowMs, job.dueMs));
 	const error = decision.state === 'ended' ? '' : decision.error;
-	if (decision.state === 'retrying' && nowMs + decision.delayMs < dueMs) {
-		const { idempotencyKey } = job;
+	if (decision.state === 'retrying' && (missed === 'all' || nowMs + decision.delayMs < dueMs)) {
 		return { dueMs: nowMs + decision.delayMs, idempotencyKey, attempts: decision.attempts, error };
 	}
-	return { dueMs, idempotencyKey: keyOf(id, dueMs), attempts: 0, error };
+	return { dueMs, idempotencyKey: keyOfRun(id, dueMs), attempts: 0, error };
 }
 
-/**
- * Inserts the schedules that are new, and corrects those whose version or times have changed, or whose clock was
- * set back. A run that is due stays due: it was missed, or an operator has asked for it.
- */
-export async function declareSchedules(
-	session: SqlSession,
-	schedules: Iterable<Schedule>,
-	nowMs: number,
-): Promise<void> {
-	for (const { id, service, operation, next } of schedules) {
-		const dueMs = next(nowMs);
-		const key = keyOf(id, dueMs);
-		await session.query(sql`
-			insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms)
-			values (${id}, ${service}, ${operation}, null, '', '{}', ${key}, 1, 'waiting', ${dueMs}, 0, '', ${nowMs})
-			on conflict (id) do update set operation = excluded.operation`);
-		const { rows } = await session.query(sql`select due_ms from flotilla_jobs where id = ${id}`);
-		const knownMs = Number(rows[0]?.due_ms);
-		if (knownMs <= nowMs || knownMs === dueMs) continue;
-		await session.query(sql`
-			update flotilla_jobs set idempotency_key = ${key}, due_ms = ${dueMs}
-			where id = ${id} and attempts = 0`);
+/** The time after `lastMs`; or, if more than `most` times have passed since, the first of the latest `most`. */
+function nextMissed(next: NextTime, lastMs: number, nowMs: number, most: number): number {
+	const hasTooMany = (afterMs: number): boolean => {
+		let atMs = afterMs;
+		for (let count = 0; count <= most && atMs <= nowMs; count++) atMs = next(atMs);
+		return atMs <= nowMs;
+	};
+	if (!hasTooMany(lastMs)) return next(lastMs);
+	// A search, because a year may have millions of times.
+	let [early, late] = [lastMs, nowMs];
+	while (late - early > 1) {
+		const middle = Math.floor((early + late) / 2);
+		if (hasTooMany(middle)) early = middle;
+		else late = middle;
 	}
-}
-
-/**
- * Finds schedules whose next run was planned by a version with other times.
- *
- * @param now The present, as a piece of SQL.
- * @returns The time until this version would have run each of them once; 0 if there are none.
- */
-export async function findRescheduled(
-	session: SqlSession,
-	schedules: ReadonlyMap<string, Schedule>,
-	now: Sql,
-): Promise<number> {
-	const { rows } = await session.query(sql`
-		select id, due_ms, ${now} as now from flotilla_jobs
-		where id in (${list([...schedules.keys()])}) and attempts = 0 and due_ms > ${now}`);
-	const delays = rows.map((row) => {
-		const dueMs = (schedules.get(String(row.id)) as Schedule).next(Number(row.now));
-		return dueMs === Number(row.due_ms) ? 0 : dueMs - Number(row.now);
-	});
-	return Math.max(0, ...delays);
-}
-
-/** Records the next run of a schedule, unless another instance has done so. */
-export async function recordRun(
-	session: SqlSession,
-	schedule: Schedule,
-	job: Job,
-	{ decision, now }: { readonly decision: Decision; readonly now: Sql },
-): Promise<void> {
-	const { rows } = await session.query(sql`select ${now} as now`);
-	const run = nextRun(schedule, job, decision, Number(rows[0]?.now));
-	await session.query(sql`
-		update flotilla_jobs
-		set due_ms = ${run.dueMs}, idempotency_key = ${run.idempotencyKey}, attempts = ${run.attempts},
-			error = ${run.error}
-		where id = ${job.id} and idempotency_key = ${job.idempotencyKey} and attempts = ${job.attempts}`);
+	return next(late);
 }

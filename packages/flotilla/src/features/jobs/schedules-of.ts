@@ -2,7 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { type Schedule, scheduleId } from './schedule.ts';
-import { timesOf } from './timing.ts';
+import { compileTiming } from './stored-timings.ts';
 
 /**
  * The schedules of an implementation.
@@ -25,9 +25,10 @@ export function schedulesOf(
 		const problem = problemOfRetryPolicy(timing.retry);
 		if (problem !== undefined) throw invalid(contract.name, name, problem);
 		try {
-			const next = timesOf(timing);
 			const { service, address: operation } = command;
-			return [{ id: scheduleId(name), service, operation, next, retry: timing.retry }];
+			return [
+				{ id: scheduleId(name), service, operation, ...compileTiming(timing), retry: timing.retry },
+			];
 		} catch (error) {
 			throw invalid(contract.name, name, (error as Error).message);
 		}

@@ -1,4 +1,4 @@
-import type { Timing } from '../../service/environment.ts';
+import type { Timing } from '../../service/timing.ts';
 import { type Cron, parseCron, type WallTime } from './cron.ts';
 
 const minuteMs = 60_000;

@@ -1,7 +1,9 @@
 import type { Administration } from '../../admin/administer.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import type { Context } from '../../context/context.ts';
+import { commandsByName } from '../../contract/commands-by-name.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { imported } from '../../host/lazy-import.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
@@ -15,9 +17,7 @@ import type { CommandRunner } from '../../work/command.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { AdministeredSagas } from './administration.ts';
 import { sagasMigrations } from './migration.ts';
-import { findLiving } from './saga-queue.ts';
-import { readStatus } from './saga-results.ts';
-import { ServiceSagas } from './service-sagas.ts';
+import type { ServiceSagas } from './service-sagas.ts';
 
 /** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
 export const sagas: Feature = feature({
@@ -32,26 +32,25 @@ class SagasFeature implements FeatureInstance {
 			const fields = fieldsOf(body);
 			const service = text(fields, 'service');
 			checkNeeded(peer, this.#parts.app, service);
-			const { database } = this.#sagasOf(service);
 			const ids = texts(fields, 'sagas').map((saga) => saga.slice(service.length + 1));
-			const living = await database.snapshot((session) => findLiving(session, ids));
+			const living = await this.#sagasOf(service).living(ids);
 			return JSON.stringify(living.map((id) => `${service}/${id}`));
 		}),
 	};
 	readonly #parts: FeatureParts;
+	readonly #callers = new Map<string, CommandRunner | undefined>();
+	readonly #implementations = new Map<string, AnyImplementation>();
+	/** Filled by `load`, for the services that have a database. */
 	readonly #sagas = new Map<string, ServiceSagas>();
+	#loading: Promise<void> | undefined;
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
-		for (const service of parts.services) {
-			const { name } = service.contract;
-			const unit = parts.units.get(name);
-			if (unit !== undefined) this.#sagas.set(name, new ServiceSagas(service, unit, parts));
-		}
 	}
 
-	environmentOf({ contract: { name } }: Service, commands: CommandRunner | undefined): object {
-		this.#sagas.get(name)?.serve(commands);
+	environmentOf({ contract }: Service, commands: CommandRunner | undefined): object {
+		const { name } = contract;
+		this.#callers.set(name, commands);
 		const run = async (work: (s: unknown) => unknown): Promise<unknown> =>
 			this.#sagasOf(name).run(callingCommand(name), work);
 		return {
@@ -61,10 +60,9 @@ class SagasFeature implements FeatureInstance {
 				result.catch(() => {});
 				return result;
 			},
-			sagaStatus: async (id: string) =>
-				this.#sagasOf(name).database.snapshot((session) => readStatus(session, id)),
+			sagaStatus: async (id: string) => this.#sagasOf(name).status(id),
 			sagaResult: boundMembers(
-				this.#sagas.get(name)?.handleParts.commands ?? {},
+				commandsByName(contract),
 				(command) => async (id: string) =>
 					this.#sagasOf(name).result(command, id, awaitingContext(name)),
 			),
@@ -72,20 +70,42 @@ class SagasFeature implements FeatureInstance {
 	}
 
 	implemented({ contract }: Service, implementation: AnyImplementation): void {
-		this.#sagas.get(contract.name)?.implemented(implementation);
+		this.#implementations.set(contract.name, implementation);
+	}
+
+	load(): Promise<void> {
+		this.#loading ??= this.#load();
+		return this.#loading;
+	}
+
+	async #load(): Promise<void> {
+		const { services, units, host } = this.#parts;
+		if (units.size === 0) return;
+		const { ServiceSagas } = await imported(host.clock, import('./service-sagas.ts'));
+		for (const service of services) {
+			const { name } = service.contract;
+			const [unit, callers] = [units.get(name), this.#callers.get(name)];
+			const implementation = this.#implementations.get(name) ?? {};
+			if (unit === undefined || callers === undefined) continue;
+			this.#sagas.set(
+				name,
+				new ServiceSagas({ service, unit, callers, implementation }, this.#parts),
+			);
+		}
 	}
 
 	async admin(): Promise<Administration> {
 		const { administerSagas } = await import('./administration.ts');
-		return administerSagas(this.#administered());
+		return administerSagas(await this.#administered());
 	}
 
 	async failedWork(): Promise<FailedWorkStores> {
 		const { failedSagas } = await import('./administration.ts');
-		return failedSagas(this.#administered());
+		return failedSagas(await this.#administered());
 	}
 
-	#administered(): ReadonlyMap<string, AdministeredSagas> {
+	async #administered(): Promise<ReadonlyMap<string, AdministeredSagas>> {
+		await this.load();
 		return new Map([...this.#sagas].map(([service, sagas]) => [service, sagas.administered]));
 	}
 

@@ -1,12 +1,11 @@
 import type { CallContext } from '../../call/call-context.ts';
+import { commandsByName, commandsByNeed } from '../../contract/commands-by-name.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import type { Contract } from '../../contract/contract.ts';
 import type { Schema } from '../../contract/schema.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
 import type { Service } from '../../service/service.ts';
 import { boundMembers } from '../../work/bound-members.ts';
-import { commandsByNeed } from '../jobs/job-batch.ts';
 import { jobLimits } from '../jobs/limits.ts';
 import type { Attempt } from './attempt.ts';
 import { runChild } from './child-saga.ts';
@@ -32,11 +31,7 @@ export interface HandleParts extends StepOptionsParts {
 }
 
 export function handlePartsOf({ contract, needs }: Service, limits: Limits): HandleParts {
-	return { commands: commandsOf(contract), commandsByNeed: commandsByNeed(needs), limits };
-}
-
-function commandsOf({ operations }: Contract): HandleParts['commands'] {
-	return Object.fromEntries([...operations].filter(([, { kind }]) => kind === 'command'));
+	return { commands: commandsByName(contract), commandsByNeed: commandsByNeed(needs), limits };
 }
 
 /** Runs the code that a handler has passed to `saga`. */

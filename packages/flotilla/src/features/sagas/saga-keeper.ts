@@ -74,6 +74,7 @@ export class SagaKeeper {
 	}
 
 	start(): void {
+		this.#parts.runner.start();
 		this.#task.start();
 	}
 

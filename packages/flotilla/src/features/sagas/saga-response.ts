@@ -4,6 +4,7 @@ import { readOrigin } from '../../context/origin.ts';
 import type { Sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { succeeded } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import {
 	type IdempotencyRecord,
@@ -53,10 +54,10 @@ export async function respond(
 		priority: 'normal',
 	} as const;
 	const key = commandKey(caller, inputDigest, crypto);
-	// A job has succeeded when its saga has begun. Repeated after a crash, it must not fail.
-	const isJob = idempotencyKey.startsWith(madeKeys.job) && response.outcome !== 'answer';
+	// A job has succeeded however its saga ends. When it is called again, it must not fail.
+	const isHidden = idempotencyKey.startsWith(madeKeys.job) && response.outcome !== succeeded;
 	const record = {
-		...(isJob ? { outcome: 'answered-later', value: undefined } : response),
+		...(isHidden ? { outcome: succeeded, value: undefined } : response),
 		inputDigest,
 	};
 	replaceRecord(session, key, record, expiresAtMs);

@@ -53,6 +53,7 @@ export class SagaRunner {
 	readonly places: Places;
 	readonly #parts: SagaRunnerParts;
 	readonly #running = new Map<string, Running>();
+	#hasStarted = false;
 	#isDraining = false;
 	#isClosed = false;
 
@@ -66,8 +67,14 @@ export class SagaRunner {
 		return this.#running.size;
 	}
 
-	get isDraining(): boolean {
-		return this.#isDraining;
+	/** Whether new sagas should run here. */
+	get isOpen(): boolean {
+		return this.#hasStarted && !this.#isDraining;
+	}
+
+	/** Until then no saga runs here: the start of this version may still be rejected. */
+	start(): void {
+		this.#hasStarted = true;
 	}
 
 	/** The epoch in which a saga runs here; `undefined` if it does not. */
@@ -103,7 +110,8 @@ export class SagaRunner {
 	#run({ saga, entries }: StoredSaga): void {
 		const { host, commands, limits, released } = this.#parts;
 		const command = commands.get(saga.operation);
-		if (this.#isClosed || this.#running.has(saga.id) || command === undefined) return;
+		if (!this.#hasStarted || this.#isClosed) return;
+		if (this.#running.has(saga.id) || command === undefined) return;
 		const nowMs = host.clock.monotonicMs();
 		if (this.places.room(saga, nowMs) <= 0) {
 			released();

@@ -25,6 +25,7 @@ export interface SagaStarterParts {
 	readonly owner: string;
 	/** `undefined` when no other instance shares the database. */
 	readonly owners: SagaOwners | undefined;
+	readonly callers: Pick<CommandRunner, 'delegate'>;
 	readonly runner: SagaRunner;
 	readonly recorder: Pick<SagaRecorder, 'now'>;
 	readonly count: Pick<SagaCount, 'isFull'>;
@@ -71,7 +72,7 @@ export class SagaStarter {
 	}
 
 	/** Makes a call of a command a saga. Always rejects, because the handler must end: the saga provides the result. */
-	async beginCall(call: CallContext, commands: CommandRunner): Promise<never> {
+	async beginCall(call: CallContext): Promise<never> {
 		const { owner, owners, recorder, limits, host } = this.#parts;
 		const { operation, idempotencyKey, depth, commandId: id } = call;
 		checkMayStartSaga(call);
@@ -87,20 +88,22 @@ export class SagaStarter {
 		const begun = { id, input, schemaVersion, context: originOf(call), depth, idempotencyKey };
 		const saga = owned({ ...begun, operation: operation.address, run: 1 }, owner);
 		this.#uncommitted.set(id, host.clock.monotonicMs());
+		let isNew = false;
 		try {
-			await commands.delegate(call, async (t) => {
-				if (await insertSaga(t, saga, { now: recorder.now, isExpectedNew: true })) return;
-				// The record of an earlier saga has expired before the saga was deleted.
+			await this.#parts.callers.delegate(call, async (t) => {
+				isNew = await insertSaga(t, saga, { now: recorder.now, isExpectedNew: true });
+				if (isNew) return;
+				// The record of an earlier call has expired. Its saga may have ended, or still run.
 				await deleteSagas(
 					t,
 					sql`select id from flotilla_sagas where id = ${id} and state = 'ended'`,
 				);
-				await insertSaga(t, saga, { now: recorder.now, isExpectedNew: false });
+				isNew = await insertSaga(t, saga, { now: recorder.now, isExpectedNew: false });
 			});
 		} finally {
 			this.#uncommitted.delete(id);
 		}
-		this.#parts.runner.run({ saga, entries: [] });
+		if (isNew) this.#parts.runner.run({ saga, entries: [] });
 		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga provides the result of the command.');
 	}
 
@@ -160,7 +163,7 @@ export class SagaStarter {
 			run: 1,
 			parent,
 		};
-		const hasRoom = !runner.isDraining && runner.places.room(saga, host.clock.monotonicMs()) > 0;
+		const hasRoom = runner.isOpen && runner.places.room(saga, host.clock.monotonicMs()) > 0;
 		return owned(saga, hasRoom && (owners?.stay() ?? true) ? owner : '');
 	}
 

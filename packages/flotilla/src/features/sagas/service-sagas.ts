@@ -5,20 +5,23 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import type { Database } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
+import type { SagaStatus } from '../../service/saga-control.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { CommandRunner } from '../../work/command.ts';
+import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { AdministeredSagas } from './administration.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
 import { terminateSagas } from './interventions.ts';
 import type { ReplayCheckParts } from './replay-check.ts';
-import { type SagaCommand, sagaCommandsOf } from './saga-calls.ts';
+import { sagaCommandsOf } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
 import { SagaKeeper } from './saga-keeper.ts';
 import { SagaOwners } from './saga-owners.ts';
+import { findLiving } from './saga-queue.ts';
 import { SagaRecorder } from './saga-recorder.ts';
 import type { CallerRecord } from './saga-response.ts';
-import { awaitResult, endKey } from './saga-results.ts';
+import { awaitResult, endKey, readStatus } from './saga-results.ts';
 import { SagaRunner } from './saga-runner.ts';
 import { SagaStarter } from './saga-starter.ts';
 import type { BegunSaga } from './saga-store.ts';
@@ -28,25 +31,33 @@ import { checkSagasAtStart } from './start-check.ts';
 /** Notifies the other processes of a database about sagas that can resume. */
 const sagasMessage = 'sagas';
 
+/** A service that has a database, after its implementation was created. */
+export interface RunningService {
+	readonly service: Service;
+	readonly unit: UnitOfWork;
+	/** Runs its commands, which wait for their sagas. */
+	readonly callers: CommandRunner;
+	readonly implementation: AnyImplementation;
+}
+
 /** The sagas of one service in this process. */
 export class ServiceSagas {
-	readonly database: Database;
 	readonly keeper: SagaKeeper;
-	readonly handleParts: HandleParts;
 	readonly administered: AdministeredSagas;
-	readonly #service: Service;
+	readonly #database: Database;
+	readonly #results: DeferredResults;
+	readonly #handleParts: HandleParts;
 	readonly #starter: SagaStarter;
-	readonly #commands = new Map<string, SagaCommand>();
 	readonly #attempts: Attempts = new WeakMap();
 	readonly #checkParts: ReplayCheckParts;
-	#callers: CommandRunner | undefined;
 
-	constructor(service: Service, unit: UnitOfWork, parts: FeatureParts) {
+	constructor({ service, unit, callers, implementation }: RunningService, parts: FeatureParts) {
 		const { host, telemetry, peers, limits, calls } = parts;
 		const { database } = unit;
 		const { clock } = host;
 		const log = loggerOf(telemetry, service.contract.name);
-		const [commands, attempts] = [this.#commands, this.#attempts];
+		const commands = sagaCommandsOf(service.contract, implementation);
+		const attempts = this.#attempts;
 		const common = { database, host, clock, telemetry, log, limits, commands, attempts };
 		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
 		const isBusy = (): boolean => this.keeper.isBusy;
@@ -64,14 +75,14 @@ export class ServiceSagas {
 			needed: neededOperations(service),
 			spans: telemetry.spans,
 			released,
-			drained: () => this.#callers?.deferredResults.leave(),
+			drained: () => this.#results.leave(),
 		});
 		const owned = { ...common, owner, owners, runner, count };
-		const starter = new SagaStarter({ ...owned, recorder, released });
-		this.database = database;
+		const starter = new SagaStarter({ ...owned, callers, recorder, released });
+		this.#database = database;
+		this.#results = callers.deferredResults;
 		this.keeper = new SagaKeeper({ ...owned, starter });
-		this.handleParts = handlePartsOf(service, limits);
-		this.#service = service;
+		this.#handleParts = handlePartsOf(service, limits);
 		this.#starter = starter;
 		this.#checkParts = common;
 		const wakeAll = (): void => {
@@ -85,10 +96,10 @@ export class ServiceSagas {
 				terminateSagas(session, ids, reason, recorder.responseParts),
 			wake: () => {
 				wakeAll();
-				this.#callers?.deferredResults.lookAgain();
+				this.#results.lookAgain();
 			},
 		};
-		const ofTransactions = { ...common, starter, commands: this.handleParts.commands, wakeAll };
+		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };
 		unit.join({
 			begin: (context, session) => new SagaTransaction(ofTransactions, context, session),
 		});
@@ -98,40 +109,37 @@ export class ServiceSagas {
 		});
 	}
 
-	/** Sets the commands of the service, which wait for their sagas. */
-	serve(callers: CommandRunner | undefined): void {
-		this.#callers = callers;
-	}
-
-	implemented(implementation: AnyImplementation): void {
-		for (const [address, command] of sagaCommandsOf(this.#service.contract, implementation)) {
-			this.#commands.set(address, command);
-		}
-	}
-
 	/** See `checkSagasAtStart`. */
 	check(): Promise<void> {
-		return checkSagasAtStart(this.database, this.#checkParts);
+		return checkSagasAtStart(this.#database, this.#checkParts);
 	}
 
 	/** Implements `saga`: a caller begins one, and an attempt runs its code. */
 	run(call: CallContext, work: (s: unknown) => unknown): unknown {
 		const current = this.#attempts.get(call);
-		if (current !== undefined) return orchestrate(call, current, work, this.handleParts);
-		return this.#starter.beginCall(call, this.#callers as CommandRunner);
+		if (current !== undefined) return orchestrate(call, current, work, this.#handleParts);
+		return this.#starter.beginCall(call);
 	}
 
 	/** Implements `sagaResult`. */
 	result(command: Operation, id: string, context: Context): Promise<unknown> {
-		const results = (this.#callers as CommandRunner).deferredResults;
-		return awaitResult(command, id, { database: this.database, results, context });
+		return awaitResult(command, id, { database: this.#database, results: this.#results, context });
+	}
+
+	/** Implements `sagaStatus`. */
+	status(id: string): Promise<SagaStatus | undefined> {
+		return this.#database.snapshot((session) => readStatus(session, id));
+	}
+
+	/** See `findLiving`. */
+	living(ids: readonly string[]): Promise<readonly string[]> {
+		return this.#database.snapshot((session) => findLiving(session, ids));
 	}
 
 	/** Wakes those in this process that wait for a saga. */
 	#ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
-		const results = this.#callers?.deferredResults;
-		if (caller !== undefined) results?.recorded(caller.key, caller.record);
-		results?.recorded(endKey(id));
+		if (caller !== undefined) this.#results.recorded(caller.key, caller.record);
+		this.#results.recorded(endKey(id));
 		if (parent !== undefined) this.keeper.wake();
 	}
 }

@@ -1,0 +1,137 @@
+import type { Operation } from '../contract/compile-operations.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Clock, Timer } from '../host/clock.ts';
+import type { CallContext } from './call-context.ts';
+import { deadlineError, effectWhileRunning } from './cancellation-errors.ts';
+import type { Deadlines, Expiring } from './deadlines.ts';
+import { callLimits } from './limits.ts';
+
+type Run = (input: never, call: never) => unknown;
+
+/**
+ * Runs the handlers of jobs in the process that serves them. The response frees the slot and the key of a job, so it waits
+ * until the handler has returned: the timeout only aborts `signal`, and each heartbeat restarts it.
+ */
+export class JobCalls {
+	readonly #clock: Clock;
+	readonly #deadlines: Deadlines;
+	readonly #defaultTimeoutMs: number;
+	/** The latest attempt of each job whose handler has not returned. */
+	readonly #running = new Map<string, Promise<unknown>>();
+
+	constructor(clock: Clock, deadlines: Deadlines, defaultTimeoutMs: number) {
+		this.#clock = clock;
+		this.#deadlines = deadlines;
+		this.#defaultTimeoutMs = defaultTimeoutMs;
+	}
+
+	/** Runs a handler. After a lost connection, an earlier attempt of the job may still run here: it waits for that. */
+	async run(handler: Run, input: unknown, call: CallContext): Promise<unknown> {
+		const job = `${call.operation.address} ${call.idempotencyKey}`;
+		const start = (): Promise<unknown> => this.#attempt(handler, input, call);
+		const attempt = this.#running.get(job)?.then(start, start) ?? start();
+		this.#running.set(job, attempt);
+		try {
+			return await attempt;
+		} finally {
+			if (this.#running.get(job) === attempt) this.#running.delete(job);
+		}
+	}
+
+	async #attempt(handler: Run, input: unknown, call: CallContext): Promise<unknown> {
+		if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
+		const timeoutMs = call.operation.timeoutMs ?? this.#defaultTimeoutMs;
+		const pulse = new Pulse(call, timeoutMs, this.#clock, this.#deadlines);
+		let result: unknown;
+		try {
+			result = await handler(input as never, call as never);
+		} catch (error) {
+			throw pulse.end() ?? error;
+		}
+		// A handler may return early because of its signal, with its work undone.
+		const timeout = pulse.end();
+		if (timeout !== undefined) throw timeout;
+		return result;
+	}
+}
+
+/** The timeout and the heartbeats of one attempt. */
+class Pulse implements Expiring {
+	deadlineMs = 0;
+	slot = -1;
+	after: Expiring | undefined = undefined;
+	before: Expiring | undefined = undefined;
+	readonly #call: CallContext;
+	readonly #timeoutMs: number;
+	readonly #clock: Clock;
+	readonly #deadlines: Deadlines;
+	#hasTimedOut = false;
+	#hasEnded = false;
+	#unreported: string | undefined;
+	/** Runs while the last report is too recent for another one. */
+	#pause: Timer | undefined;
+
+	constructor(call: CallContext, timeoutMs: number, clock: Clock, deadlines: Deadlines) {
+		this.#call = call;
+		this.#timeoutMs = timeoutMs;
+		this.#clock = clock;
+		this.#deadlines = deadlines;
+		const beat = (progress: unknown): void => this.#beat(progress);
+		call.heartbeat = beat;
+		this.#restart();
+	}
+
+	expire(why: 'deadline' | 'closing'): void {
+		// The pipeline cancels the calls of a process that stops.
+		if (why === 'closing') return;
+		const { operation, cancellation, log } = this.#call;
+		this.#hasTimedOut = true;
+		log.warn('a job has timed out, and keeps its slot until its handler returns', {
+			operation: operation.address,
+			timeoutMs: this.#timeoutMs,
+		});
+		cancellation.cancel(deadlineError(operation, effectWhileRunning(this.#call)));
+	}
+
+	/** Called when the handler has returned. Returns the error of an attempt that has timed out. */
+	end(): FlotillaError | undefined {
+		this.#hasEnded = true;
+		this.#deadlines.remove(this);
+		this.#pause?.cancel();
+		this.#report();
+		const call = this.#call;
+		return this.#hasTimedOut ? deadlineError(call.operation, effectWhileRunning(call)) : undefined;
+	}
+
+	#beat(progress: unknown): void {
+		if (this.#hasEnded) return;
+		if (progress !== undefined) this.#unreported = progressText(this.#call.operation, progress);
+		if (!this.#hasTimedOut) this.#restart();
+		if (this.#pause === undefined) this.#report();
+	}
+
+	#restart(): void {
+		this.#deadlines.remove(this);
+		this.deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
+		this.#call.deadlineMs = this.deadlineMs;
+		this.#deadlines.add(this);
+	}
+
+	#report(): void {
+		const progress = this.#unreported;
+		this.#unreported = undefined;
+		this.#pause = undefined;
+		if (progress === undefined) return;
+		this.#call.job?.report({ progress });
+		if (this.#hasEnded) return;
+		this.#pause = this.#clock.setTimer(callLimits.progressIntervalMs, () => this.#report());
+	}
+}
+
+/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID` */
+function progressText({ address }: Operation, progress: unknown): string {
+	const text: string | undefined = JSON.stringify(progress);
+	if (text !== undefined && text.length <= callLimits.progressLength) return text;
+	const message = `The heartbeat of ${address} was rejected: its progress must be JSON of at most ${callLimits.progressLength} characters.`;
+	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message);
+}

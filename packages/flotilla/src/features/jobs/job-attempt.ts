@@ -1,0 +1,175 @@
+import type { JobLink } from '../../call/job-link.ts';
+import { Cancellation } from '../../context/cancellation.ts';
+import { readOrigin } from '../../context/origin.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import { isDeclaredError } from '../../contract/declared-error.ts';
+import type { LaneOptions } from '../../contract/definition.ts';
+import { errorText } from '../../errors/error-text.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { FeatureParts } from '../../service/feature.ts';
+import type { AttemptLog } from '../../work/attempt-log.ts';
+import { reportFailure } from '../../work/failed-work.ts';
+import type { Ending } from './endings.ts';
+import { type Awaiting, type Decision, decide, type Job, type Outcome } from './job.ts';
+import { hasConcurrency } from './lanes.ts';
+import { isScheduled, isSkipped, type Schedule } from './schedule.ts';
+import type { StoredTimings } from './stored-timings.ts';
+
+export interface JobAttemptParts
+	extends Pick<FeatureParts, 'calls' | 'host' | 'telemetry' | 'limits'> {
+	/** The name of the enqueuing service. */
+	readonly sender: string;
+	/** The commands that jobs may call, by address. */
+	readonly commands: ReadonlyMap<string, Operation>;
+	/** The schedules of the implementation, by the ids of their jobs. */
+	readonly schedules: ReadonlyMap<string, Schedule>;
+	readonly timings: StoredTimings;
+	readonly optionsOf: (operation: string) => LaneOptions;
+	readonly attempts: AttemptLog;
+}
+
+/** One call of a job that this instance has claimed, for the principal of its sender. */
+export class JobAttempt {
+	readonly job: Job;
+	/** The latest progress, as JSON. */
+	progress: string | undefined;
+	readonly #parts: JobAttemptParts;
+	readonly #cancellation = new Cancellation();
+	#schedule: Schedule | undefined;
+	#isSagaRunning = false;
+
+	constructor(job: Job, parts: JobAttemptParts) {
+		this.job = job;
+		this.progress = job.progress;
+		this.#parts = parts;
+	}
+
+	/** Resolves when the handler has returned, or cannot be reached any more. Never rejects. */
+	async run(onProgress: () => void): Promise<Ending> {
+		const link: JobLink = {
+			lastProgress: this.progress,
+			report: ({ progress, isSagaRunning }) => {
+				this.#isSagaRunning ||= isSagaRunning === true;
+				if (progress === undefined || progress === this.progress) return;
+				this.progress = progress;
+				onProgress();
+			},
+		};
+		const decision = this.#decide(await this.#outcome(link));
+		this.#report(decision);
+		return { job: this.job, decision, progress: this.progress, schedule: this.#schedule };
+	}
+
+	/** Aborts the signal of the handler, because other instances may be running the job now. */
+	abandon(): void {
+		const message = `The instance of '${this.#parts.sender}' that ran the job ${this.job.id} has lost its lease.`;
+		this.#cancellation.cancel(
+			new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect: 'unknown' }),
+		);
+	}
+
+	async #outcome(link: JobLink): Promise<Outcome> {
+		const { job } = this;
+		try {
+			this.#schedule = this.#findSchedule();
+			if (this.#schedule === undefined || !isSkipped(this.#schedule, job)) await this.#call(link);
+			return 'completed';
+		} catch (error) {
+			const isRejected = isDeclaredError(error) && error.operation === job.operation;
+			if (!isRejected) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
+			const reason = isRejected ? `${error.code} ${JSON.stringify(error.data)}` : error;
+			return { error: errorText(reason), cause: error, isRejected };
+		}
+	}
+
+	#call(link: JobLink): Promise<unknown> {
+		const { calls, host, sender, attempts } = this.#parts;
+		const { job } = this;
+		const { trace, principal } = readOrigin(job.context);
+		const { idempotencyKey, priority, schemaVersion } = job;
+		const options = {
+			idempotencyKey,
+			principal,
+			trace,
+			schemaVersion,
+			job: link,
+			cancellation: this.#cancellation,
+			remote: { peer: sender, depth: 0, priority, isJob: true },
+		};
+		const command = this.#command();
+		const input = job.input === '' ? undefined : JSON.parse(job.input);
+		// A job belongs to no call, not even to the one whose commit has started it.
+		const attempt = () => host.clock.detach(() => calls.invoke(command, input, options));
+		const mayHaveRun = job.attempts + job.takeovers > 0 && job.sagaSinceMs === undefined;
+		return mayHaveRun
+			? attempts.run(`the job ${job.id}`, attempt, { request: job.operation })
+			: attempt();
+	}
+
+	#findSchedule(): Schedule | undefined {
+		const { id, service, operation, retry, schedule } = this.job;
+		if (schedule === undefined) return this.#parts.schedules.get(id);
+		return { id, service, operation, retry, ...this.#parts.timings.compile(schedule) };
+	}
+
+	/** The command of the job, which another version of the service may have sent. */
+	#command(): Operation {
+		const { commands, sender } = this.#parts;
+		const { id, operation } = this.job;
+		const command = commands.get(operation);
+		if (command !== undefined && !this.#isUndeclared) return command;
+		const what = isScheduled(this.job) ? `has no schedule '${id}'` : `does not need ${operation}`;
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `This version of '${sender}' ${what}.`);
+	}
+
+	get #isUndeclared(): boolean {
+		return isScheduled(this.job) && this.#schedule === undefined;
+	}
+
+	#decide(outcome: Outcome): Decision | Awaiting {
+		const { host, limits } = this.#parts;
+		const { job } = this;
+		if (this.#isSagaRunning && this.#holdsUpOthers) return { state: 'awaiting', error: '' };
+		if (job.sagaSinceMs !== undefined && outcome !== 'completed') {
+			const hasEnded =
+				outcome.isRejected ||
+				isFlotillaError(outcome.cause, 'FLOTILLA_RESULT_ERASED') ||
+				isFlotillaError(outcome.cause, 'FLOTILLA_SAGA_COMPENSATED');
+			// Any other error says nothing about the saga.
+			return hasEnded ? { state: 'ended' } : { state: 'awaiting', error: outcome.error };
+		}
+		const retry = this.#schedule?.retry ?? job.retry;
+		const decided = decide({ ...job, retry }, outcome, {
+			limits,
+			random: () => host.random.next(),
+		});
+		// A schedule that this version no longer has, nor any other one for hours.
+		return this.#isUndeclared && decided.state === 'failed' ? { state: 'ended' } : decided;
+	}
+
+	/** Whether it matters to another job, or to the next run, when this one ends. */
+	get #holdsUpOthers(): boolean {
+		const { orderingKey, operation } = this.job;
+		return (
+			orderingKey !== undefined ||
+			this.#schedule !== undefined ||
+			hasConcurrency(this.#parts.optionsOf(operation))
+		);
+	}
+
+	#report(decision: Decision | Awaiting): void {
+		if (decision.state === 'ended' || decision.state === 'awaiting') return;
+		const { sender, telemetry } = this.#parts;
+		const { state, attempts, error } = decision;
+		const hasNextRun = this.#schedule !== undefined || isScheduled(this.job);
+		reportFailure(telemetry, sender, {
+			kind: 'job',
+			id: this.job.id,
+			name: this.job.operation,
+			state: state === 'retrying' || hasNextRun ? 'retrying' : 'failed',
+			attempts,
+			// The data after the code of a declared error may be personal. It stays with the job.
+			error: state === 'rejected' ? (error.split(' ')[0] as string) : error,
+		});
+	}
+}

@@ -1,0 +1,217 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { adminClient, SagasAdmin } from 'flotilla/admin';
+import { z } from 'zod';
+import { Replay } from './testing-replay.ts';
+import { type Code, Flows, FlowsApp, type FlowsTransaction } from './testing-sagas.ts';
+
+const dayMs = 86_400_000;
+
+/** Starts an app, and in it the saga `one` with the code `main`. After a restart, that saga continues. */
+async function begin(replay: Replay, codes: Readonly<Record<string, Code>>) {
+	const flows = new FlowsApp(codes);
+	const fleet = await replay.settled(replay.start(flows.app));
+	const client = fleet.client(Flows);
+	const tx = <T>(work: (t: FlowsTransaction) => Promise<T>) =>
+		replay.settled(flows.transact(client, work));
+	const show = async (id = 'one') =>
+		(await replay.settled(adminClient(SagasAdmin, fleet).show({ id }))).items[0];
+	await tx((t) => t.startSaga.run({ code: 'main' }, { id: 'one' }));
+	return {
+		tx,
+		show,
+		signal: (name: string, data?: unknown) => tx((t) => t.signal('one', name, data)),
+		result: () => replay.settled(flows.observe(client, ({ sagaResult }) => sagaResult.run('one'))),
+		stop: () => replay.stop(fleet),
+		/** Turns the clock until the saga has ended, has failed or waits, and returns it. */
+		async resting() {
+			for (let polls = 0; polls < 1_000; polls++) {
+				const saga = await show();
+				const isDue = (saga?.wakeAtMs ?? 0) <= replay.clock.wallMs();
+				const resumes = saga?.isOpen && saga.state !== 'failed';
+				if (saga !== undefined && !(resumes && isDue)) return saga;
+				replay.clock.advance(20);
+			}
+			return assert.fail('the saga never rests');
+		},
+	};
+}
+
+// https://github.com/temporalio/temporal/pull/2771: a signal woke a workflow that was waiting for its retry.
+test('signals do not use up the attempts of a step before its delay is over', async () => {
+	await using replay = new Replay();
+	let runs = 0;
+	const charge = (): never => {
+		throw new Error(`Attempt ${++runs} fails.`);
+	};
+	const retry = { maxAttempts: 3, initialDelayMs: 60_000 };
+	const saga = await begin(replay, { main: (s) => s.step('charge', charge, { retry }) });
+	await saga.resting();
+	for (const note of ['a', 'b']) {
+		await saga.signal('note', note);
+		await saga.resting();
+	}
+	assert.deepEqual([runs, (await saga.show())?.state], [1, 'retrying']);
+});
+
+// https://github.com/Azure/durabletask/issues/509: an orchestration raced two events, worked, and continued as new. The
+// next execution did not get an event that had been raised before.
+test('a signal for a wait that has lost its race survives continueAsNew', async () => {
+	await using replay = new Replay();
+	const handled: string[] = [];
+	const saga = await begin(replay, {
+		async main(s) {
+			const name = await Promise.race(['a', 'b'].map((one) => s.wait(one, z.string())));
+			await s.step('handle', () => void handled.push(name));
+			await s.sleep('work', 20_000);
+			return s.continueAsNew({ code: 'main' });
+		},
+	});
+	for (const name of ['a', 'b']) {
+		assert.equal(await saga.signal(name, name), 'queued');
+		await saga.resting();
+	}
+	replay.clock.advance(20_000);
+	await saga.resting();
+	assert.deepEqual(handled, ['a', 'b']);
+});
+
+// https://github.com/microsoft/durabletask-dotnet/issues/387: of events sent quickly to a loop of wait, timer and
+// `ContinueAsNew`, some were lost.
+test('a loop that continues as new after each signal gets every one, in order', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s, { n }) {
+			const number = await s.wait('count', z.int());
+			await s.sleep('pause', 0);
+			return number === n && n < 20 ? s.continueAsNew({ code: 'main', n: n + 1 }) : [n, number];
+		},
+	});
+	for (let number = 0; number <= 20; number++) await saga.signal('count', number);
+	assert.deepEqual(await saga.result(), [20, 20]);
+});
+
+// https://github.com/Azure/azure-functions-durable-extension/issues/3255: waits that had timed out took later events.
+test('waits that have timed out leave the next signal to the open one', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s) {
+			for (let round = 1; ; round++) {
+				if (await s.wait('reply', z.string(), { timeoutMs: 10_000 })) return round;
+			}
+		},
+	});
+	for (let round = 1; round <= 3; round++) {
+		await saga.resting();
+		replay.clock.advance(10_000);
+	}
+	await saga.signal('reply', 'yes');
+	assert.equal(await saga.result(), 4);
+});
+
+// https://github.com/temporalio/sdk-python/issues/347: a signal that cannot be deserialized should be dropped.
+test('a signal that makes its schema throw is dropped, and the next one is taken', async () => {
+	await using replay = new Replay();
+	const Link = z.string().refine((text) => new URL(text).protocol === 'https:');
+	const saga = await begin(replay, { main: (s) => s.wait('link', Link) });
+	await saga.tx(async (t) => {
+		for (const data of [7, 'no URL', 'https://example.com']) await t.signal('one', 'link', data);
+	});
+	const { state, error } = await saga.resting();
+	assert.equal(state, 'completed', error);
+	assert.equal(await saga.result(), 'https://example.com');
+});
+
+// https://github.com/inngest/inngest-js/issues/1617: a run stayed running until the timeout of a wait that had lost a race.
+test('a saga ends although a wait that has lost a race has a day left', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		main: (s) =>
+			Promise.race([s.wait('veto', z.string(), { timeoutMs: dayMs }), s.wait('go', z.string())]),
+	});
+	await saga.resting();
+	await saga.signal('go', 'gone');
+	assert.equal((await saga.resting()).state, 'completed');
+	assert.equal(await saga.signal('veto', 'too late'), 'ended');
+});
+
+// https://github.com/inngest/inngest-py/pull/223: nested steps, which are not supported, needed to fail their parent step.
+test('a step inside a step fails, instead of leaving a journal that rejects the next start', async () => {
+	await using replay = new Replay();
+	const main: Code = async (s) => {
+		await s.step('outer', () => s.step('inner', () => 1));
+		await s.wait('go', z.null());
+	};
+	const before = await begin(replay, { main });
+	await before.resting();
+	await before.stop();
+	const after = await begin(replay, { main });
+	assert.match((await after.resting()).error, /'inner'/);
+});
+
+// https://github.com/temporalio/sdk-typescript/issues/1744: nested `Promise.all` of activities could not be replayed.
+test('nested branches with steps of one name keep their own results after a restart', async () => {
+	await using replay = new Replay();
+	let runs = 0;
+	const main: Code = async (s) => {
+		const branch = async (ms: number): Promise<number> => {
+			await s.sleep('pause', ms);
+			return s.step('work', () => {
+				runs++;
+				return ms;
+			});
+		};
+		const group = (times: readonly number[]) => Promise.all(times.map(branch));
+		const results = await Promise.all([group([60, 20, 40]), group([10, 50, 30])]);
+		await s.wait('go', z.null());
+		return results.flat();
+	};
+	const before = await begin(replay, { main });
+	await replay.until(() => runs === 6, 1);
+	await before.resting();
+	await before.stop();
+	const after = await begin(replay, { main });
+	await after.signal('go');
+	assert.deepEqual([await after.result(), runs], [[60, 20, 40, 10, 50, 30], 6]);
+});
+
+// https://github.com/microsoft/duroxide/issues/32: generated ids of children collided after `continue_as_new`.
+test('each run of a loop gets its own child of the same name', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s, { n }) {
+			const echo = await s.child.other('echo', { code: 'echo', n });
+			return echo === n && n < 3 ? s.continueAsNew({ code: 'main', n: n + 1 }) : echo;
+		},
+		echo: async (_, { n }) => n,
+	});
+	assert.equal(await saga.result(), 3);
+});
+
+// https://github.com/dapr/dapr/pull/10400: a parent hung in silence, because a child of its previous run held the id of the next.
+test('a parent shows an error while the child of its previous run has the id of the next', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s, { n }) {
+			const child = s.child.other('worker', { code: 'wait' }, { id: 'worker' });
+			return n === 0 ? s.continueAsNew({ code: 'main', n: 1 }) : child;
+		},
+		wait: (s) => s.wait('go', z.null()),
+	});
+	await replay.until(() => replay.logged('a saga failed and will be retried').length > 0, 1);
+	assert.match((await saga.resting()).error, /another saga has the id 'worker'/);
+});
+
+// https://github.com/temporalio/sdk-go/pull/215: a parent that was cancelled while its child started never cancelled the child.
+test('a parent that is cancelled during the first step of its child ends that child', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		main: (s) => s.child.other('child', { code: 'cancel' }, { id: 'child' }),
+		async cancel(s) {
+			await s.tx('cancel the parent', (t) => t.cancelSaga('one'));
+			await s.wait('go', z.null());
+		},
+	});
+	assert.deepEqual(await saga.result(), { code: 'FLOTILLA_SAGA_COMPENSATED' });
+	assert.equal((await saga.show('child'))?.state, 'compensated');
+});

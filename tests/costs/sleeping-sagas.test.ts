@@ -16,13 +16,13 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 		with recursive numbers (n) as (select 1 union all select n + 1 from numbers where n < ${SLEEPING})
 		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, owner,
 			epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
-		select 'sleeper-' || n, 'flows@1/run', '', '{}', 0, '', 'sleeping', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
-	const fleet = await replay.start(flows.app, 'data', { limits: { sagaReplayChecks: 0 } });
+		select 'sleeper-' || n, 'flows@1/run', '{"code":"nap"}', '{}', 0, '', 'sleeping', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
 
 	const spies = [
 		t.mock.method(StatementSync.prototype, 'run'),
 		t.mock.method(StatementSync.prototype, 'all'),
 	];
+	const fleet = await replay.start(flows.app, 'data', { limits: { sagaReplayChecks: 100 } });
 	const endMs = replay.clock.wallMs() + 3 * SLEEPING;
 	await replay.settled(fleet.client(Flows).run({ code: 'nap', n: 5 }));
 	await replay.until(() => replay.clock.wallMs() >= endMs, 500);
@@ -38,6 +38,8 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 	assert.ok(rounds > 20 && countsOf("'sleeping', 'expected'") <= rounds + 5);
 	for (const text of new Set(texts)) {
 		const plan = database.prepare(`explain query plan ${text}`).all();
-		assert.doesNotMatch(plan.map(({ detail }) => detail).join(), /SCAN flotilla_sagas/, text);
+		const details = plan.map(({ detail }) => detail).join();
+		assert.doesNotMatch(details, /SCAN flotilla_sagas/, text);
+		if (/where id in/.test(text)) assert.doesNotMatch(details, /by_time/, text);
 	}
 });

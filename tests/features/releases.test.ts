@@ -30,6 +30,7 @@ const coreTables = [
 	'readers',
 	'saga_signals',
 	'saga_steps',
+	'saga_versions',
 	'sagas',
 	'schema_versions',
 	'shares',

@@ -324,7 +324,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/sagas/saga.ts',
 		changes: [
 			[
-				'			return afterFailure(before, ending, retries);',
+				'			return afterFailures(before, [ending, ...(ending.others ?? [])], retries);',
 				"			return { next: 'compensate', rejection: { code: 'declined', data: { left: 0 } } };",
 			],
 		],

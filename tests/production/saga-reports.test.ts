@@ -56,12 +56,12 @@ test('signals do not use up the attempts of a step before its delay is over', as
 
 // https://github.com/Azure/durabletask/issues/509: an orchestration raced two events, worked, and continued as new. The
 // next execution did not get an event that had been raised before.
-test('a signal for a wait that has lost its race survives continueAsNew', async () => {
+test('the signal that a wait for several names has not taken survives continueAsNew', async () => {
 	await using replay = new Replay();
 	const handled: string[] = [];
 	const saga = await begin(replay, {
 		async main(s) {
-			const name = await Promise.race(['a', 'b'].map((one) => s.wait(one, z.string())));
+			const { name } = await s.waitForAny({ a: z.string(), b: z.string() });
 			await s.step('handle', () => void handled.push(name));
 			await s.sleep('work', 20_000);
 			return s.continueAsNew({ code: 'main' });

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { App, SagaStatus } from 'flotilla';
+import type { App, SagaStatus, SagaStep } from 'flotilla';
+import { adminClient, SagasAdmin } from 'flotilla/admin';
 import type { Fleet } from 'flotilla/run';
 import { z } from 'zod';
 import {
@@ -48,6 +49,33 @@ const codes: Readonly<Record<string, Code>> = {
 			aborted.set(parts.commandId, signal.reason.message);
 			return new Promise(() => {});
 		});
+	},
+	async bookAndBreak(s, parts) {
+		const { call, commandId: id } = parts;
+		await book(s, parts);
+		const charge = async ({ idempotencyKey }: SagaStep): Promise<never> => {
+			if (attemptOf(id, idempotencyKey) === 1) await call.ledger.add({ text: `${id} charged` });
+			throw new Error('The bank responds with 500.');
+		};
+		await s.step('charge', charge, { compensate: () => {}, retry: { maxAttempts: 1 } });
+	},
+	checkAndBook: (s, { call, commandId: id, errors }) =>
+		s.step(
+			'book',
+			async ({ idempotencyKey }) => {
+				if (attemptOf(id, idempotencyKey) > 1) throw errors.declined({ code: 'taken' });
+				await call.ledger.add({ text: `${id} booked` });
+				throw new Error('It fails after its call.');
+			},
+			{ retry: { ...soon, maxAttempts: 2 } },
+		),
+	async twoFail(s, { commandId: id }) {
+		const failing = ({ idempotencyKey }: SagaStep) =>
+			Promise.reject(new Error(`${attemptOf(id, idempotencyKey)}`));
+		await Promise.all([
+			s.step('once', failing, { retry: { maxAttempts: 1 } }),
+			s.step('often', failing, { retry: soon }),
+		]);
 	},
 	timeOut: (s, { commandId }) =>
 		s.step(
@@ -132,6 +160,14 @@ class Subject {
 		return (await this.#fleet.client(Ledger).texts()).filter((text) => text.startsWith(id));
 	}
 
+	get admin() {
+		return adminClient(SagasAdmin, this.#fleet);
+	}
+
+	async untilFailed(id: string): Promise<void> {
+		while ((await this.status(id))?.state !== 'failed') await setImmediate();
+	}
+
 	async untilWaiting(id: string): Promise<void> {
 		while ((await this.status(id))?.steps.at(-1)?.state !== 'waits') await setImmediate();
 	}
@@ -166,7 +202,9 @@ const behaviours: Readonly<Record<string, (subject: Subject) => Promise<void>>> 
 		assert.equal(await subject.status('bad'), undefined);
 	},
 
-	async 'signals that come before the start are kept, and a late one is reported to its sender'(subject) {
+	async 'signals that come before the start are kept, and a late one is reported to its sender'(
+		subject,
+	) {
 		assert.equal(await subject.tx((t) => t.signal('early', 'word', 'one')), 'early');
 		assert.equal(await subject.status('early'), undefined);
 		const outcome = await subject.tx(async (t) => {
@@ -205,6 +243,44 @@ const behaviours: Readonly<Record<string, (subject: Subject) => Promise<void>>> 
 		assert.deepEqual(await subject.texts('hanger'), ['hanger booked', 'hanger released']);
 		while (aborted.get('hanger') === 'not yet') await setImmediate();
 		assert.match(aborted.get('hanger') ?? '', /was cancelled/);
+	},
+
+	async 'a compensation waits for a step whose outcome stays unknown, until an operator skips it'(
+		subject,
+	) {
+		await subject.start('broken', 'bookAndBreak');
+		await subject.untilFailed('broken');
+		await subject.tx((t) => t.cancelSaga('broken'));
+		while (keys.get('broken')?.length === 1) await setImmediate();
+		while ((await subject.admin.skip({ id: 'broken' })).items.length === 0)
+			assert.equal((await subject.status('broken'))?.state, 'compensating');
+		assert.deepEqual(await subject.result('broken'), { code: 'FLOTILLA_SAGA_COMPENSATED' });
+		assert.deepEqual(await subject.texts('broken'), [
+			'broken booked',
+			'broken charged',
+			'broken released',
+		]);
+	},
+
+	async 'a retry that is rejected before its call does not forget the effect of the first attempt'(
+		subject,
+	) {
+		await subject.start('checked', 'checkAndBook');
+		await subject.untilFailed('checked');
+	},
+
+	async 'the strictest policy of the steps that have failed together holds'(subject) {
+		await subject.start('both', 'twoFail');
+		await subject.untilFailed('both');
+		assert.equal(keys.get('both')?.length, 2);
+	},
+
+	async 'the caller and the parent of a terminated saga learn of its end'(subject) {
+		await subject.start('over', 'orphan');
+		await subject.untilWaiting('over-child');
+		await subject.admin.terminate({ id: 'over-child' });
+		assert.deepEqual(await subject.result('over-child'), { code: 'FLOTILLA_SAGA_TERMINATED' });
+		assert.deepEqual(await subject.result('over'), { code: 'FLOTILLA_SAGA_COMPENSATED' });
 	},
 
 	async 'a step is retried after its timeout, under the same key'(subject) {

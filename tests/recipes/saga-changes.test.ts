@@ -23,15 +23,22 @@ const unchecked = { sagaReplayChecks: 0 };
 interface Deploy {
 	readonly changes?: Changes;
 	readonly limits?: RunOptions['limits'];
+	readonly version?: string;
 	/** Runs in a transaction after the start. */
 	readonly act?: (t: FlowsTransaction) => Promise<unknown>;
 	readonly minutes: number;
 }
 
 /** Runs a version for some minutes. Returns the texts of the ledger. */
-async function deploy(replay: Replay, code: Code, { changes, limits = {}, act, minutes }: Deploy) {
+async function deploy(
+	replay: Replay,
+	code: Code,
+	{ changes, limits = {}, version, act, minutes }: Deploy,
+) {
 	const flows = new FlowsApp({ code }, changes);
-	const fleet = await replay.settled(replay.start(flows.app, 'data', { limits }));
+	const fleet = await replay.settled(
+		replay.start(flows.app, 'data', { limits, codeVersion: () => version }),
+	);
 	if (act !== undefined) await replay.settled(flows.transact(fleet.client(Flows), act));
 	const endMs = replay.clock.wallMs() + minutes * MINUTE_MS;
 	await replay.until(() => replay.clock.wallMs() >= endMs, 200);
@@ -239,4 +246,54 @@ test('a saga of a release without names for sleeps keeps their ends', async () =
 		update flotilla_saga_steps set step = 'sleep#2' where step = 'sleep grace period'`);
 	assert.deepEqual(await deploy(replay, checkout(), { minutes: 2.5 }), ['charge']);
 	assert.deepEqual(await deploy(replay, checkout(), { minutes: 1 }), ['charge', 'invoice 500']);
+});
+
+test('code that has run the sagas before starts again, although it cannot continue one', async () => {
+	await using replay = new Replay();
+	const dueMs = replay.clock.wallMs() + MINUTE_MS / 2;
+	const code = checkout({
+		before: async (s) => replay.clock.wallMs() < dueMs && s.sleep('too early', 0),
+	});
+	await deploy(replay, code, { version: 'a', act: start, minutes: 1 });
+	await assert.rejects(deploy(replay, code, { version: 'b', minutes: 0 }), /'sleep too early'/);
+	await deploy(replay, code, { version: 'a', minutes: 0 });
+	assert.equal(replay.logged('sagas wait for a version that can continue them').length, 1);
+});
+
+test('a patch is deprecated only when no saga needs the old branch, and survives a rollback from there', async () => {
+	const patching = checkout({
+		quote: async (s) => (await first.quote(s)) + (s.patched('fee') ? 5 : 0),
+	});
+	const deprecating = checkout({
+		quote: async (s) => {
+			const cents = await first.quote(s);
+			s.deprecatePatch('fee');
+			return cents + 5;
+		},
+	});
+	await using old = new Replay();
+	await deploy(old, checkout(), { act: start, minutes: 1 });
+	await assert.rejects(deploy(old, deprecating, { minutes: 0 }), /began before the patch 'fee'/);
+	for (const versions of [
+		[patching, deprecating, patching],
+		[deprecating, patching, deprecating],
+	]) {
+		await using replay = new Replay();
+		let texts: readonly string[] = [];
+		for (const code of versions) texts = await deploy(replay, code, { act: start, minutes: 2.5 });
+		assert.deepEqual(texts, ['charge', 'invoice 505']);
+	}
+});
+
+test('a default of the input is the same in each attempt', async () => {
+	await using replay = new Replay();
+	let made = 0;
+	const changes = { input: z.object({ code: z.string(), n: z.int().default(() => ++made) }) };
+	const seen = new Set<number>();
+	await deploy(replay, (s, { n }) => s.sleep(`nap ${seen.add(n).size}`, 1), {
+		changes,
+		act: start,
+		minutes: 1,
+	});
+	assert.equal(seen.size, 1);
 });

@@ -64,6 +64,11 @@ export class InnerCommands {
 		};
 	}
 
+	/** Whether the handler has called a command. */
+	get hasBegunAny(): boolean {
+		return this.#counts.size > 0;
+	}
+
 	get #isFull(): boolean {
 		return this.#unresolvedCount >= callLimits.failedNestedCommands;
 	}

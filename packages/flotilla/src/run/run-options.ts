@@ -39,6 +39,12 @@ export interface RunOptions {
 	 */
 	readonly lanes?: Readonly<Record<string, LaneOptions>>;
 	/**
+	 * Identifies the code of the app, such as by a commit or a hash. Code that has run the sagas of a service before may start
+	 * again even if it cannot continue some of them. `serve()` and the command line pass a hash of the project's source files.
+	 * Default: every start counts as an update.
+	 */
+	readonly codeVersion?: () => string | undefined | Promise<string | undefined>;
+	/**
 	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
 	 * audits and caches. Simulations run only the features of the app.
 	 */
@@ -89,6 +95,7 @@ const runOptions: OptionNames<RunOptions> = {
 	transport: true,
 	policies: true,
 	lanes: true,
+	codeVersion: true,
 	middleware: true,
 	settings: true,
 	databases: true,

@@ -101,6 +101,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			observers: observersOf(options),
 			lockStore: options.lockStore,
 			lanes: options.lanes,
+			codeVersion: options.codeVersion,
 			otherDirectories: storage.otherDirectories,
 			app,
 			middleware,

@@ -52,6 +52,7 @@ interface RunningFleetParts {
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
 	readonly lanes: FeatureParts['lanes'];
+	readonly codeVersion: FeatureParts['codeVersion'];
 	/** Surrounds each call, outside of the features of the app and its services. */
 	readonly middleware: FeatureInstance['middleware'];
 	/** The registry on the database server, if there is one. The fleet closes it. */
@@ -133,10 +134,18 @@ export class RunningFleet implements Fleet {
 		this.#quarantine = new Quarantine(host.clock);
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
-		const { broker, lockStore, lanes, otherDirectories } = parts;
+		const { broker, lockStore, lanes, codeVersion, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		const features = createFeatures(
-			{ ...given, limits, lockStore, lanes, directory: directory.path, otherDirectories },
+			{
+				...given,
+				limits,
+				lockStore,
+				lanes,
+				codeVersion,
+				directory: directory.path,
+				otherDirectories,
+			},
 			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
 		this.#features = features.map(({ instance }) => instance);

@@ -170,6 +170,8 @@ export interface FeatureParts {
 	readonly peers: Peers;
 	/** The limits of this process, with the defaults filled in. */
 	readonly limits: Limits;
+	/** The option `codeVersion` of this process. */
+	readonly codeVersion?: (() => string | undefined | Promise<string | undefined>) | undefined;
 	/** The option `lanes` of this process. */
 	readonly lanes?: Readonly<Record<string, LaneOptions>> | undefined;
 	/** The broker of connectors, if one is configured. */

@@ -58,6 +58,16 @@ export interface Saga<C, N extends Needs, U = never> {
 	): Promise<OutputOf<S> | undefined>;
 	wait<S extends Schema>(name: string, schema: S): Promise<OutputOf<S>>;
 
+	/**
+	 * Waits for the first signal with one of several names: `s.waitForAny({ approved: Approval, rejected: Reason })`. The others
+	 * stay queued. Use it instead of `Promise.race`, whose losing waits would still take their signals.
+	 */
+	waitForAny<S extends Readonly<Record<string, Schema>>>(
+		schemas: S,
+		options: { readonly timeoutMs: number },
+	): Promise<AnySignal<S> | undefined>;
+	waitForAny<S extends Readonly<Record<string, Schema>>>(schemas: S): Promise<AnySignal<S>>;
+
 	/** Waits for the given number of milliseconds, at most 10 years. A sleep that has begun keeps its end after an update. */
 	sleep(name: string, ms: number): Promise<void>;
 
@@ -69,6 +79,12 @@ export interface Saga<C, N extends Needs, U = never> {
 	 *   rollback from the version that enables it leaves no saga waiting. Default: true.
 	 */
 	patched(name: string, options?: { readonly enabled?: boolean }): boolean;
+
+	/**
+	 * Replaces `patched` and its old branch once no saga needs that. It can itself be removed when the sagas that have called
+	 * `patched` have ended. `flotilla sagas check` says when each is safe.
+	 */
+	deprecatePatch(name: string): void;
 
 	/**
 	 * Runs another saga of this service with its own journal, and resolves with its result: `s.child.ship('parcel 1', input)`.
@@ -88,6 +104,11 @@ export interface Saga<C, N extends Needs, U = never> {
 	 */
 	continueAsNew(input?: CallArguments<CommandsOf<C>[keyof CommandsOf<C>]>[0]): Promise<never>;
 }
+
+/** The result of `s.waitForAny`. */
+export type AnySignal<S extends Readonly<Record<string, Schema>>> = {
+	[Name in keyof S]: { readonly name: Name; readonly data: OutputOf<S[Name]> };
+}[keyof S];
 
 /** One attempt of a step, or of its compensation. */
 export interface SagaStep {

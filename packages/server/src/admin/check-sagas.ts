@@ -49,7 +49,7 @@ export async function checkSagas(path: string | undefined, options: CheckArgumen
 	}
 	const rows = [...findings.values()];
 	printRows(rows, options.json, () => textOf(rows, total));
-	if (rows.some(({ verdict }) => verdict !== 'unchecked')) process.exitCode = exitCodes.found;
+	if (rows.length > 0) process.exitCode = exitCodes.found;
 }
 
 function textOf(findings: readonly Finding[], total: number): string {

@@ -70,6 +70,20 @@ export function terminate(id: string | undefined, options: ChangeArguments): Pro
 	return change('terminate', id, options);
 }
 
+export async function skip(id: string, options: BulkArguments): Promise<void> {
+	const client = sagasOf(options);
+	const service = await serviceWith(client, id, options.service);
+	const sagas = found(
+		await client.skip({ id }, { service }),
+		missing(id, ' whose compensation fails'),
+	);
+	printRows(sagas, options.json, () =>
+		sagas
+			.map(({ command }) => `${command} leaves that step as it is, and compensates the others.`)
+			.join('\n'),
+	);
+}
+
 async function change(
 	action: SagaAction,
 	id: string | undefined,

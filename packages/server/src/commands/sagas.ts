@@ -42,7 +42,7 @@ export function addSagas(cli: Command): void {
 		.option('--service <NAME>', 'only this service')
 		.addHelpText(
 			'after',
-			'\nExit codes: 0 this code can continue them, 1 it cannot continue some, 2 the app cannot be asked',
+			'\nExit codes: 0 this code can continue them, 1 it cannot continue or check some, 2 the app cannot be asked',
 		);
 	addChoice(add('retry', 'Retry failed sagas now', id, '--state failed --per-second 20'));
 	addChoice(
@@ -53,6 +53,9 @@ export function addSagas(cli: Command): void {
 			'--command checkOut --until 7d',
 		),
 	);
+	add('skip', 'Give up a compensation that keeps failing, and continue with the others', id)
+		.argument('<ID>', 'the id of the saga')
+		.option('--service <NAME>', 'only this service');
 	addChoice(add('terminate', 'End sagas without compensation', id, '--id-prefix test- --dry-run'));
 }
 

@@ -86,6 +86,7 @@ async function bind(settings: Settings): Promise<GatewayListener> {
 async function runServices({ app, settings }: Launch, given: RunOptions): Promise<Fleet> {
 	const { serve, logLevel, broker, lockStore, policies, middleware, rerunTransactions } = settings;
 	const { operations, adminToken, mesh } = settings;
+	let codeVersion: Promise<string | undefined> | undefined;
 	const options = {
 		...given,
 		...defined({ serve, logLevel, broker, lockStore, policies, middleware, rerunTransactions }),
@@ -98,6 +99,13 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 				operations === false || operations === undefined ? operations : addressOf(operations),
 		}),
 		limits: runLimitsOf(settings),
+		// Only a service with unfinished sagas asks for it.
+		codeVersion: () => {
+			codeVersion ??= import('./code-version.ts').then(({ codeVersionOf }) =>
+				codeVersionOf(settings.projectDir),
+			);
+			return codeVersion;
+		},
 	};
 	if (mesh?.url === undefined) return run(app, options);
 	const { runInMesh } = await import('@flotilla/mesh');

@@ -138,6 +138,7 @@ export const SagasAdmin: AdminContract<{
 		retry: AdminOperation<ById, SagaDetails>;
 		compensate: AdminOperation<ById, SagaDetails>;
 		terminate: AdminOperation<ById, SagaDetails>;
+		skip: AdminOperation<ById, SagaDetails>;
 		apply: BulkApply<SagaAction, SagaFilter>;
 	};
 }> = adminContract('sagas', {
@@ -173,6 +174,11 @@ export const SagasAdmin: AdminContract<{
 		},
 		terminate: {
 			description: 'End a saga without compensation.',
+			input: ById,
+			output: SagaDetails,
+		},
+		skip: {
+			description: 'Give up the compensation that keeps failing, and compensate the earlier steps.',
 			input: ById,
 			output: SagaDetails,
 		},

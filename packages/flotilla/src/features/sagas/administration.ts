@@ -28,10 +28,10 @@ import {
 	type SagaSummary,
 	SagasAdmin,
 } from './admin-contract.ts';
-import { allows, compensateSagas, retrySagas } from './interventions.ts';
+import { allows, compensateSagas, retrySagas, skipCompensation } from './interventions.ts';
 import type { Rejection } from './saga.ts';
 import { toEntry, toSaga, withJournals } from './saga-store.ts';
-import { isFailing, isOpen, isUnfinished, shownState } from './shown-state.ts';
+import { isFailing, isOpen, isUnfinished, isUnfinishedById, shownState } from './shown-state.ts';
 
 /** The sagas of one service. */
 export interface AdministeredSagas extends AdministeredQueue {
@@ -56,6 +56,10 @@ export function administerSagas(queues: ReadonlyMap<string, AdministeredSagas>):
 			retry: (saga) => changeOne(queue, 'retry', saga),
 			compensate: (saga) => changeOne(queue, 'compensate', saga),
 			terminate: (saga) => changeOne(queue, 'terminate', saga),
+			skip: ({ id }) =>
+				changeQueue(queue, async (session) =>
+					(await skipCompensation(session, id)) ? findSaga(session, id) : undefined,
+				),
 			apply: (batch) => applyToRows(queue, tableOf(queue), batch),
 		},
 	}));
@@ -132,7 +136,7 @@ function listSagas(
 }
 
 async function listJournals(session: SqlSession, page: Pager): Promise<Listing<SagaJournal>> {
-	const from = sql`select * from flotilla_sagas where ${isUnfinished}`;
+	const from = sql`select * from flotilla_sagas where ${isUnfinishedById}`;
 	const { entries } = await page.select(session, { from, orderBy: ['id'] }, (row) => toSaga(row));
 	const sagas = await withJournals(
 		session,

@@ -29,7 +29,7 @@ async function attempt(
 		within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
 		send: async () => {},
 		compensateChild: async () => undefined,
-		hadNoEffect: () => false,
+		effectsOf: () => ({ hasCalled: false, mayHaveEffect: false }),
 		transact: async (_, work, changesOf) => {
 			const changes = changesOf(await work(undefined));
 			await write(changes);
@@ -54,7 +54,7 @@ async function attempt(
 	return { ending, entries: [...written.values()] };
 }
 
-const sleep = (s: Attempt, forMs: number) => s.wait('sleep', { signal: undefined, forMs });
+const sleep = (s: Attempt, forMs: number) => s.wait('sleep', { signals: [], forMs });
 
 test('the journal replays outcomes in their original order, so that a race has the same winner', async () => {
 	const slow = Promise.withResolvers<string>();
@@ -83,7 +83,7 @@ test('code that would leave a step of the journal out runs none, and names that 
 	assert.deepEqual(ran.slice(3), ['d', 'a']);
 });
 
-test('a patch holds for sagas that had not passed it, in every later attempt and through a rollback', async () => {
+test('a patch holds for sagas that had not passed it, in every later attempt, and code without it does not continue them', async () => {
 	const code = (hasPatch: boolean, sleeps: number) => async (s: Attempt) => {
 		const isPatched = hasPatch && s.patched('p', true);
 		for (let count = 0; count < sleeps; count++) await sleep(s, 0);
@@ -97,7 +97,8 @@ test('a patch holds for sagas that had not passed it, in every later attempt and
 	};
 	assert.deepEqual(await resultAfter(true, true), [true, true]);
 	assert.deepEqual(await resultAfter(false, true, true), [false, false]);
-	assert.deepEqual(await resultAfter(true, false, true), [false, false]);
+	assert.equal(await resultAfter(true, false), false);
+	assert.deepEqual(await resultAfter(true, false, true), [true, true]);
 });
 
 test('an attempt ends when all that is left is to wait, and not before', async () => {

@@ -11,9 +11,8 @@ import type { Change, Entry, Journal, StoredCompensation } from './journal.ts';
 import { JournalWriter, type JournalWriterParts } from './journal-writer.ts';
 import { sagaLimits } from './limits.ts';
 import { OpenWaits, type OpenWaitsParts, type Wait } from './open-waits.ts';
-import { outageOf } from './outage.ts';
 import { Replay, type ResultReader } from './replay.ts';
-import type { Ending } from './saga.ts';
+import type { Ending, StepFailure } from './saga.ts';
 import { anyResult, type ResultType, readResult, storedResult } from './step-result.ts';
 import { compensationOf } from './stored-names.ts';
 
@@ -28,8 +27,11 @@ export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, Compen
 		work: (step: SagaStep) => unknown,
 		timeoutMs: number | undefined,
 	) => unknown;
-	/** Whether a part that has failed took no effect in any service. */
-	readonly hadNoEffect: (part: string, error: unknown) => boolean;
+	/** Whether a part that has failed has called a command, and whether one of them may have taken effect. */
+	readonly effectsOf: (part: string) => {
+		readonly hasCalled: boolean;
+		readonly mayHaveEffect: boolean;
+	};
 	readonly limits: Limits;
 }
 
@@ -42,6 +44,9 @@ export interface StepPlan {
 	readonly retry?: RetryPolicy | undefined;
 	readonly timeoutMs?: number | undefined;
 }
+
+/** The value of a step that has begun, once an attempt has failed after calling a command. */
+const inDoubt = '"in doubt"';
 
 /** The work that gives a step its outcome. */
 interface Task {
@@ -68,6 +73,8 @@ export class Attempt {
 	/** The tasks that wait for the end of the replay; `undefined` after it. */
 	#held: Task[] | undefined;
 	#ending: Ending | undefined;
+	/** The steps that have failed. As long as their outcome is unknown, nothing can be decided. */
+	readonly #failures: StepFailure[] = [];
 	#hasEntered = false;
 	#isOver = false;
 	#inFlight = 0;
@@ -110,7 +117,7 @@ export class Attempt {
 		if (this.#held !== undefined) this.#look();
 	}
 
-	/** Takes the first ending. But as long as the outcome of a step is unknown, nothing can be decided. */
+	/** Takes the first ending of the code, or its failure. */
 	end(ending: Ending): void {
 		if (this.#ending === undefined || ending.type === 'failed') this.#ending = ending;
 		this.#look();
@@ -170,6 +177,12 @@ export class Attempt {
 		return this.#replay.patched(name, isEnabled && !this.#parts.isCompensating);
 	}
 
+	/** Implements `s.deprecatePatch`. */
+	deprecatePatch(name: string): void {
+		const problem = this.#replay.deprecatePatch(name, !this.#parts.isCompensating);
+		if (problem !== undefined) throw incompatible({ problem });
+	}
+
 	#register(step: string, plan: StepPlan, compensate: Compensate): void {
 		const { compensationFor, type = anyResult } = plan;
 		if (plan.compensate !== undefined) this.#compensations.register(step, compensate);
@@ -212,23 +225,28 @@ export class Attempt {
 		try {
 			await perform().catch((error: unknown) => this.#fail(step, error));
 		} catch (error) {
-			this.end({ type: 'failed', error, retry });
+			// Other branches continue: one of them may be waiting for a deadline.
+			this.#failures.push({ error, retry });
+			if (step === '') this.end(failed(error));
 		}
 		this.#inFlight--;
 		this.#look();
 	}
 
-	/** Notes a declared error as the outcome of a step. Throws any other one. */
+	/** Notes a declared error as the outcome of a step, unless the step may have taken effect. Throws any other one. */
 	#fail(step: string, error: unknown): void {
-		const { hadNoEffect, isCompensating, limits } = this.#parts;
-		if (isDeclaredError(error)) {
-			if (!hadNoEffect(step, error)) throw halfDone(step, error);
-			const { value } = storedResult(step, error, anyResult, limits);
-			this.#learn({ step, state: 'rejected', value, isCompensable: false });
-		} else if (isCompensating && outageOf(error) === undefined && hadNoEffect(step, error)) {
-			// The saga cannot get past this step. An outage would not say whether an earlier attempt took effect.
-			this.#journal.note({ step, state: 'compensated', value: '', isCompensable: false });
-		} else throw error;
+		const { effectsOf, limits } = this.#parts;
+		const { hasCalled, mayHaveEffect } = effectsOf(step);
+		const entry = this.#journal.find(step);
+		const isBegun = entry?.state === 'begun';
+		if (isBegun && mayHaveEffect && entry.value === '')
+			this.#journal.note({ ...entry, value: inDoubt });
+		if (!isDeclaredError(error)) throw error;
+		// Only the response to the same call says what an earlier attempt has done.
+		if (mayHaveEffect || (isBegun && entry.value === inDoubt && !hasCalled))
+			throw halfDone(step, error);
+		const { value } = storedResult(step, error, anyResult, limits);
+		this.#learn({ step, state: 'rejected', value, isCompensable: false });
 	}
 
 	/** Notes an outcome, which the code learns when its turn comes. */
@@ -270,10 +288,10 @@ export class Attempt {
 	/** Called when nothing is in flight, and the code has every outcome. */
 	#settle(): void {
 		const { suspension } = this.#waits;
-		if (this.#parts.isCompensating) {
-			const isKnown = !this.#journal.unknown.some((entry) => entry.isCompensable);
-			this.#finish(isKnown ? 'can be compensated' : (this.#ending as Ending));
-		} else if (this.#ending !== undefined) this.#finish(this.#ending);
+		const [first, ...others] = this.#failures;
+		if (first !== undefined) this.#finish({ type: 'failed', ...first, others });
+		else if (this.#parts.isCompensating) this.#finish('can be compensated');
+		else if (this.#ending !== undefined) this.#finish(this.#ending);
 		else if (suspension !== undefined) this.#finish({ type: 'waits', ...suspension });
 	}
 
@@ -285,7 +303,7 @@ export class Attempt {
 		const isIncompatible = ending?.type === 'failed' && incompatibilityOf(ending.error);
 		const hasReplayed = isCompensating
 			? missing === undefined
-			: this.#replay.hasCaughtUp && (this.#hasEntered || ending !== undefined);
+			: this.#replay.isComplete && (this.#hasEntered || ending !== undefined);
 		if (isIncompatible && !(isCompensating && hasReplayed)) this.#finish(ending);
 		else if (missing !== undefined && this.#replay.hasReached(missing)) {
 			const problem = `its step '${missing}' has registered a compensation, which the code no longer has`;
@@ -298,7 +316,6 @@ export class Attempt {
 	#resume(held: readonly Task[]): void {
 		const { isCompensating } = this.#parts;
 		this.#held = undefined;
-		if (!isCompensating) this.#replay.dropUnknownPatches();
 		for (const task of held) {
 			const entry = this.#journal.find(task.step);
 			// The outcome of a step without a compensation would change nothing.
@@ -351,6 +368,6 @@ function failed(error: unknown): Ending {
 /** For a step that was rejected after one of its calls took effect: nothing would compensate that call. */
 function halfDone(step: string, { operation, code }: DeclaredError): Error {
 	return new Error(
-		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would compensate. Give each call with an effect its own step, or return the error instead of throwing it, so that the step can be compensated.`,
+		`The step '${step}' failed with '${code}' of ${operation} after one of its calls had taken effect, in this attempt or an earlier one. Nothing would compensate that. Give each check and each call with an effect its own step, or return the error instead of throwing it, so that the step can be compensated.`,
 	);
 }

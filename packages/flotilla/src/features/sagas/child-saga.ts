@@ -6,7 +6,7 @@ import type { StartedSaga } from '../../service/saga-control.ts';
 import type { Attempt } from './attempt.ts';
 import { incompatible } from './incompatibility.ts';
 import type { Entry } from './journal.ts';
-import { checkName, parentOption } from './saga-input.ts';
+import { parentOption } from './saga-input.ts';
 import { settledOf } from './saga-results.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { childSignal } from './signals.ts';
@@ -33,7 +33,6 @@ export async function runChild(
 	{ callDepth }: Limits,
 ): Promise<unknown> {
 	const subject = `The child saga ${command.address} did not start`;
-	checkName(name, subject);
 	const start = async (t: unknown): Promise<string> => {
 		if (parent.depth >= callDepth)
 			throw new TypeError(`${subject}: it is nested in ${callDepth} others (limit 'callDepth').`);
@@ -45,7 +44,7 @@ export async function runChild(
 	const id = await attempt.transaction(`child ${name}`, start, {
 		compensationFor: (child) => ({ child: String(child) }),
 	});
-	const wait = { signal: childSignal(String(id)), forMs: Infinity };
+	const wait = { signals: [childSignal(String(id))], forMs: Infinity };
 	const ended = await attempt.wait(`end of child ${name}`, wait, (entry) => read(command, entry));
 	const { value, error } = ended as ReturnType<typeof read>;
 	if (error !== undefined) throw error;

@@ -1,4 +1,5 @@
 import type { CallContext } from '../../call/call-context.ts';
+import { currentContext } from '../../context/current.ts';
 import { commandsByName, commandsByNeed } from '../../contract/commands-by-name.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Schema } from '../../contract/schema.ts';
@@ -12,8 +13,12 @@ import { runChild } from './child-saga.ts';
 import type { Journal } from './journal.ts';
 import { checkName, storedInput } from './saga-input.ts';
 import type { BegunSaga } from './saga-store.ts';
+import { waitForAnySignal, waitForSignal } from './signal-waits.ts';
 import { type GivenOptions, planOf, type StepOptionsParts } from './step-options.ts';
-import { readResult, validated } from './step-result.ts';
+
+interface WaitOptions {
+	readonly timeoutMs?: number;
+}
 
 /** An attempt, and what it is an attempt at. */
 export interface SagaAttempt {
@@ -43,37 +48,57 @@ export function orchestrate(
 ): unknown {
 	call.command?.on('orchestrate');
 	current.attempt.enter();
-	return work(handleOf(current, call.operation, parts));
+	return work(handleOf(current, call, parts));
 }
 
 /** The handle `s` of the code of a saga. */
-function handleOf(current: SagaAttempt, own: Operation, parts: HandleParts): object {
+function handleOf(current: SagaAttempt, call: CallContext, parts: HandleParts): object {
 	const { attempt, saga, journal } = current;
+	const check = (name: unknown, subject: string): void => {
+		checkName(name, subject);
+		// A replay does not run the outer step, so it would never reach this one.
+		if ((currentContext() ?? call) !== call)
+			throw new TypeError(
+				`${subject}: '${name}' is inside another step. Move it out, or use a child saga.`,
+			);
+	};
 	// Earlier releases numbered the sleeps of a saga, and its journal keeps these names.
 	const hasNumberedSleeps = saga.run === 0 && journal.find('sleep') !== undefined;
 	return {
 		step: (name: string, run: (step: SagaStep) => unknown, options: GivenOptions = {}) => {
-			checkName(name, 'A step did not run');
+			check(name, 'A step did not run');
 			return attempt.step(name, run, planOf('step', name, options, parts));
 		},
 		tx: (name: string, work: (t: unknown) => unknown, options: GivenOptions = {}) => {
-			checkName(name, 'A step did not run');
+			check(name, 'A step did not run');
 			return attempt.transaction(name, work, planOf('tx', name, options, parts));
 		},
 		sleep: (name: string, ms: number) => {
-			checkName(name, '`s.sleep(name, ms)` did not begin');
+			check(name, '`s.sleep(name, ms)` did not begin');
 			const step = hasNumberedSleeps ? 'sleep' : `sleep ${name}`;
-			return attempt.wait(step, { signal: undefined, forMs: checkedMs(ms) });
+			return attempt.wait(step, { signals: [], forMs: checkedMs(ms) });
 		},
-		wait: (name: string, schema: Schema, options?: { readonly timeoutMs?: number }) =>
-			waitForSignal(attempt, name, schema, options?.timeoutMs ?? Infinity),
+		wait: (name: string, schema: Schema, options?: WaitOptions) => {
+			check(name, 'A wait did not begin');
+			return waitForSignal(attempt, name, schema, checkedMs(options?.timeoutMs ?? Infinity));
+		},
+		waitForAny: (schemas: Readonly<Record<string, Schema>>, options?: WaitOptions) => {
+			const [first, ...others] = Object.keys(schemas);
+			for (const name of [first, ...others]) check(name, 'A wait did not begin');
+			return waitForAnySignal(attempt, schemas, checkedMs(options?.timeoutMs ?? Infinity));
+		},
+		deprecatePatch: (name: string) => {
+			check(name, 'A patch is invalid');
+			attempt.deprecatePatch(name);
+		},
 		patched: (name: string, options?: { readonly enabled?: boolean }) => {
-			checkName(name, 'A patch is invalid');
+			check(name, 'A patch is invalid');
 			return attempt.patched(name, options?.enabled ?? true);
 		},
 		child: boundMembers(
 			parts.commands,
 			(command) => (name: string, input: unknown, options?: object) => {
+				check(name, `The child saga ${command.address} did not start`);
 				const result = runChild(attempt, saga, { command, name, input, options }, parts.limits);
 				// A saga may leave a child without awaiting it.
 				result.catch(() => {});
@@ -82,27 +107,13 @@ function handleOf(current: SagaAttempt, own: Operation, parts: HandleParts): obj
 		),
 		continueAsNew: (input: unknown) => {
 			const subject = `The saga ${saga.id} did not continue as new`;
-			attempt.end({ type: 'continued', ...storedInput(own, input, parts.limits, subject) });
+			attempt.end({
+				type: 'continued',
+				...storedInput(call.operation, input, parts.limits, subject),
+			});
 			return new Promise(() => {});
 		},
 	};
-}
-
-function waitForSignal(
-	attempt: Attempt,
-	name: string,
-	schema: Schema,
-	timeoutMs: number,
-): Promise<unknown> {
-	checkName(name, 'A wait did not begin');
-	const problemOf = (data: unknown): string | undefined => {
-		const checked = validated(schema, data);
-		return 'problem' in checked ? checked.problem : undefined;
-	};
-	const wait = { signal: name, forMs: checkedMs(timeoutMs), problemOf };
-	return attempt.wait(`wait ${name}`, wait, (entry) =>
-		readResult(entry, { schema, upcasters: [] }),
-	);
 }
 
 /** Rounds up, because the database holds whole milliseconds. */

@@ -6,6 +6,7 @@ import { terminated } from '../../work/deferred-results.ts';
 import type { Rejection } from './saga.ts';
 import { type ResponseParts, respond } from './saga-response.ts';
 import { type BegunSaga, toSaga } from './saga-store.ts';
+import { isUnfinishedById } from './shown-state.ts';
 import { completedOutcome } from './stored-names.ts';
 import type { Suspension } from './waits.ts';
 
@@ -13,7 +14,7 @@ import type { Suspension } from './waits.ts';
 export const allows: Readonly<Record<'retry' | 'compensate' | 'terminate', Sql>> = {
 	retry: sql`(state = 'blocked' or state <> 'ended' and owner = '' and attempts > 0)`,
 	compensate: sql`state not in ('ended', 'undoing', 'expected')`,
-	terminate: sql`state not in ('ended', 'expected')`,
+	terminate: isUnfinishedById,
 };
 
 /**
@@ -41,6 +42,22 @@ export function compensateSagas(
 		outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end,
 		attempts = 0, bugs = 0, wake_at_ms = 0, changed_at_ms = ${now}`;
 	return update(session, ids, { columns, condition: allows.compensate });
+}
+
+/**
+ * Gives up the step at which the compensation of a saga is stuck, and resumes with the earlier ones. The step stays as it is:
+ * one whose outcome is unknown, or else the last completed one. Returns whether the saga was stuck.
+ */
+export async function skipCompensation(session: SqlSession, id: string): Promise<boolean> {
+	const { changes } = await session.query(sql`
+		update flotilla_sagas set state = 'undoing', wake_at_ms = 0, attempts = 0, bugs = 0, epoch = epoch + 1
+		where id = ${id} and outcome <> '' and ${allows.retry}`);
+	if (changes === 0) return false;
+	await session.query(sql`
+		update flotilla_saga_steps set is_undoable = 0 where saga = ${id} and step = (
+			select step from flotilla_saga_steps where saga = ${id} and is_undoable = 1 and state in ('begun', 'done')
+			order by state, number desc limit 1)`);
+	return true;
 }
 
 /** Ends sagas without compensation: their completed steps stay in effect, and their owners can write no more. */

@@ -11,9 +11,9 @@ export interface Entry {
 	 * - `waits`: for a time, or for a signal until then.
 	 * - `done`, `rejected`: it has a result, or a declared error.
 	 * - `compensated`: it was done, then compensated.
-	 * - `patched`: not a step, but the marker of `s.patched`. `unpatched`: a version without the patch has continued the saga.
+	 * - `patched`: not a step, but the marker of `s.patched`.
 	 */
-	readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated' | 'patched' | 'unpatched';
+	readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated' | 'patched';
 	/** The result or the error, as JSON; the end in milliseconds for `waits`. Empty for none. */
 	readonly value: string;
 	/** The schema version of a result; 1 by default. */

@@ -65,8 +65,8 @@ const schemaVersions: Migration = {
 };
 
 /**
- * `run` counts the journals of a saga from 1; those of earlier releases have 0. `input_digest` is that of its first input, once
- * it has continued as new. `response` holds its result or error, and `shape` a hash of the steps of a
+ * `run` counts the journals of a saga from 1; those of earlier releases have 0. `input_digest` is that of the input of its
+ * call, if it stores another one. `response` holds its result or error, and `shape` a hash of the steps of a
  * sleeping one. The state `sleeping` keeps waiting sagas out of the polls
  * and counts of the others.
  */
@@ -81,6 +81,7 @@ alter table flotilla_sagas add column parent text;
 alter table flotilla_sagas add column parent_run bigint;
 alter table flotilla_saga_steps add column schema_version bigint not null default 1;
 alter table flotilla_saga_steps add column compensation text;
+create table flotilla_saga_versions (version text primary key, at_ms bigint not null);
 `,
 };
 

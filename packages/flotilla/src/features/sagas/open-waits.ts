@@ -1,22 +1,24 @@
 import { databaseLimits } from '../../database/limits.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Entry, Journal } from './journal.ts';
-import { readValue } from './stored-value.ts';
 import { firstEnd, type Signal, type Suspension, type WaitInputs } from './waits.ts';
 
 /** A sleep, or a wait for a signal. */
 export interface Wait {
-	/** The name of the signal; `undefined` for a sleep. */
-	readonly signal: string | undefined;
+	/** The names of the signals that end it; none for a sleep. */
+	readonly signals: readonly string[];
 	readonly forMs: number;
 	/** Says why the code cannot read the data of a signal. */
-	readonly problemOf?: (data: unknown) => string | undefined;
+	readonly problemOf?: (signal: Signal) => Promise<string | undefined>;
+	/** The value of its entry; by default the data of the signal. */
+	readonly valueFor?: (signal: Signal) => string;
 }
 
 export interface OpenWaitsParts {
 	readonly journal: Journal;
 	readonly clock: Clock;
-	readonly look: () => Promise<WaitInputs>;
+	/** Reads the time, and the signals after a number. */
+	readonly look: (after: number) => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
 	readonly dropped: (signal: Signal, problem: string) => void;
 }
@@ -26,7 +28,9 @@ export class OpenWaits {
 	readonly #parts: OpenWaitsParts;
 	readonly #onDue: () => void;
 	readonly #waits = new Map<string, Wait>();
-	readonly #takenSignals = new Set<number>();
+	/** The signals that were read and not taken, in order. */
+	readonly #signals = new Set<Signal>();
+	#lastSignal = 0;
 	#suspension: Suspension | undefined;
 	#isPolling = false;
 	#timer: Timer | undefined;
@@ -60,39 +64,38 @@ export class OpenWaits {
 		this.#isPolling = true;
 		try {
 			const waits = this.#waits.size;
-			const inputs = await this.#parts.look();
+			const { nowMs, signals, signalled } = await this.#parts.look(this.#lastSignal);
+			for (const signal of signals) this.#signals.add(signal);
+			this.#lastSignal = signals.at(-1)?.number ?? this.#lastSignal;
 			// One that has just begun has to begin after the time that was read.
-			const outcome = this.#waits.size > waits ? undefined : this.#endFirst(inputs);
-			if (outcome !== undefined) ended(outcome);
+			if (this.#waits.size > waits) return;
+			const open = [...this.#waits].map(([step, { signals, forMs }]) => {
+				return { step, signals, untilMs: this.#untilMs(step, nowMs + forMs) };
+			});
+			const first = firstEnd(open, [...this.#signals]);
+			if (first === undefined) return;
+			const { wait, atMs, signal } = first;
+			if (signal !== undefined) await this.#take(wait.step, signal, ended);
+			else if (atMs <= nowMs) ended(this.#end(wait.step, ''));
+			else this.#suspend({ untilMs: atMs, signalled }, atMs - nowMs);
 		} finally {
 			this.#isPolling = false;
 		}
 	}
 
-	#endFirst({ nowMs, signals, signalled }: WaitInputs): Entry | undefined {
+	async #take(step: string, signal: Signal, ended: (outcome: Entry) => void): Promise<void> {
 		const { journal, dropped } = this.#parts;
-		const open = [...this.#waits].map(([step, { signal, forMs, problemOf }]) => {
-			return { step, signal, problemOf, untilMs: this.#untilMs(step, nowMs + forMs) };
-		});
-		const free = signals.filter(({ number }) => !this.#takenSignals.has(number));
-		const first = firstEnd(open, free);
-		if (first === undefined) return undefined;
-		const { wait, atMs, signal } = first;
-		if (signal === undefined && atMs > nowMs) {
-			this.#suspend({ untilMs: atMs, signalled }, atMs - nowMs);
-			return undefined;
-		}
-		const problem = signal && wait.problemOf?.(readValue(signal.value));
-		let outcome: Entry | undefined;
-		if (problem === undefined) {
-			const value = signal?.value ?? '';
-			outcome = journal.note({ step: wait.step, state: 'done', value, isCompensable: false });
-			this.#waits.delete(wait.step);
-		}
-		if (signal === undefined) return outcome;
-		this.#takenSignals.add(signal.number);
+		const { problemOf, valueFor } = this.#waits.get(step) as Wait;
+		const problem = await problemOf?.(signal);
+		if (problem === undefined) ended(this.#end(step, valueFor?.(signal) ?? signal.value));
+		else dropped(signal, problem);
+		this.#signals.delete(signal);
 		journal.take(signal.number);
-		if (problem !== undefined) dropped(signal, problem);
+	}
+
+	#end(step: string, value: string): Entry {
+		const outcome = this.#parts.journal.note({ step, state: 'done', value, isCompensable: false });
+		this.#waits.delete(step);
 		return outcome;
 	}
 

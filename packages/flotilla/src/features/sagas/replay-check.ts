@@ -44,7 +44,7 @@ export async function checkReplay(
 		isCompensating: saga.rejection !== undefined,
 		isDryRun: true,
 		within: noEffect,
-		hadNoEffect: noEffect,
+		effectsOf: noEffect,
 		look: noEffect,
 		dropped: noEffect,
 		send: noEffect,

@@ -87,8 +87,8 @@ class World {
 			clock,
 			write,
 			isCompensating: false,
-			look: async () => {
-				const signals = [...this.#signals.values()];
+			look: async (after) => {
+				const signals = [...this.#signals.values()].filter(({ number }) => number > after);
 				const outside = { nowMs: clock.wallMs(), signals, signalled: this.#signalled };
 				await this.work();
 				return outside;
@@ -97,7 +97,7 @@ class World {
 			within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
 			send: async () => {},
 			compensateChild: async () => undefined,
-			hadNoEffect: () => true,
+			effectsOf: () => ({ hasCalled: false, mayHaveEffect: false }),
 			transact: async (_, work, changesOf) => {
 				const committed: string[][] = [];
 				const changes = changesOf(await work(committed));
@@ -148,8 +148,8 @@ function randomFrom(seed: number): () => number {
 }
 
 /** Some signals have no meaning for the code. */
-const problemOf = (data: unknown): string | undefined =>
-	Number(data) % 5 === 0 ? 'a multiple of five' : undefined;
+const problemOf = async ({ value }: Signal): Promise<string | undefined> =>
+	Number(value) % 5 === 0 ? 'a multiple of five' : undefined;
 
 /** Runs a plan and notes each result that its code learns. */
 async function follow(
@@ -184,10 +184,10 @@ async function follow(
 				(committed as string[][]).push(before);
 				return world.clock.wallMs();
 			}),
-		sleep: () => s.wait('sleep', { signal: undefined, forMs: (plan as { ms: number }).ms }),
+		sleep: () => s.wait('sleep', { signals: [], forMs: (plan as { ms: number }).ms }),
 		wait: () => {
 			const { name, ms } = plan as { name: string; ms: number };
-			return s.wait(`wait ${name}`, { signal: name, forMs: ms, problemOf });
+			return s.wait(`wait ${name}`, { signals: [name], forMs: ms, problemOf });
 		},
 	}[plan.type]();
 	learned.push(`${path} ${result}`);

@@ -6,6 +6,11 @@ import { readValue } from './stored-value.ts';
 /** Turns the stored result of a step into what the code gets. Throws if this version cannot read it. */
 export type ResultReader = (entry: Entry) => unknown;
 
+const patchPrefix = 'flotilla:patch ';
+
+/** The value of a marker that code need not ask for. */
+const deprecated = '"deprecated"';
+
 interface Question extends PromiseWithResolvers<unknown> {
 	readonly read: ResultReader;
 }
@@ -28,15 +33,20 @@ export class Replay {
 
 	constructor(journal: Journal) {
 		this.#journal = journal;
-		for (const { step, state } of journal.entries) {
-			if (state === 'patched') this.#unknownPatches.add(step);
-			else if (state !== 'unpatched') this.#unreached.add(step);
+		for (const { step, state, value } of journal.entries) {
+			if (state !== 'patched') this.#unreached.add(step);
+			else if (value !== deprecated) this.#unknownPatches.add(step);
 		}
 	}
 
 	/** Whether the code has asked for all steps of earlier attempts. */
 	get hasCaughtUp(): boolean {
 		return this.#unreached.size === 0;
+	}
+
+	/** Whether it has also asked for their patches. Code without one would take another path. */
+	get isComplete(): boolean {
+		return this.hasCaughtUp && this.#unknownPatches.size === 0;
 	}
 
 	hasReached(step: string): boolean {
@@ -90,23 +100,22 @@ export class Replay {
 	}
 
 	/** Implements `s.patched`. The first response for a name holds for the whole saga. */
-	patched(name: string, isEnabled: boolean): boolean {
-		const step = storableText(`flotilla:patch ${name}`);
+	patched(name: string, isEnabled: boolean, value = ''): boolean {
+		const step = storableText(`${patchPrefix}${name}`);
 		const known = this.#patches.get(step);
 		if (known !== undefined) return known;
-		const isMarked = this.#unknownPatches.delete(step);
+		this.#unknownPatches.delete(step);
+		const isMarked = this.#journal.find(step) !== undefined;
 		const isNew = !isMarked && isEnabled && this.hasCaughtUp;
-		if (isNew) this.#journal.note({ step, state: 'patched', value: '', isCompensable: false });
+		if (isNew) this.#journal.note({ step, state: 'patched', value, isCompensable: false });
 		this.#patches.set(step, isMarked || isNew);
 		return isMarked || isNew;
 	}
 
-	/** Notes that code without some patches continues the saga, so that a version with them follows the same path. */
-	dropUnknownPatches(): void {
-		for (const step of this.#unknownPatches) {
-			this.#journal.note({ step, state: 'unpatched', value: '', isCompensable: false });
-		}
-		this.#unknownPatches.clear();
+	/** Implements `s.deprecatePatch`. Returns the problem of a saga that needs the code before the patch. */
+	deprecatePatch(name: string, isEnabled: boolean): string | undefined {
+		if (this.patched(name, isEnabled, deprecated) || this.hasCaughtUp) return undefined;
+		return `it began before the patch '${name}', whose old branch the code no longer has`;
 	}
 
 	/**
@@ -116,7 +125,10 @@ export class Replay {
 	 * @param step By default the oldest one.
 	 */
 	divergence(instead: string, step: string | undefined = [...this.#unreached][0]): Incompatibility {
-		const problem = `its journal has the step '${step}', but the code ${instead} without reaching it`;
+		const [patch] = this.#unknownPatches;
+		const entry =
+			step === undefined ? `patch '${patch?.slice(patchPrefix.length)}'` : `step '${step}'`;
+		const problem = `its journal has the ${entry}, but the code ${instead} without reaching it`;
 		return { problem, step, isNewer: this.#unknownPatches.size > 0 };
 	}
 }

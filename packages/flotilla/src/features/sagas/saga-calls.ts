@@ -11,7 +11,7 @@ import { TraceContext } from '../../context/trace-context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
@@ -24,7 +24,7 @@ import type { Rejection } from './saga.ts';
 import { inputOf, type SagaResponse } from './saga-response.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
-import { partNameOf } from './stored-names.ts';
+import { earlierNameOf, partNameOf } from './stored-names.ts';
 
 /** A command of this version of the service. */
 export interface SagaCommand {
@@ -165,10 +165,13 @@ export class SagaCalls {
 		}
 	}
 
-	/** Whether a part that has failed changed nothing in the services that it called. */
-	readonly hadNoEffect = (part: string, error: unknown): boolean => {
-		const { externalEffects = 0 } = this.#partCalls.get(part)?.command ?? {};
-		return externalEffects === 0 && (!isFlotillaError(error) || error.effect === 'none');
+	/** See `AttemptParts`. */
+	readonly effectsOf = (part: string): { hasCalled: boolean; mayHaveEffect: boolean } => {
+		const call = this.#partCalls.get(part);
+		return {
+			hasCalled: call?.innerCommands.hasBegunAny === true,
+			mayHaveEffect: (call?.command?.externalEffects ?? 0) > 0,
+		};
 	};
 
 	/** @throws {FlotillaError} The result does not match the contract. */
@@ -188,7 +191,7 @@ export class SagaCalls {
 	#callOf(part: string): CallContext {
 		const { id, run, idempotencyKey } = this.#saga;
 		// A journal of an earlier release keeps the keys with which its steps have called.
-		if (run === 0) return this.#callWith([id, part], idempotencyKey);
+		if (run === 0) return this.#callWith([id, earlierNameOf(part)], idempotencyKey);
 		const key = `${madeKeys.step}${hex(this.#digestOf(part))}@${this.call.saga}`;
 		return this.#callWith(undefined, key);
 	}

@@ -2,7 +2,6 @@ import type { Logger } from '../../call/logger.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
-import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { sagaLimits } from './limits.ts';
@@ -17,7 +16,6 @@ export interface SagaCountParts {
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, unknown>;
 	readonly log: Logger;
-	readonly limits: Limits;
 }
 
 interface Counted {
@@ -29,13 +27,16 @@ interface Counted {
 
 /** Counts the sagas of a service at intervals. The more of them sleep, the less often those are counted. */
 export class SagaCount {
+	/** The sagas that have started and not ended, at the last count. */
+	unfinished = 0;
+	/** The ids that have signals and no saga yet. */
+	expected = 0;
 	readonly #parts: SagaCountParts;
 	readonly #gauges: ReadonlyMap<string, Gauge>;
 	readonly #missing = new Set<string>();
 	#countedMs = Number.NEGATIVE_INFINITY;
 	#asleep: readonly Counted[] = [];
 	#asleepCountedMs = Number.NEGATIVE_INFINITY;
-	#isFull = false;
 
 	constructor(parts: SagaCountParts) {
 		const { database, telemetry } = parts;
@@ -51,14 +52,9 @@ export class SagaCount {
 		);
 	}
 
-	/** Whether the service has as many sagas as it may. */
-	get isFull(): boolean {
-		return this.#isFull;
-	}
-
 	/** Counts the sagas, unless that was done a moment ago. Returns whether it did. */
 	async refresh(): Promise<boolean> {
-		const { database, clock, limits } = this.#parts;
+		const { database, clock } = this.#parts;
 		const nowMs = clock.monotonicMs();
 		if (nowMs - this.#countedMs < sagaLimits.countIntervalMs) return false;
 		this.#countedMs = nowMs;
@@ -77,7 +73,8 @@ export class SagaCount {
 		for (const [state, gauge] of this.#gauges) {
 			gauge.value = sumOf(counts.filter((count) => count.state === state));
 		}
-		this.#isFull = sumOf(counts) >= limits.pendingSagas;
+		this.expected = sumOf(counts.filter(({ state }) => state === 'expected'));
+		this.unfinished = sumOf(counts) - this.expected;
 		for (const { operation, state } of counts) if (state !== 'expected') this.#check(operation);
 		return true;
 	}

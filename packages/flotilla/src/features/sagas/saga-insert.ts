@@ -18,11 +18,12 @@ export async function insertSaga(
 	const statement = sql`
 		${intoSagas}
 		values (${row.id}, ${row.operation}, ${row.input}, ${row.schema_version}, ${row.context}, ${row.depth},
-			${row.idempotency_key}, ${row.owner}, ${row.parent}, ${row.parent_run}, ${now}, ${now}, ${firstValues})
+			${row.idempotency_key}, ${row.owner}, ${row.parent}, ${row.parent_run}, ${row.input_digest}, ${now}, ${now}, ${firstValues})
 		on conflict (id) do update set operation = excluded.operation, input = excluded.input,
 			schema_version = excluded.schema_version, context = excluded.context, depth = excluded.depth,
 			idempotency_key = excluded.idempotency_key, owner = excluded.owner, parent = excluded.parent,
-			parent_run = excluded.parent_run, began_at_ms = excluded.began_at_ms, changed_at_ms = excluded.changed_at_ms,
+			parent_run = excluded.parent_run, input_digest = excluded.input_digest,
+			 began_at_ms = excluded.began_at_ms, changed_at_ms = excluded.changed_at_ms,
 			state = 'running', wake_at_ms = 0
 		where flotilla_sagas.state = 'expected'`;
 	const insert = isExpectedNew ? batched(statement, { kind: newSagas, rows: [row] }) : statement;
@@ -40,7 +41,7 @@ export function expectedSaga(id: string, now: Sql, onConflict: Sql): Sql {
 
 const intoSagas = sql`
 	insert into flotilla_sagas (id, operation, input, schema_version, context, depth, idempotency_key, owner,
-		parent, parent_run, began_at_ms, changed_at_ms, state, outcome, epoch, run, wake_at_ms, attempts, bugs, error)`;
+		parent, parent_run, input_digest, began_at_ms, changed_at_ms, state, outcome, epoch, run, wake_at_ms, attempts, bugs, error)`;
 
 const firstValues = sql`'running', '', 1, 1, 0, 0, 0, ''`;
 
@@ -57,6 +58,7 @@ function rowOf(saga: OwnedSaga) {
 		owner,
 		parent: saga.parent?.id,
 		parent_run: saga.parent?.run,
+		input_digest: saga.inputDigest,
 	};
 }
 
@@ -73,13 +75,14 @@ const sagaRows = rowSource<SagaRow>({
 	owner: 'text',
 	parent: 'text',
 	parent_run: 'bigint',
+	input_digest: 'text',
 });
 
 const newSagas: BatchKind<SagaRow> = {
 	tables: /flotilla_sagas/,
 	insert: (rows, dialect) => sql`
 		${intoSagas}
-		select id, operation, input, schema_version, context, depth, idempotency_key, owner, parent, parent_run,
+		select id, operation, input, schema_version, context, depth, idempotency_key, owner, parent, parent_run, input_digest,
 			${serverNow(dialect)}, ${serverNow(dialect)}, ${firstValues}
 		from ${sagaRows(rows, dialect)}`,
 };

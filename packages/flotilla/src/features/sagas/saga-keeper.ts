@@ -5,6 +5,7 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
+import type { CodeVersions } from './code-versions.ts';
 import { sagaLimits } from './limits.ts';
 import { keyOf } from './places.ts';
 import type { SagaCount } from './saga-count.ts';
@@ -31,6 +32,7 @@ export interface SagaKeeperParts {
 	readonly runner: SagaRunner;
 	readonly starter: SagaStarter;
 	readonly count: SagaCount;
+	readonly versions: CodeVersions;
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, unknown>;
 	readonly clock: Clock;
@@ -125,6 +127,7 @@ export class SagaKeeper {
 		const { database, owner, owners, runner, commands, clock } = this.#parts;
 		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
 		if (!hasSagas) return sagaLimits.countIntervalMs;
+		await this.#parts.versions.remember();
 		const living = (await owners?.find()) ?? [];
 		const others = living.filter((one) => one !== owner);
 		const limit = runner.count + sagaLimits.takeoverBatchSize;

@@ -57,9 +57,9 @@ export class SagaRecorder {
 	}
 
 	/** Reads the time and the signals of a saga. */
-	look({ id }: OwnedSaga): Promise<WaitInputs> {
+	look({ id }: OwnedSaga, after: number): Promise<WaitInputs> {
 		return this.#parts.database.snapshot(
-			(session) => readOutside(session, id, this.now),
+			(session) => readOutside(session, id, after, this.now),
 			'read-committed',
 		);
 	}

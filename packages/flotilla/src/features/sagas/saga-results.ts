@@ -23,7 +23,7 @@ export async function readStatus(session: SqlSession, id: string): Promise<SagaS
 	if (saga === undefined) return undefined;
 	const { rows } = await session.query(sql`
 		select step, state, at_ms from flotilla_saga_steps
-		where saga = ${id} and state not in ('patched', 'unpatched') order by number`);
+		where saga = ${id} and state <> 'patched' order by number`);
 	const isRunning = saga.shown === 'waiting' || saga.shown === 'retrying';
 	return {
 		state: isRunning ? 'running' : (saga.shown as SagaStatus['state']),

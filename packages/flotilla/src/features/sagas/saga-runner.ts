@@ -147,7 +147,8 @@ export class SagaRunner {
 		const attempt = (): Promise<Ending> => this.#attempt(saga, running);
 		const ending = await (saga.isRetry ? this.#recorded(saga, journal, attempt) : attempt());
 		if (running.calls.call.cancellation.reason !== undefined || this.#isClosed) return false;
-		if (ending.type === 'failed' && isLostSaga(ending.error)) return false;
+		const failures = ending.type === 'failed' ? [ending, ...(ending.others ?? [])] : [];
+		if (failures.some(({ error }) => isLostSaga(error))) return false;
 		this.#warnIfLong(saga, stepsBefore, journal.size);
 		const decision = await this.#record(saga, running, ending);
 		if (decision.next !== 'compensate')
@@ -201,12 +202,12 @@ export class SagaRunner {
 			clock: host.clock,
 			limits,
 			within: calls.within,
-			hadNoEffect: calls.hadNoEffect,
+			effectsOf: calls.effectsOf,
 			isCompensating: saga.rejection !== undefined,
-			look: async () => {
+			look: async (after) => {
 				const { reason } = calls.call.cancellation;
 				if (reason !== undefined) throw reason;
-				return recorder.look(saga);
+				return recorder.look(saga, after);
 			},
 			dropped: ({ name }, problem) => {
 				const fields = { saga: saga.id, operation: saga.operation, signal: name, error: problem };

@@ -1,9 +1,12 @@
 import type { CallContext } from '../../call/call-context.ts';
+import { digestOf } from '../../call/input-digest.ts';
 import { madeKeys } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
+import { checkNow } from '../../contract/schema.ts';
+import { schemaVersionOf } from '../../contract/upcast.ts';
 import { writer } from '../../database/reading.ts';
 import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -13,6 +16,7 @@ import type { Limits } from '../../limits.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { NextInput } from './saga.ts';
 import type { SagaCount } from './saga-count.ts';
+import { withDefaults } from './saga-input.ts';
 import { insertSaga } from './saga-insert.ts';
 import type { SagaOwners } from './saga-owners.ts';
 import type { SagaRecorder } from './saga-recorder.ts';
@@ -28,7 +32,7 @@ export interface SagaStarterParts {
 	readonly callers: Pick<CommandRunner, 'delegate'>;
 	readonly runner: SagaRunner;
 	readonly recorder: Pick<SagaRecorder, 'now'>;
-	readonly count: Pick<SagaCount, 'isFull'>;
+	readonly count: Pick<SagaCount, 'unfinished' | 'expected'>;
 	/** Called when a new saga must be taken from the database. */
 	readonly released: () => void;
 	readonly host: Host;
@@ -84,8 +88,8 @@ export class SagaStarter {
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
 		await owners?.enter();
-		const { schemaVersion } = call.sent;
-		const begun = { id, input, schemaVersion, context: originOf(call), depth, idempotencyKey };
+		const stored = this.#completed(call) ?? { input, schemaVersion: call.sent.schemaVersion };
+		const begun = { id, ...stored, context: originOf(call), depth, idempotencyKey };
 		const saga = owned({ ...begun, operation: operation.address, run: 1 }, owner);
 		this.#uncommitted.set(id, host.clock.monotonicMs());
 		let isNew = false;
@@ -119,7 +123,8 @@ export class SagaStarter {
 	): Promise<{ readonly saga: OwnedSaga; readonly isNew: boolean }> {
 		const { recorder, limits, host } = this.#parts;
 		const { address } = wanted.command;
-		this.checkRoom(`${address} did not begin`);
+		// Parents that fill the limit end only when their children have.
+		if (wanted.parent === undefined) this.checkRoom(`${address} did not begin`);
 		const saga = this.#sagaOf(context, wanted);
 		const cautious = this.#cautious.get(address) ?? 0;
 		const options = { now: recorder.now, isExpectedNew: cautious === 0 };
@@ -142,11 +147,27 @@ export class SagaStarter {
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_OVERLOADED` */
-	checkRoom(subject: string): void {
+	checkRoom(subject: string, counts: 'sagas' | 'sagas and early signals' = 'sagas'): void {
 		const { count, limits } = this.#parts;
-		if (!count.isFull) return;
+		const expected = counts === 'sagas' ? 0 : count.expected;
+		if (count.unfinished + expected < limits.pendingSagas) return;
 		const message = `${subject}: this service has ${limits.pendingSagas} unfinished sagas (limit 'pendingSagas').`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
+	}
+
+	/** The input of a call with its defaults, if its schema has any. */
+	#completed({
+		operation,
+		input,
+		sent,
+		idempotencyKey,
+	}: CallContext): Pick<BegunSaga, 'input' | 'schemaVersion' | 'inputDigest'> | undefined {
+		const checked = operation.input?.transforms ? checkNow(operation.input, input) : undefined;
+		const json =
+			checked && checked.issues === undefined ? withDefaults(operation, checked.value) : undefined;
+		if (json === undefined) return undefined;
+		const inputDigest = digestOf(sent.input, idempotencyKey, this.#parts.host.crypto);
+		return { input: json, schemaVersion: schemaVersionOf(operation), inputDigest };
 	}
 
 	#sagaOf(context: Context, { id, command, input, schemaVersion, parent }: NewSaga): OwnedSaga {

@@ -26,7 +26,7 @@ export interface BegunSaga extends NextInput {
 	readonly idempotencyKey: string;
 	/** The number of its journal, from 1; 0 for a journal of an earlier release. */
 	readonly run: number;
-	/** The digest of its first input, if it has had several. */
+	/** The digest of the input of its call, if `input` is another one. */
 	readonly inputDigest?: string | undefined;
 	/** The saga that has started it as a child. */
 	readonly parent?: Pick<BegunSaga, 'id' | 'run'> | undefined;

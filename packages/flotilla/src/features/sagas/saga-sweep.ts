@@ -7,6 +7,7 @@ import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import { sagaLimits } from './limits.ts';
 import { deleteSagas } from './saga-store.ts';
+import { isUnfinishedById } from './shown-state.ts';
 
 export interface SagaSweepParts {
 	readonly database: Database;
@@ -26,15 +27,15 @@ export async function sweepSagas({
 	limits,
 }: SagaSweepParts): Promise<boolean> {
 	const now = sharedNow(database, clock);
-	const isExpired = sql`state in ('ended', 'expected') and wake_at_ms < ${now} - ${limits.sagaRetentionMs}`;
+	const isOld = sql`wake_at_ms < ${now} - ${limits.sagaRetentionMs}`;
 	const swept = await database.transaction(async (session) => {
 		const found = await session.query(sql`
-			select id from flotilla_sagas where ${isExpired} limit ${sagaLimits.sweepBatchSize}`);
+			select id from flotilla_sagas where state in ('ended', 'expected') and ${isOld} limit ${sagaLimits.sweepBatchSize}`);
 		if (found.rows.length === 0) return [];
 		// Locks the rows against a start, and gives those that stay another period.
 		const { rows } = await session.query(sql`
 			update flotilla_sagas set wake_at_ms = ${now}
-			where id in (${list(found.rows.map(({ id }) => String(id)))}) and ${isExpired}
+			where id in (${list(found.rows.map(({ id }) => String(id)))}) and not (${isUnfinishedById}) and ${isOld}
 			returning id, state, (
 				select count(*) from flotilla_sagas as above
 				where above.id = flotilla_sagas.parent and above.run = flotilla_sagas.parent_run) as parents`);

@@ -94,7 +94,7 @@ export class SagaTransaction implements TransactionRun {
 		const signal = { id, name, value: storedValue(data, limits) };
 		return this.#inTurn(subject, async () => {
 			const outcome = await signalSaga(this.#session, signal, sharedNow(database, clock));
-			if (outcome === 'early') starter.checkRoom(subject);
+			if (outcome === 'early') starter.checkRoom(subject, 'sagas and early signals');
 			this.#wakes ||= outcome === 'queued';
 			return outcome;
 		});

@@ -42,9 +42,9 @@ export type Ending =
 	/** Only in a dry run: the code can continue the journal. */
 	| { readonly type: 'replayed' }
 	/** The outcome of a step is unknown, or the code has a bug. */
-	| ({ readonly type: 'failed' } & StepFailure);
+	| ({ readonly type: 'failed'; readonly others?: readonly StepFailure[] } & StepFailure);
 
-interface StepFailure {
+export interface StepFailure {
 	readonly error: unknown;
 	/** The policy of the step that has failed. */
 	readonly retry?: RetryPolicy | undefined;
@@ -105,7 +105,7 @@ export function decide(
 		case 'replayed':
 			throw new TypeError('A dry run decides nothing.');
 		case 'failed':
-			return afterFailure(before, ending, retries);
+			return afterFailures(before, [ending, ...(ending.others ?? [])], retries);
 	}
 }
 
@@ -116,11 +116,25 @@ function rejectionOf(error: DeclaredError, operation: string): Rejection {
 	return { reason: `${error.operation} failed with ${code}, which its saga did not catch.` };
 }
 
+/** Steps that have failed together run again together, so the strictest of their policies decides. */
+function afterFailures(
+	progress: Progress,
+	failures: readonly StepFailure[],
+	retries: RetryParts,
+): Decision {
+	const decisions = failures.map((failure) => afterFailure(progress, failure, retries));
+	const delayOf = (one: Decision): number => (one.next === 'retry' ? one.delayMs : Infinity);
+	const strictest = decisions.reduce((left, right) =>
+		delayOf(right) > delayOf(left) ? right : left,
+	);
+	return { ...strictest, counted: Math.max(...decisions.map(({ counted }) => counted)) };
+}
+
 function afterFailure(
 	progress: Progress,
 	{ error, retry }: StepFailure,
 	{ limits, random }: RetryParts,
-): Decision {
+): Decision & Failure {
 	const attempts = progress.attempts + 1;
 	const isCompensating = progress.rejection !== undefined;
 	const outage = outageOf(error);

@@ -11,9 +11,9 @@ import type { CommandRunner } from '../../work/command.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { AdministeredSagas } from './administration.ts';
+import { CodeVersions } from './code-versions.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
 import { terminateSagas } from './interventions.ts';
-import type { ReplayCheckParts } from './replay-check.ts';
 import { sagaCommandsOf } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
 import { SagaKeeper } from './saga-keeper.ts';
@@ -49,7 +49,7 @@ export class ServiceSagas {
 	readonly #handleParts: HandleParts;
 	readonly #starter: SagaStarter;
 	readonly #attempts: Attempts = new WeakMap();
-	readonly #checkParts: ReplayCheckParts;
+	readonly #checkParts: Parameters<typeof checkSagasAtStart>[1];
 
 	constructor({ service, unit, callers, implementation }: RunningService, parts: FeatureParts) {
 		const { host, telemetry, peers, limits, calls } = parts;
@@ -58,7 +58,8 @@ export class ServiceSagas {
 		const log = loggerOf(telemetry, service.contract.name);
 		const commands = sagaCommandsOf(service.contract, implementation);
 		const attempts = this.#attempts;
-		const common = { database, host, clock, telemetry, log, limits, commands, attempts };
+		const versions = new CodeVersions(database, clock, parts.codeVersion);
+		const common = { versions, database, host, clock, telemetry, log, limits, commands, attempts };
 		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
 		const isBusy = (): boolean => this.keeper.isBusy;
 		const owners = database.shared

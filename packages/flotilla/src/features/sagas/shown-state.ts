@@ -16,6 +16,9 @@ export const shownState: Sql = sql`case
 	when state = 'sleeping' or owner = '' then 'waiting'
 	else 'running' end`;
 
+/** As `isUnfinished`, for a statement that reads by id. SQLite would prefer the index of states to the primary key. */
+export const isUnfinishedById: Sql = sql`state not in ('ended', 'expected')`;
+
 export const isOpen: Sql = sql`(state <> 'ended')`;
 
 /** Whether the last attempt of an open saga has failed. */

@@ -16,6 +16,9 @@ export interface NewSignal {
 	readonly value: string;
 }
 
+/** A signal ends a wait, but not the delay before a retry. */
+const woken = sql`case when flotilla_sagas.attempts > 0 then flotilla_sagas.wake_at_ms else 0 end`;
+
 /** Queues a signal for a saga that may still take it, and wakes the saga. One that has not started gets a row. */
 export async function signalSaga(
 	session: SqlSession,
@@ -25,7 +28,7 @@ export async function signalSaga(
 	const { id, name } = signal;
 	const counted = sql`
 		do update set signals = flotilla_sagas.signals + 1,
-			wake_at_ms = case when flotilla_sagas.state = 'expected' then excluded.wake_at_ms else 0 end
+			wake_at_ms = case when flotilla_sagas.state = 'expected' then excluded.wake_at_ms else ${woken} end
 		where flotilla_sagas.outcome = ''
 		returning state, signals`;
 	const [saga] = (await session.query(expectedSaga(id, now, counted))).rows;
@@ -56,7 +59,7 @@ export async function signalParent(
 ): Promise<void> {
 	if (parent === undefined) return;
 	const { changes } = await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, signals = signals + 1
+		update flotilla_sagas set wake_at_ms = ${woken}, signals = signals + 1
 		where id = ${parent.id} and run = ${parent.run} and state <> 'ended'`);
 	if (changes === 0) return;
 	await insertSignal(session, { id: parent.id, name: childSignal(id), value: response }, now);
@@ -69,13 +72,18 @@ async function insertSignal(session: SqlSession, signal: NewSignal, now: Sql): P
 }
 
 /** Reads the time and the signals that a saga has not taken. */
-export async function readOutside(session: SqlSession, id: string, now: Sql): Promise<WaitInputs> {
+export async function readOutside(
+	session: SqlSession,
+	id: string,
+	after: number,
+	now: Sql,
+): Promise<WaitInputs> {
 	const saga = await session.query(sql`
 		select ${now} as now, signals from flotilla_sagas where id = ${id}`);
 	const [row] = saga.rows;
 	const { rows } = await session.query(sql`
 		select name, number, value, at_ms from flotilla_saga_signals
-		where saga = ${id} order by number`);
+		where saga = ${id} and number > ${after} order by number`);
 	return {
 		nowMs: Number(row?.now),
 		signalled: Number(row?.signals),

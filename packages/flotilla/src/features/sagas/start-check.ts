@@ -1,11 +1,12 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
+import type { CodeVersions } from './code-versions.ts';
 import { incompatibleText } from './incompatibility.ts';
 import { sagaLimits } from './limits.ts';
 import { checkReplay, type ReplayCheckParts } from './replay-check.ts';
 import { type StoredSaga, toSaga, withJournals } from './saga-store.ts';
-import { isUnfinished } from './shown-state.ts';
+import { isUnfinished, isUnfinishedById } from './shown-state.ts';
 
 /** Sagas that an error or a log line names. */
 const examplesMax = 5;
@@ -13,14 +14,14 @@ const examplesMax = 5;
 /**
  * Replays unfinished sagas before this version takes any over.
  *
- * It only warns of journals that a newer version has written, and of commands that other instances may have: a rollback
- * must be able to start. Sagas that already wait for a compatible version are left out for the same reason.
+ * A restart and a rollback must be able to start. So it only warns if this code has run here before, of journals that a newer
+ * version has written, and of commands that other instances may have. It leaves out sagas that already wait for another version.
  *
  * @throws {FlotillaError} `FLOTILLA_SAGA_INCOMPATIBLE`
  */
 export async function checkSagasAtStart(
 	database: Database,
-	parts: ReplayCheckParts,
+	parts: ReplayCheckParts & { readonly versions: Pick<CodeVersions, 'isKnown'> },
 ): Promise<void> {
 	const { limits, log, commands } = parts;
 	if (limits.sagaReplayChecks === 0) return;
@@ -37,6 +38,7 @@ export async function checkSagasAtStart(
 		});
 		await Promise.all(checks);
 		if (found.incompatible.length > 0) {
+			if (await parts.versions.isKnown()) break;
 			const error = rejected(database.name, found.incompatible);
 			// A simulated rollout would otherwise repeat the start until these sagas have ended.
 			parts.host.onHandlerError?.(`the start of '${database.name}'`, error);
@@ -48,6 +50,7 @@ export async function checkSagasAtStart(
 	const warn = (message: string, sagas: readonly string[]): void => {
 		if (sagas.length > 0) log.warn(message, { sagas: sagas.length, example: sagas[0] });
 	};
+	warn('sagas wait for a version that can continue them', found.incompatible);
 	warn('sagas wait for the newer version that has run them', found.newer);
 	warn('sagas could not be checked against this version', found.unchecked);
 }
@@ -73,7 +76,7 @@ async function readOpenSagas(
 	ids: readonly string[],
 ): Promise<readonly StoredSaga[]> {
 	const { rows } = await session.query(sql`
-		select * from flotilla_sagas where id in (${list(['', ...ids])}) and ${isUnfinished} order by id`);
+		select * from flotilla_sagas where id in (${list(['', ...ids])}) and ${isUnfinishedById} order by id`);
 	return withJournals(
 		session,
 		rows.map((row) => toSaga(row)),
@@ -84,7 +87,6 @@ function rejected(service: string, problems: readonly string[]): FlotillaError {
 	const examples = problems.slice(0, examplesMax).map((problem) => `\n  ${problem}.`);
 	const message =
 		`The service '${service}' did not start, because this version cannot continue its unfinished sagas:${examples.join('')}\n` +
-		'No saga was changed. Guard changed steps with `s.patched`, and convert changed inputs and results with `from`. ' +
-		"To start anyway, set the limit 'sagaReplayChecks' to 0: such sagas then wait for a compatible version.";
+		"No saga was changed. To start anyway, set the limit 'sagaReplayChecks' to 0: such sagas then wait for a compatible version.";
 	return new FlotillaError('FLOTILLA_SAGA_INCOMPATIBLE', message);
 }

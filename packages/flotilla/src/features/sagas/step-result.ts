@@ -70,7 +70,9 @@ export function validated(
 	const result = schema['~standard'].validate(value);
 	if (result instanceof Promise) {
 		result.catch(() => {});
-		throw new TypeError('A schema in a saga validates asynchronously. Use a synchronous one.');
+		throw new TypeError(
+			'A schema in a saga has thrown, or validates asynchronously. Use a synchronous one.',
+		);
 	}
 	if (result.issues === undefined) return { value: result.value };
 	const [first] = result.issues;

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compensationOf, partNameOf, sagaStateOf, stepStateOf } from './stored-names.ts';
+import {
+	compensationOf,
+	earlierNameOf,
+	partNameOf,
+	sagaStateOf,
+	stepStateOf,
+} from './stored-names.ts';
 
 test('a compensation keeps the idempotency keys of earlier releases', () => {
-	assert.equal(compensationOf('charge'), 'charge undo');
+	assert.equal(earlierNameOf(compensationOf('charge')), 'charge undo');
 	assert.equal(partNameOf(compensationOf('charge')), 'charge compensate');
 });
 

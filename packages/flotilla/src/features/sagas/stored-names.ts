@@ -6,7 +6,8 @@ import type { Entry } from './journal.ts';
 export type SagaState = 'expected' | 'running' | 'sleeping' | 'compensating' | 'failed' | 'ended';
 type StepState = Entry['state'];
 
-const COMPENSATION_SUFFIX = ' undo';
+/** No step has such a name. */
+const COMPENSATION_PREFIX = 'flotilla:undo ';
 
 /** The states of sagas and steps whose stored spelling differs. */
 const spellings: readonly (readonly [state: SagaState | StepState, stored: string])[] = [
@@ -40,11 +41,20 @@ function stateOf(value: unknown): unknown {
 
 /** Identifies the compensation of a step. The idempotency keys of its calls are derived from this string. */
 export function compensationOf(step: string): string {
-	return `${step}${COMPENSATION_SUFFIX}`;
+	return `${COMPENSATION_PREFIX}${step}`;
 }
 
 /** The public name of a step or its compensation: `charge`, or `charge compensate`. */
 export function partNameOf(part: string): string {
-	if (!part.endsWith(COMPENSATION_SUFFIX)) return part;
-	return `${part.slice(0, -COMPENSATION_SUFFIX.length)} compensate`;
+	return withSuffix(part, 'compensate');
+}
+
+/** The name from which a journal of an earlier release derives the idempotency keys of a part. */
+export function earlierNameOf(part: string): string {
+	return withSuffix(part, 'undo');
+}
+
+function withSuffix(part: string, suffix: string): string {
+	if (!part.startsWith(COMPENSATION_PREFIX)) return part;
+	return `${part.slice(COMPENSATION_PREFIX.length)} ${suffix}`;
 }

@@ -10,7 +10,7 @@ export interface Signal {
 /** The world outside of the code of a saga, on the clock that all instances share. */
 export interface WaitInputs {
 	readonly nowMs: number;
-	/** In the order in which they came. */
+	/** Those after the number that was asked for, in the order in which they came. */
 	readonly signals: readonly Signal[];
 	/** The number of signals that have ever come. */
 	readonly signalled: number;
@@ -25,8 +25,8 @@ export interface Suspension {
 
 /** A wait for a time, or for a signal until then. */
 export interface OpenWait {
-	/** The name of the signal; `undefined` for a sleep. */
-	readonly signal: string | undefined;
+	/** The names of the signals that end it; none for a sleep. */
+	readonly signals: readonly string[];
 	readonly untilMs: number;
 }
 
@@ -45,11 +45,13 @@ export function firstEnd<W extends OpenWait>(
 	waits: readonly W[],
 	signals: readonly Signal[],
 ): WaitEnd<W> | undefined {
-	const free = new Set(signals);
+	const queues = Map.groupBy(signals, ({ name }) => name);
 	const ends = waits.map((wait) => {
-		const next = [...free].find(({ name }) => name === wait.signal);
+		const [next] = wait.signals
+			.flatMap((name) => queues.get(name)?.[0] ?? [])
+			.sort((left, right) => left.number - right.number);
 		const signal = next !== undefined && next.atMs <= wait.untilMs ? next : undefined;
-		if (signal !== undefined) free.delete(signal);
+		if (signal !== undefined) queues.get(signal.name)?.shift();
 		return { wait, atMs: signal?.atMs ?? wait.untilMs, signal };
 	});
 	return ends.toSorted((left, right) => left.atMs - right.atMs)[0];

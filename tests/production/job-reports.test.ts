@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { app, contract, service } from 'flotilla';
+import { adminClient, JobsAdmin, LanesAdmin } from 'flotilla/admin';
+import type { RunOptions } from 'flotilla/run';
+import { z } from 'zod';
+import { Replay } from './testing-replay.ts';
+
+const Task = z.object({ name: z.string() });
+const Work = contract('work', {
+	version: 1,
+	commands: {
+		perform: { input: Task, idempotent: true, timeoutMs: 3_600_000 },
+		enqueue: { input: Task.extend({ options: z.record(z.string(), z.unknown()) }) },
+		cancel: { input: z.object({ jobKey: z.string() }) },
+	},
+});
+
+/** Starts a service that enqueues jobs to itself. `started` has the names of those that it has called. */
+async function start(
+	replay: Replay,
+	handle: (name: string, signal: AbortSignal) => unknown = () => {},
+	{ directory, ...options }: Partial<RunOptions> & { directory?: string } = {},
+) {
+	const started: string[] = [];
+	const work = service(Work, { needs: { work: Work }, migrations: [] }, ({ tx }) => ({
+		commands: {
+			perform: async ({ name }, { signal }) => {
+				started.push(name);
+				await handle(name, signal);
+			},
+			enqueue: ({ name, options }) => tx((t) => t.enqueue.work.perform({ name }, options)),
+			cancel: ({ jobKey }) => tx(async (t) => void (await t.cancelJob.work.perform(jobKey))),
+		},
+	}));
+	const fleet = await replay.start(app('work', [work]), directory, options);
+	const client = fleet.client(Work);
+	const enqueue = (name: string, options: Record<string, unknown> = {}) =>
+		replay.settled(client.enqueue({ name, options }));
+	return {
+		fleet,
+		started,
+		enqueue,
+		cancel: (jobKey: string) => replay.settled(client.cancel({ jobKey })),
+		jobs: async () => (await replay.settled(adminClient(JobsAdmin, fleet).list({}))).items,
+		/** Runs a later job without a key. Jobs that were free to start have started before it. */
+		catchUp: async () => {
+			await enqueue('later', { delayMs: 1_000 });
+			await replay.until(() => started.includes('later'), 10);
+			started.splice(started.indexOf('later'), 1);
+		},
+	};
+}
+
+/** A handler whose job `long` runs until its signal is aborted. */
+function holdLong(name: string, signal: AbortSignal): Promise<void> | undefined {
+	if (name !== 'long') return undefined;
+	return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+}
+
+// https://github.com/oban-bg/oban/issues/328: a deployment during the last attempt of a long job discarded it.
+test('a job whose last attempt is cut short by a shutdown runs after the restart', async () => {
+	await using replay = new Replay();
+	const before = await start(replay, holdLong);
+	await before.enqueue('long', { retry: { maxAttempts: 1 } });
+	await replay.until(() => before.started.length > 0);
+	await replay.stop(before.fleet);
+	const after = await start(replay);
+	await after.catchUp();
+	assert.deepEqual(after.started, ['long']);
+});
+
+// https://github.com/oban-bg/oban/issues/137: a job that crashed its process had 32 attempts, with a maximum of 1.
+test('a job that crashes its process each time ends as failed', async () => {
+	await using replay = new Replay();
+	const isFailed = () => replay.logged('a job failed and will not be retried').length > 0;
+	for (let crashes = 0; !isFailed(); crashes++) {
+		assert.ok(crashes < 10, 'it still runs after 10 crashes');
+		const { started, enqueue } = await start(replay, holdLong, { directory: `${crashes}` });
+		if (crashes === 0) await enqueue('long', { retry: { maxAttempts: 1 } });
+		await replay.until(() => started.length > 0 || isFailed(), 100);
+		// The files as a crash would leave them.
+		const [from, to] = [`${crashes}`, `${crashes + 1}`].map((name) => join(replay.directory, name));
+		cpSync(from as string, to as string, { recursive: true });
+	}
+});
+
+// https://github.com/timgit/pg-boss/issues/535: a retry and a new job with one key broke a unique index in each fetch.
+test('a retry and a new job with its key run in order, when they are due together', async () => {
+	await using replay = new Replay();
+	const { started, enqueue } = await start(replay, () => {
+		if (started.length === 1) throw new Error('once');
+	});
+	await enqueue('first', { key: 'a' });
+	await replay.until(() => replay.logged('a job failed and will be retried').length > 0);
+	await enqueue('second', { key: 'a', delayMs: 500 });
+	replay.clock.advance(5_000);
+	await replay.until(() => started.length === 3, 10);
+	assert.deepEqual(started, ['first', 'first', 'second']);
+	assert.deepEqual(replay.logged('the queue of jobs could not be read or written'), []);
+});
+
+// https://github.com/timgit/pg-boss/issues/367: one job of a key could wait, but any number could be active.
+for (const [how, first, second] of [
+	['keeps', {}, { ifExists: 'keep' }],
+	['replaces', {}, {}],
+	['has another ordering key than', { key: 'room 1' }, { key: 'room 2' }],
+] as const) {
+	test(`a job that ${how} a running one with its job key waits for it`, async () => {
+		await using replay = new Replay();
+		const end = Promise.withResolvers<void>();
+		const { started, enqueue, catchUp } = await start(
+			replay,
+			(name) => name === 'first' && end.promise,
+		);
+		await enqueue('first', { jobKey: 'a', ...first });
+		await replay.until(() => started.length > 0);
+		await enqueue('second', { jobKey: 'a', ...second });
+		await catchUp();
+		const meanwhile = [...started];
+		end.resolve();
+		await replay.until(() => started.length === 2, 10);
+		assert.deepEqual(meanwhile, ['first']);
+	});
+}
+
+// https://github.com/rails/solid_queue/pull/689: blocked jobs were released while the job that blocked them still ran.
+for (const [limit, options, lane] of [
+	['key', { key: 'a' }, {}],
+	['slot', {}, { concurrency: 1 }],
+] as const) {
+	test(`a running job that an operator discards keeps its ${limit} until its handler returns`, async () => {
+		await using replay = new Replay();
+		const end = Promise.withResolvers<void>();
+		const { fleet, started, enqueue, jobs } = await start(
+			replay,
+			(name) => name === 'first' && end.promise,
+			{ lanes: { 'work.perform': lane } },
+		);
+		await enqueue('first', options);
+		await replay.until(() => started.length > 0);
+		const [{ id } = { id: '' }] = await jobs();
+		await replay.settled(adminClient(JobsAdmin, fleet).discard({ id }));
+		await enqueue('second', options);
+		const untilMs = replay.clock.monotonicMs() + 30_000;
+		await replay.until(() => replay.clock.monotonicMs() > untilMs, 50);
+		const meanwhile = [...started];
+		end.resolve();
+		await replay.until(() => started.length === 2, 10);
+		assert.deepEqual(meanwhile, ['first']);
+	});
+}
+
+// https://github.com/taskforcesh/bullmq/pull/1931: the rate limiter did not consider that a queue was paused.
+test('a lane with a rate starts no job after its pause has returned', async () => {
+	await using replay = new Replay();
+	const lanes = { 'work.perform': { perSecond: 100 } };
+	const { fleet, started, enqueue } = await start(replay, undefined, { lanes });
+	for (let number = 0; number < 20; number++) await enqueue(`${number}`, { delayMs: 60_000 });
+	replay.clock.advance(60_000);
+	await replay.until(() => started.length > 0);
+	const [admin, lane] = [adminClient(LanesAdmin, fleet), { command: 'work.perform' }];
+	await replay.settled(admin.pause(lane));
+	const count = started.length;
+	const untilMs = replay.clock.monotonicMs() + 1_000;
+	await replay.until(() => replay.clock.monotonicMs() > untilMs, 5);
+	assert.equal(started.length, count);
+	await replay.settled(admin.resume(lane));
+	await replay.until(() => started.length === 20, 5);
+});
+
+const everyMinute = { jobKey: 'report', schedule: { everyMs: 60_000 } };
+
+// https://github.com/taskforcesh/bullmq/issues/3063: a schedule that was removed and added again never ran.
+test('a schedule that is cancelled and enqueued again after a run continues', async () => {
+	await using replay = new Replay();
+	const { started, enqueue, cancel, jobs } = await start(replay);
+	await enqueue('old', everyMinute);
+	await replay.until(() => started.length === 1, 100);
+	await cancel('report');
+	await enqueue('new', everyMinute);
+	await replay.until(() => started.length === 3, 100);
+	assert.deepEqual(started, ['old', 'new', 'new']);
+	assert.equal((await jobs()).length, 1);
+});
+
+// https://github.com/taskforcesh/bullmq/issues/2940: a schedule that replaced itself in its handler kept its old data.
+test('a schedule that is replaced during each run has the new input, and keeps its times', async () => {
+	await using replay = new Replay();
+	const minutes: number[] = [];
+	const { started, enqueue } = await start(replay, (name) => {
+		minutes.push(Math.floor(replay.clock.wallMs() / 60_000));
+		return enqueue(`${Number(name) + 1}`, everyMinute);
+	});
+	await enqueue('1', everyMinute);
+	await replay.until(() => started.length === 3, 100);
+	assert.deepEqual(started, ['1', '2', '3']);
+	assert.deepEqual(
+		minutes.map((minute) => minute - (minutes[0] ?? 0)),
+		[0, 1, 2],
+	);
+});

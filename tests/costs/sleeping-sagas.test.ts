@@ -18,17 +18,18 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 			epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
 		select 'sleeper-' || n, 'flows@1/run', '{"code":"nap"}', '{}', 0, '', 'sleeping', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
 
-	const spies = [
-		t.mock.method(StatementSync.prototype, 'run'),
-		t.mock.method(StatementSync.prototype, 'all'),
-	];
+	const texts: string[] = [];
+	for (const name of ['run', 'all'] as const) {
+		const original: () => unknown = StatementSync.prototype[name];
+		t.mock.method(StatementSync.prototype, name, function (this: StatementSync, ...values: []) {
+			if (this.sourceSQL.includes('flotilla_sagas')) texts.push(this.sourceSQL);
+			return original.apply(this, values);
+		});
+	}
 	const fleet = await replay.start(flows.app, 'data', { limits: { sagaReplayChecks: 100 } });
 	const endMs = replay.clock.wallMs() + 3 * SLEEPING;
 	await replay.settled(fleet.client(Flows).run({ code: 'nap', n: 5 }));
 	await replay.until(() => replay.clock.wallMs() >= endMs, 500);
-	const texts = spies
-		.flatMap(({ mock }) => mock.calls.map((call) => (call.this as StatementSync).sourceSQL))
-		.filter((text) => text.includes('flotilla_sagas'));
 	t.mock.restoreAll();
 
 	const countsOf = (states: string): number =>

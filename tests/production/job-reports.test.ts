@@ -106,7 +106,7 @@ test('a retry and a new job with its key run in order, when they are due togethe
 for (const [how, first, second] of [
 	['keeps', {}, { ifExists: 'keep' }],
 	['replaces', {}, {}],
-	['has another ordering key than', { key: 'room 1' }, { key: 'room 2' }],
+	['has the ordering key of', { key: 'room 1' }, { key: 'room 1' }],
 ] as const) {
 	test(`a job that ${how} a running one with its job key waits for it`, async () => {
 		await using replay = new Replay();
@@ -119,10 +119,10 @@ for (const [how, first, second] of [
 		await replay.until(() => started.length > 0);
 		await enqueue('second', { jobKey: 'a', ...second });
 		await catchUp();
-		const meanwhile = [...started];
+		const during = [...started];
 		end.resolve();
 		await replay.until(() => started.length === 2, 10);
-		assert.deepEqual(meanwhile, ['first']);
+		assert.deepEqual(during, ['first']);
 	});
 }
 
@@ -146,10 +146,10 @@ for (const [limit, options, lane] of [
 		await enqueue('second', options);
 		const untilMs = replay.clock.monotonicMs() + 30_000;
 		await replay.until(() => replay.clock.monotonicMs() > untilMs, 50);
-		const meanwhile = [...started];
+		const during = [...started];
 		end.resolve();
 		await replay.until(() => started.length === 2, 10);
-		assert.deepEqual(meanwhile, ['first']);
+		assert.deepEqual(during, ['first']);
 	});
 }
 
@@ -201,4 +201,55 @@ test('a schedule that is replaced during each run has the new input, and keeps i
 		minutes.map((minute) => minute - (minutes[0] ?? 0)),
 		[0, 1, 2],
 	);
+});
+
+test('a schedule that is replaced with the same times keeps the runs that it owes', async () => {
+	await using replay = new Replay();
+	const { fleet, started, enqueue } = await start(replay);
+	const [admin, lane] = [adminClient(LanesAdmin, fleet), { command: 'work.perform' }];
+	const options = { jobKey: 'report', schedule: { everyMs: 60_000, missed: 'all' } };
+	await enqueue('old', options);
+	await replay.settled(admin.pause(lane));
+	replay.clock.advance(4 * 60_000);
+	await enqueue('new', options);
+	const endMs = replay.clock.monotonicMs() + 10_000;
+	await replay.settled(admin.resume(lane));
+	await replay.until(() => started.length >= 4, 10);
+	assert.ok(replay.clock.monotonicMs() < endMs && !started.includes('old'));
+});
+
+test('jobs and sagas of a transaction that `atomic` rolls back never run', async () => {
+	await using replay = new Replay();
+	const ran: string[] = [];
+	const Mail = contract('mail', { version: 1, commands: { send: {}, follow: {}, order: {} } });
+	const Desk = contract('desk', {
+		version: 1,
+		commands: { order: { input: z.object({ fails: z.boolean() }) } },
+	});
+	const mail = service(Mail, { needs: { mail: Mail }, migrations: [] }, ({ tx, saga }) => ({
+		commands: {
+			send: () => void ran.push('job'),
+			follow: () => saga((s) => s.step('follow', () => void ran.push('saga'))),
+			order: () =>
+				tx(async (t) => {
+					t.enqueue.mail.send();
+					await t.startSaga.follow();
+				}),
+		},
+	}));
+	const desk = service(Desk, { needs: { mail: Mail }, migrations: [] }, ({ atomic, call }) => ({
+		commands: {
+			order: ({ fails }) =>
+				atomic(async () => {
+					await call.mail.order();
+					if (fails) throw new Error('It rolls back.');
+				}),
+		},
+	}));
+	const client = (await replay.start(app('desk', [mail, desk]))).client(Desk);
+	for (const fails of [true, true, false])
+		await replay.settled(client.order({ fails }).catch(() => {}));
+	const endMs = replay.clock.monotonicMs() + 30_000;
+	await replay.until(() => replay.clock.monotonicMs() > endMs, 100);
+	assert.deepEqual(ran.sort(), ['job', 'saga']);
 });

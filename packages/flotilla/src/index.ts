@@ -55,7 +55,7 @@ export type {
 	StartSagaOptions,
 } from './service/saga-control.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
-export type { Needs, Transaction } from './service/transaction.ts';
+export type { EnqueueOptions, Needs, Transaction } from './service/transaction.ts';
 export type { Feature } from './service/uses.ts';
 export type { RetryPolicy } from './work/retry-policy.ts';
 

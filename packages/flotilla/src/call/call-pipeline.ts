@@ -411,7 +411,8 @@ export class CallPipeline {
 	reportBug({ operation }: CallContext, error: DeclaredError | FlotillaError): void {
 		if (this.#host.onHandlerError === undefined || isDeclaredError(error)) return;
 		const { code, cause } = error;
-		if (errorTable[code]?.status !== 500 || code === 'FLOTILLA_SAGA_COMPENSATED') return;
+		const wasStopped = code === 'FLOTILLA_SAGA_COMPENSATED' || code === 'FLOTILLA_SAGA_TERMINATED';
+		if (errorTable[code]?.status !== 500 || wasStopped) return;
 		// Another process has reported its own failure. Only the caller sees that a response does not fit its contract.
 		const isRemote = this.#operations.get(operation.address)?.isRemote;
 		const root = withCauses(error).at(-1);

@@ -22,7 +22,7 @@ export function drainTimeoutError(
 	drainMs: number,
 ): FlotillaError {
 	const message = `${address} was cancelled: its service is stopping, and has waited for ${drainMs} ms (limit 'drainMs').`;
-	const details = { operation: address };
+	const details = { operation: address, isShutdown: true };
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect, details });
 }
 

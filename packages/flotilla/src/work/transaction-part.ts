@@ -28,7 +28,7 @@ export interface TransactionRun {
 	 * Called after the commit.
 	 *
 	 * @param wasPrepared Whether it was prepared before: SQLite has then run the statements again, and their
-	 *   results may have changed.
+	 *   results may have changed. It may even have been aborted by another process, so only wake those who read the database.
 	 */
 	committed(wasPrepared: boolean): void;
 }

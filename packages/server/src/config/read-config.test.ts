@@ -35,8 +35,8 @@ function configFile(text: string): Disposable & { readonly file: string; readonl
 }
 
 test('every option of run() and gateway() is a key of the configuration, with the same type', () => {
-	// Compiles only if that holds. `host` of run() is the simulator's; serve() binds the listener itself.
-	type Wanted = Omit<RunOptions, 'host' | 'limits' | 'transport'> &
+	// Compiles only if that holds. `host` of run() is the simulator's; serve() binds the listener and hashes the code itself.
+	type Wanted = Omit<RunOptions, 'host' | 'limits' | 'transport' | 'codeVersion'> &
 		Omit<GatewayOptions, 'listener' | 'limits' | 'tls'>;
 	const keys = (key: keyof Wanted): keyof Config => key;
 	const values = (options: Wanted): Config => options;

@@ -27,7 +27,7 @@ import {
 	JobsAdmin,
 } from './admin-contract.ts';
 import { shownState, storedRejected } from './job-store.ts';
-import { admitNext } from './key-order.ts';
+import { deleteJobs } from './key-order.ts';
 import { enqueuedPrefix, isScheduled } from './schedule.ts';
 
 /** Implements `JobsAdmin`. @param queues By name of the service. */
@@ -195,19 +195,20 @@ async function retryJobs(
 /** A schedule would come back at the next start, so it stays. */
 const allowsDiscard = sql`id not like 'every/%'`;
 
-/** Deletes jobs, and lets the next ones of their keys run. @returns The ids that it has deleted. */
+/**
+ * Deletes jobs, and lets the next ones of their keys run. One that has started keeps its key and its slot, and is deleted when
+ * its attempt ends.
+ *
+ * @returns The ids that it has changed.
+ */
 async function discardJobs(
 	session: SqlSession,
 	ids: readonly string[],
 ): Promise<readonly string[]> {
 	const { rows } = await session.query(sql`
-		delete from flotilla_jobs where id in (${list(ids)}) and ${allowsDiscard}
-		returning id, service, ordering_key`);
-	const keyed = rows.filter((row) => row.ordering_key !== null);
-	const keys = new Map(keyed.map((row) => [`${row.service} ${row.ordering_key}`, row]));
-	for (const { service, ordering_key: key } of keys.values()) {
-		await admitNext(session, { service: String(service), orderingKey: String(key) });
-	}
+		update flotilla_jobs set job_key = null, is_cancelled = 1 where id in (${list(ids)}) and ${allowsDiscard}
+		returning id`);
+	await deleteJobs(session, sql`id in (${list(ids)}) and is_cancelled = 1 and started_ms is null`);
 	return rows.map(({ id }) => String(id));
 }
 

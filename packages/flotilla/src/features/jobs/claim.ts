@@ -6,6 +6,7 @@ import type { Job } from './job.ts';
 import { isAwaiting, isInLine, jobColumns, priorities, skipLocked, toJob } from './job-rows.ts';
 import { leaderOfJob, putBehind } from './key-order.ts';
 import { type Allowance, lockLane, useRate } from './lane-limits.ts';
+import { laneNameOf } from './lane-overrides.ts';
 import { type Claim, type ClaimRequest, isLimited, type Position } from './lanes.ts';
 import { jobLimits } from './limits.ts';
 
@@ -165,7 +166,7 @@ async function readLine(
 		select ${jobColumns}, job_key, case when ordering_key is not null then ${leaderOfJob} end as leader
 		from flotilla_jobs as job
 		where ${isIn(request)} and ${condition} and ${isAlive}
-			and not exists (select 1 from flotilla_job_lanes where operation = ${request.operation} and is_paused = 1)
+			and not exists (select 1 from flotilla_job_lanes where operation = ${laneNameOf(request.operation)} and is_paused = 1)
 		order by place, entry limit ${request.count} ${skipLocked(dialect)}`);
 	return rows;
 }

@@ -108,7 +108,7 @@ async function record(
 	}
 	if (schedule !== undefined) {
 		const run = nextRun(schedule, job, decision, time);
-		const isRetry = run.attempts > 0;
+		const isRetry = decision.state === 'retrying' && run.idempotencyKey === job.idempotencyKey;
 		const state = isRetry ? 'waiting' : firstState({ ...job, due: { atMs: run.dueMs } });
 		const changes = sql`state = ${state}, due_ms = ${run.dueMs}, attempts = ${run.attempts}, error = ${run.error},
 			progress = ${isRetry ? progress : undefined}, idempotency_key = ${run.idempotencyKey}`;

@@ -1,4 +1,5 @@
 import { isTenant, tenantLengthMax } from '../../context/principal.ts';
+import { textProblem } from '../../contract/json-value.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
@@ -11,7 +12,10 @@ const isDue = (waitMs: unknown): boolean => Number(waitMs) <= jobLimits.delayMax
 const keyRule: readonly [string, Check] = [
 	`a string of 1 to ${formatLimits.orderingKeyLength} characters`,
 	(value) =>
-		typeof value === 'string' && value !== '' && value.length <= formatLimits.orderingKeyLength,
+		typeof value === 'string' &&
+		value !== '' &&
+		value.length <= formatLimits.orderingKeyLength &&
+		textProblem(value) === undefined,
 ];
 
 const namesOf = (value: unknown): readonly string[] => Object.keys(value ?? {}).sort();

@@ -1,3 +1,4 @@
+import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
 import { reported } from '../../database/reported.ts';
@@ -43,7 +44,11 @@ export class Enqueuer implements TransactionPart {
 
 	begin(context: Context, session: SqlSession): TransactionRun {
 		const { service, count, host, limits, timings } = this.#parts;
-		const changes = new JobChanges(session, this.#parts);
+		const changes = new JobChanges(
+			session,
+			this.#parts,
+			context instanceof CallContext && context.branch !== undefined,
+		);
 		const batch = new JobBatch({
 			sender: service.contract.name,
 			commands: this.#commands,
@@ -67,6 +72,7 @@ export class Enqueuer implements TransactionPart {
 class JobChanges {
 	readonly #session: SqlSession;
 	readonly #parts: EnqueuerParts;
+	readonly #isPrepared: boolean;
 	readonly #openings: Opening[] = [];
 	readonly #claimed: Job[] = [];
 	#epoch = 0;
@@ -74,7 +80,9 @@ class JobChanges {
 	/** Settles after the last cancellation, which its caller may not have awaited. */
 	#cancelling: Promise<unknown> | undefined;
 
-	constructor(session: SqlSession, parts: EnqueuerParts) {
+	/** @param isPrepared Whether another service decides about the transaction. Its jobs then start only from the database. */
+	constructor(session: SqlSession, parts: EnqueuerParts, isPrepared: boolean) {
+		this.#isPrepared = isPrepared;
 		this.#session = session;
 		this.#parts = parts;
 	}
@@ -133,10 +141,15 @@ class JobChanges {
 	async #withFirstRun(job: NewJob): Promise<NewJob> {
 		if (job.schedule === undefined) return job;
 		const { database, host, timings } = this.#parts;
-		const { rows } = await this.#session.query(
-			sql`select ${sharedNow(database, host.clock)} as now`,
-		);
-		return { ...job, due: { atMs: timings.compile(job.schedule).next(Number(rows[0]?.now)) } };
+		// A run that is due keeps its time if the schedule that it belongs to has the same times.
+		const { rows } = await this.#session.query(sql`
+			select ${sharedNow(database, host.clock)} as now, (
+				select due_ms from flotilla_jobs
+				where job_key = ${job.jobKey} and schedule = ${job.schedule} and started_ms is null and attempts = 0
+					and takeovers = 0 and due_ms > 0) as planned`);
+		const { now, planned = null } = rows[0] ?? {};
+		const nextMs = timings.compile(job.schedule).next(Number(now));
+		return { ...job, due: { atMs: Math.min(nextMs, Number(planned ?? Infinity)) } };
 	}
 
 	#insert(jobs: readonly NewJob[]): void {
@@ -150,7 +163,7 @@ class JobChanges {
 
 	/** Claims a job for this instance if it needs nothing but a slot, and one is free. */
 	#claim(job: PlacedJob): PlacedJob {
-		const dispatcher = this.#parts.dispatcher();
+		const dispatcher = this.#isPrepared ? undefined : this.#parts.dispatcher();
 		const { place, orderingKey } = job;
 		if (dispatcher === undefined || place === undefined || orderingKey !== undefined) return job;
 		if (this.#claimed.length >= dispatcher.roomFor(job)) return job;

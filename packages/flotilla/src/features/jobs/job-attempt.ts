@@ -130,7 +130,7 @@ export class JobAttempt {
 		const { host, limits } = this.#parts;
 		const { job } = this;
 		if (this.#isSagaRunning && this.#holdsUpOthers) return { state: 'awaiting', error: '' };
-		if (job.sagaSinceMs !== undefined && outcome !== 'completed') {
+		if (job.sagaSinceMs !== undefined && outcome !== 'completed' && !this.#isUndeclared) {
 			const hasEnded =
 				outcome.isRejected ||
 				isFlotillaError(outcome.cause, 'FLOTILLA_RESULT_ERASED') ||

@@ -106,8 +106,9 @@ export class JobDispatcher {
 	async awaitPause(): Promise<void> {
 		this.#watcher.invalidate();
 		await this.#task.runNow();
-		const waitMs = this.#parts.database.shared ? pollValidityMs : 0;
-		if (waitMs > 0) await sleep(this.#clock, waitMs, undefined);
+		// A lane with a rate starts the jobs of a claim one after another.
+		const waitMs = this.#parts.database.shared ? pollValidityMs : jobLimits.rateWindowMs;
+		await sleep(this.#clock, waitMs, undefined);
 	}
 
 	/** How many jobs of a line a transaction may claim for this instance as it enqueues them. */

@@ -1,4 +1,5 @@
 import type { Priority } from '../../context/context.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
 import { jobLimits } from './limits.ts';
@@ -94,6 +95,9 @@ export function decide(
 ): Decision {
 	if (outcome === 'completed') return { state: 'ended' };
 	const { error, cause, isRejected } = outcome;
+	// A deploy is no failure of the job, however often it interrupts one.
+	if (isFlotillaError(cause) && cause.details.isShutdown === true)
+		return { state: 'retrying', delayMs: 0, attempts: job.attempts, error };
 	const attempts = job.attempts + 1;
 	if (isRejected) return { state: 'rejected', delayMs: 0, attempts, error };
 	const policy = withDefaults(job.retry, {

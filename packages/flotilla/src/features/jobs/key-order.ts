@@ -80,10 +80,10 @@ export async function deleteJobs(
 ): Promise<{ readonly count: number; readonly openings: readonly Opening[] }> {
 	const { rows } = await session.query(sql`
 		delete from flotilla_jobs where ${condition} returning service, ordering_key`);
-	const admitted = rows
-		.filter((row) => row.ordering_key !== null)
-		.map((row) =>
-			admitNext(session, { service: String(row.service), orderingKey: String(row.ordering_key) }),
-		);
+	const keyed = rows.filter((row) => row.ordering_key !== null);
+	const keys = new Map(keyed.map((row) => [`${row.service} ${row.ordering_key}`, row]));
+	const admitted = [...keys.values()].map((row) =>
+		admitNext(session, { service: String(row.service), orderingKey: String(row.ordering_key) }),
+	);
 	return { count: rows.length, openings: (await Promise.all(admitted)).flat() };
 }

@@ -4,7 +4,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { laneName } from './lane-overrides.ts';
+import { laneName, laneNameOf } from './lane-overrides.ts';
 import { isLimited } from './lanes.ts';
 import { type LaneSummary, LanesAdmin } from './lanes-contract.ts';
 
@@ -52,7 +52,7 @@ async function setPaused(
 	const changed = await changeQueue(queue, async (session) => {
 		for (const address of addresses) {
 			await session.query(sql`
-				insert into flotilla_job_lanes (operation, is_paused) values (${address}, ${Number(isPaused)})
+				insert into flotilla_job_lanes (operation, is_paused) values (${laneNameOf(address)}, ${Number(isPaused)})
 				on conflict (operation) do update set is_paused = excluded.is_paused`);
 		}
 		return addresses;
@@ -75,7 +75,7 @@ async function readLanes(
 		const { concurrency, perSecond, concurrencyPerGroup } = optionsOf(address);
 		return {
 			command: address,
-			isPaused: paused.rows.some(({ operation }) => operation === address),
+			isPaused: paused.rows.some(({ operation }) => operation === laneNameOf(address)),
 			running: Number(started.rows.find(({ operation }) => operation === address)?.jobs ?? 0),
 			concurrency,
 			perSecond,

@@ -4,7 +4,8 @@ import type { Dialect, SqlSession } from '../../host/database.ts';
 import { type ClaimRequest, hasConcurrency } from './lanes.ts';
 import { jobLimits } from './limits.ts';
 
-// `flotilla_job_lanes` has a row for each lane that has limits or was paused. Instances lock it to claim one after another.
+// `flotilla_job_lanes` has a row for each lane that has limits, and one without a version for each that was paused.
+// Instances lock it to claim one after another.
 
 /** The room that the limits of a lane leave for one claim. */
 export interface Allowance {

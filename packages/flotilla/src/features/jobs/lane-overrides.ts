@@ -13,6 +13,11 @@ export function laneName({ service, name }: Operation): string {
 	return `${service}.${name}`;
 }
 
+/** The same from an address: `mailer@1/send` becomes `mailer.send`. */
+export function laneNameOf(address: string): string {
+	return address.replace(/@\d+\//, '.');
+}
+
 export function commandsOf(contracts: readonly Contract[]): readonly Operation[] {
 	return contracts
 		.flatMap(({ operations }) => [...operations.values()])

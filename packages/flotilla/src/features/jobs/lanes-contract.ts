@@ -16,7 +16,7 @@ export interface LaneSummary {
 
 /** Selects the lanes of a command. */
 export interface ByCommand {
-	/** `mailer.receipt`, or one version of it: `mailer@1/receipt`. */
+	/** `mailer.receipt` or `mailer@1/receipt`. Either selects all versions of the command. */
 	readonly command: string;
 }
 

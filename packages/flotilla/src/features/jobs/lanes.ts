@@ -3,6 +3,7 @@ import type { LaneOptions } from '../../contract/definition.ts';
 import type { Limits } from '../../limits.ts';
 import type { Job } from './job.ts';
 import { priorities } from './job-rows.ts';
+import { laneNameOf } from './lane-overrides.ts';
 import { jobLimits } from './limits.ts';
 
 /** The jobs of one command with one priority. */
@@ -43,6 +44,8 @@ export interface Claim {
 
 interface Lane {
 	readonly operation: string;
+	/** A pause names all versions of a command. */
+	readonly name: string;
 	readonly options: LaneOptions;
 	/** The slots that run a job or are reserved. */
 	readonly taken: Record<Priority, number>;
@@ -77,9 +80,9 @@ export class Lanes {
 		this.#limits = limits;
 	}
 
-	/** Replaces the paused lanes. */
-	setPaused(operations: readonly string[]): void {
-		this.#paused = new Set(operations);
+	/** Replaces the paused lanes. @param names Such as `mailer.send`. */
+	setPaused(names: readonly string[]): void {
+		this.#paused = new Set(names);
 	}
 
 	/** Notes that a job is in line. */
@@ -112,7 +115,7 @@ export class Lanes {
 	roomWithoutClaim({ operation, priority }: Line): number {
 		const lane = this.#laneOf(operation);
 		const hasLine = (lane.heads.normal ?? lane.heads[priority]) !== undefined;
-		if (hasLine || this.#paused.has(operation) || isLimited(lane.options)) return 0;
+		if (hasLine || this.#paused.has(lane.name) || isLimited(lane.options)) return 0;
 		return this.#room(lane, priority);
 	}
 
@@ -177,8 +180,8 @@ export class Lanes {
 		return [...this.#lanes.values()].filter((lane) => this.#isOpen(lane));
 	}
 
-	#isOpen({ operation, isSaturated }: Lane): boolean {
-		return !isSaturated && !this.#paused.has(operation);
+	#isOpen({ name, isSaturated }: Lane): boolean {
+		return !isSaturated && !this.#paused.has(name);
 	}
 
 	#room(lane: Lane, priority: Priority): number {
@@ -198,6 +201,7 @@ export class Lanes {
 		if (known !== undefined) return known;
 		const lane: Lane = {
 			operation,
+			name: laneNameOf(operation),
 			options: this.#optionsOf(operation),
 			taken: { normal: 0, background: 0 },
 			heads: { normal: undefined, background: undefined },

@@ -16,7 +16,7 @@ export const workerPrefix = 'jobs';
 /** The small facts that every instance reads at each poll. */
 export interface Poll {
 	readonly nowMs: number;
-	/** The addresses of the commands whose lanes are paused. */
+	/** The names of the commands whose lanes are paused. */
 	readonly paused: readonly string[];
 	/** The leases of all workers. */
 	readonly leases: readonly SqlRow[];

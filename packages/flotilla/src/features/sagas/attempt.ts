@@ -241,6 +241,12 @@ export class Attempt {
 		const isBegun = entry?.state === 'begun';
 		if (isBegun && mayHaveEffect && entry.value === '')
 			this.#journal.note({ ...entry, value: inDoubt });
+		// The one error that is final without being declared: the saga that the step has called left no effect.
+		const isUndone = isFlotillaError(error, 'FLOTILLA_SAGA_COMPENSATED') && !mayHaveEffect;
+		if (isUndone && this.#parts.isCompensating) {
+			this.#journal.note({ step, state: 'compensated', value: '', isCompensable: false });
+			return;
+		}
 		if (!isDeclaredError(error)) throw error;
 		// Only the response to the same call says what an earlier attempt has done.
 		if (mayHaveEffect || (isBegun && entry.value === inDoubt && !hasCalled))

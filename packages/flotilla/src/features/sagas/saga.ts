@@ -70,6 +70,8 @@ export type Decision =
 	| ({ readonly next: 'retry'; readonly delayMs: number } & Failure)
 	| ({ readonly next: 'fail' } & Failure);
 
+type AfterFailure = Extract<Decision, { readonly next: 'retry' | 'fail' }>;
+
 interface Failure {
 	readonly attempts: number;
 	readonly counted: number;
@@ -134,7 +136,7 @@ function afterFailure(
 	progress: Progress,
 	{ error, retry }: StepFailure,
 	{ limits, random }: RetryParts,
-): Decision & Failure {
+): AfterFailure {
 	const attempts = progress.attempts + 1;
 	const isCompensating = progress.rejection !== undefined;
 	const outage = outageOf(error);

@@ -53,6 +53,7 @@ export class Participant {
 		this.#doubts.ended(transaction);
 		const committed = this.#committed.get(transaction);
 		if (outcome === 'commit' && committed === undefined) database.notify('');
+		if (outcome === 'abort') this.#committed.delete(transaction);
 		this.#announce(transaction);
 	}
 
@@ -75,7 +76,7 @@ export class Participant {
 		this.#schedule();
 	}
 
-	/** The events of an aborted transaction do not exist, so announcing them does no harm. */
+	/** Also called when another process has ended a transaction, in a way that this one does not know. */
 	#announce(transaction: string): void {
 		this.#committed.get(transaction)?.();
 		this.#committed.delete(transaction);

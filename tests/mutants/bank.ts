@@ -30,6 +30,8 @@ const pausedTrips = 'an instance that was paused has lost its trips';
 const wallets = 'money in two databases agrees';
 const projections = 'every projection equals a replay of its logs';
 const pausedProjections = 'an instance that was paused applies no event again';
+const crashedProjections = 'a projection continues after its writer has crashed';
+const busyCruises = 'a busy instance resumes the sagas whose commits it has not heard of';
 const promptProjections = 'a read on any instance ends the rest of its projection';
 const parkedKeys = 'no event overtakes a failed key';
 const newEvent = 'a new event arrives in any order of updates';
@@ -200,7 +202,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Who holds the lease gives it up when it stops, so nobody needs to take it away.',
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [[' || seen.stillMs >= leaseMs;', ';']],
-		simulations: [reminders],
+		simulations: [crashedProjections],
 	},
 	{
 		name: 'retry without idempotency key',
@@ -265,7 +267,7 @@ export const bank: readonly Mutant[] = [
 			'Who takes a saga over runs it, so nobody needs to look for the sagas of living instances.',
 		file: 'packages/flotilla/src/features/sagas/saga-keeper.ts',
 		changes: [['living.filter((one) => one !== owner)', 'living']],
-		simulations: [trips, guidedTrips],
+		simulations: [busyCruises],
 	},
 	{
 		name: 'step recorded after its transaction',
@@ -342,7 +344,7 @@ export const bank: readonly Mutant[] = [
 		story: 'A task runs only in the holder of its lease, and an idle lease has no holder.',
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [["!isWanted) return 'free';", "!isWanted) return 'other';"]],
-		simulations: [reminders],
+		simulations: [projections],
 	},
 	{
 		name: 'timer lost on restart',
@@ -351,7 +353,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			['		this.#task.wakeIn(this.held ?', '		if (this.held) this.#task.wakeIn(this.held ?'],
 		],
-		simulations: [reminders],
+		simulations: [crashedProjections],
 	},
 	{
 		name: 'order per key broken',

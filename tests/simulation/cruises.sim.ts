@@ -41,3 +41,21 @@ export const cruises = simulation(
 		});
 	},
 );
+
+export const busy = simulation(
+	'a busy instance resumes the sagas whose commits it has not heard of',
+	import.meta.resolve('./cruises/app.ts'),
+	{ instances: 2, forMs: 8_000, faults: ['database.commit-unknown'] },
+	async (world) => {
+		const client = world.client(Cruises);
+		// No instance is idle for long enough to release its lease, which would let the other one take its sagas.
+		for (let number = 0; number < 50; number++) {
+			await world.retry(() => client.order({ id: `cruise-${number}` }));
+			await world.sleep(400);
+		}
+		const stuck = world.rows('cruises')`
+			select id from flotilla_sagas
+			where state = 'running' and began_at_ms < (select max(began_at_ms) - 10000 from flotilla_sagas)`;
+		assert.deepEqual(stuck, []);
+	},
+);

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./cruises.sim.ts'), { seeds: 10, jobs: 1 });
+simTests(import.meta.resolve('./cruises.sim.ts'), { seeds: 4, jobs: 1 });

@@ -31,23 +31,42 @@ export const embedded: Simulation = simulation(
 	(world) => play(world, 2),
 );
 
+/** Waits until an instance holds the lease of the projection, which it takes for the first scores. */
+async function writerOf(world: World): Promise<string> {
+	const leases = () =>
+		world.rows('league')`select holder from flotilla_leases where name = 'view totals@1'`;
+	while (leases().length === 0) await world.sleep(500);
+	const [lease] = leases();
+	const holder = world.instances('league').find((name) => String(lease?.holder).startsWith(name));
+	return holder ?? assert.fail('no instance writes the projection');
+}
+
 export const paused: Simulation = simulation(
 	'an instance that was paused applies no event again',
 	app,
 	{ forMs, faults: 'none' },
 	async (world) => {
-		const stall = async (): Promise<void> => {
-			const leases = () =>
-				world.rows('league')`select holder from flotilla_leases where name = 'view totals@1'`;
-			// The lease is taken for the first scores.
-			while (leases().length === 0) await world.sleep(500);
-			const [lease] = leases();
-			const holder = world
-				.instances('league')
-				.find((name) => String(lease?.holder).startsWith(name));
-			world.faults.pause(holder ?? assert.fail('no instance writes the projection'), 8_000);
-		};
+		const stall = async () => world.faults.pause(await writerOf(world), 8_000);
 		await Promise.all([play(world, 1), stall()]);
+	},
+);
+
+export const crashed: Simulation = simulation(
+	'a projection continues after its writer has crashed',
+	app,
+	{ forMs, faults: 'none' },
+	async (world) => {
+		const holder = () =>
+			world.rows('league')`select holder from flotilla_leases where name = 'view totals@1'`[0]
+				?.holder;
+		const crash = async (): Promise<void> => {
+			const writer = await writerOf(world);
+			const dead = holder();
+			world.faults.crash(writer);
+			// A read that waits applies events without the lease, but the projection must not depend on such reads.
+			world.eventually('the lease has passed on', () => assert.notEqual(holder(), dead));
+		};
+		await Promise.all([play(world, 1), crash()]);
 	},
 );
 

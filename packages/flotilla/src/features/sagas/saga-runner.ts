@@ -3,7 +3,7 @@ import type { Logger } from '../../call/logger.ts';
 import { sleep } from '../../call/sleep.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
@@ -219,11 +219,18 @@ export class SagaRunner {
 			write: (changes) => recorder.write(saga, changes),
 			transact: async (part, work, changesOf) => {
 				const outcome = await calls.inPart(part, (call) =>
-					unit.transaction(call, undefined, async (t) => {
-						const changes = changesOf(await work(t));
-						await writeSaga(t, saga, { ...changes, now: recorder.now });
-						return changes;
-					}),
+					unit
+						.transaction(call, undefined, async (t) => {
+							const changes = changesOf(await work(t));
+							await writeSaga(t, saga, { ...changes, now: recorder.now });
+							return changes;
+						})
+						.catch(async (error: unknown) => {
+							// A former owner meets the rows that its successor has written for the same step. That is no bug.
+							if (isFlotillaError(error, 'FLOTILLA_DATABASE_CONSTRAINT'))
+								await recorder.write(saga, { entries: [], taken: [] });
+							throw error;
+						}),
 				);
 				// Without an idempotency key there is no earlier result.
 				return (outcome as { readonly result: Changes }).result;

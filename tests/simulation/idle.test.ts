@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
+import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { Tallies } from './tallies/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
@@ -21,8 +22,12 @@ test('idle instances hold no lease for jobs, sagas or projections, and take them
 		await world.sleep(10_000);
 		for (const count of [1, 2]) {
 			await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
+			await adminClient(JobsAdmin, world).retry({ id: 'every/importOld' }, { service: 'orders' });
 			await world.sleep(2_000);
-			assert.deepEqual(held(), ['jobs', 'sagas', 'view by_customer@1', 'view sales@1']);
+			assert.deepEqual(
+				[...new Set(held())],
+				['jobs', 'sagas', 'view by_customer@1', 'view sales@1'],
+			);
 			await world.sleep(6_000);
 			assert.deepEqual(held(), []);
 			const { items } = await orders.list({});

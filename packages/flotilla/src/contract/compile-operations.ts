@@ -1,4 +1,3 @@
-import type { limitTable } from '../limits.ts';
 import { compileSchema } from './compile-schema.ts';
 import type {
 	AwaitOutcome,
@@ -82,9 +81,6 @@ const statusOfName: ReadonlyMap<string, number> = new Map([
 	['gone', 410],
 	['tooManyRequests', 429],
 ]);
-
-/** The maximum of the limit `jobConcurrency`. Pages import contracts, and must not load the table of limits. */
-const jobConcurrencyMax: (typeof limitTable)['jobConcurrency']['max'] = 1_024;
 
 const knownKeys = [
 	'description',
@@ -172,18 +168,12 @@ function compileOperation(
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
 		idempotent: given.idempotent ?? false,
-		lane: checkedLane(address, given),
+		lane: laneOf(given),
 	};
 }
 
-/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` */
-export function checkedLane(address: string, given: LaneOptions): LaneOptions {
-	const { concurrency, perSecond, fair, concurrencyPerGroup } = given;
-	for (const [name, value] of Object.entries({ concurrency, concurrencyPerGroup })) {
-		if (value !== undefined) checkRange(address, name, value, 1, jobConcurrencyMax);
-	}
-	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
-	if (typeof (fair ?? false) !== 'boolean') reject(address, 'fair must be true or false');
+/** The `LaneOptions` that are set. `service()` checks them: a page that imports a contract runs no jobs. */
+export function laneOf(given: LaneOptions): LaneOptions {
 	return Object.fromEntries(
 		Object.entries(given).filter(([name, value]) => laneKeys.includes(name) && value !== undefined),
 	);
@@ -375,7 +365,8 @@ function fieldsOf(schema: WireSchema | undefined): ReadonlyMap<string, KnownFiel
 	return schema === undefined ? new Map() : knownFields(schema.json);
 }
 
-function checkRange(
+/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` */
+export function checkRange(
 	address: string,
 	name: string,
 	value: number,

@@ -4,6 +4,7 @@ import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
+import { checkLane } from './check-lane.ts';
 import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
@@ -145,6 +146,7 @@ export function service(
 		);
 	}
 	checkUpcasters(contract);
+	for (const { address, lane } of contract.operations.values()) checkLane(address, lane);
 	return {
 		'~flotilla': 'service',
 		contract,

@@ -1,8 +1,9 @@
-import { checkedLane, laneKeys, type Operation } from '../../contract/compile-operations.ts';
+import { laneKeys, laneOf, type Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { nearest } from '../../errors/nearest.ts';
+import { checkLane } from '../../service/check-lane.ts';
 import { bareMessage } from '../../transport/error-body.ts';
 
 /** The option `lanes` of a process: by the names of commands, such as `mailer.send`. */
@@ -26,8 +27,7 @@ export function commandsOf(contracts: readonly Contract[]): readonly Operation[]
 
 /** The options of the contract, and over them those of the operator. */
 export function laneOptionsOf(command: Operation, overrides: LaneOverrides): LaneOptions {
-	const name = laneName(command);
-	return { ...command.lane, ...checkedLane(name, overrides[name] ?? {}) };
+	return { ...command.lane, ...laneOf(overrides[laneName(command)] ?? {}) };
 }
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
@@ -49,7 +49,7 @@ export function checkLaneOverrides(overrides: LaneOverrides, contracts: readonly
 			);
 		}
 		try {
-			checkedLane(`'lanes.${name}'`, options);
+			checkLane(`'lanes.${name}'`, options);
 		} catch (error) {
 			throw invalid(bareMessage(error as FlotillaError));
 		}

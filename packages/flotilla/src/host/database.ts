@@ -140,6 +140,19 @@ export interface PreparedTransaction {
 
 export type Dialect = 'sqlite' | 'postgres';
 
+/** The option `database` of a service. */
+export interface DatabaseDeclaration {
+	/**
+	 * The SQL of its migrations and statements. `portable` runs on every engine. `postgres` has everything that the server
+	 * has; without a server it runs on PGlite. `sqlite` runs only on SQLite. Default: `portable`.
+	 */
+	readonly dialect?: 'portable' | Dialect;
+	/** For `postgres`: the schema of its tables, which may exist already. Default: `public`. */
+	readonly schema?: string;
+	/** For `postgres`: the extensions that its migrations create, such as `pg_trgm`. PGlite must load them first. */
+	readonly extensions?: readonly string[];
+}
+
 /**
  * Default: `serializable`. With `read-committed`, each statement sees everything that has
  * committed before it: for tables of the platform, on which serializable transactions would
@@ -177,6 +190,13 @@ export interface SqlStatement {
 	 * 2^53 - 1, each JSON column and each name that several columns have.
 	 */
 	readonly hasSchema?: boolean | undefined;
+	/**
+	 * Whether it comes from a query library. Its only string then has the engine's own placeholders, `$1` or `?`, and its
+	 * result has `columns` and a `RawRow` for each row.
+	 */
+	readonly isRaw?: boolean | undefined;
+	/** Makes it an operation on the savepoints of its transaction, whose text is in `strings`. They nest under one name. */
+	readonly savepoint?: SavepointAction | undefined;
 	/** Whether its caller reads at most `changes`. The engine may then return a lazy result without waiting for it. */
 	readonly isWrite?: boolean | undefined;
 	/** The rows that it inserts. Instead of running it, the engine may write them later, together with others. */
@@ -184,6 +204,9 @@ export interface SqlStatement {
 	/** The only key of batched rows that it reads or changes, if it names their table. By default it may use any. */
 	readonly batchKey?: string | undefined;
 }
+
+/** `rollback` returns to the latest savepoint, which stays, and lets a transaction continue after a rejected statement. */
+export type SavepointAction = 'create' | 'release' | 'rollback';
 
 /** Rows of the platform that one statement can insert for all transactions that share a commit. */
 export interface BatchedRows<Row = unknown> {
@@ -226,10 +249,22 @@ export interface SqlJson {
  */
 export type SqlRow = Readonly<Record<string, unknown>>;
 
+/** A row of a raw statement, by position. PostgreSQL returns text or null. SQLite returns a `TypedText` for a large integer. */
+export type RawRow = readonly unknown[];
+
+/** A column of a raw statement's result. */
+export interface RawColumn {
+	readonly name: string;
+	/** PostgreSQL: the object id of its type. SQLite: the declared type; `null` for an expression. */
+	readonly type: number | string | null;
+}
+
 export interface SqlResult {
 	readonly rows: readonly SqlRow[];
 	/** The number of inserted, updated or deleted rows; 0 for a query. */
 	readonly changes: number;
+	/** Only for a raw statement. */
+	readonly columns?: readonly RawColumn[];
 	/** Whether reading `changes` may make the function run again, so it must be read only on demand. See `isWrite`. */
 	readonly isLazy?: boolean;
 }
@@ -296,6 +331,8 @@ export interface DatabaseInspection {
 export interface OpenDatabaseOptions {
 	/** The directory for the files of an embedded engine. */
 	readonly directory: string;
+	/** What the service needs of its database. Default: portable SQL. */
+	readonly declaration?: DatabaseDeclaration | undefined;
 	/**
 	 * The share of transactions whose function runs twice on purpose, 0 to 1. Default: 0. It finds
 	 * functions with side effects. Engines that rerun transactions anyway may ignore it.

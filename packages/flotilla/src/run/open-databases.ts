@@ -22,18 +22,18 @@ export async function openDatabases(
 	services: readonly Service[],
 	{ databases, storage, rerunShare, limits }: OpenDatabasesParts,
 ): Promise<ReadonlyMap<string, Database>> {
-	const names = services
-		.filter(({ migrations }) => migrations !== undefined)
-		.map(({ contract }) => contract.name);
+	const owners = services.filter(({ migrations }) => migrations !== undefined);
 	await storage.checkFiles(databases);
 	await storage.createAppDirectory();
 	const opened = new Map<string, Database>();
 	try {
-		for (const name of names) {
+		for (const { contract, database: declaration } of owners) {
+			const { name } = contract;
 			const options = {
 				directory: storage.directoryOf(name),
+				declaration,
 				rerunShare,
-				among: names.length,
+				among: owners.length,
 				limits,
 			};
 			opened.set(name, await databases.open(name, options));

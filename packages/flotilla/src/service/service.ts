@@ -3,6 +3,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { DatabaseDeclaration } from '../host/database.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
 import { checkLane } from './check-lane.ts';
 import { checkUpcasters } from './check-upcasters.ts';
@@ -22,6 +23,7 @@ export interface Service {
 	readonly uses: readonly Feature[];
 	/** The migrations of its database; `undefined` when the service has none. */
 	readonly migrations: readonly Migration[] | undefined;
+	readonly database?: DatabaseDeclaration | undefined;
 	/** The schema of its settings; `undefined` when it has none. */
 	readonly settings: Schema | undefined;
 	readonly projections?: readonly AnyProjection[] | undefined;
@@ -84,6 +86,8 @@ export interface ServiceOptions<
 	readonly uses?: U;
 	/** The migrations of the service's own database; may be empty. Without them it has no database. */
 	readonly migrations?: readonly Migration[];
+	/** The dialect and the schema of that database. Default: portable SQL, which runs on every engine. */
+	readonly database?: DatabaseDeclaration;
 	/** The aggregates whose events the log of this service keeps. They need a database. */
 	readonly aggregates?: readonly AnyAggregate[];
 	/**
@@ -153,6 +157,7 @@ export function service(
 		needs: options.needs ?? {},
 		uses: featuresOf(contract.name, options),
 		migrations: options.migrations,
+		database: options.database,
 		settings: options.settings,
 		projections: options.projections,
 		eventRetentionMs: options.eventRetentionMs,

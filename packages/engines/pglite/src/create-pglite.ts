@@ -1,0 +1,38 @@
+import { type Extension, PGlite, type PGliteOptions } from '@electric-sql/pglite';
+import { FlotillaError } from 'flotilla';
+
+/** The options of PGlite, with extensions by their names in `create extension`. */
+export interface PgliteOptions extends Omit<PGliteOptions, 'extensions'> {
+	readonly extensions?: readonly string[] | undefined;
+}
+
+/**
+ * Starts PGlite, in memory unless `dataDir` names a directory.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. Nothing was created.
+ */
+export async function createPglite({
+	extensions = [],
+	...options
+}: PgliteOptions = {}): Promise<PGlite> {
+	return PGlite.create({ ...options, extensions: await loadExtensions(extensions) });
+}
+
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
+export async function loadExtensions(names: readonly string[]): Promise<Record<string, Extension>> {
+	// Every database has this one.
+	const wanted = names.filter((name) => name !== 'plpgsql');
+	return Object.fromEntries(await Promise.all(wanted.map(loadExtension)));
+}
+
+async function loadExtension(name: string): Promise<[string, Extension]> {
+	const exported = name.replaceAll('-', '_');
+	try {
+		const module = await import(`@electric-sql/pglite/contrib/${exported}`);
+		return [exported, module[exported]];
+	} catch (cause) {
+		if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+		const message = `PGlite has no extension '${name}'. It has most of PostgreSQL's own, such as pg_trgm, citext and pgcrypto. Correct the name in \`database.extensions\`, or run the service on a server.`;
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
+	}
+}

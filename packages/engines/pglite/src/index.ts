@@ -1,0 +1,2 @@
+// PostgreSQL in the process, for services that declare that dialect and have no server.
+export { createPglite, type PgliteOptions } from './create-pglite.ts';

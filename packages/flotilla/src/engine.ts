@@ -18,6 +18,7 @@ export {
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
+export { schemaOf } from './database/service-schema.ts';
 export { singleStatement } from './database/single-statement.ts';
 // SQLite, for hosts that provide their own connections.
 export { makeDurable } from './database/sqlite/durability.ts';

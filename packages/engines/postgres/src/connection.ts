@@ -14,7 +14,13 @@ import { decodeRows } from './decoding.ts';
 import { toParameter } from './encoding.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
 import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
-import { applying, type Settings, settingsOf } from './settings.ts';
+import {
+	applying,
+	RESETTING,
+	type Settings,
+	type SettingsOptions,
+	settingsOf,
+} from './settings.ts';
 import { type PostgresStatement, type StatementTexts, unprepared } from './statement-texts.ts';
 
 /** How long to wait for the response after the server should have ended a statement. */
@@ -56,15 +62,13 @@ const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
 /** The command tag of a statement that changes rows, with their number. */
 const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) \d+$/;
 
-export interface ConnectionOptions extends ClientOptions {
+export interface ConnectionOptions extends ClientOptions, SettingsOptions {
 	/**
 	 * Identifies the lock and the notifications of this database on the server: `a-z`, `0-9` and `_`.
 	 */
 	readonly physicalName: string;
-	readonly schema?: string;
 	/** Whether it only reads, from a standby. */
 	readonly isReplica?: boolean;
-	readonly statementTimeoutMs: number;
 	/** Shared by the connections of a database, so that all prepare what one of them has used before. */
 	readonly texts: StatementTexts;
 	/** The most connections that this process opens to the database. The one that listens announces it. */
@@ -305,7 +309,7 @@ export class PostgresConnection implements ServerConnection {
 		}
 		// A script may have changed the settings of the session.
 		const settings = unprepared(applying(this.#sessionSettings(), this.isPooled));
-		await this.#send([new Step(settings, 'inner')]);
+		await this.#send([new Step(unprepared(RESETTING), 'inner'), new Step(settings, 'inner')]);
 		await this.#end(this.#control('commit', 'commit'));
 	}
 

@@ -1,6 +1,7 @@
 import { sql } from 'flotilla';
 import type { DatabaseInspection } from 'flotilla/engine';
 import type { PostgresConnection } from './connection.ts';
+import { findPlatformSchema, type PlatformSchemas } from './schemas.ts';
 import type { Servers } from './servers.ts';
 
 /** A database of the server, or a schema in the database of the URL. */
@@ -13,6 +14,7 @@ export interface Inspected {
 	readonly servers: Pick<Servers, 'addresses'>;
 	/** Resolves with `undefined` if the database does not exist. */
 	connect(place: Place): Promise<PostgresConnection | undefined>;
+	schemasIn(place: Place): PlatformSchemas;
 }
 
 /** Finds out which data a place holds, and creates nothing. */
@@ -24,19 +26,22 @@ export async function inspect(inspected: Inspected): Promise<DatabaseInspection>
 	return other?.id === undefined ? found : { ...found, otherLocation: other.location };
 }
 
-async function look(place: Place, { servers, connect }: Inspected): Promise<DatabaseInspection> {
-	const locationIn = (database: unknown): string =>
-		`${'schema' in place ? `the schema ${place.schema} of ` : ''}the PostgreSQL database ${database} at ${servers.addresses}`;
+async function look(
+	place: Place,
+	{ servers, connect, schemasIn }: Inspected,
+): Promise<DatabaseInspection> {
+	const locationIn = (database: unknown, schema?: string): string =>
+		`${'schema' in place ? `the schema ${schema ?? place.schema} of ` : ''}the PostgreSQL database ${database} at ${servers.addresses}`;
 	const connection = await connect(place);
 	if (connection === undefined) {
 		return { location: locationIn('database' in place && place.database), id: undefined };
 	}
 	try {
-		const { rows } = await connection.execute(sql`
-			select current_database() as name, to_regclass('flotilla_migrations') is not null as is_used`);
+		const { rows } = await connection.execute(sql`select current_database() as name`);
+		const schema = await findPlatformSchema(connection, schemasIn(place));
 		return {
-			location: locationIn(rows[0]?.name),
-			id: rows[0]?.is_used ? await idOf(connection) : undefined,
+			location: locationIn(rows[0]?.name, schema),
+			id: schema === undefined ? undefined : await idOf(connection, schema),
 		};
 	} finally {
 		await connection.close();
@@ -47,9 +52,8 @@ async function look(place: Place, { servers, connect }: Inspected): Promise<Data
  * The time of the platform's first migration. Databases of every version have it, and it survives a failover, a
  * dump and a rename, which the URL and the identifiers of the server do not.
  */
-async function idOf(connection: PostgresConnection): Promise<string | undefined> {
-	const { rows } = await connection.execute(
-		sql`select applied_at_ms from flotilla_migrations where owner = 'flotilla' order by name limit 1`,
-	);
+async function idOf(connection: PostgresConnection, schema: string): Promise<string | undefined> {
+	const text = `select applied_at_ms from "${schema}".flotilla_migrations where owner = 'flotilla' order by name limit 1`;
+	const { rows } = await connection.execute({ strings: [text], values: [] });
 	return rows[0] && new Date(Number(rows[0].applied_at_ms)).toISOString();
 }

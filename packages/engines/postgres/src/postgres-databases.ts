@@ -3,6 +3,7 @@ import {
 	type AutocommitSession,
 	connectionsPerService,
 	type Database,
+	type DatabaseDeclaration,
 	type DatabaseInspection,
 	type Databases,
 	defaultLimits,
@@ -15,11 +16,13 @@ import {
 	type ServerCapacity,
 	ServerDatabase,
 	type ServerDatabaseOptions,
+	schemaOf,
 } from 'flotilla/engine';
 import { capacityOf } from './capacity.ts';
 import { type ConnectionOptions, PostgresConnection } from './connection.ts';
 import { inspect, type Place } from './inspection.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
+import { claimSchema, findPlatformSchema, isSeparate, type PlatformSchemas } from './schemas.ts';
 import { Servers } from './servers.ts';
 import { StatementTexts } from './statement-texts.ts';
 import { walPositions } from './wal-positions.ts';
@@ -74,6 +77,12 @@ export function postgres(options: PostgresOptions): PostgresDatabases {
 /** SQLSTATE: another process created it in the meantime. */
 const ALREADY_THERE: ReadonlySet<unknown> = new Set(['42P04', '42P06', '23505']);
 
+/** Errors that say more than that a database cannot be opened. */
+const OWN_REJECTIONS: ReadonlySet<string> = new Set([
+	'FLOTILLA_CONFIGURATION',
+	'FLOTILLA_DATA_MISMATCH',
+]);
+
 /** PostgreSQL truncates longer names. */
 const NAME_BYTES_MAX = 63;
 
@@ -93,24 +102,39 @@ export class PostgresDatabases implements Databases {
 	}
 
 	/** Ignores the directory. */
-	async open(
-		name: string,
+	async open(name: string, options: OpenDatabaseOptions): Promise<Database> {
+		const { declaration = {}, limits = defaultLimits } = options;
+		rejectSqlite(name, declaration);
+		const servers = serversOf(this.#options.url, 'url', name);
+		const { place } = this.#placesOf(name);
+		const plain = this.#connectionTo(name, place, limits);
+		try {
+			const schemas = this.#schemasIn(name, place);
+			const connection = await prepare(servers, plain, { schemas, declaration });
+			return await ServerDatabase.open(this.#clientOptions(servers, connection, options));
+		} catch (error) {
+			throw unavailable(plain.physicalName, servers, error);
+		}
+	}
+
+	#clientOptions(
+		servers: Servers,
+		connection: ServiceConnection,
 		{ rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
-	): Promise<Database> {
-		const { url, replicaUrl, listenUrl } = this.#options;
-		const servers = serversOf(url, 'url', name);
+	): ServerDatabaseOptions {
+		const { name } = connection;
+		const { replicaUrl, listenUrl } = this.#options;
 		const replicas =
 			replicaUrl === undefined ? undefined : serversOf(replicaUrl, 'replicaUrl', name);
 		const direct = listenUrl === undefined ? undefined : serversOf(listenUrl, 'listenUrl', name);
 		const { clock, random } = nodeHost();
-		const connection = this.#connectionTo(name, this.#placesOf(name).place, limits);
 		const connectionsMax = connectionsPerService(limits, among);
 		const primary = {
 			...connection,
 			poolSize: connectionsMax + 1,
 			connectListener: direct && (() => connectTo(direct, connection)),
 		};
-		const options: ServerDatabaseOptions = {
+		return {
 			name,
 			dialect: 'postgres',
 			connect: () => connectTo(servers, primary),
@@ -128,22 +152,17 @@ export class PostgresDatabases implements Databases {
 				connect: () => connectTo(replicas, { ...connection, isReplica: true }),
 			},
 		};
-		try {
-			return await openOrMake(servers, connection, options);
-		} catch (error) {
-			throw unavailable(connection.physicalName, servers, error);
-		}
 	}
 
-	async inspect(name: string): Promise<DatabaseInspection> {
+	async inspect(name: string, declaration: DatabaseDeclaration = {}): Promise<DatabaseInspection> {
+		rejectSqlite(name, declaration);
 		const places = this.#placesOf(name);
 		const servers = serversOf(this.#options.url, 'url', name);
 		const connect = (place: Place) =>
-			unlessMissing(servers, this.#connectionTo(name, place, defaultLimits), (connection) =>
-				connectTo(servers, connection),
-			);
+			connectUnlessMissing(servers, this.#connectionTo(name, place, defaultLimits));
+		const schemasIn = (place: Place) => this.#schemasIn(name, place);
 		try {
-			return await inspect({ ...places, servers, connect });
+			return await inspect({ ...places, servers, connect, schemasIn });
 		} catch (error) {
 			throw unavailable(this.#physicalName(name), servers, error);
 		}
@@ -180,6 +199,12 @@ export class PostgresDatabases implements Databases {
 			: { place: database, other: schema };
 	}
 
+	#schemasIn(name: string, place: Place): PlatformSchemas {
+		if ('database' in place) return { declared: 'flotilla', portable: undefined };
+		// An existing database may have a schema with the name of the service.
+		return { declared: `${this.#physicalName(name)}_flotilla`, portable: place.schema };
+	}
+
 	#connectionTo(name: string, place: Place, limits: Limits): ServiceConnection {
 		return {
 			name,
@@ -194,12 +219,13 @@ export class PostgresDatabases implements Databases {
 		if (!/^[a-z0-9-]+$/.test(name)) {
 			throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
 		}
-		const physicalName = `${this.#options.prefix ?? ''}${name.replaceAll('-', '_')}`;
-		if (physicalName.length > NAME_BYTES_MAX) {
-			throw new TypeError(`PostgreSQL takes ${NAME_BYTES_MAX} bytes as a name: ${physicalName}`);
-		}
-		return physicalName;
+		return checkedLength(`${this.#options.prefix ?? ''}${name.replaceAll('-', '_')}`);
 	}
+}
+
+function checkedLength(name: string): string {
+	if (name.length <= NAME_BYTES_MAX) return name;
+	throw new TypeError(`PostgreSQL takes ${NAME_BYTES_MAX} bytes as a name: ${name}`);
 }
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a string is no valid URL. */
@@ -208,38 +234,87 @@ function serversOf(url: PostgresUrl, option: string, service: string): Servers {
 	return new Servers(() => url(service), `The ${option} for ${service}`);
 }
 
-async function openOrMake(
+function rejectSqlite(name: string, { dialect }: DatabaseDeclaration): void {
+	if (dialect !== 'sqlite') return;
+	const message = `'${name}' declares the dialect 'sqlite', but 'databases' names a PostgreSQL server. Nothing was changed. Run it in a process without that setting, or make its SQL portable.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}
+
+interface Wanted {
+	readonly schemas: PlatformSchemas;
+	readonly declaration: DatabaseDeclaration;
+}
+
+/** Creates the database and the platform's schema if they are missing. Returns the connection with its schemas. */
+async function prepare(
 	servers: Servers,
-	connection: ServiceConnection,
-	options: ServerDatabaseOptions,
-): Promise<Database> {
-	const { schema } = connection;
+	plain: ServiceConnection,
+	{ schemas, declaration }: Wanted,
+): Promise<ServiceConnection> {
+	const serviceSchema = schemaOf(declaration);
+	// A portable service needs text to sort and change to lower case as in SQLite.
+	const locale = serviceSchema === undefined ? "lc_collate 'C' lc_ctype 'C'" : '';
+	const connection = await connectOrMake(servers, plain, locale);
+	try {
+		const found = await findPlatformSchema(connection, schemas);
+		if (serviceSchema !== undefined) {
+			const platform = found ?? checkedLength(schemas.declared);
+			const isNamed = declaration.schema !== undefined;
+			await claimSchema(connection, {
+				service: plain.name,
+				platform,
+				schema: serviceSchema,
+				isNamed,
+			});
+			return { ...plain, schema: platform, serviceSchema };
+		}
+		if (found !== undefined && (await isSeparate(connection, found, schemas)))
+			throw wasDeclared(plain.name);
+	} finally {
+		await connection.close();
+	}
+	const { schema } = plain;
 	if (schema !== undefined) {
 		// `if not exists` would need the right to create schemas, even where the schema exists.
 		await make(
 			servers,
-			connection,
+			plain,
 			`do $$ begin if to_regnamespace('${schema}') is null then create schema "${schema}"; end if; end $$`,
 		);
 	}
-	const open = () => ServerDatabase.open(options);
-	const database = await unlessMissing(servers, connection, open);
-	if (database !== undefined) return database;
-	await makeDatabase(servers, connection);
-	return open();
+	return plain;
+}
+
+function wasDeclared(name: string): FlotillaError {
+	const message = `The database of '${name}' was created for the dialect 'postgres', and a portable service would not find its tables. Nothing was changed. Declare \`database: { dialect: 'postgres' }\` again.`;
+	return new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
+}
+
+async function connectOrMake(
+	servers: Servers,
+	connection: ServiceConnection,
+	locale: string,
+): Promise<PostgresConnection> {
+	const existing = await connectUnlessMissing(servers, connection);
+	if (existing !== undefined) return existing;
+	await make(
+		servers,
+		administrative(connection),
+		`create database "${connection.physicalName}" template template0 encoding 'UTF8' ${locale}`,
+	);
+	return connectTo(servers, connection);
 }
 
 /**
  * Returns `undefined` if the database of the service does not exist. Asks the server first: after a login to a missing
  * database, PgBouncer rejects all clients of that database for 15 seconds.
  */
-async function unlessMissing<T>(
+async function connectUnlessMissing(
 	servers: Servers,
 	connection: ServiceConnection,
-	open: (connection: ServiceConnection) => Promise<T>,
-): Promise<T | undefined> {
+): Promise<PostgresConnection | undefined> {
 	const { database } = connection;
-	if (database === undefined) return open(connection);
+	if (database === undefined) return connectTo(servers, connection);
 	// The role may have no access to the database of the URL.
 	const server = await connectTo(servers, administrative(connection)).catch(() => undefined);
 	const found = await server
@@ -247,7 +322,7 @@ async function unlessMissing<T>(
 		.finally(() => server.close());
 	if (found?.rows.length === 0) return undefined;
 	try {
-		return await open(connection);
+		return await connectTo(servers, connection);
 	} catch (error) {
 		if (codeOf(error) !== NO_SUCH_DATABASE) throw error;
 		return undefined;
@@ -268,15 +343,6 @@ async function openSession(
 	connection: ServiceConnection,
 ): Promise<AutocommitSession> {
 	return (await connectTo(servers, connection)).intoSession();
-}
-
-async function makeDatabase(servers: Servers, connection: ServiceConnection): Promise<void> {
-	// Makes text sort and change to lower case as in SQLite.
-	await make(
-		servers,
-		administrative(connection),
-		`create database "${connection.physicalName}" template template0 encoding 'UTF8' lc_collate 'C' lc_ctype 'C'`,
-	);
 }
 
 async function make(servers: Servers, connection: ServiceConnection, text: string): Promise<void> {
@@ -310,7 +376,7 @@ function checkOptions(options: PostgresOptions): void {
 
 function unavailable(database: string, servers: Servers, error: unknown): FlotillaError {
 	// A function that has failed names no server.
-	if (isFlotillaError(error) && (error.code === 'FLOTILLA_CONFIGURATION' || !servers.addresses))
+	if (isFlotillaError(error) && (OWN_REJECTIONS.has(error.code) || !servers.addresses))
 		return error;
 	const { cause = error } = error as { readonly cause?: unknown };
 	const reason = cause instanceof AggregateError ? cause.errors[0] : cause;

@@ -9,14 +9,18 @@ const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
 /** Run-time parameters of the server by name. No value contains an apostrophe. */
 export type Settings = Readonly<Record<string, string | number>>;
 
-/** The settings that every statement of a service relies on. */
-export function settingsOf(options: {
+export interface SettingsOptions {
 	readonly url: string;
+	/** The schema of the platform's tables, and of those of a portable service. Default: the role's search path decides. */
 	readonly schema?: string;
+	/** The schema of a service that declares PostgreSQL. */
+	readonly serviceSchema?: string;
 	readonly statementTimeoutMs: number;
-}): Settings {
-	const { searchParams } = new URL(options.url);
-	const path = searchParams.get('search_path') ?? (options.schema && `"${options.schema}"`);
+}
+
+/** The settings that every statement of a service relies on. */
+export function settingsOf(options: SettingsOptions): Settings {
+	const path = searchPathOf(options);
 	return {
 		...(path !== undefined && { search_path: path }),
 		statement_timeout: options.statementTimeoutMs,
@@ -33,6 +37,19 @@ export function settingsOf(options: {
 		jit: 'off',
 	};
 }
+
+/** For a service that declares PostgreSQL, the URL adds schemas, such as one with extensions. */
+function searchPathOf({ url, schema, serviceSchema }: SettingsOptions): string | undefined {
+	const ofUrl = new URL(url).searchParams.get('search_path');
+	if (serviceSchema === undefined) return ofUrl ?? (schema && `"${schema}"`);
+	const own = [...new Set([schema, serviceSchema, 'public'])].map((name) => `"${name}"`);
+	return [...own, ...(ofUrl === null ? [] : [ofUrl])].join(', ');
+}
+
+/** Undoes the SET statements of a script, which would outlast it, and reach other clients of a pooler. */
+export const RESETTING = `
+	select set_config(name, null, false) from pg_settings
+	where source = 'session' and name !~ '^(application_name|transaction_(isolation|read_only|deferrable))$'`;
 
 /**
  * Returns a query that applies settings. It also makes commits durable, even if the default of the server is not.

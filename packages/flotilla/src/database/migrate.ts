@@ -2,13 +2,20 @@ import { hex } from '../context/hex.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
+import type {
+	Database,
+	DatabaseDeclaration,
+	ScriptSession,
+	SqlRow,
+	SqlSession,
+} from '../host/database.ts';
 import { defaultLimits } from '../limits.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
 import type { Migration } from './migration.ts';
 import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
 import { runNonTransactional, unrepeatableStatement } from './non-transactional.ts';
 import { portabilityProblem, transactionStatement, withoutConcurrently } from './portable-sql.ts';
+import { inSchema, schemaOf, toleratingSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
 
 /** The owner of a migration: the platform with its built-in features, the service, or a user's feature. */
@@ -27,6 +34,8 @@ interface Step {
 	 */
 	readonly compatible: boolean | undefined;
 	readonly transaction: boolean;
+	/** The schema of its tables on PostgreSQL, unless that is the platform's. */
+	readonly schema?: string | undefined;
 }
 
 interface Target {
@@ -56,6 +65,8 @@ export interface PendingMigration {
 export interface MigrationPlan {
 	readonly platform: readonly Migration[];
 	readonly service: readonly Migration[];
+	/** The option `database` of the service. */
+	readonly declaration?: DatabaseDeclaration | undefined;
 	/** The optional features that the service uses. They are migrated after the platform, and before the service. */
 	readonly features?: readonly {
 		readonly name: string;
@@ -190,7 +201,9 @@ async function runScript(
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
 	);
-	await waits.watch({ database, migration: step.name, pid: Number(rows[0]?.pid) }, run);
+	const watched = () =>
+		waits.watch({ database, migration: step.name, pid: Number(rows[0]?.pid) }, run);
+	await (step.schema === undefined ? watched() : inSchema(session, step.schema, watched));
 }
 
 function applyOutside(
@@ -203,6 +216,7 @@ function applyOutside(
 		openSession,
 		name: step.name,
 		sql: step.sql,
+		schema: step.schema,
 		isPending: async () => (await pendingSteps(database, steps)).includes(step),
 		record: () => database.exclusive((session) => record(session, step, clock.wallMs())),
 	};
@@ -216,8 +230,18 @@ function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptograp
 			const isBuiltIn = migrations.every((one) => one.name.startsWith('flotilla-'));
 			return stepsOf(isBuiltIn ? 'flotilla' : `feature:${name}`, migrations, database, crypto);
 		}),
-		...stepsOf('service', plan.service, database, crypto),
+		...stepsOf('service', plan.service, database, crypto).map((step) =>
+			asDeclared(step, plan.declaration),
+		),
 	];
+}
+
+function asDeclared(step: Step, declaration: DatabaseDeclaration = {}): Step {
+	const { dialect = 'portable' } = declaration;
+	if (dialect === 'portable') return step;
+	const schema = schemaOf(declaration);
+	const sql = schema === undefined ? step.sql : toleratingSchema(step.sql, schema);
+	return { ...step, sql, schema, portable: false };
 }
 
 function stepsOf(
@@ -260,7 +284,12 @@ function examine(database: Database, step: Step): void {
 		? portabilityProblem(transaction ? sql : withoutConcurrently(sql))
 		: undefined;
 	if (problem !== undefined) {
-		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', `${subject}: ${problem}.`);
+		const otherwise =
+			step.owner === 'service'
+				? " A service that needs one engine declares it: `database: { dialect: 'postgres' }`."
+				: '';
+		const message = `${subject}: ${problem}.${otherwise}`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', message);
 	}
 	const statement = transactionStatement(sql);
 	if (statement !== undefined) {

@@ -1,6 +1,7 @@
 import type { AutocommitSession, Database } from '../host/database.ts';
 import type { MigrationWaits } from './migration-waits.ts';
 import { statementsOf, withoutComments, withoutTextsAndComments } from './portable-sql.ts';
+import { enteringSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
 
 const LOCK_POLL_INTERVAL_MS = 250;
@@ -27,6 +28,8 @@ export interface NonTransactionalMigration {
 	readonly openSession: () => Promise<AutocommitSession>;
 	readonly name: string;
 	readonly sql: string;
+	/** The schema that is first on its search path. Default: that of the platform. */
+	readonly schema: string | undefined;
 	readonly isPending: () => Promise<boolean>;
 	readonly record: () => Promise<void>;
 }
@@ -36,11 +39,12 @@ export async function runNonTransactional(
 	migration: NonTransactionalMigration,
 	waits: MigrationWaits,
 ): Promise<void> {
-	const { database } = migration;
+	const { database, schema } = migration;
 	const statements = statementsOf(migration.sql);
 	try {
 		await withLock(migration, waits, async (session, pid) => {
 			if (!(await migration.isPending())) return;
+			if (schema !== undefined) await session.run(enteringSchema(schema, 'session'));
 			for (const statement of statements) {
 				const isPatient = /\bconcurrently\b/i.test(withoutTextsAndComments(statement));
 				const timeoutMs = isPatient ? waits.patientTimeoutMs : waits.briefTimeoutMs;

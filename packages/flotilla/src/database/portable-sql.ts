@@ -142,10 +142,21 @@ export function withoutComments(sql: string): string {
 	return sql.replaceAll(NO_CODE, (found) => (/^[-/]/.test(found) ? ' ' : found));
 }
 
+/** Replaces each match of a pattern that begins outside of strings, quoted names and comments. Ignores case. */
+export function replaceInCode(
+	sql: string,
+	{ source }: RegExp,
+	replace: (found: string) => string,
+): string {
+	return sql.replaceAll(
+		new RegExp(`${NO_CODE.source}|(${source})`, 'gi'),
+		(found, _tag, code: string | undefined) => (code === undefined ? found : replace(code)),
+	);
+}
+
 /** Turns `create index concurrently` and `drop index concurrently` into their forms for a transaction. */
 export function withoutConcurrently(sql: string): string {
-	const pattern = new RegExp(`${NO_CODE.source}|\\b(index)\\s+concurrently\\b`, 'gi');
-	return sql.replaceAll(pattern, (found, _tag, index: string | undefined) => index ?? found);
+	return replaceInCode(sql, /\bindex\s+concurrently\b/, (words) => words.slice(0, 'index'.length));
 }
 
 /** Splits a script at its semicolons, and omits empty statements. */

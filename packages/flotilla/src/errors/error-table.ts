@@ -324,7 +324,8 @@ export const errorTable = {
 		when: 'A migration uses a feature that SQLite or PostgreSQL lacks.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use the portable form given in the message, or provide separate SQL for each dialect.',
+		remedy:
+			'Use the portable form given in the message, declare the dialect of the service, or provide separate SQL for each dialect.',
 	},
 	FLOTILLA_EVENT_UNREADABLE: {
 		when: 'The contract cannot read a stored event: it was removed or changed, its schema version is newer or ambiguous, or an upcaster failed.',

@@ -147,7 +147,7 @@ export interface DatabaseDeclaration {
 	 * has; without a server it runs on PGlite. `sqlite` runs only on SQLite. Default: `portable`.
 	 */
 	readonly dialect?: 'portable' | Dialect;
-	/** For `postgres`: the schema of its tables, which may exist already. Default: `public`. */
+	/** For `postgres`: the schema of its tables, which may exist already. Letters, digits, `_` and `-`. Default: `public`. */
 	readonly schema?: string;
 	/** For `postgres`: the extensions that its migrations create, such as `pg_trgm`. PGlite must load them first. */
 	readonly extensions?: readonly string[];
@@ -295,9 +295,10 @@ export interface Databases {
 
 	/**
 	 * Returns where a server keeps the database of a service, and creates nothing. Without it, a start cannot notice that
-	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
+	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`, or with `FLOTILLA_CONFIGURATION` if it
+	 * cannot serve the declaration.
 	 */
-	inspect?(name: string): Promise<DatabaseInspection>;
+	inspect?(name: string, declaration?: DatabaseDeclaration): Promise<DatabaseInspection>;
 
 	/**
 	 * Returns the connection limits of the servers of some services, and creates nothing. Omits servers behind a pooler.

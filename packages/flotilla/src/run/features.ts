@@ -125,6 +125,7 @@ export function planOf(
 		platform: platform.flatMap(({ migrations = [] }) => migrations),
 		features: [...first, ...last].filter((one) => !platform.includes(one)),
 		service: service.migrations ?? [],
+		declaration: service.database,
 	};
 	return [{ database, plan }];
 }

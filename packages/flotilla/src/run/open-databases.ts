@@ -1,5 +1,6 @@
 import { connectionShortage } from '../database/server/connection-budget.ts';
-import type { Database, Databases } from '../host/database.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Database, DatabaseDeclaration, Databases } from '../host/database.ts';
 import type { Limits } from '../limits.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type { Service } from '../service/service.ts';
@@ -36,13 +37,25 @@ export async function openDatabases(
 				among: owners.length,
 				limits,
 			};
-			opened.set(name, await databases.open(name, options));
+			const database = await databases.open(name, options);
+			opened.set(name, database);
+			checkDialect(database, declaration);
 		}
 		return opened;
 	} catch (error) {
 		await closeDatabases(opened).catch(() => {});
 		throw error;
 	}
+}
+
+/** For engines that ignore the declaration. */
+function checkDialect(
+	database: Database,
+	{ dialect = 'portable' }: DatabaseDeclaration = {},
+): void {
+	if (dialect === 'portable' || dialect === database.dialect) return;
+	const message = `'${database.name}' declares the dialect '${dialect}', but its database has the dialect '${database.dialect}'. No migration has run. Change the setting 'databases', or the declaration.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 /** Logs each server that allows fewer connections than the pools of all running processes may open. */

@@ -169,6 +169,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const services = servedServices(app, options);
 	if (options.transport === undefined) checkNeeds(app.name, services);
 	const isGroup = isDatabaseGroup(options.databases);
+	if (isGroup) rejectPostgresInGroup(services);
 	const networking =
 		isGroup || options.transport !== undefined ? await import('./networking.ts') : undefined;
 	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
@@ -185,6 +186,13 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
 	const settings = await readSettings(app, services, options.settings, host);
 	return { services, settings, rerunShare, limits, networking };
+}
+
+function rejectPostgresInGroup(services: readonly Service[]): void {
+	const found = services.find(({ database }) => database?.dialect === 'postgres');
+	if (found === undefined) return;
+	const message = `'${found.contract.name}' declares the dialect 'postgres', but replicated databases are SQLite. Nothing was changed. Run it in a process with a PostgreSQL server, or make its SQL portable.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[] {

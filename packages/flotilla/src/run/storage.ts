@@ -242,6 +242,12 @@ async function targetOf(
 	return found && { engine: 'server', ...found };
 }
 
-async function inspect(service: string, { databases }: StorageOptions) {
-	return isDatabaseGroup(databases) ? undefined : databases?.inspect?.(service);
+async function inspect(service: string, options: StorageOptions) {
+	const { databases } = options;
+	if (isDatabaseGroup(databases)) return undefined;
+	return databases?.inspect?.(service, declarationOf(service, options));
+}
+
+function declarationOf(service: string, { services }: StorageOptions) {
+	return services.find(({ contract }) => contract.name === service)?.database;
 }

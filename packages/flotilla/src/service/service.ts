@@ -5,6 +5,7 @@ import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { DatabaseDeclaration } from '../host/database.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
+import { checkDatabase } from './check-database.ts';
 import { checkLane } from './check-lane.ts';
 import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation } from './environment.ts';
@@ -149,6 +150,8 @@ export function service(
 			`'eventRetentionMs' of '${contract.name}' must be a whole number from 0, or Infinity.`,
 		);
 	}
+	if (options.database !== undefined)
+		checkDatabase(contract.name, options.database, options.migrations);
 	checkUpcasters(contract);
 	for (const { address, lane } of contract.operations.values()) checkLane(address, lane);
 	return {

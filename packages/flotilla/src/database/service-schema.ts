@@ -1,0 +1,41 @@
+// On PostgreSQL the platform's schema is first on the search path. The migrations of a service that declares PostgreSQL
+// run with its own schema first, so that their tables go there.
+
+import type { DatabaseDeclaration, ScriptSession } from '../host/database.ts';
+import { replaceInCode } from './portable-sql.ts';
+import { sql } from './sql.ts';
+
+/** The schema of a service's tables, if it declares PostgreSQL. */
+export function schemaOf({
+	dialect,
+	schema = 'public',
+}: DatabaseDeclaration = {}): string | undefined {
+	return dialect === 'postgres' ? schema : undefined;
+}
+
+/** Returns a statement that creates a schema if it is missing, and puts it first on the search path. */
+export function enteringSchema(schema: string, scope: 'transaction' | 'session'): string {
+	// `if not exists` would need the right to create schemas, even where the schema exists.
+	return `do $$ begin
+		if to_regnamespace('"${schema}"') is null then create schema "${schema}"; end if;
+		perform set_config('search_path', '"${schema}", ' || current_setting('search_path'), ${scope === 'transaction'});
+	end $$`;
+}
+
+/** Runs a migration in a schema. Restores the search path, which the output of pg_dump empties. */
+export async function inSchema(
+	session: ScriptSession,
+	schema: string,
+	migrate: () => Promise<void>,
+): Promise<void> {
+	const { rows } = await session.query(sql`select current_setting('search_path') as path`);
+	await session.script(enteringSchema(schema, 'transaction'));
+	await migrate();
+	await session.query(sql`select set_config('search_path', ${String(rows[0]?.path)}, true)`);
+}
+
+/** drizzle-kit and pg_dump create the schema of the service, which exists by then. */
+export function toleratingSchema(text: string, schema: string): string {
+	const creation = new RegExp(`\\bcreate\\s+schema\\s+(?="?${schema}"?(?:[\\s;]|$))`, 'i');
+	return replaceInCode(text, creation, (words) => `${words}if not exists `);
+}

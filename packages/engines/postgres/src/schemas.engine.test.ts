@@ -163,6 +163,41 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 		});
 	}
 
+	test('leaves its tables to another tool, until a baseline takes them over', async () => {
+		const url = await existingDatabase();
+		const databases = postgres({ url, layout: 'schema' });
+		const tags = { name: '0002-tags', sql: 'create table tags (name text)' };
+		const managed = notes('notes', [NOTES, tags], { ...POSTGRES, managedElsewhere: true });
+		await assert.rejects(add(databases, managed), /has none of them/);
+		await query(url, NOTES.sql);
+		assert.equal(await add(databases, managed), 1);
+		assert.deepEqual(await migrate(databases, [managed.implementation]), []);
+		assert.deepEqual(await contentOf(url, 'public'), ['notes']);
+
+		const own = notes('notes', [NOTES, tags], { ...POSTGRES, baseline: NOTES.name });
+		const pending = await migrate(databases, [own.implementation], true);
+		assert.deepEqual(
+			pending.map(({ isBaselined }) => isBaselined),
+			[true, undefined],
+		);
+		assert.equal(await add(databases, own), 2);
+		assert.deepEqual(await contentOf(url, 'public'), ['notes', 'tags']);
+		assert.equal(await add(databases, managed), 3);
+	});
+
+	test('uses an enum value in the migration after the one that adds it', async () => {
+		const migrations = [
+			{
+				name: '1',
+				sql: "create type mood as enum ('sad'); create table notes (text text, mood mood)",
+			},
+			{ name: '2', sql: "alter type mood add value 'glad'" },
+			{ name: '3', sql: "alter table notes alter mood set default 'glad'" },
+		];
+		const databases = postgres({ url: await existingDatabase(), layout: 'schema' });
+		assert.equal(await add(databases, notes('notes', migrations, POSTGRES)), 1);
+	});
+
 	test('a service that declares SQLite is rejected before its database is created', async () => {
 		const name = freshName().replace('-', '');
 		await assert.rejects(

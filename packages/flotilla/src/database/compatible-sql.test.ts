@@ -19,6 +19,20 @@ const additions = [
 		alter table tags add column rank bigint not null;
 		insert into tags (name, rank) values ('a', 1);
 		create table uses (tag text references tags (name));`,
+	// drizzle-kit
+	`CREATE TYPE "public"."mood" AS ENUM('sad', 'happy');
+		CREATE TABLE "authors" ("id" serial PRIMARY KEY NOT NULL, CONSTRAINT "a" UNIQUE("id"));
+		CREATE TABLE "books" ("author_id" integer NOT NULL);
+		ALTER TABLE "books" ADD CONSTRAINT "fk" FOREIGN KEY ("author_id") REFERENCES "public"."authors"("id") ON DELETE no action;
+		CREATE UNIQUE INDEX "one" ON "books" USING btree ("author_id");`,
+	'CREATE TABLE `tags` (`name` text); CREATE UNIQUE INDEX `one` ON `tags` (`name`);',
+	// Prisma
+	`CREATE SCHEMA IF NOT EXISTS "public";
+		CREATE TABLE "Post" ("id" SERIAL NOT NULL, "userId" INTEGER);
+		CREATE UNIQUE INDEX "Post_id_key" ON "Post"("id");
+		ALTER TABLE "Post" ADD CONSTRAINT "fk" FOREIGN KEY ("userId") REFERENCES "User"("id") ON DELETE SET NULL ON UPDATE CASCADE;`,
+	'ALTER TABLE "User" ADD COLUMN     "unique" TEXT,\nADD COLUMN     "at" TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP',
+	`ALTER TYPE "Role" ADD VALUE 'GUEST'`,
 ];
 
 const others = [
@@ -46,6 +60,12 @@ const others = [
 	'delete from notes',
 	'create trigger t after insert on notes begin select 1; end',
 	'select 1',
+	'create table "Notes" (id text); create unique index one on "notes" (id)',
+	'create table "A" (id text); alter table "B" add column size bigint not null',
+	'create table notes (id text); create unique index one on "other"."notes" (id)',
+	'alter table notes add column "default" text not null',
+	'create or replace function f() returns int as $$ select 1 $$ language sql',
+	`alter type mood rename value 'sad' to 'blue'`,
 ];
 
 for (const sql of additions) {

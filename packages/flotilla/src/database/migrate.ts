@@ -1,52 +1,44 @@
-import { hex } from '../context/hex.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import type {
-	Database,
-	DatabaseDeclaration,
-	ScriptSession,
-	SqlRow,
-	SqlSession,
-} from '../host/database.ts';
+import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
 import { defaultLimits } from '../limits.ts';
-import { incompatibleStatement } from './compatible-sql.ts';
-import type { Migration } from './migration.ts';
+import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
+import {
+	examine,
+	isCompatibleStep,
+	type MigrationPlan,
+	type Owner,
+	type Step,
+	scriptOf,
+	stepsOfPlan,
+} from './migration-steps.ts';
 import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
-import { runNonTransactional, unrepeatableStatement } from './non-transactional.ts';
-import { portabilityProblem, transactionStatement, withoutConcurrently } from './portable-sql.ts';
-import { inSchema, schemaOf, toleratingSchema } from './service-schema.ts';
+import { runNonTransactional } from './non-transactional.ts';
+import { withoutTextsAndComments } from './portable-sql.ts';
+import { inSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
-
-/** The owner of a migration: the platform with its built-in features, the service, or a user's feature. */
-type Owner = 'flotilla' | 'service' | `feature:${string}`;
-
-interface Step {
-	readonly owner: Owner;
-	readonly name: string;
-	readonly sql: string;
-	readonly checksum: string;
-	/** Whether one text serves both dialects. */
-	readonly portable: boolean;
-	/**
-	 * Whether the migration declares itself compatible with older versions; `undefined` if it does
-	 * not say.
-	 */
-	readonly compatible: boolean | undefined;
-	readonly transaction: boolean;
-	/** The schema of its tables on PostgreSQL, unless that is the platform's. */
-	readonly schema?: string | undefined;
-}
+import { rejectCascadingRebuild } from './table-rebuild.ts';
 
 interface Target {
 	readonly database: Database;
+	readonly plan: MigrationPlan;
 	readonly steps: readonly Step[];
 }
 
-/** A step that must run outside of a transaction before its database can continue. */
-interface Interruption extends Target {
+/** A step that must run outside of a transaction. */
+interface Outside extends Target {
 	readonly step: Step;
 	readonly openSession: NonNullable<Database['openSession']>;
+}
+
+/** What must happen before a database can continue. */
+type Interruption = Outside | 'commit';
+
+interface Schedule {
+	/** The steps of the open transaction. */
+	readonly now: readonly Step[];
+	readonly next: readonly Interruption[];
 }
 
 interface MigrationHost {
@@ -60,18 +52,8 @@ export interface PendingMigration {
 	readonly name: string;
 	/** Whether versions without it still start after it. */
 	readonly isCompatible: boolean;
-}
-
-export interface MigrationPlan {
-	readonly platform: readonly Migration[];
-	readonly service: readonly Migration[];
-	/** The option `database` of the service. */
-	readonly declaration?: DatabaseDeclaration | undefined;
-	/** The optional features that the service uses. They are migrated after the platform, and before the service. */
-	readonly features?: readonly {
-		readonly name: string;
-		readonly migrations?: readonly Migration[];
-	}[];
+	/** Present if the database has its changes already, so that it is only recorded. See `baseline`. */
+	readonly isBaselined?: true;
 }
 
 /**
@@ -86,18 +68,30 @@ export async function checkMigrations(
 	plan: MigrationPlan,
 	crypto: Cryptography,
 ): Promise<readonly PendingMigration[]> {
-	const pending = await pendingSteps(database, stepsOfPlan(database, plan, crypto));
+	const target = { database, plan, steps: stepsOfPlan(database, plan, crypto) };
+	const pending = await pendingSteps(target);
+	if (plan.isManagedElsewhere) await checkManagedSchema(database, plan);
+	const baselined = await findBaselined(target);
 	const isOnServer = database.shared && database.nowMs === undefined;
 	const summaries = pending.map((step) => ({
 		database: database.name,
 		name: step.name,
 		isCompatible: isCompatibleStep(step),
+		...(baselined.includes(step) && { isBaselined: true as const }),
 	}));
 	if (isOnServer || !pending.some(({ owner }) => owner !== 'flotilla')) return summaries;
 	const [inDoubt] = await database.prepared();
 	if (inDoubt === undefined) return summaries;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;
 	throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+}
+
+async function findBaselined(target: Target): Promise<readonly Step[]> {
+	if (target.plan.declaration?.baseline === undefined) return [];
+	// In one snapshot, because another process may be migrating.
+	return target.database.snapshot(async (session) =>
+		baselinedSteps(session, target, (await missing(session, target)) ?? target.steps),
+	);
 }
 
 /** Runs the pending migrations of one database, like `migrateTogether`. */
@@ -113,7 +107,7 @@ export function migrate(
 /**
  * Runs the pending migrations of databases in order. Each database has one transaction, and none commits before the
  * migrations of all have succeeded. On PostgreSQL, a migration with `transaction: false` runs after those before it have
- * committed.
+ * committed, and one that adds a value to an enum commits before the next.
  *
  * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a failure of a database.
  *   With `effect: 'none'`, a rejected migration has left all databases unchanged.
@@ -125,6 +119,7 @@ export async function migrateTogether(
 ): Promise<void> {
 	const targets = plans.map(({ database, plan }) => ({
 		database,
+		plan,
 		steps: stepsOfPlan(database, plan, crypto),
 	}));
 	const waits = new MigrationWaits(clock, options);
@@ -132,11 +127,13 @@ export async function migrateTogether(
 	let interruptions = await advance();
 	try {
 		for (; interruptions.length > 0; interruptions = await advance()) {
-			for (const one of interruptions) await waits.retry(() => applyOutside(one, waits, clock));
+			for (const one of interruptions) {
+				if (one !== 'commit') await waits.retry(() => applyOutside(one, waits, clock));
+			}
 		}
 	} catch (cause) {
 		if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) throw cause;
-		const message = `${cause.message} Migrations up to one with \`transaction: false\` have been committed.`;
+		const message = `${cause.message} Migrations up to one with \`transaction: false\` or a new enum value have been committed.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
 	}
 }
@@ -151,7 +148,7 @@ async function applyInTransactions(
 	const { database, steps } = target;
 	const applyRest = () => applyInTransactions(rest, waits, clock);
 	// Usually there are no pending migrations. Then nothing should be written or locked.
-	if ((await pendingSteps(database, steps)).length === 0) return applyRest();
+	if ((await pendingSteps(target)).length === 0) return applyRest();
 	return database.exclusive(async (session) => {
 		await session.script(`create table if not exists flotilla_migrations (
 			owner text not null, name text not null, ordinal bigint not null, checksum text not null,
@@ -160,7 +157,13 @@ async function applyInTransactions(
 		if (!(await columnsOf(session, database)).includes('compatible')) {
 			await session.script('alter table flotilla_migrations add column compatible bigint');
 		}
-		const { now, next } = schedule(target, (await missing(session, database, steps)) ?? steps);
+		const pending = (await missing(session, target)) ?? steps;
+		const baselined = await baselinedSteps(session, target, pending);
+		for (const step of baselined) await record(session, step, clock.wallMs());
+		const { now, next } = schedule(target, {
+			pending: pending.filter((step) => !baselined.includes(step)),
+			isNew: pending.length === steps.length,
+		});
 		for (const step of now) {
 			const nowMs = clock.wallMs();
 			await rejecting(database, step, runScript(session, { database, step }, waits));
@@ -177,18 +180,26 @@ async function applyInTransactions(
  */
 function schedule(
 	target: Target,
-	pending: readonly Step[],
-): { readonly now: readonly Step[]; readonly next: readonly Interruption[] } {
+	{ pending, isNew }: { readonly pending: readonly Step[]; readonly isNew: boolean },
+): Schedule {
 	const { openSession } = target.database;
-	if (openSession === undefined) return { now: pending, next: [] };
-	const isNew = pending.length === target.steps.length;
+	if (openSession === undefined) return untilNewEnumValue({ now: pending, next: [] });
 	const indexes = pending.filter(({ owner, transaction }) => owner === 'flotilla' && !transaction);
 	const ordered = isNew
 		? pending
 		: [...pending.filter((one) => !indexes.includes(one)), ...indexes];
 	const step = ordered.find((one) => !one.transaction && !(isNew && indexes.includes(one)));
-	if (step === undefined) return { now: ordered, next: [] };
-	return { now: ordered.slice(0, ordered.indexOf(step)), next: [{ ...target, step, openSession }] };
+	if (step === undefined) return untilNewEnumValue({ now: ordered, next: [] });
+	const now = ordered.slice(0, ordered.indexOf(step));
+	return untilNewEnumValue({ now, next: [{ ...target, step, openSession }] });
+}
+
+/** PostgreSQL rejects the use of an enum value in the transaction that adds it. */
+function untilNewEnumValue({ now, next }: Schedule): Schedule {
+	const adding = /\balter\s+type\s+\S+\s+add\s+value\b/i;
+	const count = now.findIndex(({ sql }) => adding.test(withoutTextsAndComments(sql))) + 1;
+	if (count === 0 || count === now.length) return { now, next };
+	return { now: now.slice(0, count), next: ['commit'] };
 }
 
 async function runScript(
@@ -196,8 +207,11 @@ async function runScript(
 	{ database, step }: { readonly database: Database; readonly step: Step },
 	waits: MigrationWaits,
 ): Promise<void> {
-	const run = () => session.script(withoutConcurrently(step.sql));
-	if (database.dialect !== 'postgres') return run();
+	const run = () => session.script(scriptOf(step, database));
+	if (database.dialect === 'sqlite') {
+		await rejectCascadingRebuild(session, step.sql);
+		return run();
+	}
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
 	);
@@ -206,110 +220,29 @@ async function runScript(
 	await (step.schema === undefined ? watched() : inSchema(session, step.schema, watched));
 }
 
-function applyOutside(
-	{ database, steps, step, openSession }: Interruption,
-	waits: MigrationWaits,
-	clock: Clock,
-): Promise<void> {
+function applyOutside(outside: Outside, waits: MigrationWaits, clock: Clock): Promise<void> {
+	const { database, step, openSession } = outside;
 	const migration = {
 		database,
 		openSession,
 		name: step.name,
 		sql: step.sql,
 		schema: step.schema,
-		isPending: async () => (await pendingSteps(database, steps)).includes(step),
+		isPending: async () => (await pendingSteps(outside)).includes(step),
 		record: () => database.exclusive((session) => record(session, step, clock.wallMs())),
 	};
 	return rejecting(database, step, runNonTransactional(migration, waits));
-}
-
-function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptography): Step[] {
-	return [
-		...stepsOf('flotilla', plan.platform, database, crypto),
-		...(plan.features ?? []).flatMap(({ name, migrations = [] }) => {
-			const isBuiltIn = migrations.every((one) => one.name.startsWith('flotilla-'));
-			return stepsOf(isBuiltIn ? 'flotilla' : `feature:${name}`, migrations, database, crypto);
-		}),
-		...stepsOf('service', plan.service, database, crypto).map((step) =>
-			asDeclared(step, plan.declaration),
-		),
-	];
-}
-
-function asDeclared(step: Step, declaration: DatabaseDeclaration = {}): Step {
-	const { dialect = 'portable' } = declaration;
-	if (dialect === 'portable') return step;
-	const schema = schemaOf(declaration);
-	const sql = schema === undefined ? step.sql : toleratingSchema(step.sql, schema);
-	return { ...step, sql, schema, portable: false };
-}
-
-function stepsOf(
-	owner: Owner,
-	migrations: readonly Migration[],
-	database: Database,
-	crypto: Cryptography,
-): Step[] {
-	const seen = new Set<string>();
-	return migrations.map(({ name, sql: text, compatible, transaction = true }) => {
-		if (seen.has(name)) {
-			const message = `The migration '${name}' of '${database.name}' exists twice.`;
-			throw new FlotillaError('FLOTILLA_MIGRATION_CHANGED', message);
-		}
-		seen.add(name);
-		const chosen = typeof text === 'string' ? text : text[database.dialect];
-		// Editors and git may change line ends.
-		const sql = chosen.replaceAll('\r\n', '\n');
-		const checksum = hex(crypto.digest(sql));
-		const portable = typeof text === 'string';
-		return { owner, name, sql, checksum, portable, compatible, transaction };
-	});
 }
 
 /**
  * Returns the pending steps, after checking them. Completed ones need no check, because they cannot
  * change.
  */
-async function pendingSteps(database: Database, steps: readonly Step[]): Promise<readonly Step[]> {
-	const pending =
-		(await database.snapshot((session) => missing(session, database, steps))) ?? steps;
+async function pendingSteps(target: Target): Promise<readonly Step[]> {
+	const { database, steps } = target;
+	const pending = (await database.snapshot((session) => missing(session, target))) ?? steps;
 	for (const step of pending) examine(database, step);
 	return pending;
-}
-
-function examine(database: Database, step: Step): void {
-	const { name, sql, portable, compatible, transaction } = step;
-	const subject = `The migration '${name}' of '${database.name}'`;
-	const problem = portable
-		? portabilityProblem(transaction ? sql : withoutConcurrently(sql))
-		: undefined;
-	if (problem !== undefined) {
-		const otherwise =
-			step.owner === 'service'
-				? " A service that needs one engine declares it: `database: { dialect: 'postgres' }`."
-				: '';
-		const message = `${subject}: ${problem}.${otherwise}`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', message);
-	}
-	const statement = transactionStatement(sql);
-	if (statement !== undefined) {
-		const message = `${subject} was rejected: '${statement}' would end the transaction it runs in.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
-	}
-	if (transaction && withoutConcurrently(sql) !== sql) {
-		const message = `${subject} was rejected: 'concurrently' cannot run in a transaction. Add \`transaction: false\`.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
-	}
-	const unrepeatable = transaction ? undefined : unrepeatableStatement(sql);
-	if (unrepeatable !== undefined) {
-		const message = `${subject} was rejected: without a transaction it runs again after a crash, and '${unrepeatable.slice(0, 200)}' would then fail. Write 'if not exists NAME' or 'if exists NAME'.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
-	}
-	const change = compatible ? incompatibleStatement(sql) : undefined;
-	if (change !== undefined) {
-		const message = `${subject} was rejected: it says \`compatible: true\`, but '${change.slice(0, 200)}' is not an addition that every running version can tolerate.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
-	}
 }
 
 /**
@@ -317,8 +250,7 @@ function examine(database: Database, step: Step): void {
  */
 async function missing(
 	session: SqlSession,
-	database: Database,
-	steps: readonly Step[],
+	{ database, plan, steps }: Target,
 ): Promise<readonly Step[] | undefined> {
 	const columns = await columnsOf(session, database);
 	if (columns.length === 0) return undefined;
@@ -330,6 +262,7 @@ async function missing(
 	const recorded = rows.map((row): SqlRow => ({ ...row, owner: presentOwner(row, steps) }));
 	// The migrations of a feature that the service no longer uses stay recorded, and are not compared.
 	for (const owner of new Set<Owner>(['flotilla', 'service', ...steps.map((step) => step.owner)])) {
+		if (owner === 'service' && plan.isManagedElsewhere) continue;
 		const applied = recorded.filter((row) => row.owner === owner);
 		const wanted = steps.filter((step) => step.owner === owner);
 		for (const [index, row] of applied.entries()) {
@@ -409,10 +342,6 @@ async function record(session: SqlSession, step: Step, nowMs: number): Promise<v
 		insert into flotilla_migrations (owner, name, ordinal, checksum, applied_at_ms, compatible)
 		values (${step.owner}, ${step.name}, (${ordinal}), ${step.checksum}, ${nowMs},
 			${isCompatibleStep(step) ? 1 : 0})`);
-}
-
-function isCompatibleStep(step: Step): boolean {
-	return step.compatible ?? incompatibleStatement(step.sql) === undefined;
 }
 
 /** Whether the SQL is wrong. A full disk or a lost connection is not the fault of the migration. */

@@ -151,6 +151,17 @@ export interface DatabaseDeclaration {
 	readonly schema?: string;
 	/** For `postgres`: the extensions that its migrations create, such as `pg_trgm`. PGlite must load them first. */
 	readonly extensions?: readonly string[];
+	/**
+	 * For an existing database: the name of the last migration whose changes it has already. If it has the tables and
+	 * columns of the migrations up to that one, they are recorded without running. If it has none, they run. Otherwise
+	 * the start fails with `FLOTILLA_MIGRATION_FAILED`.
+	 */
+	readonly baseline?: string;
+	/**
+	 * For `postgres`: whether another tool migrates the service's tables on servers. Its migrations then run only on
+	 * PGlite and in simulations. The platform still migrates its own tables. Default: `false`.
+	 */
+	readonly managedElsewhere?: boolean;
 }
 
 /**

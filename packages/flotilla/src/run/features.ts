@@ -1,4 +1,4 @@
-import type { MigrationPlan } from '../database/migrate.ts';
+import type { MigrationPlan } from '../database/migration-steps.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { eventStreaming } from '../features/event-streaming/feature.ts';
 import { events } from '../features/events/feature.ts';
@@ -106,6 +106,12 @@ export function createFeatures(
 	];
 }
 
+interface PlannedDatabases {
+	readonly databases: ReadonlyMap<string, Database>;
+	/** Whether they are on a configured server, instead of embedded or simulated. */
+	readonly isOnServer: boolean;
+}
+
 /**
  * The migrations of a service's database; nothing if it has no database.
  *
@@ -114,7 +120,7 @@ export function createFeatures(
 export function planOf(
 	app: App,
 	service: Service,
-	databases: ReadonlyMap<string, Database>,
+	{ databases, isOnServer }: PlannedDatabases,
 ): readonly { readonly database: Database; readonly plan: MigrationPlan }[] {
 	const database = databases.get(service.contract.name);
 	if (service.migrations === undefined) checkNeedsNoDatabase(service);
@@ -126,6 +132,7 @@ export function planOf(
 		features: [...first, ...last].filter((one) => !platform.includes(one)),
 		service: service.migrations ?? [],
 		declaration: service.database,
+		isManagedElsewhere: isOnServer && service.database?.managedElsewhere === true,
 	};
 	return [{ database, plan }];
 }

@@ -50,7 +50,8 @@ export async function migrateApp(
 		limits,
 	});
 	opened.defer(() => closeDatabases(databases));
-	const plans = services.flatMap((service) => planOf(app, service, databases));
+	const isOnServer = options.databases !== undefined;
+	const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
 	const pending: PendingMigration[] = [];
 	for (const { database, plan } of plans)
 		pending.push(...(await checkMigrations(database, plan, host.crypto)));

@@ -1,4 +1,4 @@
-import { checkMigrations, migrate } from '../database/migrate.ts';
+import { checkMigrations, migrate, type PendingMigration } from '../database/migrate.ts';
 import { waitOptionsOf } from '../database/migration-waits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
@@ -124,8 +124,10 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
 		if (member !== undefined) await member.join();
 		// Check all databases before changing the first.
-		const plans = services.flatMap((service) => planOf(app, service, databases));
-		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
+		const isOnServer = server !== host.databases;
+		const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
+		for (const { database, plan } of plans)
+			logBaseline(await checkMigrations(database, plan, host.crypto), telemetry);
 		const waits = waitOptionsOf(limits, telemetry);
 		for (const { database, plan } of plans) await migrate(database, plan, host, waits);
 		await storage.record(directory);
@@ -186,6 +188,19 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
 	const settings = await readSettings(app, services, options.settings, host);
 	return { services, settings, rerunShare, limits, networking };
+}
+
+function logBaseline(pending: readonly PendingMigration[], telemetry: Telemetry): void {
+	const last = pending.findLast(({ isBaselined }) => isBaselined);
+	if (last === undefined) return;
+	telemetry.log(
+		'info',
+		'the database has the tables of its baseline, so those migrations do not run',
+		{
+			database: last.database,
+			baseline: last.name,
+		},
+	);
 }
 
 function rejectPostgresInGroup(services: readonly Service[]): void {

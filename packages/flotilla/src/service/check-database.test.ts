@@ -17,6 +17,10 @@ const mistakes: readonly (readonly [database: unknown, message: RegExp])[] = [
 	[{ dialect: 'postgres', schema: 'pg_temp' }, /reserved/],
 	[{ dialect: 'postgres', extensions: 'pg_trgm' }, /a list of names/],
 	[{ dialect: 'postgres', extensions: ['../index'] }, /a list of names/],
+	[{ managedElsewhere: true }, /'managedElsewhere', which needs/],
+	[{ dialect: 'postgres', managedElsewhere: 'yes' }, /true or false/],
+	[{ dialect: 'postgres', managedElsewhere: true, baseline: '1' }, /Remove one/],
+	[{ baseline: '1' }, /no migration has that name/],
 ];
 
 for (const [database, message] of mistakes) {

@@ -8,7 +8,11 @@ const OPTIONS: OptionNames<DatabaseDeclaration> = {
 	dialect: true,
 	schema: true,
 	extensions: true,
+	baseline: true,
+	managedElsewhere: true,
 };
+
+const FOR_POSTGRES = ['schema', 'extensions', 'managedElsewhere'] as const;
 
 const DIALECTS: readonly unknown[] = ['portable', 'postgres', 'sqlite'];
 
@@ -31,7 +35,9 @@ export function checkDatabase(
 	const problem =
 		migrations === undefined
 			? 'needs a database. Add `migrations: []` to the options'
-			: (problemOfShape(declaration) ?? problemOfDialect(declaration));
+			: (problemOfShape(declaration) ??
+				problemOfDialect(declaration) ??
+				problemOfMigrations(declaration, migrations));
 	if (problem === undefined) return;
 	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', `\`database\` of '${service}' ${problem}.`);
 }
@@ -45,16 +51,14 @@ function problemOfShape(declaration: DatabaseDeclaration): string | undefined {
 	return `has no option '${unknown}'. The nearest is '${nearest(unknown, Object.keys(OPTIONS))}'`;
 }
 
-function problemOfDialect({
-	dialect = 'portable',
-	schema,
-	extensions,
-}: DatabaseDeclaration): string | undefined {
+function problemOfDialect(declaration: DatabaseDeclaration): string | undefined {
+	const { dialect = 'portable', schema, extensions } = declaration;
 	if (!DIALECTS.includes(dialect)) {
 		return `has the dialect '${dialect}', but must have 'portable', 'postgres' or 'sqlite'`;
 	}
-	if (dialect !== 'postgres' && (schema ?? extensions) !== undefined) {
-		return `has '${schema === undefined ? 'extensions' : 'schema'}', which needs \`dialect: 'postgres'\``;
+	const special = FOR_POSTGRES.find((name) => declaration[name] !== undefined);
+	if (dialect !== 'postgres' && special !== undefined) {
+		return `has '${special}', which needs \`dialect: 'postgres'\``;
 	}
 	if (schema !== undefined && !isName(schema)) {
 		return `has the schema '${schema}'. Use up to 63 letters, digits, _ and -, beginning with a letter or _`;
@@ -66,6 +70,19 @@ function problemOfDialect({
 		return "must have a list of names as 'extensions', such as ['pg_trgm']";
 	}
 	return undefined;
+}
+
+function problemOfMigrations(
+	{ baseline, managedElsewhere = false }: DatabaseDeclaration,
+	migrations: readonly Migration[],
+): string | undefined {
+	if (typeof managedElsewhere !== 'boolean') return "must have true or false as 'managedElsewhere'";
+	if (baseline === undefined) return undefined;
+	if (managedElsewhere)
+		return "has 'baseline', which has no effect with 'managedElsewhere'. Remove one";
+	if (migrations.some(({ name }) => name === baseline)) return undefined;
+	const last = migrations.length === 0 ? '' : `. The last is '${migrations.at(-1)?.name}'`;
+	return `has the baseline '${baseline}', but no migration has that name${last}`;
 }
 
 function isName(value: unknown): boolean {

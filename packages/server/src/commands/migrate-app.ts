@@ -70,10 +70,12 @@ function wasUsed(appDir: string): boolean {
 
 function textOf(migrations: readonly PendingMigration[], check: boolean): string {
 	if (migrations.length === 0) return 'All databases are up to date.';
-	const rows = migrations.map(({ database, name, isCompatible }) => [
-		database,
-		name,
-		isCompatible ? '' : 'older versions do not start after it',
-	]);
-	return `${table(rows)}\n${quantity(migrations.length, 'migration')} ${check ? 'would run' : 'ran'}.`;
+	const rows = migrations.map((one) => [one.database, one.name, remarkOn(one)]);
+	const count = migrations.filter(({ isBaselined }) => !isBaselined).length;
+	return `${table(rows)}\n${quantity(count, 'migration')} ${check ? 'would run' : 'ran'}.`;
+}
+
+function remarkOn({ isBaselined, isCompatible }: PendingMigration): string {
+	if (isBaselined) return 'baseline: only recorded, because its tables exist';
+	return isCompatible ? '' : 'older versions do not start after it';
 }

@@ -91,6 +91,11 @@ const WARM_UP = 0;
 
 const PATH_OR_PLATFORM = /^(?:[./]|file:|@?flotilla(?:\/|$))/;
 
+const MIGRATIONS_URL = new URL(
+	import.meta.url.endsWith('.ts') ? './migrations.ts' : './migrations.js',
+	import.meta.url,
+).href;
+
 class IncarnationLoader {
 	readonly #resolved = new Map<string, Resolved>();
 	readonly #sources = new Map<string, Source>();
@@ -184,6 +189,7 @@ class IncarnationLoader {
 			if (isOfApp) throw sharedByRequire(found.url);
 			return found;
 		}
+		if (specifier === 'flotilla/migrations') return next(MIGRATIONS_URL, context);
 		const key = `${specifier}\0${tag.url}`;
 		const { url, format, importAttributes } = getOrAdd(this.#resolved, key, () => {
 			const { url, format, importAttributes } = next(specifier, context);

@@ -1,0 +1,139 @@
+import { hex } from '../context/hex.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Cryptography } from '../host/cryptography.ts';
+import type { Database, DatabaseDeclaration } from '../host/database.ts';
+import { incompatibleStatement } from './compatible-sql.ts';
+import type { Migration } from './migration.ts';
+import { unrepeatableStatement } from './non-transactional.ts';
+import {
+	portabilityProblem,
+	transactionStatement,
+	withIdentityKeysAs,
+	withoutConcurrently,
+} from './portable-sql.ts';
+import { schemaOf, toleratingSchema } from './service-schema.ts';
+
+export interface MigrationPlan {
+	readonly platform: readonly Migration[];
+	readonly service: readonly Migration[];
+	/** The option `database` of the service. */
+	readonly declaration?: DatabaseDeclaration | undefined;
+	/** Whether another tool runs the service's migrations on this database. */
+	readonly isManagedElsewhere?: boolean;
+	/** The optional features that the service uses. They are migrated after the platform, and before the service. */
+	readonly features?: readonly {
+		readonly name: string;
+		readonly migrations?: readonly Migration[];
+	}[];
+}
+
+/** The owner of a migration: the platform with its built-in features, the service, or a user's feature. */
+export type Owner = 'flotilla' | 'service' | `feature:${string}`;
+
+/** A migration as one database runs it. */
+export interface Step {
+	readonly owner: Owner;
+	readonly name: string;
+	readonly sql: string;
+	readonly checksum: string;
+	/** Whether one text serves both dialects. */
+	readonly portable: boolean;
+	/**
+	 * Whether the migration declares itself compatible with older versions; `undefined` if it does
+	 * not say.
+	 */
+	readonly compatible: boolean | undefined;
+	readonly transaction: boolean;
+	/** The schema of its tables on PostgreSQL, unless that is the platform's. */
+	readonly schema?: string | undefined;
+}
+
+export function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptography): Step[] {
+	return [
+		...stepsOf('flotilla', plan.platform, database, crypto),
+		...(plan.features ?? []).flatMap(({ name, migrations = [] }) => {
+			const isBuiltIn = migrations.every((one) => one.name.startsWith('flotilla-'));
+			return stepsOf(isBuiltIn ? 'flotilla' : `feature:${name}`, migrations, database, crypto);
+		}),
+		...stepsOf('service', plan.isManagedElsewhere ? [] : plan.service, database, crypto).map(
+			(step) => asDeclared(step, plan.declaration),
+		),
+	];
+}
+
+function asDeclared(step: Step, declaration: DatabaseDeclaration = {}): Step {
+	const { dialect = 'portable' } = declaration;
+	if (dialect === 'portable') return step;
+	const schema = schemaOf(declaration);
+	const sql = schema === undefined ? step.sql : toleratingSchema(step.sql, schema);
+	return { ...step, sql, schema, portable: false };
+}
+
+function stepsOf(
+	owner: Owner,
+	migrations: readonly Migration[],
+	database: Database,
+	crypto: Cryptography,
+): Step[] {
+	const seen = new Set<string>();
+	return migrations.map(({ name, sql: text, compatible, transaction = true }) => {
+		if (seen.has(name)) {
+			const message = `The migration '${name}' of '${database.name}' exists twice.`;
+			throw new FlotillaError('FLOTILLA_MIGRATION_CHANGED', message);
+		}
+		seen.add(name);
+		const chosen = typeof text === 'string' ? text : text[database.dialect];
+		// Editors and git may change line ends.
+		const sql = chosen.replaceAll('\r\n', '\n');
+		const checksum = hex(crypto.digest(sql));
+		const portable = typeof text === 'string';
+		return { owner, name, sql, checksum, portable, compatible, transaction };
+	});
+}
+
+/** @throws {FlotillaError} `FLOTILLA_MIGRATION_NOT_PORTABLE`, `FLOTILLA_MIGRATION_FAILED`: the step must not run. */
+export function examine(database: Database, step: Step): void {
+	const { name, sql, portable, compatible, transaction } = step;
+	const subject = `The migration '${name}' of '${database.name}'`;
+	const problem = portable
+		? portabilityProblem(withIdentityKeysAs(transaction ? sql : withoutConcurrently(sql), 'bigint'))
+		: undefined;
+	if (problem !== undefined) {
+		const otherwise =
+			step.owner === 'service'
+				? " A service that needs one engine declares it: `database: { dialect: 'postgres' }`."
+				: '';
+		const message = `${subject}: ${problem}.${otherwise}`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', message);
+	}
+	const statement = transactionStatement(sql);
+	if (statement !== undefined) {
+		const message = `${subject} was rejected: '${statement}' would end the transaction it runs in.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+	if (transaction && withoutConcurrently(sql) !== sql) {
+		const message = `${subject} was rejected: 'concurrently' cannot run in a transaction. Add \`transaction: false\`.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+	const unrepeatable = transaction ? undefined : unrepeatableStatement(sql);
+	if (unrepeatable !== undefined) {
+		const message = `${subject} was rejected: without a transaction it runs again after a crash, and '${unrepeatable.slice(0, 200)}' would then fail. Write 'if not exists NAME' or 'if exists NAME'.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+	const change = compatible ? incompatibleStatement(sql, step.schema) : undefined;
+	if (change !== undefined) {
+		const message = `${subject} was rejected: it says \`compatible: true\`, but '${change.slice(0, 200)}' is not an addition that every running version can tolerate.`;
+		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
+	}
+}
+
+export function isCompatibleStep(step: Step): boolean {
+	return step.compatible ?? incompatibleStatement(step.sql, step.schema) === undefined;
+}
+
+/** The SQL of a step within a transaction. */
+export function scriptOf({ sql, portable }: Step, { dialect }: Database): string {
+	const script = withoutConcurrently(sql);
+	if (!portable || dialect === 'postgres') return script;
+	return withIdentityKeysAs(script, 'integer primary key autoincrement');
+}

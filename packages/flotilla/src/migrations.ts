@@ -1,0 +1,7 @@
+/**
+ * Migrations from a directory of SQL files: `service(contract, { migrations: migrationsFrom(url) }, …)`.
+ *
+ * @module
+ */
+
+export { migrationsFrom } from './node/migration-directory.ts';

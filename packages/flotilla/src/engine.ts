@@ -63,6 +63,7 @@ export type {
 	ReplicaRead,
 	ScriptSession,
 	ServerCapacity,
+	SqlArray,
 	SqlJson,
 	SqlResult,
 	SqlRow,

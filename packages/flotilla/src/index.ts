@@ -35,8 +35,8 @@ export type { Logger } from './call/logger.ts';
 export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';
 export type { Migration } from './database/migration.ts';
-export type { Reader, Writer } from './database/session.ts';
-export { json, list, type Sql, sql } from './database/sql.ts';
+export type { QueryResult, Reader, Writer } from './database/session.ts';
+export { json, list, type ParameterValue, type Sql, sql } from './database/sql.ts';
 export {
 	type RowChange,
 	type RowChanges,

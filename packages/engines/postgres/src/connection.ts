@@ -10,10 +10,10 @@ import type {
 import type { Client } from 'pg';
 import { claim } from './capacity.ts';
 import { type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
-import { decodeRows } from './decoding.ts';
 import { toParameter } from './encoding.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
 import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
+import { resultOf } from './result.ts';
 import { applying, type Settings, settingsOf } from './settings.ts';
 import { type PostgresStatement, type StatementTexts, unprepared } from './statement-texts.ts';
 
@@ -52,9 +52,6 @@ const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
  * lock would read the state from before it got the lock.
  */
 const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
-
-/** The command tag of a statement that changes rows, with their number. */
-const CHANGES = /^(?:INSERT \d+|UPDATE|DELETE|MERGE) \d+$/;
 
 export interface ConnectionOptions extends ClientOptions {
 	/**
@@ -189,13 +186,14 @@ export class PostgresConnection implements ServerConnection {
 
 	/** Without `start` and outside of a transaction, the statement is a snapshot. */
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
-		const { values, hasSchema } = statement;
+		const { values, savepoint } = statement;
 		if (values.length > PARAMETERS_MAX) {
 			const message = `A statement has ${values.length} parameters; the limit is ${PARAMETERS_MAX}.`;
 			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 		}
-		const step = new Step(this.#options.texts.of(statement), 'inner', values.map(toParameter));
-		const result = () => resultOf(step, hasSchema);
+		const role = savepoint?.action === 'rollback' ? 'recover' : 'inner';
+		const step = new Step(this.#options.texts.of(statement), role, values.map(toParameter));
+		const result = () => resultOf(step, statement);
 		if (start === undefined && this.#isInTransaction) return this.#pipeline.request([step], result);
 		const steps = this.#begin(start ?? SNAPSHOT);
 		steps.push(step);
@@ -417,21 +415,6 @@ export class PostgresConnection implements ServerConnection {
 }
 
 function nothing(): void {}
-
-function resultOf({ tag, rows, description, statement }: Step, hasSchema = false): SqlResult {
-	if (tag === '') throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', 'A statement was empty.');
-	const changes = changesOf(tag);
-	if (rows.length === 0) return { rows: [], changes };
-	const { columns } = description;
-	return {
-		rows: decodeRows(rows, { columns, quotients: statement.quotients, hasSchema }),
-		changes,
-	};
-}
-
-function changesOf(tag: string): number {
-	return CHANGES.test(tag) ? Number(tag.slice(tag.lastIndexOf(' ') + 1)) : 0;
-}
 
 function isolationOf({ isReplica }: ConnectionOptions): string {
 	return isReplica ? 'repeatable read' : 'serializable';

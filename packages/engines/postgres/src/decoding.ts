@@ -1,6 +1,13 @@
 import { FlotillaError } from 'flotilla';
-import { exactNumber, type SqlRow, type TextKind, typedText } from 'flotilla/engine';
-import { types } from './type-ids.ts';
+import {
+	exactNumber,
+	type SqlRow,
+	type TextKind,
+	type TypedText,
+	typedText,
+} from 'flotilla/engine';
+import { parse } from 'postgres-array';
+import { BOX_ARRAY, elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A column of a result, as the driver describes it. */
 export interface ResultColumn {
@@ -39,8 +46,17 @@ export function decodeRows(rows: readonly ResultFields[], decoding: Decoding): r
 
 function decodeField(text: string, position: number, decoding: Decoding): unknown {
 	const { name, dataTypeID } = decoding.columns[position] as ResultColumn;
-	let kind: TextKind;
-	switch (dataTypeID) {
+	const plain = decodePlain(text, dataTypeID);
+	if (plain !== undefined) return plain;
+	const isAverage =
+		dataTypeID === types.numeric && decoding.quotients.has(position) && hasDigitsOfQuotient(text);
+	const typed = isAverage ? typedText('average', text) : typedOf(text, dataTypeID);
+	return decoding.hasSchema ? typed : withoutSchema(name, typed);
+}
+
+/** Decodes a value that is the same for every schema; `undefined` for others. */
+function decodePlain(text: string, type: number | undefined): unknown {
+	switch (type) {
 		case types.boolean:
 			return text === 't';
 		case types.bytea:
@@ -51,21 +67,35 @@ function decodeField(text: string, position: number, decoding: Decoding): unknow
 		case types.real:
 		case types.double:
 			return Number(text);
-		case types.json:
-		case types.jsonb:
-			kind = 'json';
-			break;
 		case types.bigint:
-			if (Number.isSafeInteger(Number(text))) return Number(text);
-			kind = 'decimal';
-			break;
-		case types.numeric:
-			kind = decoding.quotients.has(position) && hasDigitsOfQuotient(text) ? 'average' : 'decimal';
-			break;
+			return Number.isSafeInteger(Number(text)) ? Number(text) : undefined;
 		default:
-			return text;
+			return textTypes.has(type) || type === types.uuid ? text : undefined;
 	}
-	return decoding.hasSchema ? typedText(kind, text) : plainValue(name, kind, text);
+}
+
+const kinds: ReadonlyMap<number | undefined, TextKind> = new Map([
+	[types.json, 'json'],
+	[types.jsonb, 'json'],
+	[types.bigint, 'decimal'],
+	[types.numeric, 'decimal'],
+	[types.date, 'date'],
+	[types.timestamp, 'timestamp'],
+	[types.timestamptz, 'timestamptz'],
+	[types.interval, 'interval'],
+]);
+
+/** An array, perhaps with its bounds in front: `[0:1]={a,b}`. */
+const ARRAY = /^(?:(?:\[-?\d+:-?\d+\])+=)?\{.*\}$/s;
+
+function typedOf(text: string, type: number | undefined): TypedText {
+	const kind = kinds.get(type);
+	if (kind !== undefined) return typedText(kind, text);
+	const elementType = elementTypes.get(type);
+	const elements = () =>
+		parse(text, (one) => decodePlain(one, elementType) ?? typedOf(one, elementType));
+	if (elementType !== undefined) return typedText('array', text, elements);
+	return typedText('other', text, type !== BOX_ARRAY && ARRAY.test(text) ? elements : undefined);
 }
 
 /** The server rounds a quotient to 16 to 20 digits. More digits come from the values that it has divided. */
@@ -74,8 +104,9 @@ function hasDigitsOfQuotient(text: string): boolean {
 	return digits.length <= 20 && Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER;
 }
 
-function plainValue(column: string, kind: TextKind, text: string): unknown {
+function withoutSchema(column: string, { kind, text }: TypedText): unknown {
 	if (kind === 'json') return JSON.parse(text);
+	if (kind !== 'decimal' && kind !== 'average') return text;
 	const value = kind === 'average' ? Number(text) : exactNumber(text);
 	if (value !== undefined) return value;
 	const message = `The column ${column} has a value that a number cannot hold exactly.`;

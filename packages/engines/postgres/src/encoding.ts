@@ -1,8 +1,8 @@
 import { isSameDecimal, type SqlValue } from 'flotilla/engine';
-import { types } from './type-ids.ts';
+import { elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A parameter before its type is known. */
-export type Parameter = string | number | null;
+export type Parameter = string | number | null | readonly Parameter[];
 
 export function toParameter(value: SqlValue): Parameter {
 	if (typeof value === 'string' || value === null) return value;
@@ -11,6 +11,7 @@ export function toParameter(value: SqlValue): Parameter {
 		// It may be rounded already. In this notation, integer types and their domains reject it.
 		return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : value;
 	}
+	if ('array' in value) return value.array.map(toParameter);
 	return 'json' in value ? value.json : `\\x${Buffer.from(value).toString('hex')}`;
 }
 
@@ -39,7 +40,7 @@ const wouldChange: ReadonlyMap<number | undefined, (text: string) => boolean> = 
 
 /** Whether some type would change the value, so that it cannot be sent before its type is known. */
 export function needsTypes(value: Parameter): boolean {
-	if (value === null) return false;
+	if (typeof value === 'object') return value !== null;
 	const text = String(value).trim();
 	return Object.is(value, -0) || wouldChange.values().some((changes) => changes(text));
 }
@@ -52,13 +53,32 @@ export function encodeParameters(
 	values: readonly Parameter[],
 	parameterTypes: readonly number[] | undefined,
 ): (string | null)[] {
-	return values.map((value, index) => {
-		if (value === null) return null;
-		const changes = wouldChange.get(parameterTypes?.[index]);
-		if (changes === undefined) return String(value);
-		const text = Object.is(value, -0) ? '-0' : String(value);
-		return changes(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
+	return values.map((value, index) => encode(value, parameterTypes?.[index]));
+}
+
+/** No parameter has this character, and every type rejects it. See `postgresError`. */
+const MISPLACED_ARRAY = '\0';
+
+function encode(value: Parameter, type: number | undefined): string | null {
+	if (value === null) return null;
+	if (typeof value === 'object') {
+		// These would take the literal for a text or for an empty object.
+		const isMisplaced = textTypes.has(type) || type === types.json || type === types.jsonb;
+		return isMisplaced ? MISPLACED_ARRAY : arrayLiteral(value, elementTypes.get(type));
+	}
+	const changes = wouldChange.get(type);
+	if (changes === undefined) return String(value);
+	const text = Object.is(value, -0) ? '-0' : String(value);
+	return changes(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
+}
+
+function arrayLiteral(values: readonly Parameter[], elementType: number | undefined): string {
+	const elements = values.map((value) => {
+		if (value === null) return 'NULL';
+		if (typeof value === 'object') return arrayLiteral(value, elementType);
+		return `"${encode(value, elementType)?.replaceAll(/["\\]/g, '\\$&')}"`;
 	});
+	return `{${elements.join(',')}}`;
 }
 
 function changesWithoutZone(text: string): boolean {

@@ -6,6 +6,7 @@ interface ServerError {
 	readonly code: string;
 	readonly message: string;
 	readonly routine?: string;
+	readonly where?: string;
 	readonly table?: string;
 	readonly column?: string;
 	readonly constraint?: string;
@@ -50,6 +51,17 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 		);
 	}
 	if (code === TOO_MANY_CONNECTIONS) return connectionError(database, error);
+	if (
+		code === '22021' &&
+		message.endsWith('0x00') &&
+		/\$\d/.test((error as ServerError).where ?? '')
+	) {
+		return new FlotillaError(
+			'FLOTILLA_DATABASE_STATEMENT',
+			`Database ${database}: a parameter is an array, but its place takes text or JSON. Write \`= any(array)\` instead of \`in (array)\`, cast it (\`::text[]\`), or pass json(value).`,
+			{ cause: error },
+		);
+	}
 	const text = `Database ${database}: ${message || String(error)}.`;
 	const details = code === QUERY_CANCELED ? { isTimeout: true } : {};
 	return new FlotillaError(codeFor(error), text, { details, cause: error });

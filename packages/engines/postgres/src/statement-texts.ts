@@ -37,10 +37,13 @@ export class StatementTexts {
 	 * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: a transaction must not run this
 	 * statement.
 	 */
-	of({ strings, values }: SqlStatement): PostgresStatement {
+	of({ strings, values, savepoint }: SqlStatement): PostgresStatement {
+		if (savepoint !== undefined) return this.control(strings.join(''));
 		const variants = this.#byTemplate.get(strings) ?? [];
-		const known = variants.find(({ declaredTypes }) =>
-			values.every((value, index) => declaredType(value) === declaredTypes[index]),
+		const known = variants.find(
+			({ declaredTypes }) =>
+				values.length === declaredTypes.length &&
+				values.every((value, index) => declaredType(value) === declaredTypes[index]),
 		);
 		if (known !== undefined) {
 			// A template that was used twice will be used again. Dynamic texts never are.

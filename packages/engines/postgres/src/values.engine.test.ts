@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import fc from 'fast-check';
-import { app, contract, json, type Reader, service, sql } from 'flotilla';
-import type { SqlValue } from 'flotilla/engine';
+import { app, contract, json, type ParameterValue, type Reader, service, sql } from 'flotilla';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
@@ -21,7 +20,7 @@ const SETTINGS = [
 	"datestyle = 'German'",
 	"bytea_output = 'escape'",
 	"intervalstyle = 'sql_standard'",
-	"timezone = 'UTC'",
+	"timezone = 'Asia/Kolkata'",
 ];
 
 const Probe = contract('probe', { version: 1, queries: { look: {} } });
@@ -57,7 +56,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			username: role,
 			password: 'secret',
 		}).href;
-		const domains = 'create domain price as numeric(38, 18); create domain id as bigint';
+		const domains = `
+			create domain price as numeric(38, 18); create domain id as bigint; create type mood as enum ('ok', 'a, "b"')`;
 		const migrations = [{ name: '0001', sql: { postgres: domains, sqlite: '' } }];
 		let work: (t: Reader) => Promise<unknown>;
 		let outcome: Promise<unknown>;
@@ -83,7 +83,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 	after(() => opened.disposeAsync());
 
 	/** Sends a value as a parameter of a type, and reads it back by a schema. */
-	async function echo(value: SqlValue, type: string, schema: z.ZodType): Promise<unknown> {
+	async function echo(value: ParameterValue, type: string, schema: z.ZodType): Promise<unknown> {
 		const cast = { ...sql``, strings: [type] };
 		const Row = z.object({ amount: schema });
 		return (await read((t) => t.one(Row)`select cast(${value} as ${cast}) as amount`)).amount;
@@ -146,8 +146,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			['numeric(10, 2)', '1.50'],
 			['numeric', 'NaN'],
 			['id', '1541815603606036481'],
-			['timestamptz', '2026-02-03 04:05:06.123456+00'],
-			['timestamp', '2026-02-03 04:05:06.000001'],
+			['timestamptz', '2026-02-03T04:05:06.123456Z'],
+			['timestamp', '2026-02-03T04:05:06.000001'],
 			['date', '2026-02-03'],
 			['interval', '-1 days +02:00:00.000001'],
 			['numeric[]', '{1.123456789012345678901,NULL}'],
@@ -161,6 +161,82 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 		);
 		const either = z.union([z.string(), z.number()]);
 		assert.equal(await echo('0.12345678901234567891', 'numeric', either), '0.12345678901234567891');
+	});
+
+	test('every Date and every bigint returns as it was sent', () => {
+		const dates = fc.date({ min: new Date('-004712-01-01T00:00:00Z'), noInvalidDate: true });
+		const examples = ['0000-12-31', '0001-01-01', '0099-01-01', '1850-06-01'].map(
+			(day): [Date, bigint] => [new Date(day), 0n],
+		);
+		return fc.assert(
+			fc.asyncProperty(dates, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), async (date, big) => {
+				for (const type of ['timestamptz', 'timestamp']) {
+					assert.deepEqual(await echo(date, type, z.date()), date);
+					const text = (await echo(date, type, z.string())) as string;
+					assert.deepEqual(await echo(text, type, z.coerce.date()), date);
+				}
+				for (const type of ['bigint', 'numeric', 'id'])
+					assert.equal(await echo(big, type, z.bigint()), big);
+			}),
+			{ examples, numRuns: 30 },
+		);
+	});
+
+	test('a Date keeps the microseconds of its row, until it is changed', async () => {
+		const text = '2026-02-03T04:05:06.123456Z';
+		const date = (await echo(text, 'timestamptz', z.date())) as Date;
+		assert.deepEqual(date, new Date(text));
+		assert.equal(await echo(date, 'timestamptz', z.iso.datetime()), text);
+		date.setUTCMilliseconds(0);
+		assert.equal(await echo(date, 'timestamp', z.iso.datetime()), '2026-02-03T04:05:06.000Z');
+	});
+
+	test('times arrive in the form that their schema names', async () => {
+		assert.deepEqual(await echo('2026-02-03', 'date', z.date()), new Date('2026-02-03'));
+		assert.equal(await echo('infinity', 'timestamptz', z.string()), 'infinity');
+		await assert.rejects(echo('infinity', 'timestamptz', z.date()), invalid);
+		for (const text of ['P1Y2M3DT4H5M6.000007S', 'PT100H', 'PT0.5S', 'P1D', 'PT0S'])
+			assert.equal(await echo(text, 'interval', z.iso.duration()), text);
+	});
+
+	test('every array returns as it was sent', async () => {
+		const texts = fc.oneof(
+			fc.string(),
+			fc.constantFrom('NULL', '', '{}', '"', '\\', ' a,b ', null),
+		);
+		await fc.assert(
+			fc.asyncProperty(fc.array(texts), async (list) => {
+				const List = z.array(z.string().nullable());
+				assert.deepEqual(await echo(list, 'text[]', List), list);
+				if (list.length > 0)
+					assert.deepEqual(await echo([list, list], 'text[]', z.array(List)), [list, list]);
+			}),
+			{ numRuns: 50 },
+		);
+		for (const [type, list, element] of [
+			['mood[]', ['ok', 'a, "b"'], z.string()],
+			['id[]', [1n, 2n ** 60n], z.bigint()],
+			['id[]', [1, 2], z.int()],
+			['price[]', ['1.123456789012345678'], z.string()],
+			['boolean[]', [true, false], z.boolean()],
+			['timestamptz[]', [new Date(1)], z.date()],
+			['bytea[]', [Uint8Array.of(0, 92)], z.instanceof(Uint8Array)],
+		] as const) {
+			assert.deepEqual(await echo(list, type, z.array(element)), list, type);
+		}
+		const objects = z.array(z.object({ a: z.string() }));
+		assert.deepEqual(await echo([json({ a: '"' })], 'jsonb[]', objects), [{ a: '"' }]);
+		for (const type of ['numeric[]', 'price[]'])
+			await assert.rejects(echo(['1.123456789012345678'], type, z.array(z.number())), invalid);
+	});
+
+	test('an array is rejected where it would pass for a text or an object', async () => {
+		const misplaced = { ...rejected, message: /is an array/ };
+		await assert.rejects(echo([], 'jsonb', z.unknown()), misplaced);
+		await assert.rejects(
+			read((t) => t.all(z.object({}))`select where 'a'::text in (${['a']})`),
+			misplaced,
+		);
 	});
 
 	test('a schema for numbers rejects what is no finite number', async () => {
@@ -200,6 +276,10 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			['date', '2026-02-03T04:05:06Z'],
 			['text', 'a\0b'],
 			['text', '\ud800'],
+			['date', new Date(1)],
+			['timestamptz', new Date(Number.NaN)],
+			['real[]', [0.123456789]],
+			['text[]', ['a\0b']],
 		] as const) {
 			await assert.rejects(
 				echo(value, type, z.string().or(z.number())),
@@ -210,7 +290,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 		assert.equal(await echo('2026-02-03T00:00:00.000Z', 'date', z.string()), '2026-02-03');
 		assert.equal(
 			await echo('2026-02-03T04:05:06Z', 'timestamp', z.string()),
-			'2026-02-03 04:05:06',
+			'2026-02-03T04:05:06.000',
 		);
 	});
 });

@@ -78,7 +78,7 @@ export function wireSchema(schema: Schema): WireSchema {
 }
 
 /** The JSON Schema of the values that a producer may give. */
-export function jsonSchemaOf(schema: Schema): JsonSchema {
+export function jsonSchemaOf(schema: Schema, libraryOptions?: Record<string, unknown>): JsonSchema {
 	const standard = (schema as Partial<Schema>)?.['~standard'] as
 		| (StandardSchemaV1.Props & Partial<StandardJSONSchemaV1.Props>)
 		| undefined;
@@ -88,7 +88,10 @@ export function jsonSchemaOf(schema: Schema): JsonSchema {
 			`its library (${standard.vendor}) provides no JSON Schema; use the library's Standard JSON Schema adapter`,
 		);
 	}
-	const { $schema: _, ...json } = standard.jsonSchema.input({ target: 'draft-2020-12' });
+	const { $schema: _, ...json } = standard.jsonSchema.input({
+		target: 'draft-2020-12',
+		libraryOptions,
+	});
 	return json;
 }
 

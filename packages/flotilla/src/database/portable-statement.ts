@@ -1,6 +1,7 @@
 import { textProblem } from '../contract/json-value.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { SqlStatement, SqlValue } from '../host/database.ts';
+import type { SqlArray, SqlJson, SqlStatement, SqlValue } from '../host/database.ts';
+import { isSqlArray } from './postgres-parameters.ts';
 
 /**
  * Rejects values that one of the engines would change silently or cannot store, so that a service
@@ -10,7 +11,7 @@ import type { SqlStatement, SqlValue } from '../host/database.ts';
  */
 export function rejectUnportableValues(statement: SqlStatement): void {
 	const { strings, values } = statement;
-	if (strings.length !== values.length + 1) {
+	if (strings.length !== values.length + 1 && !statement.isRaw) {
 		reject(`It has ${strings.length - 1} parameters but ${values.length} values.`);
 	}
 	for (let index = 0; index < values.length; index += 1) {
@@ -29,8 +30,28 @@ export function rejectReservedVerb(sql: string): string {
 	// The word may follow whitespace, semicolons and comments.
 	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]+)/i.exec(sql);
 	const verb = match?.[1]?.toLowerCase() ?? '';
+	if (SESSION_CONFIG.test(sql)) {
+		reject('`set_config(…, false)` would also apply to the calls of other users. Pass `true`.');
+	}
+	if (verb === 'set') checkSetting(sql.slice(match?.[0].length));
 	if (reserved.has(verb)) reject(`\`${verb}\` belongs to the platform.`);
 	return verb;
+}
+
+const SESSION_CONFIG = /\bset_config\s*\([^()]*,\s*false\s*\)/i;
+
+/** Isolation, durability and the text form of values depend on these. */
+const RESERVED_SETTING =
+	/^(?:transaction\w*|session|synchronous_commit|datestyle|intervalstyle|bytea_output|extra_float_digits|client_encoding|names|standard_conforming_strings)$/;
+
+/** @param words What follows `set`. */
+function checkSetting(words: string): void {
+	if (/^\s+constraints\b/i.test(words)) return;
+	const name = /^\s+local\s+"?([\w.]+)/i.exec(words)?.[1]?.toLowerCase();
+	if (name === undefined) {
+		reject('`set` belongs to the platform, because connections are shared. Use `set local`.');
+	}
+	if (RESERVED_SETTING.test(name)) reject(`The setting \`${name}\` belongs to the platform.`);
 }
 
 /** The verbs of both dialects, so that the result does not depend on the engine. */
@@ -48,7 +69,6 @@ const reserved: ReadonlySet<string> = new Set([
 	'detach',
 	'pragma',
 	'vacuum',
-	'set',
 	'reset',
 	'discard',
 	'deallocate',
@@ -67,13 +87,24 @@ function problemOf(value: SqlValue): string | undefined {
 			return textProblem(value);
 		case 'object':
 			if (value === null || value instanceof Uint8Array) return undefined;
-			if (typeof value.json === 'string') return problemOfJson(value.json);
-			if (Array.isArray(value)) return 'an array; pass list(values) after `in`, or json(value)';
-			if ('getTime' in value) return 'a Date; pass its getTime(), for a `bigint` column';
-			return 'an object; pass json(value)';
+			return problemOfObject(value);
+		case 'bigint':
+			return `a bigint; pass it as a string, ${OR_DECLARE}`;
 		default:
 			return `of type ${typeof value}`;
 	}
+}
+
+const OR_DECLARE = "or declare `database: { dialect: 'postgres' }`";
+
+function problemOfObject(value: Partial<SqlJson & SqlArray>): string | undefined {
+	if (typeof value.json === 'string') return problemOfJson(value.json);
+	if (isSqlArray(value)) return value.array.map(problemOf).find((problem) => problem !== undefined);
+	if (Array.isArray(value))
+		return `an array; pass list(values) after \`in\`, or json(value), ${OR_DECLARE}`;
+	if ('getTime' in value)
+		return `a Date; pass its getTime(), for a \`bigint\` column, ${OR_DECLARE}`;
+	return 'an object; pass json(value)';
 }
 
 /** `JSON.stringify` writes U+0000 and half a surrogate pair as escapes, which PostgreSQL rejects in `jsonb`. */

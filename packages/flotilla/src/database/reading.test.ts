@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import type { SqlRow, SqlSession, SqlStatement } from '../host/database.ts';
 import { defaultLimits } from '../limits.ts';
-import { reader, writer } from './reading.ts';
+import { Handles } from './handles.ts';
 import { sql } from './sql.ts';
 
 const Item = z.object({ id: z.string(), isNew: z.boolean() });
@@ -16,7 +16,7 @@ function returning(rows: readonly SqlRow[], changes = 0) {
 			return { rows, changes };
 		},
 	};
-	return { statements, t: writer(session, defaultLimits) };
+	return { statements, t: new Handles('sqlite', defaultLimits).writer(session).t };
 }
 
 const row = (id: string) => ({ id, is_new: 1, secret: 'dropped' });
@@ -66,5 +66,12 @@ test('what writes says how many rows it changed', async () => {
 
 test('what only reads has nothing to write with', () => {
 	const session = { query: () => Promise.reject(new Error('not called')) };
-	assert.deepEqual(Object.keys(reader(session, defaultLimits)).sort(), ['all', 'first', 'one']);
+	assert.deepEqual(Object.keys(new Handles('sqlite', defaultLimits).reader(session)).sort(), [
+		'all',
+		'dialect',
+		'first',
+		'one',
+		'pages',
+		'query',
+	]);
 });

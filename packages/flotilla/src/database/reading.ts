@@ -11,9 +11,29 @@ import { type SqlParameter, sqlOf } from './sql.ts';
 type Read<R> = (result: SqlResult, strings: TemplateStringsArray) => R;
 
 /**
- * Makes a function that issues statements. The transaction reports a statement that fails, so nobody has to await it.
- * Rows that nobody awaits are not checked.
+ * Reads the response to a statement. The transaction reports a statement that fails, so nobody has to await it. Rows that
+ * nobody awaits are not checked.
  */
+export function reading<R>(issued: Promise<SqlResult>, read: (result: SqlResult) => R): Promise<R> {
+	const response: Promise<R> = issued.then(
+		(result) => {
+			try {
+				return read(result);
+			} catch (error) {
+				void reported(response);
+				throw error;
+			}
+		},
+		(error: unknown) => {
+			// Its transaction has ended, and cannot report it any more.
+			if (!isFlotillaError(error, 'FLOTILLA_TX_CLOSED')) void reported(response);
+			throw error;
+		},
+	);
+	return response;
+}
+
+/** Makes a function that issues statements. */
 function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R> {
 	return (strings, ...parameters) => {
 		const whole = sqlOf(strings, parameters as SqlParameter[]);
@@ -24,27 +44,15 @@ function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R>
 			isWrite: !hasSchema,
 			batch: whole.batch,
 		});
-		const response: Promise<R> = issued.then(
-			(result) => {
-				try {
-					return read(result, strings);
-				} catch (error) {
-					void reported(response);
-					throw error;
-				}
-			},
-			(error: unknown) => {
-				// Its transaction has ended, and cannot report it any more.
-				if (!isFlotillaError(error, 'FLOTILLA_TX_CLOSED')) void reported(response);
-				throw error;
-			},
-		);
-		return response;
+		return reading(issued, (result) => read(result, strings));
 	};
 }
 
-/** Makes the handle of a snapshot: the reading half of a transaction's handle. */
-export function reader(session: SqlSession, { rowsPerQuery }: Limits): Reader {
+/** Makes the members of a handle that decode rows by a schema. */
+export function readingTags(
+	session: SqlSession,
+	limits: Limits,
+): Pick<Reader, 'one' | 'first' | 'all'> {
 	const decode = <S extends Schema>(schema: S, row: SqlRow): OutputOf<S> =>
 		decodeRow(schema, row) as OutputOf<S>;
 	return {
@@ -62,21 +70,24 @@ export function reader(session: SqlSession, { rowsPerQuery }: Limits): Reader {
 			tag(session, ({ rows: [row] }) => (row === undefined ? undefined : decode(schema, row))),
 		all: <S extends Schema>(schema: S): SqlTag<OutputOf<S>[]> =>
 			tag(session, ({ rows }) => {
-				if (rows.length > rowsPerQuery) {
-					throw new FlotillaError(
-						'FLOTILLA_ROW_COUNT',
-						`The query returned ${rows.length} rows, more than ${rowsPerQuery} (limit 'rowsPerQuery'). Add a LIMIT clause, or raise the limit.`,
-					);
-				}
+				checkRowCount(rows.length, limits);
 				return rows.map((row) => decode(schema, row));
 			}),
 	};
 }
 
-/** Makes the handle of a transaction. */
-export function writer(session: SqlSession, limits: Limits): Writer {
-	const { one, first, all } = reader(session, limits);
-	return { one, first, all, run: tag(session, changesOf, false) };
+/** Makes `t.run`. */
+export function runTag(session: SqlSession): Writer['run'] {
+	return tag(session, changesOf, false);
+}
+
+/** @throws {FlotillaError} `FLOTILLA_ROW_COUNT` */
+export function checkRowCount(count: number, { rowsPerQuery }: Limits): void {
+	if (count <= rowsPerQuery) return;
+	throw new FlotillaError(
+		'FLOTILLA_ROW_COUNT',
+		`The query returned ${count} rows, more than ${rowsPerQuery} (limit 'rowsPerQuery'). Add a LIMIT clause, or raise the limit.`,
+	);
 }
 
 function changesOf(result: SqlResult): { readonly changes: number } {

@@ -1,4 +1,4 @@
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { ScriptSession, SqlResult, SqlSession, SqlStatement } from '../host/database.ts';
 import { reported } from './reported.ts';
 
@@ -35,6 +35,7 @@ export type ExecuteScript = (sql: string) => void | Promise<void>;
  * same error, and so does
  *    the run, even if the function returns. No failure is lost, so nobody has to await the promise
  * of a statement.
+ * - A rollback to a savepoint recovers from a statement that the engine has rejected, but from no other failure.
  * - The run ends when the function has settled and no statement is pending.
  * - A statement issued later rejects with `FLOTILLA_TX_CLOSED` and has no effect.
  */
@@ -45,6 +46,9 @@ export class SessionRun<T> implements SqlSession {
 	#open = true;
 	#pending = 0;
 	#rejection: { readonly error: unknown } | undefined;
+	/** The last rejection that a rollback to a savepoint has recovered from. */
+	#recovered: unknown;
+	#rollbacks = 0;
 	#result: RunOutcome<T> | undefined;
 	#last: Sql | undefined;
 
@@ -71,7 +75,15 @@ export class SessionRun<T> implements SqlSession {
 	}
 
 	query(statement: SqlStatement): Promise<SqlResult> {
+		if (statement.savepoint?.action === 'rollback') this.#recover();
 		return this.issue(statement.strings, () => this.#execute(statement));
+	}
+
+	#recover(): void {
+		this.#rollbacks += 1;
+		if (!this.#open || !isRejection(this.#rejection?.error)) return;
+		this.#recovered = this.#rejection?.error;
+		this.#rejection = undefined;
 	}
 
 	/** Whether the function is pending while none of its statements is. */
@@ -110,6 +122,7 @@ export class SessionRun<T> implements SqlSession {
 		}
 		if (!(result instanceof Promise)) return Promise.resolve(result);
 		this.#pending += 1;
+		const rollbacks = this.#rollbacks;
 		const response: Promise<R> = result.then(
 			(value) => {
 				this.#completed();
@@ -117,10 +130,11 @@ export class SessionRun<T> implements SqlSession {
 			},
 			(error: unknown) => {
 				void reported(response);
+				const isUndone = rollbacks < this.#rollbacks && isRejection(error);
 				// Statements that were sent behind a failed one fail because of it.
-				this.#rejection ??= { error };
+				if (!isUndone) this.#rejection ??= { error };
 				this.#completed();
-				throw this.#rejection.error;
+				throw this.#rejection?.error ?? error;
 			},
 		);
 		return response;
@@ -146,7 +160,9 @@ export class SessionRun<T> implements SqlSession {
 
 	#end(result: RunOutcome<T>): void {
 		if (this.#rejection === undefined) {
-			this.#listeners.ended(result);
+			// It may be transient, so that the function should run again.
+			const isRethrown = result.type === 'threw' && this.#recovered !== undefined;
+			this.#listeners.ended(isRethrown ? { ...result, rejection: this.#recovered } : result);
 			return;
 		}
 		const rejection = this.#rejection.error;
@@ -172,6 +188,14 @@ export class ScriptRun<T> extends SessionRun<T> implements ScriptSession {
 	script(sql: string): Promise<void> {
 		return this.issue(sql, () => this.#executeScript(sql));
 	}
+}
+
+/** Whether the statement itself is the cause of an error. */
+export function isRejection(error: unknown): error is FlotillaError {
+	return (
+		isFlotillaError(error, 'FLOTILLA_DATABASE_CONSTRAINT') ||
+		isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT')
+	);
 }
 
 type Sql = string | readonly string[];

@@ -1,8 +1,11 @@
 import type { SqlJson, SqlStatement, SqlValue } from '../host/database.ts';
 import { combinedStrings } from './sql-templates.ts';
 
+/** A value for a statement. A `bigint`, a `Date` and an array need PostgreSQL. */
+export type ParameterValue = SqlValue | bigint | Date | readonly ParameterValue[];
+
 /** A parameter in `${}` of a statement: a value, or another piece of SQL. */
-export type SqlParameter = SqlValue | undefined | Sql;
+export type SqlParameter = ParameterValue | undefined | Sql;
 
 /** JSON cannot contain symbols, so received data can never pass for a piece of SQL. */
 const brand: unique symbol = Symbol.for('flotilla.sql');
@@ -67,12 +70,12 @@ export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): S
  *
  * @param values At most 1_000.
  */
-export function list(values: readonly SqlValue[]): Sql {
+export function list(values: readonly ParameterValue[]): Sql {
 	if (values.length > 1_000) throw new TypeError('a list of SQL parameters holds at most 1000');
 	if (values.length === 0) return sql`null`;
 	const strings = listStrings[values.length] ?? ['', ...values.slice(1).map(() => ', '), ''];
 	listStrings[values.length] = strings;
-	return new Piece(strings, values);
+	return new Piece(strings, values as readonly SqlValue[]);
 }
 
 /** Cached by length, because lists of the same length are the same piece. */

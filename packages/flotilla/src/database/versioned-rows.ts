@@ -1,7 +1,7 @@
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { databaseLimits } from './limits.ts';
-import { snakeCase } from './row-decoding.ts';
+import { snakeCase } from './row-columns.ts';
 import type { Reader, Writer } from './session.ts';
 import { identifier, type Sql, type SqlParameter, sql } from './sql.ts';
 

@@ -176,10 +176,10 @@ export const errorTable = {
 		remedy: 'Await every statement inside the transaction; a forgotten `await` is the usual cause.',
 	},
 	FLOTILLA_TX_NESTED: {
-		when: '`tx` or `read` was called inside a transaction.',
+		when: '`tx` or `read` was called inside a transaction, or nested transactions overlap.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Pass `t` along instead of opening another transaction.',
+		remedy: 'Pass `t` along instead of opening another transaction. Await each nested one.',
 	},
 	FLOTILLA_TX_SECOND: {
 		when: 'A command opened a second transaction, which cannot commit together with the first.',

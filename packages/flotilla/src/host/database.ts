@@ -187,7 +187,7 @@ export interface SqlStatement {
 	readonly values: readonly SqlValue[];
 	/**
 	 * Whether a schema decodes the rows. The engine then returns a `TypedText` for each decimal, each integer beyond
-	 * 2^53 - 1, each JSON column and each name that several columns have.
+	 * 2^53 - 1, each JSON column and each name that several columns have; PostgreSQL also for times, arrays and unknown types.
 	 */
 	readonly hasSchema?: boolean | undefined;
 	/**
@@ -195,8 +195,8 @@ export interface SqlStatement {
 	 * result has `columns` and a `RawRow` for each row.
 	 */
 	readonly isRaw?: boolean | undefined;
-	/** Makes it an operation on the savepoints of its transaction, whose text is in `strings`. They nest under one name. */
-	readonly savepoint?: SavepointAction | undefined;
+	/** Makes it an operation on the savepoints of its transaction, whose text is in `strings`. */
+	readonly savepoint?: SavepointOperation | undefined;
 	/** Whether its caller reads at most `changes`. The engine may then return a lazy result without waiting for it. */
 	readonly isWrite?: boolean | undefined;
 	/** The rows that it inserts. Instead of running it, the engine may write them later, together with others. */
@@ -205,8 +205,13 @@ export interface SqlStatement {
 	readonly batchKey?: string | undefined;
 }
 
-/** `rollback` returns to the latest savepoint, which stays, and lets a transaction continue after a rejected statement. */
-export type SavepointAction = 'create' | 'release' | 'rollback';
+/** An operation on a savepoint of a function. */
+export interface SavepointOperation {
+	/** After `rollback` the savepoint stays, and the transaction continues, also after a rejected statement. */
+	readonly action: 'create' | 'release' | 'rollback';
+	/** The number of the function's savepoints around it. */
+	readonly depth: number;
+}
 
 /** Rows of the platform that one statement can insert for all transactions that share a commit. */
 export interface BatchedRows<Row = unknown> {
@@ -236,7 +241,12 @@ export interface BatchKind<Row = unknown> {
  * cannot store them: integers beyond 2^53 - 1 (pass those as text), numbers that are not finite, text with U+0000 or a
  * lone surrogate.
  */
-export type SqlValue = null | string | number | boolean | Uint8Array | SqlJson;
+export type SqlValue = null | string | number | boolean | Uint8Array | SqlJson | SqlArray;
+
+/** A parameter for an array type of PostgreSQL. */
+export interface SqlArray {
+	readonly array: readonly SqlValue[];
+}
 
 /** A parameter for a JSON column, already serialized. */
 export interface SqlJson {

@@ -26,7 +26,7 @@ test('a connection is durable, checks foreign keys, and trusts nothing in the fi
 test('more than one statement at once is rejected, comments and semicolons are not', () => {
 	const connection = openSqliteWriter(':memory:');
 	assert.throws(() => connection.prepare('select 1; select 2'), TypeError);
-	assert.equal(connection.prepare('select 1 as one; -- done\n ;').givesRows, true);
+	assert.equal(connection.prepare('select 1 as one; -- done\n ;').columns().length, 1);
 	connection.close();
 });
 

@@ -8,7 +8,7 @@ import type {
 	SqliteValue,
 } from '../database/sqlite/sqlite-connection.ts';
 import type { SqlRow } from '../host/database.ts';
-import { typedRows } from './typed-rows.ts';
+import { rawRows, typedRows } from './typed-rows.ts';
 
 /**
  * How long to wait for a process that locks the file without the platform, such as the sqlite3
@@ -111,9 +111,10 @@ export class NodeSqliteConnection implements ChangesetConnection {
 		}
 		let typed: ReturnType<typeof typedRows> | undefined;
 		return {
-			givesRows: statement.columns().length > 0,
-			all: (values: readonly SqliteValue[], hasSchema = false) => {
-				if (!hasSchema) return statement.all(...values) as SqlRow[];
+			columns: () => statement.columns().map(({ name, type }) => ({ name, type })),
+			all: (values, form = 'plain') => {
+				if (form === 'plain') return statement.all(...values) as SqlRow[];
+				if (form === 'raw') return rawRows(statement, values);
 				typed ??= typedRows(statement);
 				return typed(values);
 			},

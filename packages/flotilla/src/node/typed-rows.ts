@@ -27,6 +27,16 @@ export function typedRows(statement: StatementSync): (values: readonly SqliteVal
 	};
 }
 
+/** Runs a statement of a query library. See `SqlStatement.isRaw`. */
+export function rawRows(statement: StatementSync, values: readonly SqliteValue[]): SqlRow[] {
+	statement.setReturnArrays(true);
+	try {
+		return withLargeIntegers(statement, values, []);
+	} finally {
+		statement.setReturnArrays(false);
+	}
+}
+
 /** The fast way; `undefined` if an integer is beyond 2^53 - 1. */
 function withNumbers(statement: StatementSync, values: readonly SqliteValue[]): Row[] | undefined {
 	try {

@@ -1,8 +1,6 @@
 import type { Logger } from '../call/logger.ts';
-import { writer } from '../database/reading.ts';
 import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { Limits } from '../limits.ts';
 import type { TransactionPart, TransactionRun } from '../work/transaction-part.ts';
 import type { FeatureInstance } from './feature.ts';
 import { missingFeature, optionalMembers } from './optional-features.ts';
@@ -68,17 +66,20 @@ export function missingTransactionMembers({
 export function transactionMembers(
 	service: Service,
 	feature: FeatureInstance,
-	{ limits, log }: { readonly limits: Limits; readonly log: Logger },
+	log: Logger,
 ): TransactionPart {
 	const report = (error: unknown): void =>
 		log.error("an 'afterCommit' callback of a feature failed", { error: stringOf(error) });
 	return {
-		begin(_context, session) {
+		begin(_context, _session, t) {
 			const callbacks: (() => unknown)[] = [];
 			const afterCommit = (callback: () => unknown): void => void callbacks.push(callback);
 			return {
-				members:
-					feature.transactionOf?.(service, { ...writer(session, limits), afterCommit }) ?? {},
+				members: feature.transactionOf?.(service, { ...t, afterCommit }) ?? {},
+				savepoint() {
+					const { length } = callbacks;
+					return () => void callbacks.splice(length);
+				},
 				write() {},
 				committed() {
 					// The transaction has committed, so a failing callback must not fail it.

@@ -46,8 +46,7 @@ export function startService(parts: StartServiceParts): void {
 	const logger = loggerOf(telemetry, contract.name);
 	const commands = unit && new CommandRunner(unit, host);
 	for (const feature of features) {
-		if (feature.transactionOf)
-			unit?.join(transactionMembers(service, feature, { limits: parts.limits, log: logger }));
+		if (feature.transactionOf) unit?.join(transactionMembers(service, feature, logger));
 	}
 	const environment = environmentOf(parts, commands, logger);
 	const implementation = service.implement(environment as never);

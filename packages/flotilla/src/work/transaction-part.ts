@@ -1,18 +1,24 @@
 import type { Context } from '../context/context.ts';
+import type { SavepointParticipant } from '../database/savepoints.ts';
+import type { Writer } from '../database/session.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import type { RecordKey } from './idempotency-store.ts';
 
 /** The part that a feature adds to every transaction of a service, such as `t.emit`. */
 export interface TransactionPart {
-	/** Called for each run of a transaction, which runs again after a conflict. */
-	begin(context: Context, session: SqlSession): TransactionRun;
+	/**
+	 * Called for each run of a transaction, which runs again after a conflict.
+	 *
+	 * @param t Its handle, without the members of features yet.
+	 */
+	begin(context: Context, session: SqlSession, t: Writer): TransactionRun;
 	/** The members that it adds to the handle `t` of a snapshot. */
 	read?(context: Context, session: SqlSession): object | undefined;
 }
 
 /** The part of a feature in one run of a transaction. */
-export interface TransactionRun {
+export interface TransactionRun extends SavepointParticipant {
 	/** The members that it adds to the handle `t`. */
 	readonly members: object;
 	/** Whether a later part may replace these members. Otherwise two members with one name are an error. */

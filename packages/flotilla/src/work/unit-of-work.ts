@@ -4,7 +4,7 @@ import { runInContext } from '../context/current.ts';
 import type { Contract } from '../contract/contract.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { ExpiryClock } from '../database/expiry-clock.ts';
-import { reader, writer } from '../database/reading.ts';
+import { Handles } from '../database/handles.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import { singleStatement } from '../database/single-statement.ts';
 import { stringOf } from '../errors/error-text.ts';
@@ -97,12 +97,15 @@ export class UnitOfWork {
 	readonly expiry: ExpiryClock;
 	/** Records the retries of the background work of this service. */
 	readonly attempts: AttemptLog;
+	/** Makes the handles `t`, before features add their members. */
+	readonly handles: Handles;
 	#hasDistinctMembers = false;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
 		const { database, telemetry } = parts;
 		this.replicaReads = database.replica && new ReplicaReads(database, database.replica, telemetry);
+		this.handles = new Handles(database.dialect, parts.limits);
 		this.expiry = new ExpiryClock(parts.host.clock);
 		this.attempts = new AttemptLog({ ...parts, maxCrashes: parts.limits.workCrashes });
 		this.#writes = this.#activity('transaction', 'info');
@@ -178,7 +181,7 @@ export class UnitOfWork {
 			this.snapshot(
 				async (session) => {
 					rejectCancelled(context);
-					const t = reader(session, this.limits);
+					const t = this.handles.reader(session);
 					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
 					return runInContext(within, work, t, undefined);
 				},
@@ -209,9 +212,12 @@ export class UnitOfWork {
 			const isFirst = await insertRecord(session, once.key, once.record, times);
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
-		const parts = this.#features.map((feature) => feature.begin(context, session));
-		const t = this.#handleOf(session, parts);
+		const parts: TransactionRun[] = [];
+		const { t, end } = this.handles.writer(session, parts);
+		for (const feature of this.#features) parts.push(feature.begin(context, session, t));
+		this.#addMembers(t, parts);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
+		end();
 		for (const part of parts) {
 			const writing = part.write(session);
 			if (writing !== undefined) await writing;
@@ -223,12 +229,10 @@ export class UnitOfWork {
 		return { outcome: { result }, parts };
 	}
 
-	#handleOf(session: SqlSession, parts: readonly TransactionRun[]): Writer {
-		const t = writer(session, this.limits);
+	#addMembers(t: Writer, parts: readonly TransactionRun[]): void {
 		if (!this.#hasDistinctMembers) checkDistinctMembers(this.database.name, t, parts);
 		this.#hasDistinctMembers = true;
 		for (const { members } of parts) Object.assign(t, members);
-		return t;
 	}
 
 	async #recorded<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {

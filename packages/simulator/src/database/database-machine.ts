@@ -205,7 +205,8 @@ export class DatabaseMachine {
 		switch (request.type) {
 			case 'run':
 				if (request.start !== undefined) this.#begin(session, request.start);
-				this.#continue(session, () => this.#run(session, request.statement));
+				if (request.statement.savepoint !== undefined) this.#nest(session, request.statement);
+				else this.#continue(session, () => this.#run(session, request.statement));
 				break;
 			case 'take turn':
 				this.#takeTurn(session, request.start);
@@ -269,10 +270,18 @@ export class DatabaseMachine {
 		});
 	}
 
-	#control(session: Session, sql: string): void {
+	/** Runs an operation on the savepoints of a function. */
+	#nest(session: Session, { strings, savepoint }: SqlStatement): void {
+		if (savepoint?.action === 'rollback' && session.access !== undefined)
+			session.rejection = undefined;
+		const reply = { type: 'result', result: { rows: [], changes: 0 } } as const;
+		this.#continue(session, () => this.#control(session, strings.join(''), reply));
+	}
+
+	#control(session: Session, sql: string, reply: DatabaseReply = { type: 'done' }): void {
 		this.#engine.connection.exec(sql);
 		session.steps.push({ control: sql });
-		session.result({ type: 'done' });
+		session.result(reply);
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */

@@ -117,11 +117,11 @@ function traced(
 			return connection.inTransaction;
 		},
 		prepare: (sql) => {
-			const { givesRows, all, run } = connection.prepare(sql);
+			const { columns, all, run } = connection.prepare(sql);
 			return {
-				givesRows,
-				all: (values, hasSchema) => {
-					const rows = all(values, hasSchema);
+				columns,
+				all: (values, form) => {
+					const rows = all(values, form);
 					note(sql, text([values, rows]));
 					return rows;
 				},

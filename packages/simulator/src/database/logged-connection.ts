@@ -62,8 +62,8 @@ export class LoggedConnection implements ChangesetConnection {
 		const perform = <R>(values: readonly SqliteValue[], run: () => R): R =>
 			kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);
 		return {
-			givesRows: statement.givesRows,
-			all: (values, hasSchema) => perform(values, () => statement.all(values, hasSchema)),
+			columns: () => statement.columns(),
+			all: (values, form) => perform(values, () => statement.all(values, form)),
 			run: (values) => perform(values, () => statement.run(values)),
 		};
 	}

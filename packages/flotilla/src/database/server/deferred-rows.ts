@@ -2,6 +2,7 @@ import type {
 	BatchedRows,
 	BatchKind,
 	Dialect,
+	SavepointOperation,
 	SqlResult,
 	SqlStatement,
 } from '../../host/database.ts';
@@ -21,12 +22,21 @@ interface Entry {
 	isWritten: boolean;
 }
 
+/** The lengths of the lists of `DeferredRows`. */
+interface Savepoint {
+	readonly entries: number;
+	readonly written: number;
+}
+
 /** Keeps the batched rows of one server transaction until a statement needs them, or until it ends. */
 export class DeferredRows {
 	readonly #dialect: Dialect;
 	readonly #entries: Entry[] = [];
-	#savedLength = 0;
-	#writtenSinceSavepoint: Entry[] = [];
+	/** The entries in the order in which they were written. */
+	readonly #written: Entry[] = [];
+	#ofMember: Savepoint = { entries: 0, written: 0 };
+	/** The savepoints of the running function, by depth. */
+	readonly #nested: Savepoint[] = [];
 
 	constructor(dialect: Dialect) {
 		this.#dialect = dialect;
@@ -39,15 +49,30 @@ export class DeferredRows {
 		this.#entries.push({ batch, bytes, isWritten: false });
 	}
 
+	/** Called before each member. */
 	savepoint(): void {
-		this.#savedLength = this.#entries.length;
-		this.#writtenSinceSavepoint = [];
+		this.#ofMember = this.#present();
 	}
 
-	/** Drops the rows since the savepoint. Earlier rows that were written since then must be written again. */
+	/** Drops the rows of the running member. */
 	rollBackToSavepoint(): void {
-		this.#entries.length = this.#savedLength;
-		for (const entry of this.#writtenSinceSavepoint) entry.isWritten = false;
+		this.#returnTo(this.#ofMember);
+	}
+
+	/** Follows the savepoints of the running function. */
+	nest({ action, depth }: SavepointOperation): void {
+		if (action === 'create') this.#nested[depth] = this.#present();
+		else if (action === 'rollback') this.#returnTo(this.#nested[depth] as Savepoint);
+	}
+
+	#present(): Savepoint {
+		return { entries: this.#entries.length, written: this.#written.length };
+	}
+
+	/** Drops the later rows. Earlier rows that were written since then must be written again. */
+	#returnTo({ entries, written }: Savepoint): void {
+		this.#entries.length = entries;
+		for (const entry of this.#written.splice(written)) entry.isWritten = false;
 	}
 
 	/** The writes that must precede a statement. */
@@ -95,7 +120,7 @@ export class DeferredRows {
 		const taken = this.#entries.filter(({ isWritten, batch }) => !isWritten && batch.kind === kind);
 		for (const entry of taken) {
 			entry.isWritten = true;
-			this.#writtenSinceSavepoint.push(entry);
+			this.#written.push(entry);
 		}
 		const batches = byteBatches(taken, ({ bytes }) => bytes);
 		return batches.map((entries) => entries.flatMap(({ batch }) => batch.rows));

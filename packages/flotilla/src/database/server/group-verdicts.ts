@@ -1,6 +1,6 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { isConflict } from '../retry-on-conflict.ts';
-import type { RunOutcome } from '../session-run.ts';
+import { isRejection, type RunOutcome } from '../session-run.ts';
 
 /** How a function that has had no effect runs again. */
 export type Rerun =
@@ -87,12 +87,4 @@ export function unusable(cause: unknown): RunOutcome<never> {
 
 export function failed(error: unknown): RunOutcome<never> {
 	return { type: 'threw', error, rejection: error };
-}
-
-/** Whether the statement itself is the cause. */
-function isRejection(error: unknown): boolean {
-	return (
-		isFlotillaError(error, 'FLOTILLA_DATABASE_CONSTRAINT') ||
-		isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT')
-	);
 }

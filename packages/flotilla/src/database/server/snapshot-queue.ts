@@ -10,6 +10,7 @@ import { type ConnectionPool, overloaded } from './connection-pool.ts';
 import { failed } from './group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
+import { needsTransaction } from './statement-traits.ts';
 
 /** Snapshots that share a connection. */
 const sharedMax = 8;
@@ -178,8 +179,8 @@ export class SnapshotQueue {
 		const execute = (statement: SqlStatement): Promise<SqlResult> => {
 			const isFirst = first === undefined;
 			first ??= statement.strings;
-			if (!isFirst) this.#continued.set(first, simpleRunsToForget);
-			else if (isAlone && this.#continued.has(first))
+			if (!isFirst || needsTransaction(first)) this.#continued.set(first, simpleRunsToForget);
+			if (isFirst && isAlone && this.#continued.has(first))
 				transaction = new ServerTransaction(connection, start);
 			if (transaction !== undefined) return transaction.execute(statement);
 			isInterrupted = this.#continued.has(first);

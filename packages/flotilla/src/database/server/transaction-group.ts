@@ -1,11 +1,17 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
+import type {
+	Dialect,
+	SavepointOperation,
+	SqlResult,
+	SqlSession,
+	SqlStatement,
+} from '../../host/database.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
 import { isConflict } from '../retry-on-conflict.ts';
-import type { RunOutcome } from '../session-run.ts';
+import { isRejection, type RunOutcome } from '../session-run.ts';
 import { type BatchWrite, DeferredRows } from './deferred-rows.ts';
 import type { GroupConnection } from './group-connection.ts';
 import { type GroupPolicy, type GroupProgress, groupLimits } from './group-policy.ts';
@@ -54,6 +60,8 @@ interface MemberRun {
 	 */
 	undo: 'savepoint' | 'transaction' | 'group' | undefined;
 	firstWrite: SqlStatement['strings'] | undefined;
+	/** Whether its function has made savepoints, which a release of its own would end. */
+	hasNested: boolean;
 	hasReturned: boolean;
 	isUndone: boolean;
 	/** Replaces the outcome of its function. */
@@ -110,6 +118,7 @@ export class TransactionGroup {
 			awaited: [],
 			undo: undefined,
 			firstWrite: undefined,
+			hasNested: false,
 			hasReturned: false,
 			isUndone: false,
 			verdict: undefined,
@@ -218,7 +227,7 @@ export class TransactionGroup {
 
 	#execute(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
 		rejectUnportableValues(statement);
-		const { batch, strings } = statement;
+		const { batch, strings, savepoint } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
 			this.#rows.add(batch, statement.values);
 			return oneInsert;
@@ -227,8 +236,28 @@ export class TransactionGroup {
 			throw interrupt(run, 'alone');
 		}
 		this.#protect(run, statement);
+		if (savepoint !== undefined) return this.#nest(run, statement, savepoint);
 		this.#write(this.#rows.before(statement));
 		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
+	}
+
+	/** Runs an operation on the savepoints of a function. A rollback recovers only from a rejection that the function may have seen. */
+	async #nest(
+		run: MemberRun,
+		statement: SqlStatement,
+		savepoint: SavepointOperation,
+	): Promise<SqlResult> {
+		const connection = this.#connection;
+		run.hasNested = true;
+		if (savepoint.action === 'rollback') {
+			await connection.settled();
+			const { failure } = connection;
+			const isOwn = failure?.member === run.index && !failure.wasAssumed;
+			if (failure !== undefined && !(isOwn && isRejection(failure.error))) throw failure.error;
+			connection.failure = undefined;
+		}
+		this.#rows.nest(savepoint);
+		return this.#await(run, statement);
 	}
 
 	#executeWrite(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
@@ -252,7 +281,8 @@ export class TransactionGroup {
 		if (!this.#connection.isOpen) run.undo = 'transaction';
 		if (run.undo === 'transaction') return;
 		const { isCautious, isTrial } = run.member;
-		if (isFirstWrite && !isCautious && !isTrial && !this.#parts.history.needsSavepoint(strings)) {
+		const isOrdinary = !isCautious && !isTrial && !run.hasNested;
+		if (isFirstWrite && isOrdinary && !this.#parts.history.needsSavepoint(strings)) {
 			if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
 			run.undo = 'group';
 		} else if (run.undo === undefined) {

@@ -450,7 +450,7 @@ class FaultyConnection implements SqliteConnection {
 			if (errcode !== undefined) throw Object.assign(new Error('injected'), { errcode });
 		};
 		return {
-			givesRows: statement.givesRows,
+			columns: () => statement.columns(),
 			all: (values) => {
 				before();
 				return statement.all(values);

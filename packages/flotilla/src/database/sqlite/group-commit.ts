@@ -156,8 +156,10 @@ export class GroupCommit {
 		const statements: SqlStatement[] = [];
 		const execute: ExecuteStatement = (statement) => {
 			rejectImpure(statement);
+			const result = this.#execute(statement);
+			// A rejected statement has no effect if the function returns to a savepoint.
 			statements.push(statement);
-			return this.#execute(statement);
+			return result;
 		};
 		const run = async (turn?: WriteTurn): Promise<RunOutcome<T>> => {
 			statements.length = 0;

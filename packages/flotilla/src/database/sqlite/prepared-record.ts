@@ -37,10 +37,12 @@ export function insertPrepared(
 	{ id, statements }: Omit<PreparedRecord, 'ageMs'>,
 	nowMs?: number,
 ): void {
-	const record = statements.map(({ strings, values, hasSchema }) => ({
+	const record = statements.map(({ strings, values, hasSchema, isRaw, savepoint }) => ({
 		strings,
 		values: values.map(encode),
 		hasSchema,
+		isRaw,
+		savepoint,
 	}));
 	connection.exec(table);
 	const insert = `insert into flotilla_prepared (id, statements, at_ms) values (?1, ?2, ${nowMs ?? wallMs})`;

@@ -1,4 +1,4 @@
-import type { SqlRow } from '../../host/database.ts';
+import type { RawColumn, SqlRow } from '../../host/database.ts';
 
 /** A parameter of a SQLite statement. A `bigint` is bound as an integer, a number as a real. */
 export type SqliteValue = null | string | number | bigint | Uint8Array;
@@ -31,12 +31,17 @@ export interface ChangesetConnection extends SqliteConnection {
 	applyChanges(changes: Uint8Array): void;
 }
 
+/**
+ * Default: `plain`, which returns integers as numbers, and throws for one beyond 2^53 - 1. See `hasSchema` and `isRaw` of
+ * `SqlStatement` for the others.
+ */
+export type RowForm = 'plain' | 'typed' | 'raw';
+
 /** A compiled statement. It stays valid until its connection closes, even if the schema changes. */
 export interface SqliteStatement {
-	/** Whether it can return rows: a query, or a statement with `returning`. */
-	readonly givesRows: boolean;
-	/** Returns integers as numbers. Throws for one beyond 2^53 - 1, unless the `SqlStatement` has a schema. */
-	all(values: readonly SqliteValue[], hasSchema?: boolean): readonly SqlRow[];
+	/** Its result columns. A query has some, and so has a statement with `returning`. */
+	columns(): readonly RawColumn[];
+	all(values: readonly SqliteValue[], form?: RowForm): readonly SqlRow[];
 	/** @returns The number of inserted, updated or deleted rows. */
 	run(values: readonly SqliteValue[]): number;
 }

@@ -30,7 +30,12 @@ export class StatementCache {
 	/** @throws The errors of the connection, and `FLOTILLA_DATABASE_STATEMENT`. */
 	execute(statement: SqlStatement): SqlResult {
 		rejectUnportableValues(statement);
+		if (statement.savepoint !== undefined) {
+			this.#connection.exec(statement.strings.join(''));
+			return { rows: noRows, changes: 0 };
+		}
 		const compiled = this.#compiled(statement.strings);
+		checkPlaceholders(compiled, statement);
 		if (!this.#rejectsWrites || compiled.onlyReads) return this.#run(compiled, statement);
 		// Changing this setting makes SQLite recompile all statements, so it is used only where
 		// necessary.
@@ -42,11 +47,18 @@ export class StatementCache {
 		}
 	}
 
-	#run({ compiled, resultKind, sql }: Compiled, statement: SqlStatement): SqlResult {
+	#run(compiled: Compiled, statement: SqlStatement): SqlResult {
+		const result = this.#resultOf(compiled, statement);
+		if (!statement.isRaw || compiled.resultKind === 'changes') return result;
+		return { ...result, columns: compiled.compiled.columns() };
+	}
+
+	#resultOf({ compiled, resultKind, sql }: Compiled, statement: SqlStatement): SqlResult {
 		const values = statement.values.map(toSqlite);
 		// A large number that a statement stores in an integer column must fail it: see `runChecked`.
 		const isTyped =
 			statement.hasSchema && (resultKind === 'rows' || !statement.values.some(isLarge));
+		const form = statement.isRaw ? 'raw' : isTyped ? 'typed' : 'plain';
 		switch (resultKind) {
 			case 'changes': {
 				const changes = statement.values.some(isLarge)
@@ -55,14 +67,14 @@ export class StatementCache {
 				return { rows: noRows, changes };
 			}
 			case 'rows':
-				return { rows: compiled.all(values, isTyped), changes: 0 };
+				return { rows: compiled.all(values, form), changes: 0 };
 			case 'changed rows': {
-				const rows = compiled.all(values, isTyped);
+				const rows = compiled.all(values, form);
 				return { rows, changes: rows.length };
 			}
 			case 'perhaps changed rows': {
 				const before = this.#countChanges();
-				const rows = compiled.all(values, isTyped);
+				const rows = compiled.all(values, form);
 				return { rows, changes: this.#countChanges() === before ? 0 : rows.length };
 			}
 		}
@@ -101,16 +113,16 @@ export class StatementCache {
 				'A statement has a parameter inside quotes or a comment. Remove the quotes; for `like`, put the % into the value.',
 			);
 		}
-		// Unlike our own parameters, such a one has no value, and SQLite would treat it as null.
-		if (code.replaceAll(ownParameter, '').includes('?')) {
-			throw new FlotillaError(
-				'FLOTILLA_DATABASE_STATEMENT',
-				'A statement contains `?`. Put the value itself into the template instead.',
-			);
-		}
+		const placeholders = code.replaceAll(ownParameter, '').split('?').length - 1;
 		const compiled = this.#connection.prepare(sql);
 		const onlyReads = verb === 'select' || verb === 'values';
-		return { compiled, sql, resultKind: resultKindOf(compiled, verb, sql), onlyReads };
+		return {
+			compiled,
+			sql,
+			resultKind: resultKindOf(compiled, verb, sql),
+			onlyReads,
+			placeholders,
+		};
 	}
 
 	#countChanges(): unknown {
@@ -125,6 +137,19 @@ interface Compiled {
 	readonly resultKind: ResultKind;
 	/** Whether the statement certainly does not write. */
 	readonly onlyReads: boolean;
+	/** How many `?` it has that are no parameters of a template. */
+	readonly placeholders: number;
+}
+
+/** SQLite would treat a placeholder without a value as null. */
+function checkPlaceholders({ placeholders }: Compiled, { isRaw, values }: SqlStatement): void {
+	if (placeholders === (isRaw ? values.length : 0)) return;
+	throw new FlotillaError(
+		'FLOTILLA_DATABASE_STATEMENT',
+		isRaw
+			? `A statement has ${placeholders} placeholders but ${values.length} values. On SQLite, write \`?\` for each value.`
+			: 'A statement contains `?`. Put the value itself into the template instead.',
+	);
 }
 
 type ResultKind = 'changes' | 'rows' | 'changed rows' | 'perhaps changed rows';
@@ -136,7 +161,7 @@ const writing: ReadonlySet<string> = new Set(['insert', 'replace', 'update', 'de
  * with `returning`.
  */
 function resultKindOf(compiled: SqliteStatement, verb: string, sql: string): ResultKind {
-	if (!compiled.givesRows) return 'changes';
+	if (compiled.columns().length === 0) return 'changes';
 	if (writing.has(verb)) return 'changed rows';
 	return verb === 'with' && /\breturning\b/i.test(sql) ? 'perhaps changed rows' : 'rows';
 }
@@ -165,7 +190,7 @@ function toSqlite(value: SqlValue): SqliteValue {
 			// The driver binds a number as a real, and a column without a type would store it as one.
 			return Number.isSafeInteger(value) ? BigInt(value) : value;
 		case 'object':
-			return value !== null && 'json' in value ? value.json : value;
+			return value !== null && 'json' in value ? value.json : (value as Uint8Array | null);
 		default:
 			return value;
 	}

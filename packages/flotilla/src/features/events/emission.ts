@@ -59,6 +59,16 @@ export class Emission {
 		return this.#events.splice(0);
 	}
 
+	/** Returns a function that forgets the events from now on. Call it after `take`. */
+	mark(): () => void {
+		const [count, broadcasts] = [this.#count, this.broadcasts.length];
+		return () => {
+			this.#count = count;
+			this.#events.length = 0;
+			this.broadcasts.length = broadcasts;
+		};
+	}
+
 	#add(type: EventType, data: unknown): void {
 		const event = this.make(type, data);
 		if (type.reach === 'durable') this.#events.push({ type, event });

@@ -64,6 +64,7 @@ export class Emitter implements TransactionPart {
 			});
 		return {
 			members: { emit: emission.emit, token, [logMember]: log },
+			savepoint: () => log.savepoint(),
 			write: () => log.close(),
 			recorded: (key) => mentions.record(session, context, key),
 			committed: (wasPrepared) => {

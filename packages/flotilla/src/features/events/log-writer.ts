@@ -1,5 +1,6 @@
 import { base64url } from '../../context/base64url.ts';
 import type { Context } from '../../context/context.ts';
+import type { Rewind } from '../../database/savepoints.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { type Appended, appendEvents, positioned } from './append.ts';
@@ -63,6 +64,20 @@ export class LogWriter implements LogHandle {
 		} finally {
 			resolve();
 		}
+	}
+
+	/** See `SavepointParticipant`. */
+	savepoint(): Promise<Rewind> {
+		return this.inTurn(async () => {
+			const forget = this.emission.mark();
+			const [events, appended] = [this.events.length, this.#appended.length];
+			return async () => {
+				await this.#lastTurn;
+				forget();
+				this.events.length = events;
+				this.#appended.length = appended;
+			};
+		});
 	}
 
 	/** Appends the remaining events, and rejects further ones. */

@@ -2,6 +2,7 @@ import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
 import { reported } from '../../database/reported.ts';
+import type { Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
@@ -62,6 +63,7 @@ export class Enqueuer implements TransactionPart {
 		});
 		return {
 			members: { enqueue: batch.enqueue, cancelJob: batch.cancelJob },
+			savepoint: () => changes.savepoint(batch),
 			write: () => changes.write(batch.close()),
 			committed: () => changes.committed(),
 		};
@@ -91,6 +93,19 @@ class JobChanges {
 		const cancelling = reported(this.#cancel(jobKey));
 		this.#cancelling = reported(Promise.all([this.#cancelling, cancelling]));
 		return cancelling;
+	}
+
+	/** See `SavepointParticipant`. */
+	async savepoint(batch: JobBatch): Promise<Rewind> {
+		const cancelling = this.#cancelling;
+		await cancelling;
+		const [restore, openings] = [batch.mark(), this.#openings.length];
+		return async () => {
+			await this.#cancelling?.catch(() => {});
+			this.#cancelling = cancelling;
+			this.#openings.length = openings;
+			restore();
+		};
 	}
 
 	write(jobs: readonly NewJob[]): void | Promise<void> {

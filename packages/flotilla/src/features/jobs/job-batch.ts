@@ -73,6 +73,14 @@ export class JobBatch {
 		return this.#jobs;
 	}
 
+	/** Returns a function that restores the jobs that are collected now. */
+	mark(): () => void {
+		const jobs = [...this.#jobs];
+		return () => {
+			this.#jobs = [...jobs];
+		};
+	}
+
 	#cancel(
 		command: Operation,
 		key: string,

@@ -1,6 +1,7 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { reported } from '../../database/reported.ts';
+import type { Rewind } from '../../database/savepoints.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { LockClaim } from '../../host/lock-store.ts';
@@ -32,8 +33,13 @@ export class Fences implements TransactionPart {
 			checks = checks === undefined ? check : reported(checks.then(() => check));
 			return check;
 		};
+		// A rollback releases the row locks since its savepoint, so an earlier fence must be complete before it.
+		const savepoint = async (): Promise<Rewind> => {
+			await checks;
+			return () => checks;
+		};
 		// A failed fence fails the transaction, even if the handler catches its error or forgets to await it.
-		return { members: { fence }, write: () => checks, committed: () => {} };
+		return { members: { fence }, savepoint, write: () => checks, committed: () => {} };
 	}
 
 	async #check(context: Context, session: SqlSession, held: HeldLock): Promise<void> {

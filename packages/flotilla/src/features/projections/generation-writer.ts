@@ -1,7 +1,6 @@
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
-import { writer } from '../../database/reading.ts';
 import { errorText } from '../../errors/error-text.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { reportFailure } from '../../work/failed-work.ts';
@@ -155,8 +154,11 @@ export class GenerationWriter {
 		const applyAll = async (t: Projecting['t']): Promise<void> => {
 			await pipelined(t, steps);
 		};
-		return (session) =>
-			runInContext(context, applyAll, writer(session, this.#runtime.limits), undefined);
+		return async (session) => {
+			const { t, end } = this.#runtime.handles.writer(session);
+			await runInContext(context, applyAll, t, undefined);
+			end();
+		};
 	}
 
 	#failed(source: Source, page: Page | undefined, error: unknown): void {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { writer } from '../../database/reading.ts';
+import { Handles } from '../../database/handles.ts';
 import { defaultLimits } from '../../limits.ts';
 import { pipelined } from './pipelined.ts';
 
@@ -11,7 +11,7 @@ test('only a step that has more to do than its statement holds up the next one',
 		sent.push(strings.join());
 		return result.promise;
 	};
-	const ended = pipelined(writer({ query }, defaultLimits), [
+	const ended = pipelined(new Handles('sqlite', defaultLimits).writer({ query }).t, [
 		(t) => t.run`a`,
 		(t) => t.run`b`.then(() => t.run`c`),
 		(t) => t.run`d`,

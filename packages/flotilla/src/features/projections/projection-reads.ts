@@ -228,16 +228,16 @@ export class ProjectionReads {
 
 /** Keeps the same strings for the same generations, because engines find prepared statements by their identity. */
 function withTables(
-	{ strings, values, hasSchema }: SqlStatement,
+	statement: SqlStatement,
 	template: Template,
 	chosen: readonly Generation[],
 ): SqlStatement {
 	const generations = chosen.map((one) => storedName(one, '')).join();
 	if (template.generations !== generations) {
 		template.generations = generations;
-		template.strings = strings.map((text) => replacePlaceholders(text, chosen));
+		template.strings = statement.strings.map((text) => replacePlaceholders(text, chosen));
 	}
-	return { strings: template.strings, values, hasSchema };
+	return { ...statement, strings: template.strings };
 }
 
 /** Whether a query may have failed because it was written for other columns. */

@@ -1,4 +1,5 @@
 import type { Logger } from '../../call/logger.ts';
+import type { Handles } from '../../database/handles.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -31,4 +32,5 @@ export interface ProjectionRuntime {
 	readonly logger: Logger;
 	readonly moves: ProjectionMoves;
 	readonly limits: Limits;
+	readonly handles: Handles;
 }

@@ -50,6 +50,7 @@ export class ServiceProjections {
 		const shared = {
 			store,
 			attempts: unit.attempts,
+			handles: unit.handles,
 			host,
 			telemetry,
 			moves,

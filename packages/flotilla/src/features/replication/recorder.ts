@@ -156,7 +156,7 @@ export class Recorder implements SqliteConnection {
 }
 
 function withRun(statement: SqliteStatement, run: SqliteStatement['run']): SqliteStatement {
-	return { givesRows: statement.givesRows, all: statement.all.bind(statement), run };
+	return { columns: statement.columns.bind(statement), all: statement.all.bind(statement), run };
 }
 
 function followedBy(statement: SqliteStatement, next: () => void): SqliteStatement {

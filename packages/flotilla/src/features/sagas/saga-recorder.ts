@@ -1,6 +1,6 @@
 import { describe } from '../../call/failure.ts';
 import { runInContext } from '../../context/current.ts';
-import { writer } from '../../database/reading.ts';
+import { runTag } from '../../database/reading.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Sql } from '../../database/sql.ts';
 import { storableText, stringOf } from '../../errors/error-text.ts';
@@ -141,10 +141,10 @@ export class SagaRecorder {
 	}
 
 	#renew(saga: OwnedSaga, journal: Journal, decision: Decided<'continue'>): Promise<void> {
-		const { host, limits } = this.#parts;
+		const { host } = this.#parts;
 		const inputDigest = inputDigestOf(saga, host.crypto);
 		return this.#enter(saga, journal, { state: 'running' }, (session) =>
-			renewSaga(writer(session, limits), saga.id, { ...decision, inputDigest }),
+			renewSaga({ run: runTag(session) }, saga.id, { ...decision, inputDigest }),
 		);
 	}
 
@@ -188,7 +188,7 @@ export class SagaRecorder {
 	}
 
 	#write(session: SqlSession, saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
-		return writeSaga(writer(session, this.#parts.limits), saga, {
+		return writeSaga({ run: runTag(session) }, saga, {
 			...changes,
 			next,
 			now: this.now,

@@ -7,7 +7,7 @@ import { originOf } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { checkNow } from '../../contract/schema.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
-import { writer } from '../../database/reading.ts';
+import { runTag } from '../../database/reading.ts';
 import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
@@ -121,14 +121,14 @@ export class SagaStarter {
 		context: Context,
 		wanted: NewSaga,
 	): Promise<{ readonly saga: OwnedSaga; readonly isNew: boolean }> {
-		const { recorder, limits, host } = this.#parts;
+		const { recorder, host } = this.#parts;
 		const { address } = wanted.command;
 		// Parents that fill the limit end only when their children have.
 		if (wanted.parent === undefined) this.checkRoom(`${address} did not begin`);
 		const saga = this.#sagaOf(context, wanted);
 		const cautious = this.#cautious.get(address) ?? 0;
 		const options = { now: recorder.now, isExpectedNew: cautious === 0 };
-		const isNew = await insertSaga(writer(session, limits), saga, options);
+		const isNew = await insertSaga({ run: runTag(session) }, saga, options);
 		this.#cautious.set(address, isNew ? Math.max(0, cautious - 1) : cautiousStarts);
 		if (!isNew) await checkSameCommand(session, saga);
 		else if (saga.owner !== '') {

@@ -1,5 +1,5 @@
 import type { Logger } from '../../call/logger.ts';
-import { writer } from '../../database/reading.ts';
+import { runTag } from '../../database/reading.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -40,7 +40,7 @@ export async function sweepSagas({
 				select count(*) from flotilla_sagas as above
 				where above.id = flotilla_sagas.parent and above.run = flotilla_sagas.parent_run) as parents`);
 		const ids = rows.filter(({ parents }) => Number(parents) === 0).map(({ id }) => String(id));
-		await deleteSagas(writer(session, limits), list(['', ...ids]));
+		await deleteSagas({ run: runTag(session) }, list(['', ...ids]));
 		return rows;
 	}, 'read-committed');
 	const expected = swept.filter(({ state }) => state === 'expected');

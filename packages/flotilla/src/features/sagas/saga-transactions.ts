@@ -1,6 +1,7 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
+import type { Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { storableText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -58,6 +59,16 @@ export class SagaTransaction implements TransactionRun {
 			),
 			signal: (id: string, name: string, data?: unknown) => this.#signal(id, name, data),
 			cancelSaga: (id: string, reason?: string) => this.#cancel(id, reason),
+		};
+	}
+
+	async savepoint(): Promise<Rewind> {
+		await this.#last;
+		const { length } = this.#started;
+		return async () => {
+			await this.#last?.catch(() => {});
+			this.#last = undefined;
+			this.#started.length = length;
 		};
 	}
 

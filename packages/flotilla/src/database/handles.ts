@@ -1,0 +1,80 @@
+import type { Dialect, SqlSession } from '../host/database.ts';
+import type { Limits } from '../limits.ts';
+import { pagesOf } from './pages.ts';
+import { PostgresSession } from './postgres-session.ts';
+import { rawQuery } from './raw-query.ts';
+import { RawStatements } from './raw-statements.ts';
+import { readingTags, runTag } from './reading.ts';
+import { type SavepointParticipant, Savepoints } from './savepoints.ts';
+import type { Reader, Writer } from './session.ts';
+import { type SqlParameter, sqlOf } from './sql.ts';
+
+/** The handle of one run of a transaction. */
+export interface OpenWriter {
+	readonly t: Writer;
+	/**
+	 * Called when the handler has returned, before the platform writes.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_TX_NESTED`: a nested transaction is still open.
+	 */
+	end(): void;
+}
+
+/** Makes the handles `t` of one database, without the members of features. */
+export class Handles {
+	readonly #dialect: Dialect;
+	readonly #limits: Limits;
+	readonly #statements = new RawStatements();
+
+	constructor(dialect: Dialect, limits: Limits) {
+		this.#dialect = dialect;
+		this.#limits = limits;
+	}
+
+	reader(given: SqlSession): Reader {
+		const session = this.#dialect === 'postgres' ? new PostgresSession(given, false) : given;
+		return this.#reader(session, undefined);
+	}
+
+	/** @param participants May still grow until the handler starts. */
+	writer(given: SqlSession, participants: readonly SavepointParticipant[] = []): OpenWriter {
+		const postgres = this.#dialect === 'postgres' ? new PostgresSession(given, true) : undefined;
+		const session = postgres ?? given;
+		let opened: Savepoints | undefined;
+		const savepoints = (): Savepoints => (opened ??= new Savepoints(given, participants));
+		const t: Writer = Object.assign(this.#reader(session, savepoints), {
+			run: runTag(session),
+			savepoint: <T>(work: () => Promise<T> | T) => savepoints().run(work),
+		});
+		const end = (): void => {
+			opened?.checkEnded();
+			postgres?.restore();
+		};
+		return { t, end };
+	}
+
+	#reader(session: SqlSession, savepoints: (() => Savepoints) | undefined): Reader {
+		const [dialect, limits] = [this.#dialect, this.#limits];
+		const { one, first, all } = readingTags(session, limits);
+		let cursors = 0;
+		return {
+			dialect,
+			one,
+			first,
+			all,
+			pages:
+				(schema, size) =>
+				(strings, ...parameters) => {
+					const parts = { session, dialect, limits, cursor: `pages_${++cursors}` };
+					return pagesOf(
+						parts,
+						sqlOf(strings, parameters as SqlParameter[]),
+						schema,
+						size,
+					) as never;
+				},
+			query: (text, values = []) =>
+				rawQuery({ session, dialect, limits, savepoints }, this.#statements.of(text), values),
+		};
+	}
+}

@@ -620,8 +620,8 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			['export function orders(', 'const remembered = new Map();\n\nexport function orders('],
 			[
-				'const order = await read((t) => findOrder(t, userOf(principal), id));\n',
-				"				const order = remembered.get(id) ?? (await read((t) => findOrder(t, userOf(principal), id)));\n				if (order?.status === 'confirmed') remembered.set(id, order);\n",
+				'const order = await read((t) => findOrder(t, principal.subject, id));\n',
+				"				const order = remembered.get(id) ?? (await read((t) => findOrder(t, principal.subject, id)));\n				if (order?.status === 'confirmed') remembered.set(id, order);\n",
 			],
 		],
 		simulations: [fleet],

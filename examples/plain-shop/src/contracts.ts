@@ -1,14 +1,8 @@
-import { contract, error, FlotillaError, type Principal, stream } from 'flotilla';
+import { contract, error, stream } from 'flotilla';
 import { z } from 'zod';
 
 /** The issuer of the customers' tokens. */
 export const issuer = 'shop';
-
-/** Returns the id of the customer. The gateway has verified the token. */
-export function userOf(principal: Principal | undefined): string {
-	if (principal !== undefined) return principal.subject;
-	throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'This operation needs a customer.');
-}
 
 const Money = z.object({ amountMinor: z.int(), currency: z.literal('EUR') });
 export const euros = (amountMinor: number) => ({ amountMinor, currency: 'EUR' as const });

@@ -1,7 +1,7 @@
 import { randomUUIDv7 } from 'node:crypto';
 import { json, type Reader, service, sql, type Writer } from 'flotilla';
 import { z } from 'zod';
-import { euros, Order, Orders, Payments, Products, userOf } from './contracts.ts';
+import { euros, Order, Orders, Payments, Products } from './contracts.ts';
 
 const migrations = [
 	{
@@ -30,7 +30,7 @@ const needs = { products: Products, payments: Payments };
 export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, live }) => ({
 	queries: {
 		get: async ({ id }, { principal, errors }) => {
-			const order = await read((t) => find(t, userOf(principal), id));
+			const order = await read((t) => find(t, principal.subject, id));
 			if (order === undefined) throw errors.notFound({ id });
 			return order;
 		},
@@ -44,7 +44,7 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 			}
 			const rows = await read(
 				(t) => t.all(Row)`
-					select * from orders where user_id = ${userOf(principal)} ${older}
+					select * from orders where user_id = ${principal.subject} ${older}
 					order by created_at_ms desc, id desc limit ${limit + 1}`,
 			);
 			const last = rows.length > limit ? rows[limit - 1] : undefined;
@@ -54,7 +54,7 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 		},
 		// `live` reads again after each event of this service whose key is the id.
 		watch: async function* ({ id }, { principal, errors }) {
-			for await (const order of live(id, (t) => find(t, userOf(principal), id))) {
+			for await (const order of live(id, (t) => find(t, principal.subject, id))) {
 				if (order === undefined) throw errors.notFound({ id });
 				yield order;
 			}
@@ -62,7 +62,7 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 	},
 	commands: {
 		place: async (input, { principal, errors }) => {
-			const userId = userOf(principal);
+			const userId = principal.subject;
 			const wanted = [...Map.groupBy(input.lines, ({ sku }) => sku)].map(([sku, same]) => ({
 				sku,
 				quantity: same.reduce((sum, { quantity }) => sum + quantity, 0),
@@ -86,7 +86,7 @@ export const orders = service(Orders, { needs, migrations }, ({ call, read, tx, 
 		},
 		cancel: ({ id }, { principal, errors }) =>
 			tx(async (t) => {
-				const order = await find(t, userOf(principal), id);
+				const order = await find(t, principal.subject, id);
 				if (order === undefined) throw errors.notFound({ id });
 				if (order.status === 'rejected') throw errors.notCancellable({ id, status: order.status });
 				if (order.status === 'cancelled') return order;

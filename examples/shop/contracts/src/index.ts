@@ -15,7 +15,6 @@ export {
 export { Account, Payments } from './payments.ts';
 export { Price, Product, Products, Sku, Stock } from './products.ts';
 export { Recommendations } from './recommendations.ts';
-export { userOf } from './user-of.ts';
 export { Credentials, NewUser, Session, User, Users, VerificationKey } from './users.ts';
 export { Visits } from './visits.ts';
 export { GiftCards, Wallets } from './wallets.ts';

@@ -1,4 +1,4 @@
-import { Orders, userOf } from '@shop/contracts';
+import { Orders } from '@shop/contracts';
 import { type Call, type OutputOf, type Service, service } from 'flotilla';
 import { byCustomer, findOrders } from './by-customer.ts';
 import { checkOut, checkoutOf } from './checkout-saga.ts';
@@ -44,17 +44,17 @@ function queries(environment: OrdersEnvironment): Handlers['queries'] {
 		...salesQueries(environment),
 
 		get: async ({ id }, { principal, errors }) => {
-			const order = await read((t) => findOrder(t, userOf(principal), id));
+			const order = await read((t) => findOrder(t, principal.subject, id));
 			if (order === undefined) throw errors.notFound({ id });
 			return order;
 		},
 
-		list: (page, { principal, errors }) => pageOf({ ...page, userId: userOf(principal) }, errors),
+		list: (page, { principal, errors }) => pageOf({ ...page, userId: principal.subject }, errors),
 
 		ofCustomer: (page, { errors }) => pageOf(page, errors),
 
 		watch: async function* ({ id }, { principal, errors }) {
-			const userId = userOf(principal);
+			const userId = principal.subject;
 			for await (const order of live(id, (t) => findOrder(t, userId, id))) {
 				if (order === undefined) throw errors.notFound({ id });
 				yield order;
@@ -63,7 +63,7 @@ function queries(environment: OrdersEnvironment): Handlers['queries'] {
 		},
 
 		timeline: async ({ id }, { principal, errors }) => {
-			const found = await read((t) => findOrder(t, userOf(principal), id));
+			const found = await read((t) => findOrder(t, principal.subject, id));
 			if (found === undefined) throw errors.notFound({ id });
 			return checkoutOf(environment, found);
 		},
@@ -78,7 +78,7 @@ function commands(
 	const hasSaga = checkout === 'saga';
 	return {
 		place: async (newOrder, { principal, errors }) => {
-			const userId = userOf(principal);
+			const userId = principal.subject;
 			const lines = addedUp(newOrder);
 			// Calls to other services must come before the transaction.
 			const quote = await call.products.try.quote({ skus: lines.map(({ sku }) => sku) });
@@ -97,7 +97,7 @@ function commands(
 
 		cancel: ({ id }, { principal, errors }) =>
 			tx(async (t) => {
-				const order = await findOrder(t, userOf(principal), id);
+				const order = await findOrder(t, principal.subject, id);
 				if (order === undefined) throw errors.notFound({ id });
 				if (order.status === 'rejected') {
 					throw errors.notCancellable({ id, status: order.status });

@@ -1,4 +1,4 @@
-import { Products, userOf, Visits } from '@shop/contracts';
+import { Products, Visits } from '@shop/contracts';
 import { service } from 'flotilla';
 import { counter, crdts, mapOf, register } from 'flotilla/crdt';
 
@@ -35,13 +35,13 @@ export const visits = service(
 		return {
 			queries: {
 				basket: (_, { principal }) => ({
-					lines: linesOf(userOf(principal)).map(({ sku, quantity }) => ({ sku, quantity })),
+					lines: linesOf(principal.subject).map(({ sku, quantity }) => ({ sku, quantity })),
 				}),
 			},
 			commands: {
 				setQuantity: async ({ sku, quantity }, { principal, errors }) => {
-					await removeExpired(userOf(principal));
-					const basket = baskets.at(userOf(principal));
+					await removeExpired(principal.subject);
+					const basket = baskets.at(principal.subject);
 					if (quantity === 0) return basket.remove(sku);
 					const isNew = basket.at(sku).get() === undefined;
 					if (isNew && !(await exists(sku))) throw errors.notFound({ sku });

@@ -1,4 +1,4 @@
-import { GiftCards, Payments, userOf, Wallets } from '@shop/contracts';
+import { GiftCards, Payments, Wallets } from '@shop/contracts';
 import { type Service, service } from 'flotilla';
 
 const needs = { cards: GiftCards, payments: Payments };
@@ -11,13 +11,13 @@ const needs = { cards: GiftCards, payments: Payments };
 export const wallets: Service = service(Wallets, { needs, migrations: [] }, ({ atomic, call }) => ({
 	queries: {
 		get: async (_, { principal }) => ({
-			balance: await call.payments.credit({ userId: userOf(principal) }),
+			balance: await call.payments.credit({ userId: principal.subject }),
 		}),
 	},
 	commands: {
 		redeem: ({ code }, { principal, errors }) =>
 			atomic(async () => {
-				const userId = userOf(principal);
+				const userId = principal.subject;
 				const taken = await call.cards.try.empty({ code });
 				if (!taken.ok) throw errors.invalidCard({});
 				const given = await call.payments.try.deposit({ userId, amount: taken.value });

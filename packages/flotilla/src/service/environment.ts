@@ -116,8 +116,15 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	 * services. In a query it equals the `id` of the call, and in a saga it is the id of the saga.
 	 */
 	readonly commandId: string;
-	/** The authenticated caller; `undefined` for an anonymous one. */
-	readonly principal: Principal | undefined;
+	/**
+	 * The authenticated caller; `undefined` for an anonymous one. Where `auth` names a scope it is always defined: if a
+	 * service calls without one, reading it throws `FLOTILLA_UNAUTHENTICATED`.
+	 */
+	readonly principal: D extends { readonly auth: infer Auth }
+		? 'public' extends Auth
+			? Principal | undefined
+			: Principal
+		: Principal | undefined;
 	/**
 	 * The calling service; `undefined` for calls from outside the fleet. In a mesh, a certificate proves it. Without one,
 	 * any process with the credentials of the fleet can claim it.

@@ -18,6 +18,7 @@ import type { FeatureInstance } from './feature.ts';
 import { extendEnvironment, transactionMembers } from './feature-members.ts';
 import { applyMiddleware } from './middleware.ts';
 import { missingFeature, optionalMembers } from './optional-features.ts';
+import { withRequiredPrincipal } from './required-principal.ts';
 import { serveOlderVersion } from './serve-older-version.ts';
 import type { AnyHandler, AnyImplementation, Service } from './service.ts';
 
@@ -54,7 +55,7 @@ export function startService(parts: StartServiceParts): void {
 	checkComplete(service, implementation);
 	for (const operation of contract.operations.values()) {
 		const handlers = operation.kind === 'query' ? implementation.queries : implementation.commands;
-		const handler = handlers?.[operation.name] as AnyHandler;
+		const handler = withRequiredPrincipal(operation, handlers?.[operation.name] as AnyHandler);
 		if (
 			operation.kind === 'command' &&
 			commands === undefined &&

@@ -1,7 +1,7 @@
 import { app, isFlotillaError, service, type Transaction, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { Coordinator, Nest } from './contracts.ts';
-import type { Action } from './programs.ts';
+import type { Action } from './scripts.ts';
 
 const needs = { nest: Nest };
 type Handle = Transaction<typeof Nest, typeof needs>;

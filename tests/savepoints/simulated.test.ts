@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
-import { runPrograms } from './testing-programs.ts';
+import { runScripts } from './testing-scripts.ts';
 
 const app = import.meta.resolve('./app.ts');
 
@@ -14,7 +14,7 @@ for (const [databases, replicated] of [
 			app,
 			{ seed: 1, replicated, faults: 'none' },
 			async (world) => {
-				world.eventually('all effects are there', await runPrograms(world, 60));
+				world.eventually('all effects are there', await runScripts(world, 60));
 			},
 		);
 		assert.deepEqual(failures, []);

@@ -1,5 +1,4 @@
 import { test } from 'node:test';
-import { checkOn } from './testing-programs.ts';
+import { checkOn } from './testing-scripts.ts';
 
-test('nested transactions keep exactly what the model keeps, on SQLite', () =>
-	checkOn(undefined, 200));
+test('nested transactions keep exactly what the model keeps, on SQLite', () => checkOn({}, 200));

@@ -62,7 +62,7 @@ const MISPLACED_ARRAY = '\0';
 function encode(value: Parameter, type: number | undefined): string | null {
 	if (value === null) return null;
 	if (typeof value === 'object') {
-		// These would take the literal for a text or for an empty object.
+		// These would take the literal for a string or for an empty object.
 		const isMisplaced = textTypes.has(type) || type === types.json || type === types.jsonb;
 		return isMisplaced ? MISPLACED_ARRAY : arrayLiteral(value, elementTypes.get(type));
 	}

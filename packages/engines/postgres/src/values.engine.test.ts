@@ -230,7 +230,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			await assert.rejects(echo(['1.123456789012345678'], type, z.array(z.number())), invalid);
 	});
 
-	test('an array is rejected where it would pass for a text or an object', async () => {
+	test('an array is rejected where it would pass for a string or an object', async () => {
 		const misplaced = { ...rejected, message: /is an array/ };
 		await assert.rejects(echo([], 'jsonb', z.unknown()), misplaced);
 		await assert.rejects(

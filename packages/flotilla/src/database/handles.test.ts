@@ -122,7 +122,7 @@ test('what only PostgreSQL has is rejected with the way to get it', async () => 
 			declare,
 		);
 	await assert.rejects(
-		tx((t) => Array.fromAsync(t.pages(z.object({}))`select 1`)),
+		tx((t) => t.pages(z.object({}))`select 1`[Symbol.asyncIterator]().next()),
 		declare,
 	);
 });

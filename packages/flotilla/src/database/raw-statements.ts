@@ -1,6 +1,6 @@
 import { hostLimits } from '../host/limits.ts';
 
-/** What the text of a query library asks for. */
+/** The meaning of a statement from a query library. */
 export type RawStatement =
 	| {
 			readonly type: 'statement';

@@ -6,7 +6,7 @@ import {
 } from '../contract/schema.ts';
 import { typeOf } from '../contract/unknown-fields.ts';
 
-/** What a row's schema asks of a column, or of the elements of an array in it. */
+/** The form in which a row's schema takes a column, or the elements of an array in it. */
 export interface Column {
 	readonly property: string;
 	/** The JSON types that the property may have, and `date` and `bigint`; empty if the schema does not say. */

@@ -341,7 +341,7 @@ export interface DatabaseInspection {
 export interface OpenDatabaseOptions {
 	/** The directory for the files of an embedded engine. */
 	readonly directory: string;
-	/** What the service needs of its database. Default: portable SQL. */
+	/** The option `database` of the service. Default: portable SQL. */
 	readonly declaration?: DatabaseDeclaration | undefined;
 	/**
 	 * The share of transactions whose function runs twice on purpose, 0 to 1. Default: 0. It finds

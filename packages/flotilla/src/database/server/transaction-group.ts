@@ -60,7 +60,7 @@ interface MemberRun {
 	 */
 	undo: 'savepoint' | 'transaction' | 'group' | undefined;
 	firstWrite: SqlStatement['strings'] | undefined;
-	/** Whether its function has made savepoints, which a release of its own would end. */
+	/** Whether its function has made savepoints, which would end with that of the member. */
 	hasNested: boolean;
 	hasReturned: boolean;
 	isUndone: boolean;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-/** What a handler does in its transaction. Each number ends up in a table, at once or later. */
+/** One action of a handler in its transaction. Each number ends up in a table, at once or later. */
 export type Action =
 	| {
 			readonly type: 'insert' | 'raw insert' | 'emit' | 'enqueue' | 'start saga';
@@ -38,8 +38,8 @@ function body(depth: number): fc.Arbitrary<readonly Action[]> {
 	return fc.array(fc.oneof(leaf, nest), { minLength: 1, maxLength: 4 });
 }
 
-/** Programs whose numbers are all different. */
-export function programsOf(seed: number, count: number): readonly (readonly Action[])[] {
+/** Scripts whose numbers are all different. */
+export function scriptsOf(seed: number, count: number): readonly (readonly Action[])[] {
 	let last = 0;
 	const numbered = (actions: readonly Action[]): readonly Action[] =>
 		actions.map((action) => {
@@ -49,7 +49,7 @@ export function programsOf(seed: number, count: number): readonly (readonly Acti
 	return fc.sample(body(3), { seed, numRuns: count }).map(numbered);
 }
 
-/** The numbers that a program leaves behind; `undefined` if it fails. */
+/** The numbers that a script leaves behind; `undefined` if it fails. */
 export function expected(actions: readonly Action[]): readonly number[] | undefined {
 	const kept: number[] = [];
 	for (const action of actions) {

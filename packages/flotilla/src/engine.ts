@@ -64,6 +64,7 @@ export type {
 	ReplicaRead,
 	ScriptSession,
 	ServerCapacity,
+	SqlArray,
 	SqlJson,
 	SqlResult,
 	SqlRow,

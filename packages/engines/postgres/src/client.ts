@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import type { Duplex } from 'node:stream';
 import type { SecureVersion, ConnectionOptions as TlsOptions } from 'node:tls';
 import { FlotillaError } from 'flotilla';
 import pg from 'pg';
@@ -14,6 +15,8 @@ export interface ClientOptions {
 	readonly fallbackDatabase?: string;
 	/** The name of the service. */
 	readonly name: string;
+	/** Creates the socket, for a server in this process. */
+	readonly stream?: () => Duplex;
 }
 
 export interface OpenClient {
@@ -64,10 +67,14 @@ function sslModeOf(parameters: URLSearchParams): string {
 	return mode || (parameters.has('sslcert') ? 'prefer' : 'allow');
 }
 
-function configOf(url: URL, { database, fallbackDatabase, name }: ClientOptions): pg.ClientConfig {
+function configOf(
+	url: URL,
+	{ database, fallbackDatabase, name, stream }: ClientOptions,
+): pg.ClientConfig {
 	const get = (parameter: string) => url.searchParams.get(parameter) ?? undefined;
 	const timeoutS = get('connect_timeout');
 	return {
+		...(stream && { stream }),
 		host: decodeURIComponent(url.hostname).replace(/^\[(.*)\]$/, '$1'),
 		port: Number(url.port),
 		user: get('user') ?? decodeURIComponent(url.username),

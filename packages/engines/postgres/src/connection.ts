@@ -20,6 +20,7 @@ import {
 	type Settings,
 	type SettingsOptions,
 	settingsOf,
+	UNLIMITED,
 } from './settings.ts';
 import { type PostgresStatement, type StatementTexts, unprepared } from './statement-texts.ts';
 
@@ -33,13 +34,6 @@ const PROBE_TIMEOUT_MS = 5_000;
 const PARAMETERS_MAX = 65_533;
 
 const SNAPSHOT: TransactionStart = { readOnly: true, endsAtOnce: true, losses: 0 };
-
-/** Migrations have no timeouts. */
-const UNLIMITED: Settings = {
-	statement_timeout: 0,
-	lock_timeout: 0,
-	idle_in_transaction_session_timeout: 0,
-};
 
 const BEGIN = 'begin isolation level serializable, read write';
 

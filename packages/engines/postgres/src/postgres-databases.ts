@@ -22,7 +22,13 @@ import { capacityOf } from './capacity.ts';
 import { type ConnectionOptions, PostgresConnection } from './connection.ts';
 import { inspect, type Place } from './inspection.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
-import { claimSchema, findPlatformSchema, isSeparate, type PlatformSchemas } from './schemas.ts';
+import {
+	claimSchema,
+	findPlatformSchema,
+	isSeparate,
+	PLATFORM_SCHEMA,
+	type PlatformSchemas,
+} from './schemas.ts';
 import { Servers } from './servers.ts';
 import { StatementTexts } from './statement-texts.ts';
 import { walPositions } from './wal-positions.ts';
@@ -200,7 +206,7 @@ export class PostgresDatabases implements Databases {
 	}
 
 	#schemasIn(name: string, place: Place): PlatformSchemas {
-		if ('database' in place) return { declared: 'flotilla', portable: undefined };
+		if ('database' in place) return { declared: PLATFORM_SCHEMA, portable: undefined };
 		// An existing database may have a schema with the name of the service.
 		return { declared: `${this.#physicalName(name)}_flotilla`, portable: place.schema };
 	}

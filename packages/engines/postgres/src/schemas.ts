@@ -3,6 +3,9 @@
 import { FlotillaError, sql } from 'flotilla';
 import type { ServerConnection } from 'flotilla/engine';
 
+/** The platform's schema in a database that belongs to one service. */
+export const PLATFORM_SCHEMA = 'flotilla';
+
 /** Where the platform's tables of a service may be. */
 export interface PlatformSchemas {
 	/** The schema that they get if the service declares PostgreSQL from its first start. */

@@ -16,7 +16,16 @@ export interface SettingsOptions {
 	/** The schema of a service that declares PostgreSQL. */
 	readonly serviceSchema?: string;
 	readonly statementTimeoutMs: number;
+	/** Replace the usual settings. */
+	readonly settings?: Settings;
 }
+
+/** For migrations, and for a server without timers. */
+export const UNLIMITED: Settings = {
+	statement_timeout: 0,
+	lock_timeout: 0,
+	idle_in_transaction_session_timeout: 0,
+};
 
 /** The settings that every statement of a service relies on. */
 export function settingsOf(options: SettingsOptions): Settings {
@@ -35,6 +44,7 @@ export function settingsOf(options: SettingsOptions): Settings {
 		enable_seqscan: 'off',
 		// Without a matching index, the plan looks expensive enough for the JIT compiler, which takes longer.
 		jit: 'off',
+		...options.settings,
 	};
 }
 

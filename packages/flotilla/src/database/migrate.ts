@@ -330,9 +330,14 @@ async function rejecting(database: Database, step: Step, running: Promise<void>)
 		await running;
 	} catch (cause) {
 		if (!isRejection(cause)) throw cause;
-		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}`;
+		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}${remedyFor(cause)}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
+}
+
+function remedyFor({ message }: FlotillaError): string {
+	if (!/extension ".*" is not available/.test(message)) return '';
+	return ' For PGlite, list it in `database.extensions` of the service.';
 }
 
 async function record(session: SqlSession, step: Step, nowMs: number): Promise<void> {

@@ -311,7 +311,7 @@ export interface Databases {
 	 */
 	check?(
 		name: string,
-		options: Pick<OpenDatabaseOptions, 'directory'> & { readonly exists: boolean },
+		options: Pick<OpenDatabaseOptions, 'directory' | 'declaration'> & { readonly exists: boolean },
 	): Promise<void>;
 
 	/**

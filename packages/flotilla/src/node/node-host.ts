@@ -2,6 +2,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { EmbeddedDatabases } from '../database/sqlite/sqlite-database.ts';
 import type { FlotillaError } from '../errors/flotilla-error.ts';
+import type { OpenDatabaseOptions } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
 import type { Network } from '../host/network.ts';
@@ -42,7 +43,7 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		crypto: new NodeCryptography(),
 		network: networkOnDemand(),
 		disk: new NodeDisk(diskFailed),
-		databases: sqliteOnDemand(clock, random, diskFailed),
+		databases: databasesOnDemand(clock, random, diskFailed),
 		logs,
 		end,
 		environment: process.env,
@@ -63,12 +64,18 @@ function networkOnDemand(): Network {
 	};
 }
 
-/** Loads SQLite with the first embedded database. Apps without a database, or on a database server, have none. */
-function sqliteOnDemand(...parts: ConstructorParameters<typeof NodeDatabases>): EmbeddedDatabases {
+/** Loads SQLite or PGlite with its first database. Apps without a database, or on a database server, have none. */
+function databasesOnDemand(
+	...parts: ConstructorParameters<typeof NodeDatabases>
+): EmbeddedDatabases {
 	const load = async () => new (await import('./databases.ts')).NodeDatabases(...parts);
+	const engineOf = async (name: string, { declaration }: OpenDatabaseOptions) =>
+		declaration?.dialect === 'postgres'
+			? (await import('./load-pglite.ts')).loadPglite(name)
+			: load();
 	return {
-		check: async (name, options) => (await load()).check(name, options),
-		open: async (name, options) => (await load()).open(name, options),
+		check: async (name, options) => (await engineOf(name, options)).check(name, options),
+		open: async (name, options) => (await engineOf(name, options)).open(name, options),
 		openFile: async (name, options) => (await load()).openFile(name, options),
 	};
 }

@@ -20,9 +20,16 @@ export interface Description {
 	readonly appDir?: string | undefined;
 }
 
+/** An engine that keeps a database in `SERVICE.ENGINE` of a data directory. */
+export type EmbeddedEngine = 'sqlite' | 'pglite';
+
+export function isEmbedded(kind: string | undefined): kind is EmbeddedEngine {
+	return kind === 'sqlite' || kind === 'pglite';
+}
+
 /** The content of `SERVICE.storage.json`: where the database of a service is. */
 export type StorageRecord =
-	| { readonly engine: 'sqlite' | 'replicated' }
+	| { readonly engine: EmbeddedEngine | 'replicated' }
 	| { readonly engine: 'server'; readonly location: string; readonly id: string };
 
 export function recordFile(service: string): string {
@@ -70,7 +77,7 @@ export async function readRecord(
 	const file = `${path}/${recordFile(service)}`;
 	const text = (await readWhole(disk, path, recordFile(service))) ?? '';
 	const { engine, location, id } = parse(text, file, RECORD_FORMAT);
-	if (engine === 'sqlite' || engine === 'replicated') return { engine };
+	if (engine === 'sqlite' || engine === 'pglite' || engine === 'replicated') return { engine };
 	if (engine === 'server' && typeof location === 'string' && typeof id === 'string') {
 		return { engine, location, id };
 	}

@@ -71,7 +71,7 @@ export async function describe(disk: Disk, path: string, description: Descriptio
 
 /** Rejects databases without a description, because they may belong to another app or a newer version. */
 export function rejectUnknownDatabases(path: string, names: readonly string[]): void {
-	const found = names.find((name) => name.endsWith('.sqlite'));
+	const found = names.find((name) => /\.(?:sqlite|pglite)$/.test(name));
 	if (found === undefined) return;
 	throw new FlotillaError(
 		'FLOTILLA_DATA_MISMATCH',

@@ -1,11 +1,12 @@
 import type { DatabaseInspection } from '../host/database.ts';
 import { basename } from '../node/paths.ts';
+import { type EmbeddedEngine, isEmbedded } from './data-description.ts';
 import type { Directories } from './data-directories.ts';
 import { isDatabase, locationOf, removalOf, type StoredData } from './stored-data.ts';
 
 /** Where a start would keep the database of a service. */
 export type Target =
-	| { readonly engine: 'sqlite' | 'replicated'; readonly location: string }
+	| { readonly engine: EmbeddedEngine | 'replicated'; readonly location: string }
 	| ({ readonly engine: 'server' } & DatabaseInspection);
 
 /** A start, and the data that exists before it. */
@@ -68,7 +69,7 @@ function* otherDatabase({ stored, served }: Start): Iterable<string> {
 
 function* copies({ stored, served }: Start): Iterable<string> {
 	for (const service of served.keys()) {
-		const files = stored.filter((data) => data.service === service && data.kind === 'sqlite');
+		const files = stored.filter((data) => data.service === service && isEmbedded(data.kind));
 		if (files.length < 2) continue;
 		yield `'${service}' has ${files.length} databases, and can use only one: ${files.map(locationOf).join(' and ')}. Keep one: ${files.map(removalOf).join(', or ')}.`;
 	}

@@ -132,6 +132,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		for (const { database, plan } of plans) await migrate(database, plan, host, waits);
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
+		if (options.host === undefined) storage.warnOfPglite(telemetry);
 		if (engine?.capacities) await warnOfConnections(engine, [...databases.keys()], telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();

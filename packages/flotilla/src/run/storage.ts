@@ -1,5 +1,5 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import type { Databases } from '../host/database.ts';
+import type { DatabaseDeclaration, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import { relative } from '../node/paths.ts';
@@ -11,6 +11,8 @@ import {
 	DESCRIPTION_FILE,
 	DESCRIPTION_FORMAT,
 	type Description,
+	type EmbeddedEngine,
+	isEmbedded,
 	recordFile,
 	recordText,
 	type StorageRecord,
@@ -24,7 +26,7 @@ import {
 } from './data-directory.ts';
 import { ignoredData, orphans, type Start, type Target } from './ignored-data.ts';
 import {
-	hasSqliteFile,
+	hasEmbeddedFile,
 	isDatabase,
 	locationOf,
 	removalOf,
@@ -129,17 +131,21 @@ export class Storage {
 	 * @throws {FlotillaError} `FLOTILLA_DATABASE_CORRUPT`, `FLOTILLA_DATABASE_IN_USE`
 	 */
 	async checkFiles(engine: Databases): Promise<void> {
-		for (const { contract, migrations } of this.#options.services) {
+		for (const { contract, migrations, database: declaration } of this.#options.services) {
 			if (migrations === undefined) continue;
-			const data = this.#stored(contract.name, 'sqlite');
+			const data = this.#stored(contract.name, embeddedEngineOf(declaration));
 			// A file without a record may be the empty remains of a crash during the first start.
 			const exists =
 				data?.record !== undefined ||
 				data?.directory.description?.databases.includes(contract.name) === true;
 			try {
-				await engine.check?.(contract.name, { directory: this.directoryOf(contract.name), exists });
+				await engine.check?.(contract.name, {
+					directory: this.directoryOf(contract.name),
+					exists,
+					declaration,
+				});
 			} catch (cause) {
-				if (data === undefined || hasSqliteFile(data) || !isFlotillaError(cause)) throw cause;
+				if (data === undefined || hasEmbeddedFile(data) || !isFlotillaError(cause)) throw cause;
 				const message = `The database of '${contract.name}' is missing: ${locationOf(data)}. Nothing was changed. Restore it. To start empty, or if you have moved the data, ${removalOf(data)}.`;
 				throw new FlotillaError(cause.code, message, { details: cause.details, cause });
 			}
@@ -163,6 +169,19 @@ export class Storage {
 		await describe(this.#options.host.disk, directory.path, description);
 	}
 
+	/** Warns of each database on PGlite, so that nobody takes it for one of production. */
+	warnOfPglite(telemetry: Telemetry): void {
+		for (const [service, target] of this.#start.served) {
+			if (target?.engine !== 'pglite') continue;
+			telemetry.log('warn', 'the database is PGlite, which is for development only', {
+				service,
+				data: `${this.directoryOf(service)}/${service}.pglite`,
+				remedy:
+					"A power failure can destroy it. In production, set 'databases' to a PostgreSQL server.",
+			});
+		}
+	}
+
 	/** Warns of data that no service uses any more. */
 	warnOfUnused(telemetry: Telemetry): void {
 		const stateless = this.#options.services.filter(({ migrations }) => migrations === undefined);
@@ -184,7 +203,7 @@ export class Storage {
 			served,
 			directories: { own, main },
 		} = this.#start;
-		const embedded = [...served.keys()].filter((name) => served.get(name)?.engine === 'sqlite');
+		const embedded = [...served.keys()].filter((name) => isEmbedded(served.get(name)?.engine));
 		const usesOthers = own !== main && embedded.some((name) => this.directoryOf(name) !== own.path);
 		// Given only the directory of an earlier version's process, a command must not separate it from its app.
 		const mayBePart = own === main && embedded.length > 0 && isNamedLikeProcess(own.path);
@@ -234,8 +253,10 @@ async function targetOf(
 	{ own, main }: Directories,
 	options: StorageOptions,
 ): Promise<Target | undefined> {
-	if (options.databases === undefined)
-		return { engine: 'sqlite', location: `${main.path}/${service}.sqlite` };
+	if (options.databases === undefined) {
+		const engine = embeddedEngineOf(declarationOf(service, options));
+		return { engine, location: `${main.path}/${service}.${engine}` };
+	}
 	if (isDatabaseGroup(options.databases))
 		return { engine: 'replicated', location: `the replicated databases in ${own.path}` };
 	const found = await inspect(service, options);
@@ -246,6 +267,10 @@ async function inspect(service: string, options: StorageOptions) {
 	const { databases } = options;
 	if (isDatabaseGroup(databases)) return undefined;
 	return databases?.inspect?.(service, declarationOf(service, options));
+}
+
+function embeddedEngineOf(declaration: DatabaseDeclaration | undefined): EmbeddedEngine {
+	return declaration?.dialect === 'postgres' ? 'pglite' : 'sqlite';
 }
 
 function declarationOf(service: string, { services }: StorageOptions) {

@@ -1,5 +1,5 @@
 import type { Disk } from '../host/disk.ts';
-import { readRecord, recordFile, type StorageRecord } from './data-description.ts';
+import { isEmbedded, readRecord, recordFile, type StorageRecord } from './data-description.ts';
 import type { Directory } from './data-directories.ts';
 
 /** Data of a service that a directory holds, or has a record of. */
@@ -12,7 +12,7 @@ export interface StoredData {
 	readonly record?: StorageRecord | undefined;
 }
 
-const FILE_OF_SERVICE = /^([a-z0-9-]+)\.(?:sqlite|storage\.json|shared|machine)$/;
+const FILE_OF_SERVICE = /^([a-z0-9-]+)\.(?:sqlite|pglite|storage\.json|shared|machine)$/;
 
 /** Lists the data in directories, by their files and their records. Earlier versions wrote no records. */
 export async function storedData(
@@ -34,11 +34,9 @@ export async function storedData(
 			);
 		}
 	}
-	// A SQLite file that is missing in one directory and present in another was moved.
-	const moved = new Set(found.filter(hasSqliteFile).map(({ service }) => service));
-	return found.filter(
-		(data) => data.kind !== 'sqlite' || hasSqliteFile(data) || !moved.has(data.service),
-	);
+	// An embedded database that is missing in one directory and present in another was moved.
+	const moved = new Set(found.filter(hasEmbeddedFile).map(fileOf));
+	return found.filter((data) => hasEmbeddedFile(data) || !moved.has(fileOf(data)));
 }
 
 function dataOf(
@@ -49,13 +47,17 @@ function dataOf(
 	const { names, description } = directory;
 	const found: StoredData[] = [];
 	const sqlite = names.filter((name) => name.startsWith(`${service}.sqlite`));
+	const pglite = names.filter((name) => name === `${service}.pglite`);
 	if (record !== undefined) {
-		const files = [...(record.engine === 'sqlite' ? sqlite : []), recordFile(service)];
+		const own = isEmbedded(record.engine) ? { sqlite, pglite }[record.engine] : [];
+		const files = [...own, recordFile(service)];
 		found.push({ service, kind: record.engine, directory, files, record });
 	}
 	const hasSqlite = names.includes(`${service}.sqlite`) || description?.databases.includes(service);
 	if (hasSqlite && record?.engine !== 'sqlite')
 		found.push({ service, kind: 'sqlite', directory, files: sqlite });
+	if (pglite.length > 0 && record?.engine !== 'pglite')
+		found.push({ service, kind: 'pglite', directory, files: pglite });
 	for (const kind of ['shared', 'machine'] as const) {
 		const file = `${service}.${kind}`;
 		if (names.includes(file)) found.push({ service, kind, directory, files: [file] });
@@ -67,8 +69,12 @@ export function isDatabase({ kind }: StoredData): boolean {
 	return kind !== 'shared' && kind !== 'machine';
 }
 
-export function hasSqliteFile({ service, files }: StoredData): boolean {
-	return files.includes(`${service}.sqlite`);
+export function hasEmbeddedFile(data: StoredData): boolean {
+	return isEmbedded(data.kind) && data.files.includes(fileOf(data));
+}
+
+function fileOf({ service, kind }: StoredData): string {
+	return `${service}.${kind}`;
 }
 
 /** Says where the data is. */

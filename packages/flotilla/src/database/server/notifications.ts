@@ -60,7 +60,8 @@ export class Notifications {
 		return notifications;
 	}
 
-	private constructor(connect: () => Promise<ServerConnection>, clock: NotificationClock) {
+	/** Without `open`, it never connects, and drops all messages. */
+	constructor(connect: () => Promise<ServerConnection>, clock: NotificationClock) {
 		this.#connect = connect;
 		this.#clock = clock;
 	}

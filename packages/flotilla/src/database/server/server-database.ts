@@ -39,6 +39,8 @@ export interface ServerDatabaseOptions {
 	readonly connect: () => Promise<ServerConnection>;
 	/** The maximum number of connections for transactions. From 3 on, one of them is reserved. Notifications use one more. */
 	readonly connectionsMax: number;
+	/** Whether no other process can reach the server, so that notifications need no connection. */
+	readonly isAlone?: boolean;
 	/** The limit `queuedTransactions`. */
 	readonly queuedMax?: number;
 	readonly clock: Pick<Clock, 'setTimer' | 'defer' | 'monotonicMs'>;
@@ -76,7 +78,10 @@ export class ServerDatabase implements Database {
 
 	/** Rejects with the error of opening the first connection. */
 	static async open(options: ServerDatabaseOptions): Promise<ServerDatabase> {
-		const notifications = await Notifications.open(options.connect, options.clock);
+		const { connect, clock, isAlone } = options;
+		const notifications = isAlone
+			? new Notifications(connect, clock)
+			: await Notifications.open(connect, clock);
 		return new ServerDatabase(options, notifications);
 	}
 

@@ -1,0 +1,100 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { openEmbedded } from '@flotilla/postgres/embedded';
+import { FlotillaError, isFlotillaError } from 'flotilla';
+import {
+	type Database,
+	type Databases,
+	type DiskLock,
+	nodeHost,
+	type OpenDatabaseOptions,
+} from 'flotilla/engine';
+import { createPglite, loadExtensions } from './create-pglite.ts';
+import { createCluster } from './empty-cluster.ts';
+import { SessionSocket } from './session-socket.ts';
+
+/**
+ * PGlite as the database of services, in `DIRECTORY/NAME.pglite`. `run()` uses it by itself for a service that declares
+ * PostgreSQL and has no server. Commits survive the end of the process, but not that of the machine: nothing is synced.
+ *
+ * Besides the errors of `Databases`, it rejects with `FLOTILLA_DATABASE_IN_USE` if the database is open already, and with
+ * `FLOTILLA_CONFIGURATION` for an unknown extension.
+ */
+export const pgliteDatabases: Required<Pick<Databases, 'open' | 'check'>> = {
+	async check(name, { directory, exists, declaration }) {
+		await loadExtensions(declaration?.extensions ?? []);
+		const path = pathOf(name, directory);
+		if (!exists && !existsSync(path)) return;
+		await (await lock(name, directory)).release();
+		if (existsSync(`${path}/PG_VERSION`)) return;
+		const message = `${path} is damaged: it has been made, but is missing or incomplete now.`;
+		throw new FlotillaError('FLOTILLA_DATABASE_CORRUPT', message, { details: { path } });
+	},
+
+	async open(name, options) {
+		const path = pathOf(name, options.directory);
+		await nodeHost().disk.makeDirectory(options.directory);
+		await using opened = new AsyncDisposableStack();
+		opened.adopt(await lock(name, options.directory), (held) => held.release());
+		const pglite = opened.use(await start(path, options));
+		const database = await openEmbedded(name, () => new SessionSocket(pglite), options);
+		opened.defer(() => database.close());
+		return owning(database, opened.move());
+	},
+};
+
+function pathOf(name: string, directory: string): string {
+	if (/^[a-z0-9-]+$/.test(name)) return resolve(directory, `${name}.pglite`);
+	throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
+}
+
+async function lock(name: string, directory: string): Promise<DiskLock> {
+	try {
+		return await nodeHost().disk.lock(resolve(directory, `${name}.lock`));
+	} catch (cause) {
+		if (!isFlotillaError(cause, 'FLOTILLA_LOCKED')) throw cause;
+		const path = pathOf(name, directory);
+		const message = `${path} is open in another process. Several processes need a PostgreSQL server.`;
+		throw new FlotillaError('FLOTILLA_DATABASE_IN_USE', message, { details: { path }, cause });
+	}
+}
+
+async function start(path: string, { declaration }: OpenDatabaseOptions) {
+	try {
+		if (!existsSync(path)) await createCluster(path);
+		return await createPglite({ dataDir: path, extensions: declaration?.extensions });
+	} catch (cause) {
+		if (isFlotillaError(cause)) throw cause;
+		const message = `${path} cannot be opened: ${(cause as Error).message}. If a power failure has damaged it, or another version of PGlite has written it, use a new data directory.`;
+		throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message, { details: { path }, cause });
+	}
+}
+
+/** Returns the same database, which also closes PGlite and releases the lock. */
+function owning(database: Database, resources: AsyncDisposableStack): Database {
+	let closed: Promise<void> | undefined;
+	return {
+		name: database.name,
+		dialect: database.dialect,
+		// Services take the same paths as on a server.
+		shared: true,
+		transaction: (work, isolation) => database.transaction(work, isolation),
+		snapshot: (work, isolation) => database.snapshot(work, isolation),
+		exclusive: (work) => database.exclusive(work),
+		prepare: () => Promise.reject(cannotPrepare(database.name)),
+		decide: async () => {},
+		prepared: async () => [],
+		notify: (message) => database.notify(message),
+		onNotify: (listener) => database.onNotify(listener),
+		close() {
+			closed ??= resources.disposeAsync();
+			return closed;
+		},
+	};
+}
+
+/** A statement that met the locks of a prepared transaction would block the only session, and so its decision, forever. */
+function cannotPrepare(name: string): FlotillaError {
+	const message = `Database ${name} cannot take part in a transaction with others, because it runs on PGlite, which has one session. Run the service on a PostgreSQL server.`;
+	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}

@@ -21,6 +21,8 @@ export interface DatabaseUnderTest {
 	 * Opens the same data a second time, like another process; absent if the engine allows only one.
 	 */
 	openAnother?(): Promise<Database>;
+	/** `false` if the engine rejects prepared transactions, and its documentation says so. Default: `true`. */
+	readonly canPrepare?: boolean;
 	/** Closes all connections and removes the data. */
 	close(): Promise<void>;
 }
@@ -42,7 +44,13 @@ export function databaseSuite(name: string, open: () => Promise<DatabaseUnderTes
 	};
 	describe(`${name} as a database`, () => {
 		commits(scenario);
-		prepared(scenario);
+		prepared((title, run) =>
+			scenario(title, async (world) =>
+				world.subject.canPrepare === false
+					? world.context.skip('not supported: the engine prepares no transactions')
+					: run(world),
+			),
+		);
 		isolation(scenario);
 		asyncContexts(scenario);
 		externalWaits(scenario);
@@ -355,7 +363,8 @@ function isolation(scenario: Register): void {
 }
 
 function asyncContexts(scenario: Register): void {
-	scenario('each function runs in the async context of its caller', async ({ database }) => {
+	scenario('each function runs in the async context of its caller', async (world) => {
+		const { database, subject } = world;
 		await makeAccounts(database);
 		const callers = new AsyncLocalStorage<string>();
 		const wrong: string[] = [];
@@ -380,9 +389,10 @@ function asyncContexts(scenario: Register): void {
 		]);
 		const alone = [
 			callAs('exclusive', (work) => database.exclusive(work), read),
-			callAs('prepare', (work) => database.prepare('one', work), read).then(() =>
-				database.decide('one', 'abort'),
-			),
+			subject.canPrepare !== false &&
+				callAs('prepare', (work) => database.prepare('one', work), read).then(() =>
+					database.decide('one', 'abort'),
+				),
 		];
 		await Promise.all([...calls.flat(), ...alone]);
 		assert.deepEqual(wrong, []);

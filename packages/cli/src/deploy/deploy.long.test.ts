@@ -29,6 +29,13 @@ export default {
 	},
 };`;
 
+test('a release needs the engine that a service declares', () => {
+	const options = { migrations: [], database: { dialect: 'postgres' } } as const;
+	const shop = app('shop', [service(contract('orders', { version: 1 }), options, () => ({}))]);
+	assert.throws(() => releaseOn('sqlite', undefined, shop), /Use --storage postgres/);
+	assert.equal(releaseOn('postgres', undefined, shop).storage, 'postgres');
+});
+
 test('processes that cannot run are rejected', () => {
 	const orders = (more: object) => ({ orders: { serve: ['orders'], ...more } });
 	for (const [change, expected] of [

@@ -11,6 +11,7 @@ import {
 	stopTimeoutOf,
 	WAYS_OUT,
 } from '@flotilla/server/project';
+import type { App } from 'flotilla';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -56,6 +57,7 @@ export function releaseOf(
 	if (storage !== 'postgres' && databases !== undefined) {
 		reject([], `The setting \`databases\` contradicts --storage ${storage}. Remove one of them.`);
 	}
+	checkDialects(app, storage, reject);
 	if (app.name.endsWith('-'))
 		reject([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);
 	const groups = configured ?? [
@@ -171,4 +173,15 @@ export function proxyVariables({ trustedProxies }: Release): Readonly<Record<str
 
 export function commandOf(release: Release, verb: 'run' | 'migrate' | 'up'): readonly string[] {
 	return ['node', LAUNCHER, verb, ...release.arguments];
+}
+
+/** PGlite is for development, so a release needs the engine that each service declares. */
+function checkDialects({ services }: App, storage: Storage, reject: Reject): void {
+	const other = storage === 'postgres' ? 'sqlite' : 'postgres';
+	const found = services.find(({ database }) => database?.dialect === other);
+	if (found === undefined) return;
+	reject(
+		[],
+		`'${found.contract.name}' declares the dialect '${other}', which the storage '${storage}' lacks. Use --storage ${other}.`,
+	);
 }

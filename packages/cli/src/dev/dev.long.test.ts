@@ -181,3 +181,15 @@ test('a missing path is reported at once', async () => {
 		assert.match(stderr, /There is no file or directory nothing\.ts/);
 	});
 });
+
+test('a new file in a directory of migrations restarts the app', async () => {
+	const source = `import { migrationsFrom } from 'flotilla/migrations';
+		migrationsFrom(new URL('migrations', import.meta.url));
+		${GREETER}`;
+	await inDirectory({ 'app.ts': source, 'migrations/1_a.sql': '' }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
+		await dev.url();
+		writeFileSync(join(directory, 'migrations/2_b.sql'), '');
+		await dev.says('stderr', /migrations changed/);
+	});
+});

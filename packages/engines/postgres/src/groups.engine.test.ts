@@ -7,6 +7,7 @@ import { sql } from 'flotilla';
 import { defaultLimits, type SqlSession, type SqlStatement } from 'flotilla/engine';
 import connect from 'postgres';
 import { postgres } from './postgres-databases.ts';
+import { open as openDatabase } from './testing-databases.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
@@ -245,6 +246,30 @@ test('a setting of one function does not reach its neighbors', { skip }, async (
 		}),
 	);
 	assert.deepEqual(tenants, ['', '', '', 'ann', '', '', '', '', '', '']);
+});
+
+test('a setting that a stored function changes reaches no neighbor', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	// In a schema, the function would end the groups of other tests.
+	const subject = opened.adopt(await openDatabase(url, { layout: 'database' }), (one) =>
+		one.close(),
+	);
+	const { database } = subject;
+	await database.exclusive((t) =>
+		t.script(`create function act_for(tenant text) returns text language sql
+			as $$ select set_config('app.tenant', tenant, true) $$`),
+	);
+	const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
+	const tenants = await times(40, (index) =>
+		database.transaction(async (t) => {
+			if (actsFor(index) !== '') await t.query(sql`select act_for('ann')`);
+			const { rows } = await t.query(
+				sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
+			);
+			return rows[0]?.tenant;
+		}),
+	);
+	assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
 });
 
 test('a neighbor cannot repair a deferred constraint', { skip }, async () => {

@@ -18,7 +18,7 @@ import { type ConflictRetryOptions, retryOnConflict } from '../retry-on-conflict
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
-import { DeferredConstraints } from './deferred-constraints.ts';
+import { GroupObstacles } from './group-obstacles.ts';
 import { GroupPolicy } from './group-policy.ts';
 import { GroupQueue, type GroupQueueParts } from './group-queue.ts';
 import { Notifications } from './notifications.ts';
@@ -68,7 +68,7 @@ export class ServerDatabase implements Database {
 	readonly #notifications: Notifications;
 	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
 	readonly #snapshots: SnapshotQueue;
-	readonly #constraints: DeferredConstraints;
+	readonly #obstacles: GroupObstacles;
 	readonly #replica: ServerReplica | undefined;
 	readonly #conflictRetry: ConflictRetryOptions;
 	readonly #inFlight: Set<Promise<unknown>> = new Set();
@@ -91,7 +91,7 @@ export class ServerDatabase implements Database {
 		const hasReserve = connectionsMax >= 3;
 		const size = { connectionsMax: connectionsMax - Number(hasReserve), queuedMax };
 		this.#pool = new ConnectionPool(name, size, connect);
-		this.#constraints = new DeferredConstraints(this, clock);
+		this.#obstacles = new GroupObstacles(this, clock);
 		const detector = new ExternalAwaitDetector(name, endOfTurn);
 		const common = {
 			database: name,
@@ -106,7 +106,7 @@ export class ServerDatabase implements Database {
 		const policy = new GroupPolicy(runningMax);
 		const platformPolicy = new GroupPolicy(runningMax);
 		const contention = new Contention({ database: name, runningMax, queuedMax, clock });
-		const shared = { ...common, pool: this.#pool, forbidsGroups: () => this.#constraints.exist() };
+		const shared = { ...common, pool: this.#pool, forbidsGroups: () => this.#obstacles.exist() };
 		this.#writes = {
 			serializable: new GroupQueue({ ...shared, isolation: 'serializable', policy, contention }),
 			// Others may be waiting for the platform, which does not conflict with them.
@@ -210,7 +210,7 @@ export class ServerDatabase implements Database {
 
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
 		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work));
-		return this.#track(() => run().finally(() => this.#constraints.forget()));
+		return this.#track(() => run().finally(() => this.#obstacles.forget()));
 	}
 
 	/** @throws {TypeError} The message is too long. */

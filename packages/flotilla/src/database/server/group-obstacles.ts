@@ -3,10 +3,17 @@ import type { Database } from '../../host/database.ts';
 import { singleStatement } from '../single-statement.ts';
 import { sql } from '../sql.ts';
 
-const findDeferred = {
+/** Object ids below 16384 belong to the server's own functions. */
+const findObstacle = {
 	postgres: sql`
 		select 1 as found from pg_trigger
-		where tginitdeferred and pg_table_is_visible(tgrelid) limit 1`,
+		where tginitdeferred and pg_table_is_visible(tgrelid)
+		union all
+		select 1 from pg_proc
+		where oid >= 16384 and pronamespace in (select oid from pg_namespace where has_schema_privilege(oid, 'usage'))
+			and prosrc ~* 'set_config *[(]|set +local +'
+			and not exists (select from pg_depend where classid = 'pg_proc'::regclass and objid = pg_proc.oid and deptype = 'e')
+		limit 1`,
 	sqlite: sql`select 1 as found from sqlite_schema where sql like '%initially%deferred%' limit 1`,
 };
 
@@ -14,10 +21,12 @@ const findDeferred = {
 const recheckAfterMs = 10_000;
 
 /**
- * Knows whether a database has deferred constraints. The server checks them only at COMMIT, so a member of a group could
- * see or even repair the invalid state of an earlier one.
+ * Knows whether a schema lets the members of a group affect each other in ways that their statements do not show:
+ * - The server checks a deferred constraint only at COMMIT, so a member could see or even repair the invalid state of an
+ *   earlier one.
+ * - A stored function that changes a setting, such as the tenant of row-level security, changes it for later members.
  */
-export class DeferredConstraints {
+export class GroupObstacles {
 	readonly #database: Pick<Database, 'dialect' | 'transaction' | 'snapshot'>;
 	readonly #clock: Pick<Clock, 'monotonicMs'>;
 	#last: { readonly exist: boolean; readonly atMs: number } | undefined;
@@ -37,7 +46,7 @@ export class DeferredConstraints {
 			return this.#last.exist;
 		try {
 			const { rows } = await singleStatement(this.#database, 'snapshot', (session) =>
-				session.query(findDeferred[this.#database.dialect]),
+				session.query(findObstacle[this.#database.dialect]),
 			);
 			this.#last = { exist: rows.length > 0, atMs };
 			return this.#last.exist;

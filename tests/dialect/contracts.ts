@@ -1,7 +1,7 @@
 import { contract } from 'flotilla';
 import { z } from 'zod';
 
-export const Text = z.object({ text: z.string() });
+const Text = z.object({ text: z.string() });
 export const Note = Text.extend({ mood: z.string() });
 export const Id = z.object({ id: z.int() });
 

@@ -6,6 +6,7 @@ import { registerHooks } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { app, contract, type Service, service } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { replicated } from 'flotilla/replication';
@@ -43,7 +44,7 @@ test('a service that declares PostgreSQL runs without a server', async (t) => {
 	const { path } = directory;
 
 	await t.test('and the start says that this is for development', () => {
-		const script = join(import.meta.dirname, 'killed-process.ts');
+		const script = fileURLToPath(import.meta.resolve('./killed-process.ts'));
 		const { signal, stderr } = spawnSync(
 			process.execPath,
 			['--conditions=flotilla-src', script, path],

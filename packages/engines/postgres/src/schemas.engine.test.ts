@@ -132,6 +132,10 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 			},
 		);
 		assert.equal(await add(databases, notes('first', [NOTES], POSTGRES)), 3);
+
+		const third = (schema: string) => notes('third', [NOTES], { ...POSTGRES, schema });
+		await migrate(databases, [third('public').implementation], true);
+		assert.equal(await add(databases, third('other')), 1, 'a mere check binds no schema');
 	});
 
 	for (const isPooled of [false, true]) {

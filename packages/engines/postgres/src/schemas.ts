@@ -51,7 +51,7 @@ export interface SchemaClaim {
  * Creates the platform's schema, and records there which schema the service uses: as the comment of a view, which
  * every role can read.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the service would share a schema by accident.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the service would share a schema without naming it.
  *   `FLOTILLA_DATA_MISMATCH`: it would leave its tables behind. Nothing was changed.
  */
 export async function claimSchema(connection: ServerConnection, claim: SchemaClaim): Promise<void> {
@@ -93,7 +93,9 @@ async function checkClaim(
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	const earlier = claims.get(platform);
-	if (typeof earlier !== 'string' || earlier === platform) return;
+	// A start that ended before its migrations has left only its claim.
+	if (typeof earlier !== 'string' || !(await hasTables(connection, platform))) return;
+	if (earlier === platform) return;
 	if (!(await hasTables(connection, earlier)) || (await hasTables(connection, schema))) return;
 	const message = `The tables of '${service}' are in the schema ${earlier}, but this start would use the schema ${schema}, which is empty. Nothing was changed. Declare the previous schema, or move the tables first.`;
 	throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);

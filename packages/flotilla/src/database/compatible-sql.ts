@@ -27,6 +27,7 @@ export function incompatibleStatement(sql: string, schema = 'public'): string | 
 
 /** The keywords of the patterns below that could be taken for the name of a column, or the reverse. */
 const KEYWORD =
+	// External spelling: SQL keywords.
 	/^(?:constraint|default|exclude|foreign|generated|if|inherits|not|null|on|only|primary|references|unique\w*|check\w*)$/;
 
 /** Returns one word in lower case for a quoted name, which differs from those of other names and from keywords. */

@@ -8,7 +8,7 @@ function after(...scripts: string[]): readonly string[] {
 	);
 }
 
-test('columns are told from constraints, types and defaults', () => {
+test('constraints, types and defaults are not taken for columns', () => {
 	const script = `CREATE TABLE "public"."User" (
 		"Id" numeric(10, 2) DEFAULT f(1, 2), Tags text[] DEFAULT ARRAY['a', 'b'], "check" text, -- no, column
 		CONSTRAINT "pk" PRIMARY KEY ("Id", tags), unique (tags), check(tags > 0)) PARTITION BY RANGE (a, b);

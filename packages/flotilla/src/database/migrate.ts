@@ -32,7 +32,7 @@ interface Outside extends Target {
 	readonly openSession: NonNullable<Database['openSession']>;
 }
 
-/** What must happen before a database can continue. */
+/** The reason why the migrations of a database cannot continue in the open transaction. */
 type Interruption = Outside | 'commit';
 
 interface Schedule {

@@ -82,7 +82,7 @@ function textOf(path: string): string {
 	return new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(announced(path)));
 }
 
-/** Tells `flotilla dev` to watch a path. */
+/** Reports a path to `flotilla dev`, which watches it. */
 function announced(path: string): string {
 	channel('flotilla:migration-path').publish(path);
 	return path;

@@ -16,7 +16,8 @@ import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
 import { resultOf } from './result.ts';
 import {
 	applying,
-	RESETTING,
+	RESTORING,
+	SAVING,
 	type Settings,
 	type SettingsOptions,
 	settingsOf,
@@ -89,6 +90,7 @@ export class PostgresConnection implements ServerConnection {
 	#listening: PostgresConnection | undefined;
 	/** The id of the open transaction if it holds the lock. Its statements have no timeout. */
 	#locked: unknown;
+	#settingsBeforeLock = '{}';
 
 	/**
 	 * Opens a connection. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`; its cause is the error of the
@@ -250,8 +252,11 @@ export class PostgresConnection implements ServerConnection {
 
 	async lock(): Promise<void> {
 		this.#pipeline.isPatient = true;
+		const saving = new Step(unprepared(SAVING), 'inner');
+		const begin = this.#begin({ readOnly: false, isolation: 'read-committed', losses: 0 });
 		await this.#send([
-			...this.#begin({ readOnly: false, isolation: 'read-committed', losses: 0 }),
+			// Directly after BEGIN, before the settings of this transaction hide those of the session.
+			...begin.toSpliced(1, 0, saving),
 			new Step(unprepared(applying(UNLIMITED, true)), 'inner'),
 			new Step(
 				unprepared(
@@ -260,6 +265,7 @@ export class PostgresConnection implements ServerConnection {
 				'inner',
 			),
 		]);
+		this.#settingsBeforeLock = String(saving.rows[0]?.[0]);
 		this.#locked = await this.#transactionId();
 	}
 
@@ -300,8 +306,9 @@ export class PostgresConnection implements ServerConnection {
 			throw endedByStatement(this.#options.name);
 		}
 		// A script may have changed the settings of the session.
+		const restoring = new Step(unprepared(RESTORING), 'inner', [this.#settingsBeforeLock]);
 		const settings = unprepared(applying(this.#sessionSettings(), this.isPooled));
-		await this.#send([new Step(unprepared(RESETTING), 'inner'), new Step(settings, 'inner')]);
+		await this.#send([restoring, new Step(settings, 'inner')]);
 		await this.#end(this.#control('commit', 'commit'));
 	}
 

@@ -56,10 +56,13 @@ function searchPathOf({ url, schema, serviceSchema }: SettingsOptions): string |
 	return [...own, ...(ofUrl === null ? [] : [ofUrl])].join(', ');
 }
 
-/** Undoes the SET statements of a script, which would outlast it, and reach other clients of a pooler. */
-export const RESETTING = `
-	select set_config(name, null, false) from pg_settings
-	where source = 'session' and name !~ '^(application_name|transaction_(isolation|read_only|deferrable))$'`;
+const SET_IN_SESSION = `pg_settings where source = 'session' and name !~ '^transaction_(isolation|read_only|deferrable)$'`;
+
+/** Returns the settings that SET has changed, as JSON. Behind a pooler they belong to other clients. */
+export const SAVING: string = `select coalesce(json_object_agg(name, setting), '{}')::text from ${SET_IN_SESSION}`;
+
+/** Takes that JSON, and undoes the SET statements since then, which would outlast their transaction. */
+export const RESTORING: string = `select set_config(name, $1::text::json ->> name, false) from ${SET_IN_SESSION}`;
 
 /**
  * Returns a query that applies settings. It also makes commits durable, even if the default of the server is not.

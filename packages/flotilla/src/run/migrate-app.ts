@@ -1,5 +1,4 @@
-import { checkMigrations, migrateTogether, type PendingMigration } from '../database/migrate.ts';
-import { waitOptionsOf } from '../database/migration-waits.ts';
+import type { PendingMigration } from '../database/migrate.ts';
 import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
@@ -32,6 +31,9 @@ export async function migrateApp(
 	app: App,
 	options: MigrateOptions,
 ): Promise<readonly PendingMigration[]> {
+	// A process without databases does not load these.
+	const { checkMigrations, migrateTogether } = await import('../database/migrate.ts');
+	const { waitOptionsOf } = await import('../database/migration-waits.ts');
 	const host = nodeHost();
 	const limits = resolveLimits(options.limits);
 	// In one order for all versions, or two runs could wait for each other.

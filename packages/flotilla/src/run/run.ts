@@ -1,5 +1,3 @@
-import { checkMigrations, migrate, type PendingMigration } from '../database/migrate.ts';
-import { waitOptionsOf } from '../database/migration-waits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
@@ -41,7 +39,11 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare, limits, networking } = await checked(app, options, host);
+	const { services, settings, rerunShare, limits, networking, migrating } = await checked(
+		app,
+		options,
+		host,
+	);
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
 		? [options.databases]
@@ -123,13 +125,9 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		// Opened before the migrations, so that a long migration does not look like a dead process.
 		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
 		if (member !== undefined) await member.join();
-		// Check all databases before changing the first.
 		const isOnServer = server !== host.databases;
 		const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
-		for (const { database, plan } of plans)
-			logBaseline(await checkMigrations(database, plan, host.crypto), telemetry);
-		const waits = waitOptionsOf(limits, telemetry);
-		for (const { database, plan } of plans) await migrate(database, plan, host, waits);
+		await migrating?.migrateAtStart(plans, { host, limits, telemetry });
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
 		if (options.host === undefined) storage.warnOfPglite(telemetry);
@@ -175,6 +173,8 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	if (isGroup) rejectPostgresInGroup(services);
 	const networking =
 		isGroup || options.transport !== undefined ? await import('./networking.ts') : undefined;
+	const hasDatabases = services.some(({ migrations }) => migrations !== undefined);
+	const migrating = hasDatabases ? await import('./migrate-at-start.ts') : undefined;
 	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
@@ -188,20 +188,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkPolicies(options.policies ?? {}, names);
 	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare, limits, networking };
-}
-
-function logBaseline(pending: readonly PendingMigration[], telemetry: Telemetry): void {
-	const last = pending.findLast(({ isBaselined }) => isBaselined);
-	if (last === undefined) return;
-	telemetry.log(
-		'info',
-		'the database has the tables of its baseline, so those migrations do not run',
-		{
-			database: last.database,
-			baseline: last.name,
-		},
-	);
+	return { services, settings, rerunShare, limits, networking, migrating };
 }
 
 function rejectPostgresInGroup(services: readonly Service[]): void {

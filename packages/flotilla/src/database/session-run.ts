@@ -1,5 +1,6 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { ScriptSession, SqlResult, SqlSession, SqlStatement } from '../host/database.ts';
+import { withoutDriverError } from './driver-error.ts';
 import { reported } from './reported.ts';
 
 /** The outcome of a function with a session. */
@@ -70,7 +71,7 @@ export class SessionRun<T> implements SqlSession {
 		}
 		promise.then(
 			(value) => this.#settled({ type: 'returned', value }),
-			(error: unknown) => this.#settled({ type: 'threw', error }),
+			(error: unknown) => this.#settled({ type: 'threw', error: withoutDriverError(error) }),
 		);
 	}
 

@@ -11,6 +11,7 @@ import { splitPersonal } from '../events/personal-fields.ts';
 import { readData, upcastEvent } from '../events/stored-data.ts';
 import { latest } from '../events/token.ts';
 import type { Projecting, ProjectionHandler } from './definition.ts';
+import { sessionsOf } from './generation-session.ts';
 import {
 	type Failure,
 	failedProjectionId,
@@ -32,6 +33,7 @@ export class GenerationWriter {
 	generation: Generation;
 	readonly #runtime: ProjectionRuntime;
 	readonly #tables: Projecting['tables'];
+	readonly #withTables: (session: SqlSession) => SqlSession;
 	readonly #paces = new Map<Source, LogPace>();
 	/** The time of emission of the event at each cursor. */
 	readonly #cursorTimes = new Map<Source, number | undefined>();
@@ -43,6 +45,7 @@ export class GenerationWriter {
 		this.generation = generation;
 		const names = Object.keys(runtime.projection.layout);
 		this.#tables = tablePieces(names, (table) => storedName(generation, table));
+		this.#withTables = sessionsOf(generation);
 	}
 
 	/** Takes the stored state, in which an operator may have asked for a retry. */
@@ -155,7 +158,7 @@ export class GenerationWriter {
 			await pipelined(t, steps);
 		};
 		return async (session) => {
-			const { t, end } = this.#runtime.handles.writer(session);
+			const { t, end } = this.#runtime.handles.writer(this.#withTables(session));
 			await runInContext(context, applyAll, t, undefined);
 			end();
 		};

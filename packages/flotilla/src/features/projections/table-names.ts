@@ -17,7 +17,11 @@ export function placeholder(projection: string, table: string): string {
 	return `"only in read(): ${projection}.${table}"`;
 }
 
-const placeholders = /"only in read\(\): (\w+)\.(\w+)"/g;
+/**
+ * Also finds `"projection:sales:sold"`, the name of a table for query libraries. They need one name in `read` and in the
+ * handlers, without a dot, and Prisma puts a schema before it.
+ */
+const placeholders = /(?:"only in read\(\): |(?:"[^"]+"\.)?"projection:)(\w+)[.:](\w+)"/g;
 
 /** The projections whose placeholders a piece of SQL has. */
 export function projectionsNamed(text: string): readonly string[] {

@@ -5,7 +5,7 @@ import type { Repository } from './repository.ts';
 const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols)$/,
 	/^packages\/flotilla$/,
-	/^packages\/(?:conformance|simulator|api-page|http)$/,
+	/^packages\/(?:conformance|simulator|api-page|http|orm)$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,
 	/^packages\/engines\/pglite$/,
 	/^packages\/opentelemetry$/,

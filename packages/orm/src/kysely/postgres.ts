@@ -1,0 +1,39 @@
+import {
+	type CompiledQuery,
+	type Dialect,
+	PostgresAdapter,
+	PostgresIntrospector,
+	type QueryResult,
+} from 'kysely';
+import type { Connection } from '../connection.ts';
+import { PgPool } from '../pg/pool.ts';
+import { HandleDriver } from './driver.ts';
+import { LazyCountCompiler, lazyResult } from './lazy-counts.ts';
+
+const writes = new Set(['INSERT', 'UPDATE', 'DELETE', 'MERGE']);
+
+export function postgresDialect(connection: Connection): Dialect {
+	return {
+		createDriver: () => new HandleDriver(connection, execute),
+		createQueryCompiler: () => new LazyCountCompiler(),
+		createAdapter: () => new PostgresAdapter(),
+		createIntrospector: (db) => new PostgresIntrospector(db),
+	};
+}
+
+async function execute<Row>(
+	connection: Connection,
+	{ sql, parameters, query }: CompiledQuery,
+): Promise<QueryResult<Row>> {
+	const result = await new PgPool(connection).query<Row>(sql, parameters);
+	const count = (): bigint => BigInt(result.rowCount);
+	const lazy = lazyResult<Row>(query, count);
+	if (lazy !== undefined) return lazy;
+	if (!writes.has(result.command)) return { rows: result.rows };
+	return {
+		rows: result.rows,
+		get numAffectedRows() {
+			return count();
+		},
+	};
+}

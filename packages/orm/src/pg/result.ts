@@ -1,0 +1,66 @@
+import type { QueryResult } from 'flotilla';
+import pg from 'pg';
+import { rowsByName } from '../rows.ts';
+
+/** A statement, as `pg` takes it. */
+export interface PgQueryConfig {
+	readonly text: string;
+	readonly values?: readonly unknown[] | undefined;
+	/** With `array`, each row is an array. Default: an object. */
+	readonly rowMode?: 'array' | undefined;
+	/** The parsers of the columns. Default: `pg.types`. */
+	readonly types?: pg.CustomTypesConfig | undefined;
+}
+
+/** The result of a statement, as `pg` returns it. */
+export interface PgResult<Row = Record<string, unknown>> {
+	/** The verb of the statement in capitals, such as `SELECT`. */
+	readonly command: string;
+	/** The number of returned or changed rows. A write waits for the server only if its caller reads this. */
+	readonly rowCount: number;
+	readonly rows: Row[];
+	readonly fields: { name: string; dataTypeID: number; format: 'text' }[];
+}
+
+export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgResult<Row> {
+	const { columns } = result;
+	const { types = pg.types, rowMode, text } = config;
+	const fields = columns.map(({ name, type }) => ({
+		name,
+		dataTypeID: Number(type),
+		format: 'text' as const,
+	}));
+	const parsers = fields.map(({ dataTypeID }) => types.getTypeParser(dataTypeID, 'text'));
+	const rows = result.rows.map((row) =>
+		parsers.map((parse, at) => (row[at] === null ? null : parse(row[at]))),
+	);
+	return {
+		get command() {
+			return verbOf(text);
+		},
+		get rowCount() {
+			return columns.length > 0 ? rows.length : result.changes;
+		},
+		rows: (rowMode === 'array' ? rows : rowsByName(columns, rows)) as Row[],
+		fields,
+	};
+}
+
+/** Comments, quoted text, parentheses and words. */
+const tokens = /--.*|\/\*[\s\S]*?\*\/|'[^']*'|"[^"]*"|[()]|\w+/g;
+const verbsAfterWith = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'MERGE']);
+
+/** Finds the verb of a statement, also behind `with`. */
+export function verbOf(text: string): string {
+	let depth = 0;
+	let isBehindWith = false;
+	for (const [token] of text.matchAll(tokens)) {
+		if (token === '(') depth++;
+		if (token === ')') depth--;
+		if (!/^\w/.test(token)) continue;
+		const word = token.toUpperCase();
+		if (word === 'WITH') isBehindWith = true;
+		else if (!isBehindWith || (depth === 0 && verbsAfterWith.has(word))) return word;
+	}
+	return 'SELECT';
+}

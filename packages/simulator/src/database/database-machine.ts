@@ -1,16 +1,10 @@
 import { FlotillaError } from 'flotilla';
 import {
 	hostLimits,
-	makeDurable,
 	type PreparedTransaction,
-	type RandomSource,
-	type SqliteConnection,
-	type SqliteValue,
 	type SqlResult,
 	type SqlRow,
 	type SqlStatement,
-	StatementCache,
-	sqliteError,
 	type TransactionStart,
 } from 'flotilla/engine';
 import { messageOf } from '../kernel/assertions.ts';
@@ -22,13 +16,19 @@ import { MICROSECOND_MS, type Scheduled } from '../kernel/scheduler.ts';
 import type { Channel } from '../network/channel.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import {
+	type Access,
+	contention,
+	type DatabaseEngine,
+	type EngineSurroundings,
+	type EngineTransaction,
+	lockedOut,
+} from './database-engine.ts';
+import {
 	DATABASE_PORT,
 	type DatabaseReply,
 	databaseMachineName,
 	type Request,
 } from './database-protocol.ts';
-import { RowIds, type TakenIds } from './row-ids.ts';
-import { SimulatedSqlite } from './simulated-sqlite.ts';
 import { Turns } from './turns.ts';
 
 export interface DatabaseMachineOptions {
@@ -36,6 +36,7 @@ export interface DatabaseMachineOptions {
 	readonly network: SimulatedNetwork;
 	/** The service that owns the database. */
 	readonly service: string;
+	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
 }
 
 /** The duration of a statement, of each returned row, and of a COMMIT with its sync. */
@@ -60,33 +61,26 @@ const unknownSalt = hashOf('unknown commit');
 
 /**
  * The machine with the database of one service. Transactions run concurrently and are serializable
- * in the order of their commits. If another transaction has committed in the meantime, the machine
- * repeats all statements of a transaction before its next one, and rejects the transaction if a
- * result has changed. So it needs only one copy of the data, and an undisturbed transaction costs
- * nothing extra. Lost connections, slow statements and restarts are faults.
+ * in the order of their commits: the engine repeats the statements of a transaction that others have
+ * overlapped, and the machine rejects it if a result has changed. Lost connections, slow statements
+ * and restarts are faults.
  */
 export class DatabaseMachine {
 	readonly name: string;
 	readonly #options: DatabaseMachineOptions;
-	readonly #sqlite: SimulatedSqlite;
-	readonly #random: RandomSource;
+	readonly #engine: DatabaseEngine;
 	readonly #scope: FaultScope;
 	readonly #atCommit: FaultScope;
 	readonly #sessions = new Set<Session>();
-	/** The session whose transaction is open in SQLite. */
-	#resident: Session | undefined;
 	/** The session that blocks all others, and the waiting ones in order. */
 	#holder: Session | undefined;
 	readonly #queue: Session[] = [];
 	readonly #turns = new Turns<Session>();
-	/** The transactions that wait for `decide`, also after a crash. */
-	readonly #prepared = new Map<string, Prepared>();
+	readonly #sessionTurns = new Turns<Session>();
+	/** Since when each prepared transaction waits for `decide`, also after a crash. */
+	readonly #prepared = new Map<string, number>();
 	/** Responds to the transactions that wait for a lock held by a prepared one. */
 	readonly #locked = new Set<() => void>();
-	/** The number of committed transactions with writes. */
-	#commits = 0;
-	readonly #takenIds = new Map<string, number>();
-	#engine: Engine;
 	#process: MachineProcess | undefined;
 	#incarnations = 0;
 	/** The number of statements so far. Faults depend on this number, not on earlier faults. */
@@ -97,14 +91,13 @@ export class DatabaseMachine {
 		const { kernel, service } = options;
 		this.name = databaseMachineName(service);
 		this.#options = options;
-		this.#random = kernel.chance.stream(`database of ${service}`);
 		this.#scope = faultScope(this.name);
 		this.#atCommit = faultScope(`${this.name} at COMMIT`);
-		this.#sqlite = new SimulatedSqlite({
+		this.#engine = options.openEngine({
+			service,
+			random: kernel.chance.stream(`database of ${service}`),
 			wallMs: () => this.#process?.wallMs() ?? 0,
-			uint32: () => this.#random.uint32(),
 		});
-		this.#engine = this.#openEngine();
 		this.#start();
 	}
 
@@ -114,13 +107,13 @@ export class DatabaseMachine {
 	}
 
 	/** Reads the last committed state, regardless of open transactions. */
-	rows(sql: string, values: readonly SqliteValue[] = []): readonly SqlRow[] {
-		return this.#sqlite.rows(sql, values);
+	rows(statement: SqlStatement): readonly SqlRow[] {
+		return this.#engine.rows(statement);
 	}
 
 	/** Calls `listener` directly after every commit. It must not throw. */
 	onCommit(listener: () => void): void {
-		this.#sqlite.onCommit(listener);
+		this.#engine.onCommit(listener);
 	}
 
 	/** Stops the machine: rolls back open transactions and breaks connections. */
@@ -134,46 +127,22 @@ export class DatabaseMachine {
 		this.#queue.length = 0;
 		this.#locked.clear();
 		this.#turns.clear();
+		this.#sessionTurns.clear();
 		this.#holder = undefined;
-		this.#resident = undefined;
-		this.#sqlite.losePower(this.#random);
+		this.#engine.crash();
 		this.#options.network.processDied(process, 'power-loss');
 		this.#options.network.machineDown(this.name);
 	}
 
 	restart(): void {
 		if (this.#process !== undefined) return;
-		this.#engine = this.#openEngine();
+		this.#engine.restart();
 		this.#start();
 	}
 
 	/** Frees the memory. */
 	close(): void {
-		this.#sqlite.close();
-	}
-
-	#openEngine(): Engine {
-		const connection = this.#sqlite.connect();
-		makeDurable(connection);
-		const statements = new StatementCache(connection);
-		const reads = new StatementCache(connection, { rejectsWrites: true });
-		const perform = (sql: string): (() => void) => {
-			const statement = connection.prepare(sql);
-			return () => void statement.run([]);
-		};
-		return {
-			connection,
-			begin: perform('begin immediate'),
-			commit: perform('commit'),
-			rollBack: perform('rollback'),
-			rowIds: new RowIds(connection, this.#takenIds),
-			statementsOf: {
-				read: reads,
-				'long read': reads,
-				write: statements,
-				exclusive: statements,
-			},
-		};
+		this.#engine.close();
 	}
 
 	#start(): void {
@@ -198,6 +167,7 @@ export class DatabaseMachine {
 		const place = this.#queue.indexOf(session);
 		if (place >= 0) this.#queue.splice(place, 1);
 		this.#end(session);
+		this.#sessionTurns.release(session);
 	}
 
 	#handle(session: Session, request: Request): void {
@@ -205,32 +175,37 @@ export class DatabaseMachine {
 		switch (request.type) {
 			case 'run':
 				if (request.start !== undefined) this.#begin(session, request.start);
-				if (request.statement.savepoint !== undefined) this.#nest(session, request.statement);
-				else this.#continue(session, () => this.#run(session, request.statement));
+				this.#statement(session, request.statement);
 				break;
 			case 'take turn':
 				this.#takeTurn(session, request.start);
 				break;
 			case 'savepoint':
-				this.#continue(session, () => this.#control(session, 'savepoint member'));
+				this.#savepoint(session, 'savepoint member');
 				break;
 			case 'release savepoint':
-				this.#continue(session, () => this.#control(session, 'release member'));
+				this.#savepoint(session, 'release member');
 				break;
 			case 'roll back to savepoint':
-				if (session.access !== undefined) session.rejection = undefined;
-				this.#continue(session, () => this.#control(session, 'rollback to member'));
+				session.recover();
+				this.#savepoint(session, 'rollback to member');
 				break;
 			case 'lock':
-				session.begin('exclusive', this.#commits);
+				session.begin('exclusive', this.#engine.begin('exclusive', 'read-committed'));
 				this.#continue(session, () => session.result({ type: 'done' }));
 				break;
 			case 'script':
-				this.#continue(session, () => this.#script(session, request.sql));
+				this.#continue(session, (open) => this.#script(session, open, request.sql));
+				break;
+			case 'open session':
+				this.#openSession(session);
+				break;
+			case 'autocommit':
+				this.#whenFree(session, () => this.#autocommit(session, request.sql));
 				break;
 			case 'commit':
 				if (session.rejection !== undefined) this.#end(session);
-				this.#continue(session, () => this.#commit(session, request.preparedAs));
+				this.#continue(session, (open) => this.#commit(session, open, request.preparedAs));
 				break;
 			case 'decide':
 				this.#whenFree(session, () => this.#decide(session, request.id, request.outcome));
@@ -254,7 +229,9 @@ export class DatabaseMachine {
 	}
 
 	#begin(session: Session, start: TransactionStart): void {
-		session.begin(accessOf(start), this.#commits, start.statementTimeoutMs);
+		const { isolation = 'serializable', statementTimeoutMs } = start;
+		const access = accessOf(start);
+		session.begin(access, this.#engine.begin(access, isolation), statementTimeoutMs);
 	}
 
 	#takeTurn(session: Session, start: TransactionStart): void {
@@ -270,32 +247,57 @@ export class DatabaseMachine {
 		});
 	}
 
-	/** Runs an operation on the savepoints of a function. */
-	#nest(session: Session, { strings, savepoint }: SqlStatement): void {
-		if (savepoint?.action === 'rollback' && session.access !== undefined)
-			session.rejection = undefined;
-		const reply = { type: 'result', result: { rows: [], changes: 0 } } as const;
-		this.#continue(session, () => this.#control(session, strings.join(''), reply));
+	#statement(session: Session, statement: SqlStatement): void {
+		const { strings, savepoint } = statement;
+		if (savepoint === undefined) {
+			this.#continue(session, (open) => this.#run(session, open, statement));
+			return;
+		}
+		if (savepoint.action === 'rollback') session.recover();
+		const result = { rows: [], changes: 0 };
+		this.#savepoint(session, strings.join(''), { type: 'result', result });
 	}
 
-	#control(session: Session, sql: string, reply: DatabaseReply = { type: 'done' }): void {
-		this.#engine.connection.exec(sql);
-		session.steps.push({ control: sql });
-		session.result(reply);
+	#savepoint(session: Session, sql: string, reply: DatabaseReply = { type: 'done' }): void {
+		this.#continue(session, (open) => {
+			open.savepoint(sql);
+			session.result(reply);
+		});
+	}
+
+	/** Sessions exclude each other, in the place of the advisory lock that each would take. */
+	#openSession(session: Session): void {
+		session.autocommit = this.#engine.openSession?.();
+		this.#sessionTurns.request(session, () => session.result({ type: 'done' }));
+	}
+
+	#autocommit(session: Session, sql: string): void {
+		let result: SqlResult;
+		try {
+			result = (session.autocommit as NonNullable<Session['autocommit']>)(sql);
+		} catch (error) {
+			this.#fail(session, error);
+			return;
+		}
+		this.#options.kernel.note(this.name, 'sql', sql, () => sql.trim().slice(0, 120));
+		session.result({ type: 'result', result }, 0, STATEMENT_MS);
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */
-	#continue(session: Session, perform: () => void): void {
+	#continue(session: Session, perform: (open: EngineTransaction) => void): void {
 		if (session.rejection !== undefined) {
 			session.result(session.rejection);
 			return;
 		}
-		if (session.access === undefined) {
+		const { access, transaction } = session;
+		if (transaction === undefined) {
 			session.destroy(); // The machine has rolled back the transaction in the meantime.
 			return;
 		}
 		this.#whenFree(session, () => {
-			if (this.#enter(session)) perform();
+			if (session.transaction !== transaction) return; // It has ended while it waited.
+			if (access === 'long read' || access === 'exclusive') this.#holder = session;
+			if (transaction.enter()) perform(transaction);
 			else this.#reject(session, contention('lost against another one that committed first'));
 		});
 	}
@@ -320,136 +322,30 @@ export class DatabaseMachine {
 		});
 	}
 
-	/**
-	 * Makes SQLite show the state that the session's transaction sees. Returns `false` if no order of
-	 * the commits explains it.
-	 */
-	#enter(session: Session): boolean {
-		if (this.#resident === session) return true;
-		const { access } = session;
-		if (this.#resident !== undefined && (access !== 'read' || hasWritten(this.#resident))) {
-			this.#leave();
-		}
-		if (access !== 'read') {
-			this.#engine.begin();
-			this.#resident = session;
-			if (access !== 'write') this.#holder = session;
-		}
-		const isDisturbed = session.seenCommits !== this.#commits;
-		const steps = isDisturbed
-			? session.steps
-			: session.steps.filter((step) => 'control' in step || step.changes > 0);
-		if (!this.#repeat(steps, access)) return false;
-		session.seenCommits = this.#commits;
-		return true;
-	}
-
-	/** Rolls back the transaction in SQLite. Its session enters again for its next statement. */
-	#leave(): void {
-		if (this.#resident === undefined) return;
-		this.#engine.rollBack();
-		this.#resident = undefined;
-	}
-
-	/** Runs the statements of a transaction again. Returns whether their results are the same. */
-	#repeat(steps: readonly Step[], access: Access = 'write'): boolean {
-		return steps.every((step) => {
-			if ('control' in step) {
-				this.#engine.connection.exec(step.control);
-				return true;
-			}
-			const { statement, changes, rows, ids } = step;
-			try {
-				const run = (): SqlResult => this.#engine.statementsOf[access].execute(statement);
-				const again = ids === undefined ? run() : this.#engine.rowIds.takeAgain(ids, run);
-				return again.changes === changes && JSON.stringify(again.rows) === rows;
-			} catch {
-				return false;
-			}
-		});
-	}
-
-	#execute(session: Session, statement: SqlStatement): SqlResult {
-		return this.#engine.statementsOf[session.access ?? 'read'].execute(statement);
-	}
-
 	/** Rolls back the open transaction of the session, and lets others continue. */
 	#end(session: Session): void {
 		session.busy?.cancel();
 		session.access = undefined;
-		session.steps.length = 0;
-		this.#evict(session);
+		session.transaction?.leave();
+		session.transaction = undefined;
 		this.#turns.release(session);
 		if (this.#holder !== session) return;
 		this.#holder = undefined;
 		while (this.#holder === undefined && this.#queue.length > 0) this.#queue.shift()?.waiting();
 	}
 
-	#evict(session: Session): void {
-		if (this.#resident !== session) return;
-		this.#resident = undefined;
-		if (this.#engine.connection.inTransaction) this.#engine.rollBack();
-	}
-
-	/** @throws The error of SQLite, or a lost conflict. Nothing has been committed then. */
-	#makeDurable(session: Session, preparedAs: string | undefined): void {
-		const isChange = hasWritten(session);
-		try {
-			if (isChange && !this.#keepsPromises(session, preparedAs !== undefined)) {
-				throw lockedOut.error;
-			}
-			if (preparedAs === undefined) {
-				this.#engine.commit();
-				if (isChange) this.#commits++;
-			} else {
-				const atMs = this.#options.kernel.nowMs;
-				this.#prepared.set(preparedAs, { steps: [...session.steps], atMs });
-			}
-		} finally {
-			this.#end(session);
-		}
-	}
-
-	/**
-	 * Whether each prepared transaction can still commit after the open one, with the results that it promised;
-	 * and the open one after them, if it is to be prepared. A real server ensures that by locks.
-	 */
-	#keepsPromises(session: Session, isPrepared: boolean): boolean {
-		const promises = [...this.#prepared.values()];
-		if (promises.length === 0) return true;
-		const { connection, begin, rollBack } = this.#engine;
-		const isKept = promises.every(({ steps }) => {
-			connection.exec('savepoint promise');
-			const isSame = this.#repeat(steps);
-			connection.exec('rollback to promise; release promise');
-			return isSame;
-		});
-		if (!isKept || !isPrepared) return isKept;
-		rollBack();
-		begin();
-		return promises.every(({ steps }) => this.#repeat(steps)) && this.#repeat(session.steps);
-	}
-
 	#decide(session: Session, id: string, outcome: 'commit' | 'abort'): void {
-		const promise = this.#prepared.get(id);
-		this.#prepared.delete(id);
-		if (promise !== undefined && outcome === 'commit') {
-			this.#leave();
-			this.#engine.begin();
-			if (!this.#repeat(promise.steps)) throw new Error(`${this.name} cannot commit ${id}`);
-			this.#engine.commit();
-			this.#commits++;
-		}
+		if (this.#prepared.delete(id)) this.#engine.decide(id, outcome);
 		for (const result of [...this.#locked]) result();
 		session.busy = this.#after(COMMIT_MS, () => session.result({ type: 'done' }));
 	}
 
 	#listPrepared(): readonly PreparedTransaction[] {
 		const { nowMs } = this.#options.kernel;
-		return [...this.#prepared].map(([id, { atMs }]) => ({ id, ageMs: nowMs - atMs }));
+		return [...this.#prepared].map(([id, atMs]) => ({ id, ageMs: nowMs - atMs }));
 	}
 
-	#run(session: Session, statement: SqlStatement): void {
+	#run(session: Session, open: EngineTransaction, statement: SqlStatement): void {
 		const number = this.#statements++;
 		const text = (): string => statement.strings.join('?').replaceAll(/\s+/g, ' ').trim();
 		if (this.#strikes('database.connection-lost', number, CONNECTION_LOST)) {
@@ -468,39 +364,36 @@ export class DatabaseMachine {
 			return;
 		}
 		let result: SqlResult;
-		let ids: TakenIds | undefined;
 		try {
-			const run = (): SqlResult => this.#execute(session, statement);
-			if (session.access === 'write') ({ result, ids } = this.#engine.rowIds.take(statement, run));
-			else result = run();
+			result = open.execute(statement);
 		} catch (error) {
-			this.#fail(session, sqliteError(this.#options.service, error));
+			this.#fail(session, error);
 			return;
 		}
+		if (open.holdsLock) this.#holder = session;
 		const rows = JSON.stringify(result.rows);
-		session.steps.push({ statement, changes: result.changes, rows, ids });
 		// The request is part of the hash since it arrived.
 		this.#options.kernel.note(this.name, 'sql', rows, () => `${text()} → ${rows.slice(0, 120)}`);
 		const tookMs = STATEMENT_MS + ROW_MS * result.rows.length;
 		this.#respond(session, { type: 'result', result }, { tookMs, slowMs, length: rows.length });
 	}
 
-	#script(session: Session, sql: string): void {
+	#script(session: Session, open: EngineTransaction, sql: string): void {
 		try {
-			this.#engine.connection.exec(sql);
+			open.script(sql);
 			this.#options.kernel.note(this.name, 'sql', sql, () => sql.trim().slice(0, 120));
 		} catch (error) {
-			this.#reject(session, sqliteError(this.#options.service, error));
+			this.#reject(session, error);
 			return;
 		}
 		this.#respond(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
 	}
 
-	#commit(session: Session, preparedAs: string | undefined): void {
+	#commit(session: Session, open: EngineTransaction, preparedAs: string | undefined): void {
 		const number = this.#commitsAsked++;
 		if (session.access === 'write') {
 			if (this.#strikes('database.commit-unknown', number, COMMIT_UNKNOWN, this.#atCommit)) {
-				if (this.#draw(unknownSalt, number) < 0.5) this.#tryCommit(session, preparedAs);
+				if (this.#draw(unknownSalt, number) < 0.5) this.#tryCommit(session, open, preparedAs);
 				else this.#end(session);
 				session.destroy();
 				return;
@@ -513,8 +406,8 @@ export class DatabaseMachine {
 		}
 		session.busy = this.#after(COMMIT_MS, () => {
 			this.#continue(session, () => {
-				const reply = this.#tryCommit(session, preparedAs);
-				if (reply === lockedOut) this.#respondWhenDecided(session);
+				const reply = this.#tryCommit(session, open, preparedAs);
+				if (reply === lockedOutReply) this.#respondWhenDecided(session);
 				else session.result(reply);
 			});
 		});
@@ -525,30 +418,41 @@ export class DatabaseMachine {
 		const respond = (): void => {
 			session.busy?.cancel();
 			this.#locked.delete(respond);
-			session.result(lockedOut);
+			session.result(lockedOutReply);
 		};
 		this.#locked.add(respond);
 		session.busy = this.#after(LOCK_LIMIT_MS, respond);
 	}
 
-	#tryCommit(session: Session, preparedAs: string | undefined): DatabaseReply {
+	#tryCommit(
+		session: Session,
+		open: EngineTransaction,
+		preparedAs: string | undefined,
+	): DatabaseReply {
 		try {
-			this.#makeDurable(session, preparedAs);
+			open.commit(preparedAs);
+			if (preparedAs !== undefined) this.#prepared.set(preparedAs, this.#options.kernel.nowMs);
 			return { type: 'done' };
 		} catch (error) {
-			return error === lockedOut.error
-				? lockedOut
-				: rejected(sqliteError(this.#options.service, error));
+			return error === lockedOut ? lockedOutReply : rejected(error);
+		} finally {
+			this.#end(session);
 		}
 	}
 
 	/** Rejects a statement. The transaction can continue from its savepoint, if it has one. */
 	#fail(session: Session, error: unknown): void {
-		if (!session.steps.some((step) => 'control' in step)) {
+		if (error === lockedOut) {
+			this.#end(session);
+			session.rejection = lockedOutReply;
+			this.#respondWhenDecided(session);
+			return;
+		}
+		if (!session.transaction?.hasSavepoint) {
 			this.#reject(session, error);
 			return;
 		}
-		this.#evict(session);
+		session.transaction.leave();
 		session.rejection = rejected(error);
 		this.#respond(session, session.rejection, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
 	}
@@ -613,46 +517,9 @@ export class DatabaseMachine {
 	}
 }
 
-/** The access of a transaction. */
-type Access =
-	| 'read'
-	/** Reads while all others wait, because it has lost a conflict before and must not lose again. */
-	| 'long read'
-	| 'write'
-	/** Reads and writes without a time limit while all others wait. */
-	| 'exclusive';
-
 function accessOf({ readOnly, losses }: TransactionStart): Exclude<Access, 'exclusive'> {
 	if (!readOnly) return 'write';
 	return losses === 0 ? 'read' : 'long read';
-}
-
-/** The SQLite engine since the machine started. */
-interface Engine {
-	readonly connection: SqliteConnection;
-	begin(): void;
-	commit(): void;
-	rollBack(): void;
-	readonly rowIds: RowIds;
-	readonly statementsOf: Readonly<Record<Access, StatementCache>>;
-}
-
-/** A statement of an open transaction, or a command that sets or restores a savepoint. */
-type Step = StatementStep | { readonly control: string };
-
-/** A statement, with the result that its client got. */
-interface StatementStep {
-	readonly statement: SqlStatement;
-	readonly changes: number;
-	/** As JSON. */
-	readonly rows: string;
-	readonly ids: TakenIds | undefined;
-}
-
-/** A transaction that has promised to commit on request. */
-interface Prepared {
-	readonly steps: readonly Step[];
-	readonly atMs: number;
 }
 
 interface SessionHandlers {
@@ -674,10 +541,9 @@ class Session {
 	rejection: DatabaseReply | undefined;
 	/** The access of the open transaction; `undefined` if none is open. */
 	access: Access | undefined;
-	/** The statements of the transaction so far. */
-	readonly steps: Step[] = [];
-	/** The number of commits when the results of the steps were last verified. */
-	seenCommits = 0;
+	transaction: EngineTransaction | undefined;
+	/** Runs a statement, if the connection is an `AutocommitSession`. */
+	autocommit: ((sql: string) => SqlResult) | undefined;
 	/** Continues the request that waits for the machine to become free. */
 	waiting: () => void = () => {};
 	turnLimit: Scheduled | undefined;
@@ -704,12 +570,17 @@ class Session {
 		});
 	}
 
-	begin(access: Access, commits: number, statementTimeoutMs = Infinity): void {
+	begin(access: Access, transaction: EngineTransaction, statementTimeoutMs = Infinity): void {
 		this.statementTimeoutMs = statementTimeoutMs;
 		this.access = access;
 		this.rejection = undefined;
-		this.steps.length = 0;
-		this.seenCommits = commits;
+		this.transaction?.leave();
+		this.transaction = transaction;
+	}
+
+	/** Lets the transaction continue after a failed statement, unless it has ended. */
+	recover(): void {
+		if (this.transaction !== undefined) this.rejection = undefined;
 	}
 
 	/** @param length The length of the rows as text. Their content is part of the hash already. */
@@ -744,17 +615,8 @@ class Session {
 	}
 }
 
-/** Whether a commit of the session's transaction would be visible to others. */
-function hasWritten({ access, steps }: Session): boolean {
-	return access === 'exclusive' || steps.some((step) => 'changes' in step && step.changes > 0);
-}
-
 function rejected(error: unknown): DatabaseReply {
 	return { type: 'rejected', error };
-}
-
-function contention(reason: string): FlotillaError {
-	return new FlotillaError('FLOTILLA_DATABASE_CONTENTION', `A transaction ${reason}.`);
 }
 
 function timeout(): FlotillaError {
@@ -764,7 +626,7 @@ function timeout(): FlotillaError {
 }
 
 /** The reply to a transaction that has waited for a prepared one. */
-const lockedOut = { type: 'rejected', error: contention('lost against a prepared one') } as const;
+const lockedOutReply = rejected(lockedOut);
 
 /** How much text of the returned rows a trace entry shows. */
 const WORDS_LENGTH = 200;

@@ -29,6 +29,10 @@ export type Request =
 	| { readonly type: 'savepoint' | 'release savepoint' | 'roll back to savepoint' }
 	/** Begins an exclusive transaction. Gets `done`. */
 	| { readonly type: 'lock' }
+	/** Makes the connection an `AutocommitSession` after all others have closed. Gets `done`. */
+	| { readonly type: 'open session' }
+	/** Runs and commits a statement of such a session. Gets a `result`. */
+	| { readonly type: 'autocommit'; readonly sql: string }
 	/** Commits, or prepares the transaction under an id. Gets `done`. */
 	| { readonly type: 'commit'; readonly preparedAs?: string }
 	/** Ends a prepared transaction. Gets `done`. */
@@ -47,7 +51,7 @@ export type DatabaseReply =
 	| { readonly type: 'result'; readonly result: SqlResult }
 	| { readonly type: 'done' }
 	| { readonly type: 'prepared'; readonly transactions: readonly PreparedTransaction[] }
-	/** An error of the platform or of SQLite. The transaction was rolled back. */
+	/** An error of the platform or of the engine. The transaction was rolled back. */
 	| { readonly type: 'rejected'; readonly error: unknown }
 	/** A message of another client, which is no reply to a request. */
 	| { readonly type: 'notified'; readonly messages: readonly string[] };

@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type {
+	AutocommitSession,
 	PreparedTransaction,
 	ServerConnection,
 	SqlResult,
@@ -95,6 +96,16 @@ export class SimulatedConnection implements ServerConnection {
 
 	async script(sql: string): Promise<void> {
 		await this.#ask({ type: 'script', sql }, sql);
+	}
+
+	/** Turns this idle connection into a session. Only the session may use it afterwards. */
+	async intoSession(): Promise<AutocommitSession> {
+		await this.#ask({ type: 'open session' });
+		const run = async (sql: string): Promise<SqlResult> => {
+			const result = await this.#ask({ type: 'autocommit', sql }, sql);
+			return (result as Extract<DatabaseReply, { type: 'result' }>).result;
+		};
+		return { run, close: () => this.close() };
 	}
 
 	async commit(): Promise<void> {

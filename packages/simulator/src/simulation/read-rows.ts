@@ -1,30 +1,32 @@
 import { sql } from 'flotilla';
-import type { SqliteValue, SqlRow } from 'flotilla/engine';
+import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
 import { projectionsNamed, replacePlaceholders } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
 
-type Query = (text: string, values: readonly SqliteValue[]) => readonly SqlRow[];
+type Query = (statement: SqlStatement) => readonly SqlRow[];
 
-const liveGenerations = `select name, version, number from flotilla_views where state = 'live' order by number desc`;
+const findGenerations: Readonly<Record<Dialect, SqlStatement>> = {
+	sqlite: sql`select 1 from sqlite_schema where name = 'flotilla_views'`,
+	postgres: sql`select 1 where to_regclass('flotilla_views') is not null`,
+};
+
+const liveGenerations = sql`select name, version, number from flotilla_views where state = 'live' order by number desc`;
 
 /** Makes `world.rows`. A table of a projection stands for its newest live generation; before the first there are no rows. */
-export function readRows(query: Query): ReadRows {
+export function readRows(dialect: Dialect, query: Query): ReadRows {
 	return (template, ...parameters) => {
 		const statement = sql(template, ...parameters);
-		const [text, values] = [
-			statement.strings.join('?'),
-			statement.values as readonly SqliteValue[],
-		];
-		const named = projectionsNamed(text);
-		if (named.length === 0) return query(text, values);
-		if (query(`select 1 from sqlite_schema where name = 'flotilla_views'`, []).length === 0)
-			return [];
-		const live = query(liveGenerations, []).map(({ name, version, number }) => ({
+		const named = projectionsNamed(statement.strings.join('?'));
+		if (named.length === 0) return query(statement);
+		if (query(findGenerations[dialect]).length === 0) return [];
+		const live = query(liveGenerations).map(({ name, version, number }) => ({
 			projection: String(name),
 			version: Number(version),
 			number: Number(number),
 		}));
 		const isBuilt = named.every((name) => live.some(({ projection }) => projection === name));
-		return isBuilt ? query(replacePlaceholders(text, live), values) : [];
+		if (!isBuilt) return [];
+		const strings = statement.strings.map((text) => replacePlaceholders(text, live));
+		return query({ strings, values: statement.values });
 	};
 }

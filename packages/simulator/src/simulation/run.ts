@@ -7,6 +7,7 @@ import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
 import { type AppUrl, checkInstances, defaults, type SimulateOptions } from './options.ts';
+import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
 import { checkoutsOf, versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
@@ -29,11 +30,22 @@ export async function runOnce(
 	selectFaults(faults);
 	const inspected: App = await inspect(urls.old, load);
 	checkInstances(inspected, options);
+	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
+	using loans = new DisposableStack();
+	const postgres = await borrowServers([inspected, ...newer], options, loans);
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);
 	const weights = drawSwarm(new Chance(seed), faults);
 	const kernel = new Kernel({ seed, weights, only, entries });
-	const world = new SimulatedWorld({ kernel, app: inspected, urls, load, options, scenario });
+	const world = new SimulatedWorld({
+		kernel,
+		app: inspected,
+		urls,
+		load,
+		options,
+		scenario,
+		postgres,
+	});
 	world.start();
 	const drain: DriveOptions = options.drain === undefined ? {} : { drain: options.drain };
 	const end = await drive(kernel, () => world.done, {

@@ -1,11 +1,21 @@
 import { isFlotillaError } from 'flotilla';
-import type { Databases, Host, SqliteValue, SqlRow } from 'flotilla/engine';
+import type {
+	Database,
+	Databases,
+	Dialect,
+	Host,
+	OpenDatabaseOptions,
+	SqliteValue,
+	SqlRow,
+	SqlStatement,
+} from 'flotilla/engine';
 import { defaultLimits } from 'flotilla/engine';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
 import { SimulatedConnection } from '../database/simulated-connection.ts';
+import { SqliteEngine } from '../database/sqlite-engine.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { clockOf } from '../kernel/clock.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -14,6 +24,7 @@ import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
+import type { PostgresEngines } from './postgres-servers.ts';
 
 export interface SimulatedHardwareOptions {
 	readonly kernel: Kernel;
@@ -21,6 +32,8 @@ export interface SimulatedHardwareOptions {
 	readonly log: LogBook;
 	/** Whether databases are embedded in the processes instead of running on separate machines. */
 	readonly embedded: boolean;
+	/** These databases are never embedded. */
+	readonly postgres: PostgresEngines;
 	/** Whether embedded databases of one name are copies of each other. */
 	readonly replicated: boolean;
 	/** Ends a process after a disk failure, or causes a power loss of its machine. */
@@ -46,11 +59,8 @@ export class SimulatedHardware {
 
 	/** Makes the host of a process. @param engine The process's own copy of the database engines. */
 	hostOf(process: SimulatedProcess, role: Role, engine: OwnEngine): Host {
-		const { kernel, network, log, embedded } = this.#options;
-		const databases: Databases =
-			embedded && role === 'instance'
-				? this.#storage(process.machine).databasesOf(process, engine)
-				: this.#serverDatabases(process, engine);
+		const { kernel, network, log } = this.#options;
+		const databases = this.#databasesOf(process, role, engine);
 		return {
 			clock: clockOf(kernel, process),
 			random: process.random,
@@ -65,31 +75,51 @@ export class SimulatedHardware {
 		};
 	}
 
-	/** Databases on separate machines, which a process reaches with the real client of database servers. */
-	#serverDatabases(process: SimulatedProcess, engine: OwnEngine): Databases {
-		const { kernel, network } = this.#options;
+	#databasesOf(process: SimulatedProcess, role: Role, engine: OwnEngine): Host['databases'] {
+		const onServer: Databases['open'] = (name, options) =>
+			this.#connect(name, options, { process, engine });
+		if (!this.#options.embedded || role !== 'instance') return { open: onServer };
+		const embedded = this.#storage(process.machine).databasesOf(process, engine);
 		return {
-			open: (name, { rerunShare = 0, limits = defaultLimits }) =>
-				engine.ServerDatabase.open({
-					name,
-					dialect: 'sqlite',
-					connect: () => SimulatedConnection.open(name, network, process),
-					connectionsMax: Math.min(CONNECTIONS_MAX, limits.databaseConnections),
-					queuedMax: limits.queuedTransactions,
-					clock: clockOf(kernel, process),
-					random: process.random,
-					endOfTurn: (look) => kernel.atEndOfEvent(process, look),
-					rerunShare,
-				}),
+			...embedded,
+			open: (name, options) => (this.#servers.has(name) ? onServer : embedded.open)(name, options),
 		};
+	}
+
+	/** Opens a database on a separate machine, with the real client of database servers. */
+	#connect(
+		name: string,
+		{ rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
+		{ process, engine }: { readonly process: SimulatedProcess; readonly engine: OwnEngine },
+	): Promise<Database> {
+		const { kernel, network } = this.#options;
+		const dialect = this.dialectOf(name);
+		const connect = () => SimulatedConnection.open(name, network, process);
+		return engine.ServerDatabase.open({
+			name,
+			dialect,
+			connect,
+			openSession: dialect === 'postgres' ? async () => (await connect()).intoSession() : undefined,
+			connectionsMax: Math.min(CONNECTIONS_MAX, limits.databaseConnections),
+			queuedMax: limits.queuedTransactions,
+			clock: clockOf(kernel, process),
+			random: process.random,
+			endOfTurn: (look) => kernel.atEndOfEvent(process, look),
+			rerunShare,
+		});
+	}
+
+	dialectOf(service: string): Dialect {
+		return this.#options.postgres.has(service) ? 'postgres' : 'sqlite';
 	}
 
 	/** Adds the database of a service. Returns its machine, unless it is embedded. */
 	addDatabase(service: string): DatabaseMachine | undefined {
-		const { kernel, network, embedded } = this.#options;
+		const { kernel, network, embedded, postgres } = this.#options;
 		this.#services.add(service);
-		if (embedded) return undefined;
-		const server = new DatabaseMachine({ kernel, network, service });
+		if (embedded && !postgres.has(service)) return undefined;
+		const openEngine = postgres.get(service) ?? ((surroundings) => new SqliteEngine(surroundings));
+		const server = new DatabaseMachine({ kernel, network, service, openEngine });
 		this.#servers.set(service, server);
 		return server;
 	}
@@ -102,9 +132,11 @@ export class SimulatedHardware {
 	}
 
 	/** @throws {TypeError} The service has no database. */
-	rows(service: string, sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
+	rows(service: string, statement: SqlStatement): readonly SqlRow[] {
 		const server = this.#servers.get(service);
-		if (server !== undefined) return server.rows(sql, values);
+		if (server !== undefined) return server.rows(statement);
+		const sql = statement.strings.join('?');
+		const values = statement.values as readonly SqliteValue[];
 		if (this.#options.replicated) return this.copiesOf(service).rows(sql, values);
 		return this.#embedded(service).flatMap((storage) => [...storage.rows(service, sql, values)]);
 	}

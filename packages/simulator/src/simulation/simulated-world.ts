@@ -30,6 +30,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import { faultsByHand } from './faults-by-hand.ts';
 import { NewEvents } from './new-events.ts';
 import { defaults, type SimulateOptions } from './options.ts';
+import type { PostgresEngines } from './postgres-servers.ts';
 import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
 import { rollOut } from './rollout.ts';
@@ -44,6 +45,7 @@ export interface WorldParts {
 	readonly load: LoadOptions;
 	readonly options: SimulateOptions;
 	readonly scenario: Scenario;
+	readonly postgres: PostgresEngines;
 }
 
 /** The port of every instance. Each is on a separate machine. */
@@ -143,6 +145,7 @@ export class SimulatedWorld implements World {
 			log: this.#log,
 			embedded,
 			replicated,
+			postgres: parts.postgres,
 			fail: (process, how) => this.#machines.fail(process, how),
 			onHandlerError: (process, handler, error) => this.#checkHandler(process, handler, error),
 		});
@@ -389,7 +392,9 @@ export class SimulatedWorld implements World {
 	}
 
 	rows(service: string): ReadRows {
-		return readRows((text, values) => this.#hardware.rows(service, text, values));
+		return readRows(this.#hardware.dialectOf(service), (statement) =>
+			this.#hardware.rows(service, statement),
+		);
 	}
 
 	setDistance(left: readonly string[], right: readonly string[], delayMs: number): void {

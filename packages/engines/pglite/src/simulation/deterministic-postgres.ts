@@ -1,0 +1,163 @@
+import { PGlite } from '@electric-sql/pglite';
+import {
+	applying,
+	isStale,
+	postgresError,
+	resultOf,
+	type StatementResponse,
+	StatementTexts,
+	settingsOf,
+	unprepared,
+} from '@flotilla/postgres/protocol';
+import { FlotillaError } from 'flotilla';
+import type { SqlResult, SqlStatement } from 'flotilla/engine';
+import { loadExtensions } from '../create-pglite.ts';
+import { emptyCluster } from './empty-cluster.ts';
+import { findGenerators } from './generators.ts';
+import { LOCK_TIMER_MS, Sandbox } from './sandbox.ts';
+import { takeSnapshot } from './snapshot.ts';
+import { SynchronousSession } from './synchronous-session.ts';
+
+const START_SETTINGS = {
+	// Each reset copies the shared memory, whose size follows from these.
+	shared_buffers: '4MB',
+	max_connections: 10,
+	max_prepared_transactions: 100,
+	deadlock_timeout: LOCK_TIMER_MS,
+};
+
+/** Libraries of the server that statements often need: PL/pgSQL and full-text search. See `Sandbox.hasNewLibrary`. */
+const LOAD_LIBRARIES = `load 'plpgsql'; load 'dict_snowball'`;
+
+/** The machine has its own timeouts, in virtual time. */
+const NO_TIMEOUTS = {
+	statement_timeout: 0,
+	lock_timeout: 0,
+	idle_in_transaction_session_timeout: 0,
+};
+
+const PLATFORM_SCHEMA = 'flotilla';
+
+/** The result of a statement. */
+export interface Outcome {
+	readonly result: SqlResult;
+	/** The command tag and the rows, as the server has printed them. */
+	readonly text: string;
+}
+
+/**
+ * PostgreSQL with one synchronous session, whose results depend only on the calls since its last reset. Values and
+ * errors are those of `@flotilla/postgres`.
+ */
+export class DeterministicPostgres {
+	/** The time of the following statements, in milliseconds since 1970. */
+	nowMs = 0;
+	readonly #pglite: PGlite;
+	readonly #sandbox: Sandbox;
+	readonly #seedGenerators: () => void;
+	readonly #restore: () => void;
+	#session: SynchronousSession;
+	#texts = new StatementTexts();
+	#name = '';
+	#settings = '';
+
+	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
+	static async start(extensions: readonly string[]): Promise<DeterministicPostgres> {
+		const sandbox = new Sandbox();
+		const settings = Object.entries(START_SETTINGS).flatMap((pair) => ['-c', pair.join('=')]);
+		const pglite = await PGlite.create({
+			extensions: { sandbox: sandbox.extension, ...(await loadExtensions(extensions)) },
+			loadDataDir: await emptyCluster(),
+			startParams: [...PGlite.defaultStartParams, ...settings],
+		});
+		return new DeterministicPostgres(pglite, sandbox);
+	}
+
+	private constructor(pglite: PGlite, sandbox: Sandbox) {
+		this.#pglite = pglite;
+		this.#sandbox = sandbox;
+		this.#session = new SynchronousSession(pglite);
+		this.script(LOAD_LIBRARIES);
+		this.#seedGenerators = findGenerators(sandbox, (sql, nowMs) => {
+			this.nowMs = nowMs;
+			this.script(sql);
+		});
+		sandbox.reset();
+		this.#restore = takeSnapshot(sandbox.runtime, sandbox.exports);
+	}
+
+	get isInTransaction(): boolean {
+		return this.#session.isInTransaction;
+	}
+
+	/** Whether the last statement failed because it would have waited for a lock, which a prepared transaction holds. */
+	get wasBlocked(): boolean {
+		return this.#sandbox.wasBlocked;
+	}
+
+	/** Makes it the database of a service, with the settings of a real connection. */
+	serve(service: string, serviceSchema: string): void {
+		const options = { url: 'postgres://', schema: PLATFORM_SCHEMA, statementTimeoutMs: 0 };
+		const settings = { ...settingsOf({ ...options, serviceSchema }), ...NO_TIMEOUTS };
+		this.#name = service;
+		this.#settings = applying(settings, false);
+		this.script(`create schema ${PLATFORM_SCHEMA}`);
+		this.resetSession();
+	}
+
+	/** Undoes what a migration may have changed in the session, and drops the plans of the earlier tables. */
+	resetSession(): void {
+		this.script(`reset role; reset all; ${this.#settings}`);
+		this.#session.forgetStatements();
+	}
+
+	/** Takes all randomness from a source from now on, and forgets earlier draws. */
+	useRandom(uint32: () => number): void {
+		this.#sandbox.uint32 = uint32;
+		this.#seedGenerators();
+	}
+
+	/** Runs statements without parameters. Throws the errors of `Database`. */
+	script(text: string): void {
+		this.#request(() => this.#session.script(text));
+	}
+
+	/** Throws the errors of `Database`. */
+	execute(statement: SqlStatement): Outcome {
+		const converted = this.#texts.of(statement);
+		const response = this.#request(() => this.#session.execute(converted, statement.values));
+		return { result: resultOf(response, statement), text: textOf(response) };
+	}
+
+	/** Runs a statement of a migration outside of a transaction. Throws the errors of `Database`. */
+	run(text: string): SqlResult {
+		return resultOf(this.#request(() => this.#session.execute(unprepared(text), [])));
+	}
+
+	/** Returns to the state after the start. Returns `false` if it cannot, and must not be used again. */
+	reset(): boolean {
+		if (this.#sandbox.hasNewLibrary) return false;
+		this.#restore();
+		this.#sandbox.reset();
+		this.#session = new SynchronousSession(this.#pglite);
+		this.#texts = new StatementTexts();
+		return true;
+	}
+
+	#request<R>(exchange: () => R): R {
+		this.#sandbox.beginRequest(this.nowMs);
+		try {
+			return exchange();
+		} catch (cause) {
+			const error = postgresError(this.#name, cause);
+			if (!isStale(error)) throw error;
+			// The client of a real server retries this, too.
+			this.#session.forgetStatements();
+			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', error.message, { cause });
+		}
+	}
+}
+
+function textOf({ tag, rows }: StatementResponse): string {
+	return `${tag} ${JSON.stringify(rows)}`;
+}

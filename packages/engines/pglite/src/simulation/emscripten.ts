@@ -1,0 +1,52 @@
+// The parts of PGlite's Emscripten runtime that its type declarations lack. They hold for the exact version in package.json.
+
+export interface Runtime {
+	/** A new view replaces it when the memory grows. */
+	readonly HEAPU8: Uint8Array;
+	readonly FS: FileSystem;
+	readonly MEMFS: { readonly ops_table: { readonly file: { readonly stream: FileOperations } } };
+	stackSave(): number;
+	stackRestore(pointer: number): void;
+	/** The addresses of PostgreSQL's variables. */
+	readonly _InterruptPending: number;
+	readonly _QueryCancelPending: number;
+	readonly _MyLatch: number;
+	readonly _pg_global_prng_state: number;
+}
+
+/** The exports of the WebAssembly instance that the runtime does not pass on. */
+export interface Exports {
+	/** Returns the address of the variable with the end of the heap. */
+	emscripten_get_sbrk_ptr(): number;
+	/** Delivers the signal of an interval timer. */
+	_emscripten_timeout(timer: number, nowMs: number): void;
+}
+
+export interface FileSystem {
+	/** The hash table of all nodes, chained by `name_next`. */
+	nameTable: (FileNode | undefined)[];
+	streams: (FileStream | null)[];
+	nextInode: number;
+	unlink(path: string): void;
+	createDevice(directory: string, name: string, readByte: () => number): void;
+}
+
+export interface FileNode {
+	name_next?: FileNode;
+	/** The bytes of a file, or the entries of a directory. */
+	contents?: Uint8Array | Record<string, FileNode>;
+}
+
+export interface FileStream {
+	readonly node: FileNode;
+	/** Its position and flags. */
+	readonly shared: object;
+}
+
+interface FileOperations {
+	write(stream: FileStream, ...rest: unknown[]): number;
+}
+
+export function viewOf({ HEAPU8 }: Runtime): DataView {
+	return new DataView(HEAPU8.buffer);
+}

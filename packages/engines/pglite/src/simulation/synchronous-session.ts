@@ -1,0 +1,135 @@
+import type { PGlite } from '@electric-sql/pglite';
+import {
+	encodeParameters,
+	type PostgresStatement,
+	type StatementResponse,
+	toParameter,
+} from '@flotilla/postgres/protocol';
+import type { SqlValue } from 'flotilla/engine';
+import { type DatabaseError, serialize } from 'pg-protocol';
+import type {
+	CommandCompleteMessage,
+	DataRowMessage,
+	ParameterDescriptionMessage,
+	ReadyForQueryMessage,
+	RowDescriptionMessage,
+} from 'pg-protocol/dist/messages.js';
+import { Parser } from 'pg-protocol/dist/parser.js';
+
+/** The statements that are worth preparing. The columns of others, such as FETCH, may differ each time. */
+const PLANNED = /^\s*(?:select|insert|update|delete|merge|with)\b/i;
+const PREPARED_MAX = 2_000;
+
+const EXECUTE_AND_SYNC = Buffer.concat([serialize.execute(), serialize.sync()]);
+
+interface Description {
+	columns: StatementResponse['description']['columns'];
+	parameterTypes: readonly number[];
+}
+
+interface Prepared extends Description {
+	readonly name: string;
+}
+
+interface Response extends Description {
+	readonly rows: (string | null)[][];
+	tag: string;
+	error?: DatabaseError;
+	/** `I` outside of a transaction. */
+	status?: string;
+}
+
+/** The session of a PGlite over PostgreSQL's wire protocol, without any waiting. Methods throw the server's errors. */
+export class SynchronousSession {
+	isInTransaction = false;
+	readonly #pglite: PGlite;
+	/** By text. Caching by template would let the history of the thread decide about plans, and so about row order. */
+	readonly #prepared = new Map<string, Prepared>();
+	#names = 0;
+
+	constructor(pglite: PGlite) {
+		this.#pglite = pglite;
+	}
+
+	/** Runs statements without parameters. */
+	script(text: string): void {
+		this.#exchange(serialize.query(text));
+	}
+
+	execute(statement: PostgresStatement, values: readonly SqlValue[]): StatementResponse {
+		const description = this.#prepare(statement);
+		const bind = serialize.bind({
+			statement: description.name,
+			values: encodeParameters(values.map(toParameter), description.parameterTypes),
+		});
+		const { rows, tag } = this.#exchange(Buffer.concat([bind, EXECUTE_AND_SYNC]));
+		return { statement, description, rows, tag };
+	}
+
+	/** Prepares all statements anew, because their tables may have changed. */
+	forgetStatements(): void {
+		this.#prepared.clear();
+	}
+
+	#prepare({ text, declaredTypes }: PostgresStatement): Prepared {
+		const key = `${declaredTypes} ${text}`;
+		const known = this.#prepared.get(key);
+		if (known !== undefined) return known;
+		const isKept = PLANNED.test(text) && this.#names < PREPARED_MAX;
+		const name = isKept ? `s${this.#names++}` : '';
+		const { columns, parameterTypes } = this.#exchange(
+			Buffer.concat([
+				serialize.parse({ name, text, types: [...declaredTypes] }),
+				serialize.describe({ type: 'S', name }),
+				serialize.sync(),
+			]),
+		);
+		const prepared = { name, columns, parameterTypes };
+		if (isKept) this.#prepared.set(key, prepared);
+		return prepared;
+	}
+
+	#exchange(request: Uint8Array): Response {
+		const chunks: Uint8Array[] = [];
+		// It has finished when it returns. `execProtocolRawSync` would also parse all messages, and keep them forever.
+		this.#pglite
+			.execProtocolRawStream(request, {
+				syncToFs: false,
+				onRawData: (bytes) => chunks.push(bytes.slice()),
+			})
+			.catch(() => {}); // The incomplete response shows it.
+		const response = parse(Buffer.concat(chunks));
+		if (response.status === undefined) {
+			throw new Error('PGlite stopped without a response.', { cause: response.error });
+		}
+		this.isInTransaction = response.status !== 'I';
+		if (response.error !== undefined) throw response.error;
+		return response;
+	}
+}
+
+function parse(bytes: Buffer): Response {
+	const response: Response = { columns: [], parameterTypes: [], rows: [], tag: '' };
+	new Parser().parse(bytes, (message) => {
+		switch (message.name) {
+			case 'parameterDescription':
+				response.parameterTypes = (message as ParameterDescriptionMessage).dataTypeIDs;
+				break;
+			case 'rowDescription':
+				response.columns = (message as RowDescriptionMessage).fields;
+				break;
+			case 'dataRow':
+				response.rows.push((message as DataRowMessage).fields);
+				break;
+			case 'commandComplete':
+				response.tag = (message as CommandCompleteMessage).text;
+				break;
+			case 'error':
+				response.error ??= message as DatabaseError;
+				break;
+			case 'readyForQuery':
+				response.status = (message as ReadyForQueryMessage).status;
+		}
+	});
+	return response;
+}

@@ -1,0 +1,243 @@
+import type { DeterministicPostgres } from '@flotilla/pglite/simulation';
+import { sql } from 'flotilla';
+import type { Isolation, SqlResult, SqlRow, SqlStatement } from 'flotilla/engine';
+import { Chance } from '../kernel/chance.ts';
+import { runOutside } from '../kernel/kernel.ts';
+import {
+	type Access,
+	type DatabaseEngine,
+	type EngineSurroundings,
+	type EngineTransaction,
+	lockedOut,
+} from './database-engine.ts';
+import { Sequences, sequenceFunctions, type TakenNumbers } from './sequences.ts';
+
+const hasWritten = sql`select 1 where pg_current_xact_id_if_assigned() is not null`;
+
+/** The locks of prepared transactions have no process. */
+const hasAdvisoryLock = sql`select 1 from pg_locks where locktype = 'advisory' and pid is not null limit 1`;
+
+/**
+ * PGlite as the engine of a database machine. A transaction that runs again gets its times, its random values and its
+ * numbers of sequences again. Prepared transactions are PostgreSQL's own, with their locks.
+ */
+export class PostgresEngine implements DatabaseEngine {
+	readonly #server: DeterministicPostgres;
+	readonly #surroundings: EngineSurroundings;
+	readonly #sequences: Sequences;
+	readonly #listeners: (() => void)[] = [];
+	/** The transaction that is open in the only session. */
+	#resident: Transaction | undefined;
+
+	/** @param server Must be empty, and stays open after `close`. */
+	constructor(server: DeterministicPostgres, schema: string, surroundings: EngineSurroundings) {
+		this.#server = server;
+		this.#surroundings = surroundings;
+		this.#sequences = new Sequences(server);
+		this.#startAlone(0);
+		server.script(sequenceFunctions);
+		server.serve(surroundings.service, schema);
+	}
+
+	begin(access: Access, isolation: Isolation): EngineTransaction {
+		const transaction: Transaction = {
+			access,
+			isolation,
+			beganAtMs: this.#surroundings.wallMs(),
+			seed: this.#drawSeed(),
+			steps: [],
+			holdsLock: false,
+			hasSavepoint: false,
+		};
+		return {
+			get holdsLock() {
+				return transaction.holdsLock;
+			},
+			get hasSavepoint() {
+				return transaction.hasSavepoint;
+			},
+			enter: () => this.#enter(transaction),
+			leave: () => {
+				if (this.#resident === transaction) this.#leave();
+			},
+			execute: (statement) => this.#now(() => this.#execute(transaction, statement)),
+			savepoint: (text) => {
+				this.#now(() => this.#script(transaction, text));
+				transaction.hasSavepoint = true;
+			},
+			script: (text) =>
+				this.#now(() => this.#sequences.unwatched(() => this.#script(transaction, text))),
+			commit: (preparedAs) => this.#commit(transaction, preparedAs),
+		};
+	}
+
+	openSession(): (text: string) => SqlResult {
+		let path: unknown;
+		return (text) => {
+			this.#startAlone(this.#drawSeed());
+			const server = this.#server;
+			try {
+				if (path !== undefined)
+					server.execute(sql`select set_config('search_path', ${String(path)}, false)`);
+				const result = this.#now(() => this.#sequences.unwatched(() => server.run(text)));
+				path = server.run('show search_path').rows[0]?.search_path;
+				return result;
+			} finally {
+				server.script('select pg_advisory_unlock_all()');
+				server.resetSession();
+			}
+		};
+	}
+
+	decide(id: string, outcome: 'commit' | 'abort'): void {
+		this.#startAlone(0);
+		this.#server.script(`${outcome === 'commit' ? 'commit' : 'rollback'} prepared '${id}'`);
+		if (outcome === 'commit') this.#committed();
+	}
+
+	rows(statement: SqlStatement): readonly SqlRow[] {
+		return runOutside(() => {
+			this.#startAlone(0);
+			this.#server.script('begin read only');
+			try {
+				return this.#server.execute(statement).result.rows;
+			} finally {
+				this.#server.script('rollback');
+			}
+		});
+	}
+
+	onCommit(listener: () => void): void {
+		this.#listeners.push(listener);
+	}
+
+	crash(): void {
+		this.#leave();
+	}
+
+	restart(): void {}
+
+	close(): void {}
+
+	#drawSeed(): number {
+		return this.#surroundings.random.next() * 2 ** 53;
+	}
+
+	/** Frees the session for other work, which runs now and has the randomness of a seed. */
+	#startAlone(seed: number): void {
+		this.#leave();
+		this.#server.nowMs = this.#surroundings.wallMs();
+		this.#server.useRandom(new Chance(seed).stream('transaction').uint32);
+	}
+
+	/** Repeats all statements, because any may have written, changed a setting or moved a cursor. */
+	#enter(transaction: Transaction): boolean {
+		if (this.#resident === transaction) return true;
+		this.#startAlone(transaction.seed);
+		this.#resident = transaction;
+		this.#server.nowMs = transaction.beganAtMs;
+		this.#server.script(beginOf(transaction));
+		try {
+			return transaction.steps.every((step) => this.#repeat(step));
+		} catch {
+			return false;
+		}
+	}
+
+	#leave(): void {
+		const transaction = this.#resident;
+		if (transaction === undefined) return;
+		this.#resident = undefined;
+		if (this.#server.isInTransaction) this.#server.script('rollback');
+		this.#sequences.settle();
+		// A lock of the session would outlast the transaction, and all connections share the session.
+		if (transaction.holdsLock) this.#server.script('select pg_advisory_unlock_all()');
+	}
+
+	/** Returns whether the result is the same. */
+	#repeat(step: Step): boolean {
+		this.#server.nowMs = step.atMs;
+		if ('script' in step) {
+			this.#sequences.unwatched(() => this.#server.script(step.script));
+			return true;
+		}
+		const run = (): string => this.#server.execute(step.statement).text;
+		const { taken } = step;
+		const again = taken ? this.#sequences.takeAgain(taken, run) : this.#sequences.unwatched(run);
+		return again === step.text;
+	}
+
+	#execute(transaction: Transaction, statement: SqlStatement): SqlResult {
+		const { access, steps } = transaction;
+		const run = () => this.#server.execute(statement);
+		const { result: outcome, taken } =
+			access === 'write'
+				? this.#sequences.take(run)
+				: { result: this.#sequences.unwatched(run), taken: undefined };
+		steps.push({ atMs: this.#server.nowMs, statement, text: outcome.text, taken });
+		if (access === 'write') transaction.holdsLock ||= this.#finds(hasAdvisoryLock);
+		return outcome.result;
+	}
+
+	#script({ steps }: Transaction, script: string): void {
+		this.#server.script(script);
+		steps.push({ atMs: this.#server.nowMs, script });
+	}
+
+	#commit({ access }: Transaction, preparedAs: string | undefined): void {
+		const isChange = this.#finds(hasWritten);
+		const end = preparedAs === undefined ? 'commit' : `prepare transaction '${preparedAs}'`;
+		// Deferred triggers run now.
+		this.#now(() => this.#sequences.unwatched(() => this.#server.script(end)));
+		this.#leave();
+		if (access === 'exclusive') this.#server.resetSession();
+		if (isChange && preparedAs === undefined) this.#committed();
+	}
+
+	#committed(): void {
+		for (const listener of this.#listeners) listener();
+	}
+
+	#finds(query: SqlStatement): boolean {
+		return this.#server.execute(query).result.rows.length > 0;
+	}
+
+	/** Runs new work at the present time. */
+	#now<R>(work: () => R): R {
+		this.#server.nowMs = this.#surroundings.wallMs();
+		try {
+			return work();
+		} catch (error) {
+			throw this.#server.wasBlocked ? lockedOut : error;
+		}
+	}
+}
+
+interface Transaction {
+	readonly access: Access;
+	readonly isolation: Isolation;
+	readonly beganAtMs: number;
+	/** The seed of its random values. */
+	readonly seed: number;
+	/** Its work so far. */
+	readonly steps: Step[];
+	holdsLock: boolean;
+	hasSavepoint: boolean;
+}
+
+type Step = { readonly atMs: number } & (
+	| { readonly script: string }
+	| {
+			readonly statement: SqlStatement;
+			/** The result that its client got. */
+			readonly text: string;
+			readonly taken: TakenNumbers | undefined;
+	  }
+);
+
+/** The level matters only beside prepared transactions. Numbers that the session has cached would escape `Sequences`. */
+function beginOf({ access, isolation }: Transaction): string {
+	const begin = `begin isolation level ${isolation.replace('-', ' ')}`;
+	const writes = access === 'write' || access === 'exclusive';
+	return writes ? `${begin}; discard sequences` : `${begin}, read only`;
+}

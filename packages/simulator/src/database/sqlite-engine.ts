@@ -1,0 +1,249 @@
+import {
+	makeDurable,
+	type SqliteConnection,
+	type SqliteValue,
+	type SqlResult,
+	type SqlRow,
+	type SqlStatement,
+	StatementCache,
+	sqliteError,
+} from 'flotilla/engine';
+import {
+	type Access,
+	type DatabaseEngine,
+	type EngineSurroundings,
+	type EngineTransaction,
+	lockedOut,
+} from './database-engine.ts';
+import { RowIds, type TakenIds } from './row-ids.ts';
+import { SimulatedSqlite } from './simulated-sqlite.ts';
+
+/** SQLite as the engine of a database machine, for portable SQL. An undisturbed transaction costs nothing extra. */
+export class SqliteEngine implements DatabaseEngine {
+	readonly #surroundings: EngineSurroundings;
+	readonly #sqlite: SimulatedSqlite;
+	/** The transaction that is open in SQLite. */
+	#resident: Transaction | undefined;
+	/** The steps of the transactions that have promised to commit on request. */
+	readonly #prepared = new Map<string, readonly Step[]>();
+	/** The number of committed transactions with writes. */
+	#commits = 0;
+	readonly #takenIds = new Map<string, number>();
+	#open: OpenSqlite;
+
+	constructor(surroundings: EngineSurroundings) {
+		this.#surroundings = surroundings;
+		this.#sqlite = new SimulatedSqlite({
+			wallMs: () => surroundings.wallMs(),
+			uint32: () => surroundings.random.uint32(),
+		});
+		this.#open = this.#connect();
+	}
+
+	begin(access: Access): EngineTransaction {
+		const transaction: Transaction = { access, steps: [], seenCommits: this.#commits };
+		return {
+			holdsLock: false,
+			get hasSavepoint() {
+				return transaction.steps.some((step) => 'control' in step);
+			},
+			enter: () => this.#enter(transaction),
+			leave: () => {
+				if (this.#resident === transaction) this.#leave();
+			},
+			execute: (statement) => this.#converting(() => this.#execute(transaction, statement)),
+			savepoint: (sql) => {
+				this.#converting(() => this.#open.connection.exec(sql));
+				transaction.steps.push({ control: sql });
+			},
+			script: (sql) => this.#converting(() => this.#open.connection.exec(sql)),
+			commit: (preparedAs) => this.#converting(() => this.#commit(transaction, preparedAs)),
+		};
+	}
+
+	decide(id: string, outcome: 'commit' | 'abort'): void {
+		const steps = this.#prepared.get(id) ?? [];
+		this.#prepared.delete(id);
+		if (outcome === 'abort') return;
+		this.#leave();
+		this.#open.begin();
+		if (!this.#repeat(steps)) {
+			throw new Error(`The database of ${this.#surroundings.service} cannot commit ${id}`);
+		}
+		this.#open.commit();
+		this.#commits++;
+	}
+
+	rows({ strings, values }: SqlStatement): readonly SqlRow[] {
+		return this.#sqlite.rows(strings.join('?'), values as readonly SqliteValue[]);
+	}
+
+	onCommit(listener: () => void): void {
+		this.#sqlite.onCommit(listener);
+	}
+
+	crash(): void {
+		this.#resident = undefined;
+		this.#sqlite.losePower(this.#surroundings.random);
+	}
+
+	restart(): void {
+		this.#open = this.#connect();
+	}
+
+	close(): void {
+		this.#sqlite.close();
+	}
+
+	#connect(): OpenSqlite {
+		const connection = this.#sqlite.connect();
+		makeDurable(connection);
+		const statements = new StatementCache(connection);
+		const reads = new StatementCache(connection, { rejectsWrites: true });
+		const perform = (sql: string): (() => void) => {
+			const statement = connection.prepare(sql);
+			return () => void statement.run([]);
+		};
+		return {
+			connection,
+			begin: perform('begin immediate'),
+			commit: perform('commit'),
+			rollBack: perform('rollback'),
+			rowIds: new RowIds(connection, this.#takenIds),
+			statementsOf: {
+				read: reads,
+				'long read': reads,
+				write: statements,
+				exclusive: statements,
+			},
+		};
+	}
+
+	/** A read needs no transaction of its own: it only must not see the writes of another. */
+	#enter(transaction: Transaction): boolean {
+		if (this.#resident === transaction) return true;
+		const { access } = transaction;
+		if (this.#resident !== undefined && (access !== 'read' || hasWritten(this.#resident))) {
+			this.#leave();
+		}
+		if (access !== 'read') {
+			this.#open.begin();
+			this.#resident = transaction;
+		}
+		const isDisturbed = transaction.seenCommits !== this.#commits;
+		const steps = isDisturbed
+			? transaction.steps
+			: transaction.steps.filter((step) => 'control' in step || step.changes > 0);
+		if (!this.#repeat(steps, access)) return false;
+		transaction.seenCommits = this.#commits;
+		return true;
+	}
+
+	#leave(): void {
+		if (this.#resident === undefined) return;
+		this.#resident = undefined;
+		if (this.#open.connection.inTransaction) this.#open.rollBack();
+	}
+
+	/** Runs the statements of a transaction again. Returns whether their results are the same. */
+	#repeat(steps: readonly Step[], access: Access = 'write'): boolean {
+		return steps.every((step) => {
+			if ('control' in step) {
+				this.#open.connection.exec(step.control);
+				return true;
+			}
+			const { statement, changes, rows, ids } = step;
+			try {
+				const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
+				const again = ids === undefined ? run() : this.#open.rowIds.takeAgain(ids, run);
+				return again.changes === changes && JSON.stringify(again.rows) === rows;
+			} catch {
+				return false;
+			}
+		});
+	}
+
+	#execute({ access, steps }: Transaction, statement: SqlStatement): SqlResult {
+		const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
+		const { result, ids } =
+			access === 'write'
+				? this.#open.rowIds.take(statement, run)
+				: { result: run(), ids: undefined };
+		steps.push({ statement, changes: result.changes, rows: JSON.stringify(result.rows), ids });
+		return result;
+	}
+
+	#commit(transaction: Transaction, preparedAs: string | undefined): void {
+		const isChange = hasWritten(transaction);
+		if (isChange && !this.#keepsPromises(transaction, preparedAs !== undefined)) throw lockedOut;
+		if (preparedAs !== undefined) {
+			this.#prepared.set(preparedAs, transaction.steps);
+			return;
+		}
+		this.#open.commit();
+		if (isChange) this.#commits++;
+	}
+
+	/**
+	 * Whether each prepared transaction can still commit after the open one, with the results that it promised;
+	 * and the open one after them, if it is to be prepared. A real server ensures that by locks.
+	 */
+	#keepsPromises(transaction: Transaction, isPrepared: boolean): boolean {
+		const promises = [...this.#prepared.values()];
+		if (promises.length === 0) return true;
+		const { connection, begin, rollBack } = this.#open;
+		const isKept = promises.every((steps) => {
+			connection.exec('savepoint promise');
+			const isSame = this.#repeat(steps);
+			connection.exec('rollback to promise; release promise');
+			return isSame;
+		});
+		if (!isKept || !isPrepared) return isKept;
+		rollBack();
+		begin();
+		return promises.every((steps) => this.#repeat(steps)) && this.#repeat(transaction.steps);
+	}
+
+	#converting<R>(work: () => R): R {
+		try {
+			return work();
+		} catch (error) {
+			throw error === lockedOut ? error : sqliteError(this.#surroundings.service, error);
+		}
+	}
+}
+
+/** The connection since the machine started. */
+interface OpenSqlite {
+	readonly connection: SqliteConnection;
+	begin(): void;
+	commit(): void;
+	rollBack(): void;
+	readonly rowIds: RowIds;
+	readonly statementsOf: Readonly<Record<Access, StatementCache>>;
+}
+
+interface Transaction {
+	readonly access: Access;
+	/** Its statements so far. */
+	readonly steps: Step[];
+	/** The number of commits when the results of the steps were last verified. */
+	seenCommits: number;
+}
+
+/** A statement of an open transaction, or a command that sets or restores a savepoint. */
+type Step = StatementStep | { readonly control: string };
+
+/** A statement, with the result that its client got. */
+interface StatementStep {
+	readonly statement: SqlStatement;
+	readonly changes: number;
+	/** As JSON. */
+	readonly rows: string;
+	readonly ids: TakenIds | undefined;
+}
+
+/** Whether a commit of the transaction would be visible to others. */
+function hasWritten({ access, steps }: Transaction): boolean {
+	return access === 'exclusive' || steps.some((step) => 'changes' in step && step.changes > 0);
+}

@@ -1,0 +1,73 @@
+import type { App } from 'flotilla';
+import { type DatabaseDeclaration, schemaOf } from 'flotilla/engine';
+import type { DatabaseEngine, EngineSurroundings } from '../database/database-engine.ts';
+import { PostgresEngine } from '../database/postgres-engine.ts';
+import type { SimulateOptions } from './options.ts';
+
+/** Opens the engine of each service that declares PostgreSQL, by its name. */
+export type PostgresEngines = ReadonlyMap<
+	string,
+	(surroundings: EngineSurroundings) => DatabaseEngine
+>;
+
+/**
+ * Borrows a PGlite for each service that declares PostgreSQL, until the end of a run. Loads nothing if there is none.
+ *
+ * @param versions The app, and its new version if the run has one.
+ * @throws {TypeError} `@flotilla/pglite` is missing, or the run cannot have such a service.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks an extension.
+ */
+export async function borrowServers(
+	versions: readonly [App, ...App[]],
+	{ replicated }: SimulateOptions,
+	loans: DisposableStack,
+): Promise<PostgresEngines> {
+	const engines = new Map<string, (surroundings: EngineSurroundings) => DatabaseEngine>();
+	for (const { contract } of versions[0].services) {
+		const { name } = contract;
+		const declarations = declarationsOf(name, versions);
+		const schema = commonSchema(name, declarations);
+		if (schema === undefined) continue;
+		if (replicated) {
+			throw new TypeError(
+				`'${name}' declares the dialect 'postgres', but 'replicated' databases are SQLite. Simulate it without that option.`,
+			);
+		}
+		const { borrowPostgres } = await importPglite(name);
+		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
+		const { server } = loans.use(await borrowPostgres(extensions));
+		engines.set(name, (surroundings) => new PostgresEngine(server, schema, surroundings));
+	}
+	return engines;
+}
+
+function declarationsOf(name: string, versions: readonly App[]): readonly DatabaseDeclaration[] {
+	return versions
+		.flatMap(({ services }) => services)
+		.filter(({ contract, migrations }) => contract.name === name && migrations !== undefined)
+		.map(({ database = {} }) => database);
+}
+
+/** Returns the schema of a service; `undefined` if it does not declare PostgreSQL. */
+function commonSchema(
+	name: string,
+	declarations: readonly DatabaseDeclaration[],
+): string | undefined {
+	const [schema, ...others] = new Set(declarations.map((one) => schemaOf(one)));
+	if (others.length === 0) return schema;
+	throw new TypeError(
+		`The two versions of '${name}' differ in the dialect or the schema of their database, which a simulated server cannot change. Simulate each version alone.`,
+	);
+}
+
+async function importPglite(name: string): Promise<typeof import('@flotilla/pglite/simulation')> {
+	try {
+		return await import('@flotilla/pglite/simulation');
+	} catch (cause) {
+		if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+		throw new TypeError(
+			`'${name}' declares the dialect 'postgres', which the simulator runs on PGlite. Install it: npm install --save-dev @flotilla/pglite`,
+			{ cause },
+		);
+	}
+}

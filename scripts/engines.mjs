@@ -87,6 +87,7 @@ const ENGINES = {
 	'graphql-peers': packagesOf('benchmarks/src/peers/graphql'),
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
 	'lock-peers': packagesOf('benchmarks/src/peers/lock'),
+	'orm-peers': packagesOf('tests/orm/peers'),
 	'opentelemetry-peers': {
 		...packagesOf('benchmarks/src/peers/opentelemetry'),
 		start: (path) => ({ environment: { FLOTILLA_OTEL_JS: join(path, '..') } }),

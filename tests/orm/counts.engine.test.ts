@@ -1,0 +1,86 @@
+// The round trips and commits of a command with three writes. Unlike times, counts are the same on every machine.
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { postgres } from '@flotilla/postgres';
+import { app, contract, service, type Writer } from 'flotilla';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { openPostgresProxy } from '../../packages/engines/postgres/src/testing-proxy.ts';
+import { library as drizzle } from './drizzle-shelf.ts';
+import { emptyDatabase, noPostgres as skip } from './empty-database.ts';
+import { library as kysely } from './kysely-shelf.ts';
+import { type Library, tables } from './shelf.ts';
+
+const through = (library: Library) => async (t: Writer, id: string) => {
+	const shelf = library.shelf(t);
+	await shelf.addAuthor(id, 'Ada');
+	await shelf.addBook({ id, name: 'Notes', authorId: id, price: '1' });
+	await shelf.count(id, 'sold');
+};
+
+const ways = {
+	sql: async (t: Writer, id: string) => {
+		await t.run`insert into authors (id, name) values (${id}, 'Ada')`;
+		await t.run`insert into books (id, name, author_id, price) values (${id}, 'Notes', ${id}, 1)`;
+		await t.run`update authors set sold = sold + 1 where id = ${id}`;
+	},
+	drizzle: through(drizzle),
+	kysely: through(kysely),
+};
+
+type Way = keyof typeof ways;
+
+const input = z.object({ way: z.enum(['sql', 'drizzle', 'kysely']), id: z.string() });
+const Writes = contract('writes', { version: 1, commands: { write: { input } } });
+const migrations = [{ name: '0001-books', sql: tables.postgres }];
+const writes = service(Writes, { migrations, database: { dialect: 'postgres' } }, ({ tx }) => ({
+	commands: { write: ({ way, id }) => tx((t) => ways[way](t, id)) },
+}));
+
+const COMMANDS = 64;
+
+test('a command with three writes', { skip }, async (t) => {
+	await using database = await emptyDatabase();
+	using proxy = await openPostgresProxy(database.url);
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'counts-'));
+	const databases = postgres({ url: proxy.url, layout: 'schema' });
+	await using fleet = await run(app('counted', [writes]), {
+		dataDir: directory.path,
+		databases,
+		logLevel: 'error',
+	});
+	const write = (way: Way, id: string) => fleet.client(Writes).write({ way, id });
+
+	/** The median, because background work adds round trips to a few commands. */
+	async function roundTrips(way: Way): Promise<number> {
+		const counts: number[] = [];
+		while (counts.length < 31) {
+			const before = proxy.traffic().roundTrips;
+			await write(way, `${way}-alone-${counts.length}`);
+			counts.push(proxy.traffic().roundTrips - before);
+		}
+		return counts.sort((a, b) => a - b)[15] as number;
+	}
+
+	const plain = await roundTrips('sql');
+	for (const way of ['drizzle', 'kysely'] as const) {
+		await t.test(`takes no more round trips through ${way} than in plain SQL`, async (t) => {
+			const measured = await roundTrips(way);
+			t.diagnostic(`${measured} round trips, ${plain} in plain SQL`);
+			assert.ok(measured <= plain);
+		});
+
+		await t.test(`shares its commit through ${way}`, async (t) => {
+			await Promise.all(
+				Array.from({ length: COMMANDS }, (_, at) => write(way, `${way}-crowd-${at}`)),
+			);
+			const commits = `select distinct written_in from books where id like '${way}-crowd-%'`;
+			const { rows } = await database.outside.query(commits);
+			t.diagnostic(`${rows.length} commits for ${COMMANDS} commands`);
+			assert.ok(rows.length <= COMMANDS / 2);
+		});
+	}
+});

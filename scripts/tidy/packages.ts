@@ -5,10 +5,10 @@ import type { Repository } from './repository.ts';
 const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols)$/,
 	/^packages\/flotilla$/,
-	/^packages\/(?:conformance|simulator|api-page|http|orm)$/,
+	/^packages\/(?:conformance|api-page|http|orm)$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,
 	/^packages\/engines\/pglite$/,
-	/^packages\/opentelemetry$/,
+	/^packages\/(?:opentelemetry|simulator)$/,
 	/^packages\/mesh$/,
 	/^packages\/(?:console|server)$/,
 	/^packages\/cli$/,

@@ -162,7 +162,7 @@ async function begin(world: World): Promise<void> {
 	world.always(
 		'no leader writes after its signal',
 		'ledger',
-		(rows) => rows`select 1 from audits where is_late`.length === 0,
+		(rows) => rows`select 1 from audits where is_late = 1`.length === 0,
 	);
 	const rows = world.rows('ledger');
 	world.eventually(

@@ -133,7 +133,6 @@ function checkProjections(world: World, service: string, lastVersion: number): v
 		`each projection of ${service} has exactly the events before its cursors`,
 		service,
 		(rows) => {
-			if (rows`select 1 from sqlite_schema where name = 'flotilla_views'`.length === 0) return;
 			for (const {
 				version,
 				number,

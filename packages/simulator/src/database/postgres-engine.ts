@@ -77,8 +77,7 @@ export class PostgresEngine implements DatabaseEngine {
 			this.#startAlone(this.#drawSeed());
 			const server = this.#server;
 			try {
-				if (path !== undefined)
-					server.execute(sql`select set_config('search_path', ${String(path)}, false)`);
+				if (path !== undefined) server.script(`set search_path = ${path}`);
 				const result = this.#now(() => this.#sequences.unwatched(() => server.run(text)));
 				path = server.run('show search_path').rows[0]?.search_path;
 				return result;

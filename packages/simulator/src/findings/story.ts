@@ -27,7 +27,8 @@ interface Unit {
 }
 
 /** Statements of the platform, and statements around a transaction. */
-const UPKEEP = /flotilla_|sqlite_schema|^(end|listen|lock|script|notify|notified|rows|done)$/;
+const UPKEEP =
+	/flotilla_|sqlite_schema|pg_table_is_visible|pg_index\b|pg_backend_pid|'search_path'|^(end|listen|lock|script|open session|autocommit|notify|notified|rows|done)$/;
 /** Frames that only maintain a connection or acknowledge an event. */
 const KEEPING =
 	/^(greeting|hello|welcome|closing|ping|pong|draining|credit|subscribe|replay #\d+$|reply #\d+$|\d+ bytes$|end$)/;

@@ -11,7 +11,9 @@ import {
 } from '@flotilla/postgres/protocol';
 import { FlotillaError } from 'flotilla';
 import type { SqlResult, SqlStatement } from 'flotilla/engine';
+import { DatabaseError } from 'pg-protocol';
 import { loadExtensions } from '../create-pglite.ts';
+import { type Backend, takeBackend } from './backend.ts';
 import { emptyCluster } from './empty-cluster.ts';
 import { findGenerators } from './generators.ts';
 import { LOCK_TIMER_MS, Sandbox } from './sandbox.ts';
@@ -47,12 +49,12 @@ export interface Outcome {
 
 /**
  * PostgreSQL with one synchronous session, whose results depend only on the calls since its last reset. Values and
- * errors are those of `@flotilla/postgres`.
+ * errors are those of `@flotilla/postgres`. After a crash of PGlite, every request throws a plain `Error` until the reset.
  */
 export class DeterministicPostgres {
 	/** The time of the following statements, in milliseconds since 1970. */
 	nowMs = 0;
-	readonly #pglite: PGlite;
+	readonly #backend: Backend;
 	readonly #sandbox: Sandbox;
 	readonly #seedGenerators: () => void;
 	readonly #restore: () => void;
@@ -60,23 +62,24 @@ export class DeterministicPostgres {
 	#texts = new StatementTexts();
 	#name = '';
 	#settings = '';
+	#crash: Error | undefined;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
 	static async start(extensions: readonly string[]): Promise<DeterministicPostgres> {
 		const sandbox = new Sandbox();
 		const settings = Object.entries(START_SETTINGS).flatMap((pair) => ['-c', pair.join('=')]);
-		const pglite = await PGlite.create({
+		await PGlite.create({
 			extensions: { sandbox: sandbox.extension, ...(await loadExtensions(extensions)) },
 			loadDataDir: await emptyCluster(),
 			startParams: [...PGlite.defaultStartParams, ...settings],
 		});
-		return new DeterministicPostgres(pglite, sandbox);
+		return new DeterministicPostgres(sandbox);
 	}
 
-	private constructor(pglite: PGlite, sandbox: Sandbox) {
-		this.#pglite = pglite;
+	private constructor(sandbox: Sandbox) {
+		this.#backend = takeBackend(sandbox.runtime);
 		this.#sandbox = sandbox;
-		this.#session = new SynchronousSession(pglite);
+		this.#session = new SynchronousSession(this.#backend);
 		this.script(LOAD_LIBRARIES);
 		this.#seedGenerators = findGenerators(sandbox, (sql, nowMs) => {
 			this.nowMs = nowMs;
@@ -119,36 +122,44 @@ export class DeterministicPostgres {
 
 	/** Runs statements without parameters. Throws the errors of `Database`. */
 	script(text: string): void {
-		this.#request(() => this.#session.script(text));
+		this.#request(text, () => this.#session.script(text));
 	}
 
 	/** Throws the errors of `Database`. */
 	execute(statement: SqlStatement): Outcome {
 		const converted = this.#texts.of(statement);
-		const response = this.#request(() => this.#session.execute(converted, statement.values));
+		const response = this.#request(converted.text, () =>
+			this.#session.execute(converted, statement.values),
+		);
 		return { result: resultOf(response, statement), text: textOf(response) };
 	}
 
 	/** Runs a statement of a migration outside of a transaction. Throws the errors of `Database`. */
 	run(text: string): SqlResult {
-		return resultOf(this.#request(() => this.#session.execute(unprepared(text), [])));
+		return resultOf(this.#request(text, () => this.#session.execute(unprepared(text), [])));
 	}
 
 	/** Returns to the state after the start. Returns `false` if it cannot, and must not be used again. */
 	reset(): boolean {
 		if (this.#sandbox.hasNewLibrary) return false;
 		this.#restore();
+		this.#crash = undefined;
 		this.#sandbox.reset();
-		this.#session = new SynchronousSession(this.#pglite);
+		this.#session = new SynchronousSession(this.#backend);
 		this.#texts = new StatementTexts();
 		return true;
 	}
 
-	#request<R>(exchange: () => R): R {
+	#request<R>(text: string, exchange: () => R): R {
+		if (this.#crash !== undefined) throw this.#crash;
 		this.#sandbox.beginRequest(this.nowMs);
 		try {
 			return exchange();
 		} catch (cause) {
+			if (!(cause instanceof DatabaseError)) {
+				this.#crash = crashOf(text, cause);
+				throw this.#crash;
+			}
 			const error = postgresError(this.#name, cause);
 			if (!isStale(error)) throw error;
 			// The client of a real server retries this, too.
@@ -160,4 +171,12 @@ export class DeterministicPostgres {
 
 function textOf({ tag, rows }: StatementResponse): string {
 	return `${tag} ${JSON.stringify(rows)}`;
+}
+
+function crashOf(text: string, cause: unknown): Error {
+	const { message } = cause as Partial<Error>;
+	return new Error(
+		`PGlite crashed (${message}) in: ${text.trim().slice(0, 200)}. Check that for an endless recursion. Otherwise it needs a real server.`,
+		{ cause },
+	);
 }

@@ -17,7 +17,8 @@ async function load(): Promise<Blob> {
 	const file = await cacheFile();
 	const cached = await readFile(file).catch(() => undefined);
 	if (cached !== undefined) return new Blob([cached], { type: 'application/gzip' });
-	await using pglite = await PGlite.create();
+	// A run copies each file that it changes, so the log has small ones.
+	await using pglite = await PGlite.create({ initDbStartParams: ['--wal-segsize=1'] });
 	const archive = await pglite.dumpDataDir('gzip');
 	await store(file, archive).catch(() => {});
 	return archive;

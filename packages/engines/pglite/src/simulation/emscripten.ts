@@ -7,6 +7,13 @@ export interface Runtime {
 	readonly MEMFS: { readonly ops_table: { readonly file: { readonly stream: FileOperations } } };
 	stackSave(): number;
 	stackRestore(pointer: number): void;
+	addFunction(callback: (address: number, length: number) => number, signature: string): number;
+	_pgl_set_rw_cbs(read: number, write: number): void;
+	_pgl_pq_flush(): void;
+	_pq_buffer_remaining_data(): number;
+	_PostgresMainLoopOnce(): void;
+	_PostgresMainLongJmp(): void;
+	_PostgresSendReadyForQueryIfNecessary(): void;
 	/** The addresses of PostgreSQL's variables. */
 	readonly _InterruptPending: number;
 	readonly _QueryCancelPending: number;

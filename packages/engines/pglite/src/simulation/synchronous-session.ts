@@ -1,4 +1,3 @@
-import type { PGlite } from '@electric-sql/pglite';
 import {
 	encodeParameters,
 	type PostgresStatement,
@@ -15,12 +14,15 @@ import type {
 	RowDescriptionMessage,
 } from 'pg-protocol/dist/messages.js';
 import { Parser } from 'pg-protocol/dist/parser.js';
+import type { Backend } from './backend.ts';
 
 /** The statements that are worth preparing. The columns of others, such as FETCH, may differ each time. */
 const PLANNED = /^\s*(?:select|insert|update|delete|merge|with)\b/i;
 const PREPARED_MAX = 2_000;
 
-const EXECUTE_AND_SYNC = Buffer.concat([serialize.execute(), serialize.sync()]);
+/** Ends a COPY that asks for input. The server ignores it at other times. */
+const NO_INPUT = serialize.copyFail('a script has no input');
+const EXECUTE_AND_SYNC = [serialize.execute(), NO_INPUT, serialize.sync()];
 
 interface Description {
 	columns: StatementResponse['description']['columns'];
@@ -39,21 +41,21 @@ interface Response extends Description {
 	status?: string;
 }
 
-/** The session of a PGlite over PostgreSQL's wire protocol, without any waiting. Methods throw the server's errors. */
+/** The session of a PGlite over PostgreSQL's wire protocol, without any waiting. Methods throw the server's errors, and those of its backend. */
 export class SynchronousSession {
 	isInTransaction = false;
-	readonly #pglite: PGlite;
+	readonly #backend: Backend;
 	/** By text. Caching by template would let the history of the thread decide about plans, and so about row order. */
 	readonly #prepared = new Map<string, Prepared>();
 	#names = 0;
 
-	constructor(pglite: PGlite) {
-		this.#pglite = pglite;
+	constructor(backend: Backend) {
+		this.#backend = backend;
 	}
 
 	/** Runs statements without parameters. */
 	script(text: string): void {
-		this.#exchange(serialize.query(text));
+		this.#exchange(Buffer.concat([serialize.query(text), NO_INPUT]));
 	}
 
 	execute(statement: PostgresStatement, values: readonly SqlValue[]): StatementResponse {
@@ -62,7 +64,7 @@ export class SynchronousSession {
 			statement: description.name,
 			values: encodeParameters(values.map(toParameter), description.parameterTypes),
 		});
-		const { rows, tag } = this.#exchange(Buffer.concat([bind, EXECUTE_AND_SYNC]));
+		const { rows, tag } = this.#exchange(Buffer.concat([bind, ...EXECUTE_AND_SYNC]));
 		return { statement, description, rows, tag };
 	}
 
@@ -90,18 +92,7 @@ export class SynchronousSession {
 	}
 
 	#exchange(request: Uint8Array): Response {
-		const chunks: Uint8Array[] = [];
-		// It has finished when it returns. `execProtocolRawSync` would also parse all messages, and keep them forever.
-		this.#pglite
-			.execProtocolRawStream(request, {
-				syncToFs: false,
-				onRawData: (bytes) => chunks.push(bytes.slice()),
-			})
-			.catch(() => {}); // The incomplete response shows it.
-		const response = parse(Buffer.concat(chunks));
-		if (response.status === undefined) {
-			throw new Error('PGlite stopped without a response.', { cause: response.error });
-		}
+		const response = parse(this.#backend(request));
 		this.isInTransaction = response.status !== 'I';
 		if (response.error !== undefined) throw response.error;
 		return response;

@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { borrowPostgres } from '@flotilla/pglite/simulation';
+import { Chance } from '../kernel/chance.ts';
+import { type Access, lockedOut } from './database-engine.ts';
+import { PostgresEngine } from './postgres-engine.ts';
+
+const START_MS = Date.UTC(2030, 0, 1);
+
+const statementOf = (text: string) => ({ strings: [text], values: [] });
+
+/** An engine whose clock advances by a second at each read. All tests borrow the same server. */
+async function open(context: TestContext, tables: string, seed = 1) {
+	const loans = new DisposableStack();
+	const loan = loans.use(await borrowPostgres(['uuid-ossp']));
+	const release = (): void => loans.dispose();
+	let nowMs = START_MS;
+	const engine = new PostgresEngine(loan.server, 'public', {
+		service: 'shop',
+		random: new Chance(seed).stream('database'),
+		wallMs: () => (nowMs += 1_000),
+	});
+	context.after(release);
+	const begin = (access: Access = 'write') => {
+		const transaction = engine.begin(access, 'serializable');
+		const enter = () => {
+			assert.ok(transaction.enter(), 'the transaction has lost');
+			return transaction;
+		};
+		return {
+			transaction,
+			run: (text: string) => enter().execute(statementOf(text)).rows,
+			script: (text: string) => enter().script(text),
+			commit: (preparedAs?: string) => enter().commit(preparedAs),
+		};
+	};
+	const migration = begin('exclusive');
+	migration.script(`set search_path = public; ${tables}`);
+	migration.commit();
+	const rows = (text: string) => engine.rows(statementOf(text));
+	return { engine, server: loan.server, begin, rows, release };
+}
+
+const things = `
+	create extension "uuid-ossp";
+	create table things (
+		id serial, number bigint generated always as identity (cache 5), v4 uuid default gen_random_uuid(),
+		v7 uuid default uuidv7(), ossp uuid default uuid_generate_v4(), luck float8 default random(),
+		dice int[] default array_shuffle('{1,2,3,4,5,6,7,8}'::int[]),
+		began timestamptz default now(), at timestamptz default clock_timestamp())`;
+const addThing = 'insert into things default values returning *';
+
+test('overlapping transactions commit the times, random values and numbers that they returned', async (context) => {
+	const { begin, rows } = await open(context, things);
+	const [one, other] = [begin(), begin()];
+	const added = [one, other, one, other, one].flatMap(({ run }) => run(addThing));
+	assert.deepEqual(other.run(`select currval('things_id_seq') as id`), [{ id: 4 }]);
+	other.commit();
+	one.commit();
+	assert.deepEqual(rows('select * from things order by id'), added);
+	assert.deepEqual(
+		added.map(({ id }) => id),
+		[1, 2, 3, 4, 5],
+	);
+	for (const column of ['number', 'v4', 'v7', 'ossp', 'luck', 'dice', 'at']) {
+		assert.equal(new Set(added.map((row) => row[column])).size, added.length, column);
+	}
+	assert.equal(new Set(added.map(({ began }) => began)).size, 2);
+	assert.match(String(added[0]?.began), /^2030-01-01 00:00:\d\d\+00$/);
+});
+
+test('a server that has served another seed gives the same results again', async (context) => {
+	const servers = new Set<unknown>();
+	const play = async (seed: number) => {
+		const { begin, rows, release, server } = await open(context, things, seed);
+		servers.add(server);
+		const [done, prepared, unfinished] = [begin(), begin(), begin()];
+		done.run('insert into things select from generate_series(1, 3000)');
+		done.commit();
+		prepared.run(addThing);
+		prepared.commit('left over');
+		const found = rows(
+			`select *, ctid, xmin, tableoid, to_tsvector('english', 'cats') from things`,
+		);
+		unfinished.run(addThing);
+		release();
+		return found;
+	};
+	const [first, other, again] = [await play(1), await play(2), await play(1)];
+	assert.deepEqual(again, first);
+	assert.notEqual(other[0]?.luck, first[0]?.luck);
+	assert.notEqual(other[0]?.v4, first[0]?.v4);
+	assert.equal(servers.size, 1);
+});
+
+test('a transaction loses if a commit has changed what it read, and its numbers stay taken', async (context) => {
+	const { begin } = await open(context, 'create table seats (id serial, name text unique)');
+	const [loser, winner, later] = [begin(), begin(), begin()];
+	loser.run(`insert into seats (name) values ('a')`);
+	winner.run(`insert into seats (name) values ('a')`);
+	winner.commit();
+	assert.equal(loser.transaction.enter(), false);
+	loser.transaction.leave();
+	assert.deepEqual(later.run(`insert into seats (name) values ('b') returning id`), [{ id: 3 }]);
+});
+
+test('a statement that would take more numbers when it runs again loses', async (context) => {
+	const tables = 'create sequence numbers; create table seats as select 1 as id';
+	const { begin } = await open(context, tables);
+	const [loser, winner] = [begin(), begin()];
+	loser.run(`select count(nextval('numbers')) > 0 from seats`);
+	winner.run(`insert into seats values (nextval('numbers'))`);
+	winner.commit();
+	assert.equal(loser.transaction.enter(), false);
+});
+
+test('cursors, local settings and roles survive other transactions, which do not see them', async (context) => {
+	const tables = 'create role clerk; create table notes (id serial); grant all on notes to clerk';
+	const { begin, rows } = await open(context, tables);
+	const [reader, writer] = [begin('read'), begin()];
+	reader.run('declare pages cursor for select generate_series(1, 3) as n');
+	writer.run('set local role clerk');
+	assert.deepEqual(reader.run('fetch 1 from pages'), [{ n: 1 }]);
+	assert.deepEqual(writer.run('insert into notes values (7) returning user'), [{ user: 'clerk' }]);
+	assert.deepEqual(rows('select user, count(*) from notes'), [{ user: 'postgres', count: 0 }]);
+	assert.deepEqual(reader.run('fetch 1 from pages'), [{ n: 2 }]);
+	assert.throws(() => reader.run('delete from notes'), /read-only transaction/);
+});
+
+test('a prepared transaction keeps its locks through a crash, and nothing waits for them', async (context) => {
+	const { engine, begin, rows } = await open(context, 'create table accounts as select 1 as n');
+	let commits = 0;
+	engine.onCommit(() => commits++);
+	const prepared = begin();
+	prepared.run('update accounts set n = 2');
+	prepared.commit('transfer');
+	engine.crash();
+	for (const timeout of ['0', '0', `'1s'`, `'1s'`, `'1s'`]) {
+		const blocked = begin();
+		blocked.run(`set local statement_timeout = ${timeout}`);
+		assert.throws(() => blocked.run('update accounts set n = 3'), lockedOut);
+		blocked.transaction.leave();
+	}
+	assert.deepEqual([rows('select n from accounts'), commits], [[{ n: 1 }], 0]);
+	engine.decide('transfer', 'commit');
+	assert.deepEqual([rows('select n from accounts'), commits], [[{ n: 2 }], 1]);
+});
+
+test('only a transaction with an advisory lock makes others wait', async (context) => {
+	const { begin } = await open(context, '');
+	const [locking, plain] = [begin(), begin()];
+	locking.run('select pg_advisory_lock(1)');
+	locking.commit();
+	plain.run('select 1');
+	assert.deepEqual([locking.transaction.holdsLock, plain.transaction.holdsLock], [true, false]);
+});
+
+test('statements that sleep, ask for input or crash the server end at once', async (context) => {
+	const { begin, rows } = await open(
+		context,
+		`create table notes (id int);
+		create function deeper() returns int language plpgsql as 'begin return deeper() + 1; end'`,
+	);
+	begin().run('select pg_sleep(600)');
+	assert.throws(() => begin().script('copy notes from stdin'), /has no input/);
+	assert.throws(() => begin().script('select deeper()'), /PGlite crashed .* in: select deeper/);
+	assert.throws(() => rows('select id from notes'), /PGlite crashed/);
+});
+
+test('a server is not lent again after it has linked a library', async (context) => {
+	const { begin, server } = await open(context, '');
+	begin().script(`load 'pgoutput'`);
+	assert.equal(server.reset(), false);
+});

@@ -1,0 +1,4 @@
+import media from '../lanes/app.ts';
+import { onPostgres } from './on-postgres.ts';
+
+export default onPostgres(media);

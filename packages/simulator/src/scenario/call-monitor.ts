@@ -115,7 +115,7 @@ export class CallMonitor {
 			onRun?.();
 			this.#runs.set(address, (this.#runs.get(address) ?? 0) + 1);
 			if (call.peer !== undefined) return handler(input, call);
-			const question = this.#question(address, call.input, call.principal);
+			const question = this.#question(address, call.input, principalOf(call));
 			// Only an attempt of a saga runs a command without a deadline, and it repeats no call.
 			if (kind !== 'command' || call.remainingMs !== Infinity) question.handled++;
 			question.unresolved++;
@@ -210,4 +210,13 @@ function each<T>(items: AsyncIterable<T>, take: (item: T) => void): AsyncIterabl
 			};
 		},
 	};
+}
+
+/** Where `auth` requires a principal, a call without one throws at the read. Only the handler's own read may fail it. */
+function principalOf(call: { readonly principal: Principal | undefined }): Principal | undefined {
+	try {
+		return call.principal;
+	} catch {
+		return undefined;
+	}
 }

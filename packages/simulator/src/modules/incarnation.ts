@@ -10,6 +10,7 @@ import { installGlobals } from '../globals/install.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
+import { rejectStatefulPrismaDefaults } from './prisma-defaults.ts';
 
 export interface LoadOptions {
 	/** Source texts that replace files on disk, by file URL. For planted bugs. */
@@ -266,6 +267,7 @@ function compilable(url: string, format: string, content: unknown): Source {
 	const bytes = content as string | Uint8Array;
 	if (format === 'module' || format === 'module-typescript') {
 		const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
+		rejectStatefulPrismaDefaults(url, text);
 		return { format: 'module', source: format === 'module' ? text : strip(text) };
 	}
 	return { format, source: bytes };

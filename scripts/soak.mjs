@@ -13,6 +13,7 @@ const parts = {
 	replicated: ['tests/behaviour/replicated.long.test.ts --services'],
 	simulations: [`${sim} . --random --seeds 2000`],
 	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
+	orms: ['tests/soak/orms.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
 };
 
@@ -21,7 +22,8 @@ if (part !== undefined && !Object.hasOwn(parts, part)) {
 	console.error(`There is no part '${part}'. The parts are: ${Object.keys(parts).join(', ')}.`);
 	process.exit(2);
 }
-const names = part === undefined ? ['cores', 'replicated', 'simulations', 'benchmarks'] : [part];
+const names =
+	part === undefined ? ['cores', 'replicated', 'simulations', 'benchmarks', 'orms'] : [part];
 for (const command of names.flatMap((name) => parts[name])) {
 	const code = await runCommand(['node', ...command.split(' '), ...options]);
 	if (code !== 0) process.exit(code);

@@ -1,15 +1,18 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shownPath, UsageError } from '@flotilla/server/cli';
-import { hasModernNode, npmInstall } from './machine.ts';
-import { manifestText, PLATFORM, POSTGRES } from './manifest.ts';
+import { hasModernNode, npm } from './machine.ts';
+import { FOR_ORMS, manifestText, PLATFORM, POSTGRES } from './manifest.ts';
+import type { OrmName } from './orms.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
 import { findProjectDirectory, type ProjectDirectory } from './project-directory.ts';
 import { type DatabaseKind, projectFiles } from './template.ts';
 
 export interface ProjectOptions {
 	readonly install: boolean;
-	readonly database: DatabaseKind;
+	/** Default: SQLite, or PGlite with `orm`. */
+	readonly database?: DatabaseKind | undefined;
+	readonly orm?: OrmName | undefined;
 }
 
 /** The project that `flotilla new` created, as `--json` prints it. */
@@ -30,11 +33,10 @@ export interface NewProject extends ProjectDirectory {
  */
 export async function createProject(path: string, options: ProjectOptions): Promise<NewProject> {
 	const project = findProjectDirectory(path);
-	const { database } = options;
-	const names = database === 'postgres' ? [...PLATFORM, POSTGRES] : PLATFORM;
-	const packages = platformPackages(names);
-	const files = writeProject(project, packages, path, database);
+	const packages = platformPackages(platformNames(options));
+	const files = writeProject(project, packages, path, options);
 	if (options.install) await install(project.directory);
+	if (options.install && options.orm === 'prisma') await generate(project.directory);
 	return {
 		...project,
 		files,
@@ -43,9 +45,27 @@ export async function createProject(path: string, options: ProjectOptions): Prom
 	};
 }
 
+function platformNames({ database, orm }: ProjectOptions): readonly string[] {
+	if (orm === undefined) return database === 'postgres' ? [...PLATFORM, POSTGRES] : PLATFORM;
+	if (database !== 'sqlite') return [...PLATFORM, POSTGRES, ...FOR_ORMS];
+	throw new UsageError(
+		`The project of --orm ${orm} is written for PostgreSQL, and needs no server for development. Nothing was written. Leave out --database sqlite.`,
+	);
+}
+
+async function generate(directory: string): Promise<void> {
+	// Prisma would first download a program that only its migrations need.
+	const offline = { PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+	if (await npm(['run', '--silent', 'generate'], directory, offline)) return;
+	throw new UsageError(
+		`Prisma's client could not be generated in ${shownPath(directory)}; the output is above. ` +
+			'The project is installed: run npm run generate there.',
+	);
+}
+
 async function install(directory: string): Promise<void> {
 	console.error('Installing dependencies (npm install) ...');
-	if (await npmInstall(directory)) return;
+	if (await npm(['install', '--no-audit', '--no-fund', '--loglevel=error'], directory)) return;
 	throw new UsageError(
 		`npm install failed in ${shownPath(directory)}; its output is above. ` +
 			'All files of the project were written: run npm install there again.',
@@ -57,13 +77,13 @@ function writeProject(
 	{ directory, name }: ProjectDirectory,
 	{ wanted: platform, tarballs }: PlatformPackages,
 	path: string,
-	database: DatabaseKind,
+	{ database, orm }: ProjectOptions,
 ): readonly string[] {
-	const manifest = manifestText({ name, platform, bringsNode: !hasModernNode() });
+	const manifest = manifestText({ name, platform, orm, bringsNode: !hasModernNode() });
 	const hasVendor = tarballs.length > 0;
 	const texts = new Map([
 		['package.json', manifest],
-		...projectFiles(name, { hasVendor, database }),
+		...projectFiles(name, { hasVendor, database, orm }),
 	]);
 	const copies = tarballs.map((from) => [from, join('vendor', basename(from))] as const);
 	try {

@@ -31,14 +31,18 @@ export function hasModernNode(): boolean {
 }
 
 /**
- * Runs `npm install`. Its output goes to standard error.
+ * Runs npm. Its output goes to standard error.
  *
  * @returns Whether it succeeded.
  */
-export async function npmInstall(directory: string): Promise<boolean> {
-	const child = spawn('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error'], {
+export async function npm(
+	args: readonly string[],
+	directory: string,
+	variables: NodeJS.ProcessEnv = {},
+): Promise<boolean> {
+	const child = spawn('npm', args, {
 		cwd: directory,
-		env: shellEnvironment(),
+		env: { ...shellEnvironment(), ...variables },
 		stdio: ['ignore', process.stderr, process.stderr],
 		shell: process.platform === 'win32',
 	});

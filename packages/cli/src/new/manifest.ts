@@ -1,3 +1,5 @@
+import { ORMS, type OrmName } from './orms.ts';
+
 /** Options for the package.json of a new project. */
 export interface ManifestParts {
 	readonly name: string;
@@ -5,6 +7,7 @@ export interface ManifestParts {
 	readonly platform: Readonly<Record<string, string>>;
 	/** Whether the project installs its own Node, because that of the machine is too old. */
 	readonly bringsNode: boolean;
+	readonly orm?: OrmName | undefined;
 }
 
 /** The packages of the platform that the files of a project import. */
@@ -16,12 +19,15 @@ export const PLATFORM: readonly string[] = [
 ];
 
 /** The packages of the platform that production does not install. The last two come as tarballs beside the others. */
-const FOR_DEVELOPMENT = ['cli', 'simulator', 'checkers', 'console'].map(
+const FOR_DEVELOPMENT = ['cli', 'simulator', 'pglite', 'checkers', 'console'].map(
 	(name) => `@flotilla/${name}`,
 );
 
 /** The package that connects to PostgreSQL. */
 export const POSTGRES = '@flotilla/postgres';
+
+/** The packages that a project with a query library needs besides that one. */
+export const FOR_ORMS: readonly string[] = ['@flotilla/orm', '@flotilla/pglite'];
 
 /** Third-party packages. A test keeps their versions equal to those of this repository. */
 export const OTHERS = {
@@ -42,6 +48,9 @@ export const dependencyNames: readonly string[] = [
 	...PLATFORM,
 	POSTGRES,
 	...Object.values(OTHERS).flatMap((packages) => Object.keys(packages)),
+	...Object.values(ORMS).flatMap((orm) =>
+		Object.keys({ ...orm.dependencies, ...orm.devDependencies }),
+	),
 ];
 
 const SCRIPTS = {
@@ -53,7 +62,8 @@ const SCRIPTS = {
 };
 
 /** The package.json of a new project. */
-export function manifestText({ name, platform, bringsNode }: ManifestParts): string {
+export function manifestText({ name, platform, bringsNode, orm }: ManifestParts): string {
+	const library = orm && ORMS[orm];
 	const { production = [], development = [] } = Object.groupBy(Object.entries(platform), ([one]) =>
 		FOR_DEVELOPMENT.includes(one) ? 'development' : 'production',
 	);
@@ -63,9 +73,17 @@ export function manifestText({ name, platform, bringsNode }: ManifestParts): str
 		private: true,
 		type: 'module',
 		engines: { node: '>=24' },
-		scripts: SCRIPTS,
-		dependencies: sorted({ ...Object.fromEntries(production), ...OTHERS.dependencies }),
-		devDependencies: sorted({ ...Object.fromEntries(development), ...OTHERS.devDependencies }),
+		scripts: { ...SCRIPTS, ...library?.scripts },
+		dependencies: sorted({
+			...Object.fromEntries(production),
+			...OTHERS.dependencies,
+			...library?.dependencies,
+		}),
+		devDependencies: sorted({
+			...Object.fromEntries(development),
+			...OTHERS.devDependencies,
+			...library?.devDependencies,
+		}),
 		...(bringsNode && { optionalDependencies: OTHERS.node }),
 	};
 	return `${JSON.stringify(manifest, null, '\t')}\n`;

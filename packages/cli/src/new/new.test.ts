@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { flotilla } from '../sim/testing-command.ts';
 import { manifestText, OTHERS, PLATFORM } from './manifest.ts';
+import { ORMS, type OrmName } from './orms.ts';
 import { findProjectDirectory } from './project-directory.ts';
 import { projectFiles } from './template.ts';
 
@@ -111,3 +112,27 @@ test('a project on PostgreSQL names its server and says how to start one', () =>
 	assert.match(page, /docker run .* postgres:\d+/);
 	assert.doesNotMatch(page, /The data is in/);
 });
+
+test('a project with a query library has the versions that its adapter supports', () => {
+	const adapter = new URL('../../../orm/package.json', import.meta.url);
+	const { peerDependencies } = JSON.parse(readFileSync(adapter, 'utf8'));
+	const wanted = Object.assign({}, ...Object.values(ORMS).map(({ dependencies }) => dependencies));
+	assert.partialDeepStrictEqual(wanted, peerDependencies);
+});
+
+test('the page of a project with a query library proposes a bug in its own code', () => {
+	for (const orm of Object.keys(ORMS) as OrmName[]) {
+		const files = projectFiles('a', { hasVendor: true, orm });
+		const [, guard = ''] = /remove `([^`]+)` from `pay`/.exec(files.get('README.md') ?? '') ?? [];
+		assert.equal(files.get('src/app.ts')?.split(guard).length, 2, orm);
+	}
+});
+
+test('a query library is rejected together with SQLite', () =>
+	inEmptyDirectory(async (directory) => {
+		const options = ['--orm', 'kysely', '--database', 'sqlite'];
+		const { code, stderr } = await flotilla(directory, 'new', 'a', ...options);
+		assert.equal(code, 2);
+		assert.match(stderr, /is written for PostgreSQL/);
+		assert.deepEqual(readdirSync(directory), []);
+	}));

@@ -40,13 +40,16 @@ export function platformPackages(names: readonly string[]): PlatformPackages {
 function ofThisVersion(names: readonly string[]): PlatformPackages {
 	const installed = installedTarballs(PLATFORM, new URL('../../../../', import.meta.url));
 	if (installed !== undefined) {
-		const postgres = besides(installed);
-		if (postgres === undefined && names.includes(POSTGRES)) {
-			throw new UsageError(
-				`The tarball of ${POSTGRES} is not beside those of this command, so nothing was written.`,
-			);
+		const tarballs = new Map(installed);
+		for (const name of [...names, POSTGRES]) {
+			const path = besides(installed, name);
+			if (path !== undefined) tarballs.set(name, path);
+			else if (names.includes(name)) {
+				throw new UsageError(
+					`The tarball of ${name} is not beside those of this command, so nothing was written.`,
+				);
+			}
 		}
-		const tarballs = new Map([...installed, ...(postgres ? [[POSTGRES, postgres] as const] : [])]);
 		const wanted = [...tarballs]
 			.filter(([name]) => name !== POSTGRES || names.includes(name))
 			.map(([name, path]) => [name, `file:vendor/${basename(path)}`]);
@@ -57,12 +60,12 @@ function ofThisVersion(names: readonly string[]): PlatformPackages {
 	return { wanted: Object.fromEntries(names.map((name) => [name, version])), tarballs: [] };
 }
 
-/** The tarball for PostgreSQL in the directory of those that this command was installed from. */
-function besides(installed: ReadonlyMap<string, string>): string | undefined {
-	const known = installed.get(POSTGRES);
+/** The tarball of a package in the directory of those that this command was installed from. */
+function besides(installed: ReadonlyMap<string, string>, name: string): string | undefined {
+	const known = installed.get(name);
 	if (known !== undefined) return known;
 	const commands = installed.get('@flotilla/cli') ?? '';
-	const path = join(dirname(commands), basename(commands).replace('-cli-', '-postgres-'));
+	const path = join(dirname(commands), basename(commands).replace('-cli-', `-${basename(name)}-`));
 	return path !== commands && existsSync(path) ? path : undefined;
 }
 

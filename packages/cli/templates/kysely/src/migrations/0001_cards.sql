@@ -1,0 +1,1 @@
+create table cards (card text primary key, balance_minor integer not null);

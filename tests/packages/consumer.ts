@@ -7,7 +7,9 @@ import { must } from './commands.ts';
 export const root: URL = new URL('../../', import.meta.url);
 const packed: URL = new URL('.flotilla/packages/', root);
 
-const { devDependencies } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
+const manifestOf = (directory: string) =>
+	JSON.parse(readFileSync(new URL(`${directory}package.json`, root), 'utf8'));
+const { devDependencies } = manifestOf('');
 
 /** The other packages of a user. The compilers are older than that of this repository. */
 const OTHERS = {
@@ -15,6 +17,7 @@ const OTHERS = {
 	typescript: devDependencies.typescript,
 	'typescript-5': 'npm:typescript@5.9.3',
 	'@types/node': '^24.0.0',
+	...manifestOf('packages/orm/').peerDependencies,
 };
 
 export type PackedPackages = Readonly<Record<string, { readonly file: string }>>;

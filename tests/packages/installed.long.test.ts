@@ -70,6 +70,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/mesh',
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',
+		'@flotilla/orm',
 		'@flotilla/postgres',
 		'@flotilla/protocols',
 		'@flotilla/redis',

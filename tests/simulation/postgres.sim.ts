@@ -5,16 +5,14 @@ import { deployed } from './scores.sim.ts';
 import { trips } from './trips.sim.ts';
 import { wallets } from './wallets.sim.ts';
 
-const declared = (name: string): string => import.meta.resolve(`./postgres/${name}.ts`);
-
 function onPostgres({ name, options, scenario }: Simulation, app: AppUrl): Simulation {
 	return simulation(`on PostgreSQL, ${name}`, app, options, scenario);
 }
 
-export const twoPhaseCommit: Simulation = onPostgres(wallets, declared('wallets'));
-export const sagas: Simulation = onPostgres(trips, declared('trips'));
-export const jobs: Simulation = onPostgres(limits, declared('lanes'));
+export const twoPhaseCommit: Simulation = onPostgres(wallets, import.meta.resolve('./postgres/wallets.ts'));
+export const sagas: Simulation = onPostgres(trips, import.meta.resolve('./postgres/trips.ts'));
+export const jobs: Simulation = onPostgres(limits, import.meta.resolve('./postgres/lanes.ts'));
 export const projections: Simulation = onPostgres(deployed, {
-	old: declared('scores'),
-	new: declared('scores-next'),
+	old: import.meta.resolve('./postgres/scores.ts'),
+	new: import.meta.resolve('./postgres/scores-next.ts'),
 });

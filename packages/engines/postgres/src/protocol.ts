@@ -1,6 +1,12 @@
-// The conversions of this engine without its connections, for packages that reach PostgreSQL in another way.
+/**
+ * The conversions of this engine without its connections, for the simulated servers of `@flotilla/pglite`. Internal.
+ *
+ * @module
+ */
+
 export { encodeParameters, toParameter } from './encoding.ts';
 export { isStale, postgresError } from './postgres-errors.ts';
 export { resultOf, type StatementResponse } from './result.ts';
-export { applying, settingsOf } from './settings.ts';
+export { PLATFORM_SCHEMA } from './schemas.ts';
+export { applying, settingsOf, UNLIMITED } from './settings.ts';
 export { type PostgresStatement, StatementTexts, unprepared } from './statement-texts.ts';

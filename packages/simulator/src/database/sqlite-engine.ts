@@ -119,7 +119,7 @@ export class SqliteEngine implements DatabaseEngine {
 		};
 	}
 
-	/** A read needs no transaction of its own: it only must not see the writes of another. */
+	/** A read needs no transaction in SQLite: it only must not see the writes of another. */
 	#enter(transaction: Transaction): boolean {
 		if (this.#resident === transaction) return true;
 		const { access } = transaction;

@@ -2,11 +2,13 @@ import { PGlite } from '@electric-sql/pglite';
 import {
 	applying,
 	isStale,
+	PLATFORM_SCHEMA,
 	postgresError,
 	resultOf,
 	type StatementResponse,
 	StatementTexts,
 	settingsOf,
+	UNLIMITED,
 	unprepared,
 } from '@flotilla/postgres/protocol';
 import { FlotillaError } from 'flotilla';
@@ -14,7 +16,7 @@ import type { SqlResult, SqlStatement } from 'flotilla/engine';
 import { DatabaseError } from 'pg-protocol';
 import { loadExtensions } from '../create-pglite.ts';
 import { type Backend, takeBackend } from './backend.ts';
-import { emptyCluster } from './empty-cluster.ts';
+import { clusterInMemory } from './cluster-in-memory.ts';
 import { findGenerators } from './generators.ts';
 import { LOCK_TIMER_MS, Sandbox } from './sandbox.ts';
 import { takeSnapshot } from './snapshot.ts';
@@ -30,15 +32,6 @@ const START_SETTINGS = {
 
 /** Libraries of the server that statements often need: PL/pgSQL and full-text search. See `Sandbox.hasNewLibrary`. */
 const LOAD_LIBRARIES = `load 'plpgsql'; load 'dict_snowball'`;
-
-/** The machine has its own timeouts, in virtual time. */
-const NO_TIMEOUTS = {
-	statement_timeout: 0,
-	lock_timeout: 0,
-	idle_in_transaction_session_timeout: 0,
-};
-
-const PLATFORM_SCHEMA = 'flotilla';
 
 /** The result of a statement. */
 export interface Outcome {
@@ -69,8 +62,11 @@ export class DeterministicPostgres {
 		const sandbox = new Sandbox();
 		const settings = Object.entries(START_SETTINGS).flatMap((pair) => ['-c', pair.join('=')]);
 		await PGlite.create({
-			extensions: { sandbox: sandbox.extension, ...(await loadExtensions(extensions)) },
-			loadDataDir: await emptyCluster(),
+			extensions: {
+				sandbox: sandbox.extension,
+				clusterInMemory,
+				...(await loadExtensions(extensions)),
+			},
 			startParams: [...PGlite.defaultStartParams, ...settings],
 		});
 		return new DeterministicPostgres(sandbox);
@@ -100,8 +96,14 @@ export class DeterministicPostgres {
 
 	/** Makes it the database of a service, with the settings of a real connection. */
 	serve(service: string, serviceSchema: string): void {
-		const options = { url: 'postgres://', schema: PLATFORM_SCHEMA, statementTimeoutMs: 0 };
-		const settings = { ...settingsOf({ ...options, serviceSchema }), ...NO_TIMEOUTS };
+		const settings = settingsOf({
+			url: 'postgres://',
+			schema: PLATFORM_SCHEMA,
+			serviceSchema,
+			statementTimeoutMs: 0,
+			// The machine has its own timeouts, in virtual time.
+			settings: UNLIMITED,
+		});
 		this.#name = service;
 		this.#settings = applying(settings, false);
 		this.script(`create schema ${PLATFORM_SCHEMA}`);

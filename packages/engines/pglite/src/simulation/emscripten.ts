@@ -34,6 +34,8 @@ export interface FileSystem {
 	nameTable: (FileNode | undefined)[];
 	streams: (FileStream | null)[];
 	nextInode: number;
+	mkdirTree(path: string, mode: number): void;
+	writeFile(path: string, bytes: Uint8Array): void;
 	unlink(path: string): void;
 	createDevice(directory: string, name: string, readByte: () => number): void;
 }

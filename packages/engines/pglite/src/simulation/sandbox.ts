@@ -17,7 +17,7 @@ const HAS_MEMORY_OFFSET = 8;
 type Imports = Record<string, (...parameters: never[]) => unknown>;
 
 /**
- * Replaces all that PGlite takes from the real world: clocks, timers and random bytes. Time stands still during a
+ * Replaces all that PGlite takes from the real world: clocks, timers and random bytes. No time passes during a
  * statement. A statement that waits for a lock is cancelled, because the only session could wait forever.
  */
 export class Sandbox {

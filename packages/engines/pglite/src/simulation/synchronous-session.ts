@@ -68,7 +68,7 @@ export class SynchronousSession {
 		return { statement, description, rows, tag };
 	}
 
-	/** Prepares all statements anew, because their tables may have changed. */
+	/** Prepares all statements again, because their tables may have changed. */
 	forgetStatements(): void {
 		this.#prepared.clear();
 	}

@@ -47,7 +47,7 @@ export function checkPackages({ workspaces }: Repository): Finding[] {
 			{ path: `${directory}/package.json`, line: 1, problem, remedy },
 		];
 		if (row === -1) {
-			return /\/(?:templates|peers)\//.test(directory)
+			return /\/(?:templates|peers)(?:\/|$)/.test(directory)
 				? []
 				: find(`${directory} has no row`, 'give it one in scripts/tidy/packages.ts');
 		}

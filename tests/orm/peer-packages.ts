@@ -14,7 +14,7 @@ export const noPeers: string | false =
 
 /** Runs `prisma generate` in a directory. */
 export async function generatePrismaClient(directory: URL): Promise<void> {
-	// Without these, it asks for updates, and downloads a native program that only migrations need.
+	// Without these, it asks for updates, and downloads a native binary that only migrations need.
 	const offline = { CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
 	await promisify(execFile)(process.execPath, [prisma, 'generate'], {
 		cwd: directory,

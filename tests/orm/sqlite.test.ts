@@ -22,7 +22,7 @@ test('Kysely on SQLite', async (t) => {
 	await using shop = await runBookshop(kysely);
 	await librarySuite(t, shop, kysely);
 
-	await t.test('each of two concurrent inserts gets the id of its own row', async () => {
+	await t.test('each of two concurrent inserts gets the id of its row', async () => {
 		const db = bindKysely<{ authors: { rowid: number; id: string; name: string } }>();
 		const results = await shop.tx((t) =>
 			Promise.all(

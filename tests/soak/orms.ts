@@ -8,7 +8,7 @@ import { environmentOf, must } from '../packages/commands.ts';
 import { emptyDirectory, root } from '../packages/consumer.ts';
 import { startInShell } from '../packages/running.ts';
 
-// An install script of Prisma would download a native program.
+// An install script of Prisma would download a native binary.
 const env = { ...environmentOf(process.execPath), npm_config_ignore_scripts: 'true' };
 
 async function callInDevelopment(directory: string, balanceMinor: number): Promise<void> {

@@ -40,7 +40,7 @@ export class DriverError extends Error {
 	}
 }
 
-/** Whether this is the failure of a statement. Drizzle and Prisma have it as the `cause` of their own errors. */
+/** Whether this is the failure of a statement. Drizzle and Prisma have it as the `cause` of their errors. */
 export function isDriverError(error: unknown): error is DriverError {
 	return (error as DriverError | undefined)?.['~flotilla'] === 'driver-error';
 }

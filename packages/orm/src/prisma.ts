@@ -12,6 +12,7 @@ export type { Binding, Handle } from './binding.ts';
 export { type DriverError, isDriverError } from './driver-error.ts';
 export type { PrismaAdapter } from './prisma/adapter.ts';
 
+/** The options of `bindPrisma`. */
 export interface PrismaOptions {
 	/** The schema of the models: `schema` of the service's option `database`. Default: `public`. */
 	readonly schema?: string;
@@ -21,7 +22,7 @@ export interface PrismaOptions {
  * Prepares Prisma 7.10 for services with `database: { dialect: 'postgres' }`. Await it once, at the top of a module: it
  * loads Prisma's query compiler, for which a transaction must not wait. `$transaction` of its clients makes a savepoint.
  *
- * @param create Makes the client that all transactions share, with its extensions. It has no connection of its own.
+ * @param create Makes the client that all transactions share, with its extensions. It has no connection.
  * @throws {TypeError} The version of Prisma is not supported.
  * @example
  * const db = await bindPrisma((adapter) => new PrismaClient({ adapter }));

@@ -1,6 +1,6 @@
 import type { QueryResult } from 'flotilla';
 
-/** Turns rows by position into objects. Of two columns with the same name the last one counts, as in `pg`. */
+/** Turns rows by position into objects. The last of two columns with the same name counts, as in `pg`. */
 export function rowsByName(
 	columns: QueryResult['columns'],
 	rows: QueryResult['rows'],

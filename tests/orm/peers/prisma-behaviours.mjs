@@ -1,4 +1,4 @@
-// What only Prisma can get wrong, as subtests on a running bookshop.
+// The mistakes that only Prisma allows, as subtests on a running bookshop.
 import assert from 'node:assert/strict';
 import { bindPrisma } from '@flotilla/orm/prisma';
 import { PrismaClient } from './.flotilla/client/client.ts';

@@ -54,7 +54,7 @@ function platformNames({ database, orm }: ProjectOptions): readonly string[] {
 }
 
 async function generate(directory: string): Promise<void> {
-	// Prisma would first download a program that only its migrations need.
+	// Prisma would first download a binary that only its migrations need.
 	const offline = { PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
 	if (await npm(['run', '--silent', 'generate'], directory, offline)) return;
 	throw new UsageError(

@@ -1,7 +1,7 @@
 /** The query library of a new project. */
 export type OrmName = 'drizzle' | 'kysely' | 'prisma';
 
-/** What a query library adds to a new project, besides the files in the template of its name. */
+/** The additions of a query library to a new project, besides the files in the template of its name. */
 export interface Orm {
 	/** A test keeps the versions equal to those of this repository. */
 	readonly dependencies: Readonly<Record<string, string>>;

@@ -67,4 +67,5 @@ export class PgPool {
 	}
 }
 
+/** Gets the error or the result of a statement. */
 export type PgCallback = (error: Error | null, result?: PgResult) => void;

@@ -51,7 +51,7 @@ const tokens = /--.*|\/\*[\s\S]*?\*\/|'[^']*'|"[^"]*"|[()]|\w+/g;
 const verbsAfterWith = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'MERGE']);
 
 /** Finds the verb of a statement, also behind `with`. */
-export function verbOf(text: string): string {
+function verbOf(text: string): string {
 	let depth = 0;
 	let isBehindWith = false;
 	for (const [token] of text.matchAll(tokens)) {

@@ -12,7 +12,7 @@ export interface RequestPool {
 	connect(): Promise<Pick<PgPool, 'query' | 'release' | 'on' | 'removeListener'>>;
 }
 
-/** Prisma has one adapter for all requests, and tells it nothing about their callers. */
+/** Prisma has one adapter for all requests, and passes it nothing that identifies their callers. */
 export const poolOfRequest: AsyncLocalStorage<RequestPool> = new AsyncLocalStorage();
 
 function currentPool(): RequestPool {
@@ -35,7 +35,7 @@ export function prismaAdapter(schema: string): PrismaAdapter {
 		provider: factory.provider,
 		adapterName: factory.adapterName,
 		async connect() {
-			// The factory accepts only a pool of its own copy of `pg`. The one that it makes never connects.
+			// The factory accepts only a pool from its copy of `pg`. The one that it makes never connects.
 			const adapter = Object.assign(await factory.connect(), { client: routingPool });
 			if (adapter.underlyingDriver() !== (routingPool as unknown)) throwUnsupportedPrisma();
 			return adapter;

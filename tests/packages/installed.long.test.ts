@@ -71,6 +71,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',
 		'@flotilla/orm',
+		'@flotilla/pglite',
 		'@flotilla/postgres',
 		'@flotilla/protocols',
 		'@flotilla/redis',

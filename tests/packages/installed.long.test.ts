@@ -183,7 +183,9 @@ for (const compiler of COMPILERS) {
 			const below = `types-${compiler}-${moduleResolution}`;
 			writeExamples(new URL('README.md', root), `${below}/readme`);
 			for (const [name, page] of readmes()) writeExamples(page, `${below}/${name}`);
-			const all = entries().map((name, number) => `export * as e${number} from '${name}';`);
+			// The declarations of drizzle-orm itself compile only with `skipLibCheck`.
+			const checked = entries().filter((name) => !name.startsWith('@flotilla/orm/drizzle'));
+			const all = checked.map((name, number) => `export * as e${number} from '${name}';`);
 			writeFileSync(join(directory, below, 'entries.ts'), all.join('\n'));
 			// If our types were missing, everything would compile.
 			const wrong = `

@@ -4,6 +4,7 @@ import { elementTypes, textTypes, types } from './type-ids.ts';
 /** A parameter before its type is known. */
 export type Parameter = string | number | null | readonly Parameter[];
 
+/** Converts a value as far as that is possible without its type. */
 export function toParameter(value: SqlValue): Parameter {
 	if (typeof value === 'string' || value === null) return value;
 	if (typeof value === 'boolean') return String(value);

@@ -2,6 +2,7 @@ import { hostLimits, rejectReservedVerb, type SqlStatement } from 'flotilla/engi
 import { declaredType } from './encoding.ts';
 import { quotientsOf } from './quotients.ts';
 
+/** A statement in PostgreSQL's notation. */
 export interface PostgresStatement {
 	readonly text: string;
 	/** The name of the prepared statement. Empty if the server does not keep it. */

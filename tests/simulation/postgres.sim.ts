@@ -9,7 +9,10 @@ function onPostgres({ name, options, scenario }: Simulation, app: AppUrl): Simul
 	return simulation(`on PostgreSQL, ${name}`, app, options, scenario);
 }
 
-export const twoPhaseCommit: Simulation = onPostgres(wallets, import.meta.resolve('./postgres/wallets.ts'));
+export const twoPhaseCommit: Simulation = onPostgres(
+	wallets,
+	import.meta.resolve('./postgres/wallets.ts'),
+);
 export const sagas: Simulation = onPostgres(trips, import.meta.resolve('./postgres/trips.ts'));
 export const jobs: Simulation = onPostgres(limits, import.meta.resolve('./postgres/lanes.ts'));
 export const projections: Simulation = onPostgres(deployed, {

@@ -1,5 +1,6 @@
 // The projects of `flotilla new --orm`, on the packages of this checkout. `npm run soak -- orms` installs them.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { runBatch } from '@flotilla/simulator';
@@ -23,8 +24,14 @@ test('nothing is found in the project of each library', async () => {
 });
 
 // `npm run check` covers the other templates, which need no generated code.
-test('the project of Prisma has no type errors', { skip: noPeers }, async () => {
+test('the service on Prisma has no type errors', { skip: noPeers }, async () => {
 	const tsc = fileURLToPath(new URL('../../node_modules/.bin/tsc', import.meta.url));
-	const ofCheckout = '--customConditions flotilla-src --lib ES2025,ESNext.Disposable';
-	await must(`'${tsc}' ${ofCheckout}`, fileURLToPath(prisma as URL));
+	// The other files are those of every project, and would bring the sources of the simulator and the server.
+	const config = {
+		extends: './tsconfig.json',
+		compilerOptions: { customConditions: ['flotilla-src'], lib: ['ES2025', 'ESNext.Disposable'] },
+		include: ['src/app.ts'],
+	};
+	writeFileSync(new URL('service.json', prisma), JSON.stringify(config));
+	await must(`'${tsc}' -p service.json`, fileURLToPath(prisma as URL));
 });

@@ -54,8 +54,8 @@ function platformNames({ database, orm }: ProjectOptions): readonly string[] {
 }
 
 async function generate(directory: string): Promise<void> {
-	// Prisma would first download a binary that only its migrations need.
-	const offline = { PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+	// Prisma would look for a newer version, and download a binary that only its migrations need.
+	const offline = { CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
 	if (await npm(['run', '--silent', 'generate'], directory, offline)) return;
 	throw new UsageError(
 		`Prisma's client could not be generated in ${shownPath(directory)}; the output is above. ` +

@@ -5,10 +5,10 @@ import type { Repository } from './repository.ts';
 const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols)$/,
 	/^packages\/flotilla$/,
-	/^packages\/(?:conformance|simulator|api-page|http)$/,
+	/^packages\/(?:conformance|api-page|http|orm)$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,
 	/^packages\/engines\/pglite$/,
-	/^packages\/opentelemetry$/,
+	/^packages\/(?:opentelemetry|simulator)$/,
 	/^packages\/mesh$/,
 	/^packages\/(?:console|server)$/,
 	/^packages\/cli$/,
@@ -47,7 +47,7 @@ export function checkPackages({ workspaces }: Repository): Finding[] {
 			{ path: `${directory}/package.json`, line: 1, problem, remedy },
 		];
 		if (row === -1) {
-			return /\/(?:templates|peers)\//.test(directory)
+			return /\/(?:templates|peers)(?:\/|$)/.test(directory)
 				? []
 				: find(`${directory} has no row`, 'give it one in scripts/tidy/packages.ts');
 		}

@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type {
+	AutocommitSession,
 	PreparedTransaction,
 	ServerConnection,
 	SqlResult,
@@ -95,6 +96,16 @@ export class SimulatedConnection implements ServerConnection {
 
 	async script(sql: string): Promise<void> {
 		await this.#ask({ type: 'script', sql }, sql);
+	}
+
+	/** Turns this idle connection into a session. Only the session may use it afterwards. */
+	async intoSession(): Promise<AutocommitSession> {
+		await this.#ask({ type: 'open session' });
+		const run = async (sql: string): Promise<SqlResult> => {
+			const result = await this.#ask({ type: 'autocommit', sql }, sql);
+			return (result as Extract<DatabaseReply, { type: 'result' }>).result;
+		};
+		return { run, close: () => this.close() };
 	}
 
 	async commit(): Promise<void> {
@@ -210,12 +221,20 @@ function digestOf(strings: readonly string[]): { readonly hash: number; readonly
 const WORDS_LENGTH = 400;
 
 /** Formats a statement with its values. */
-function statementInWords({ strings, values }: SqlStatement): string {
-	const text = strings.reduce((left, right, index) => {
-		const value = values[index - 1];
-		return `${left}${typeof value === 'bigint' ? value : JSON.stringify(value)}${right}`;
-	});
+function statementInWords({ strings, values, isRaw }: SqlStatement): string {
+	const words = values.map((value) => (typeof value === 'bigint' ? value : JSON.stringify(value)));
+	const text = isRaw
+		? withValues(strings.join(''), words)
+		: strings.reduce((left, right, index) => `${left}${words[index - 1]}${right}`);
 	return text.replaceAll(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH);
+}
+
+/** Replaces the placeholders of a query library: `$1`, or else `?`, which is an operator in PostgreSQL. */
+function withValues(text: string, words: readonly unknown[]): string {
+	let next = 0;
+	return /\$\d/.test(text)
+		? text.replaceAll(/\$(\d+)/g, (found, number) => String(words[number - 1] ?? found))
+		: text.replaceAll('?', (found) => String(words[next++] ?? found));
 }
 
 function describe(request: Request): string {

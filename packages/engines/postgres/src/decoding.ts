@@ -85,8 +85,8 @@ const kinds: ReadonlyMap<number | undefined, TextKind> = new Map([
 	[types.interval, 'interval'],
 ]);
 
-/** An array, perhaps with its bounds in front: `[0:1]={a,b}`. */
-const ARRAY = /^(?:(?:\[-?\d+:-?\d+\])+=)?\{.*\}$/s;
+/** An array, perhaps with its bounds in front: `[0:1]={a,b}`. A multirange, `{[1,3)}`, is none. */
+const ARRAY = /^(?:(?:\[-?\d+:-?\d+\])+=)?\{(?![[(]).*\}$/s;
 
 function typedOf(text: string, type: number | undefined): TypedText {
 	const kind = kinds.get(type);

@@ -1,4 +1,5 @@
 import { isSameDecimal, type SqlValue } from 'flotilla/engine';
+import type { PostgresStatement } from './statement-texts.ts';
 import { elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A parameter before its type is known. */
@@ -52,9 +53,11 @@ export function needsTypes(value: Parameter): boolean {
  */
 export function encodeParameters(
 	values: readonly Parameter[],
-	parameterTypes: readonly number[] | undefined,
+	{ parameterTypes, isExact }: Pick<PostgresStatement, 'parameterTypes' | 'isExact'>,
 ): (string | null)[] {
-	return values.map((value, index) => encode(value, parameterTypes?.[index]));
+	return values.map((value, index) =>
+		encode(value, isExact || Array.isArray(value) ? parameterTypes?.[index] : undefined),
+	);
 }
 
 /** No parameter has this character, and every type rejects it. See `postgresError`. */
@@ -74,6 +77,8 @@ function encode(value: Parameter, type: number | undefined): string | null {
 }
 
 function arrayLiteral(values: readonly Parameter[], elementType: number | undefined): string {
+	// A form feed is a blank in an array but not in JSON, so a domain over `jsonb` does not take this for an object.
+	if (values.length === 0 && elementType === undefined) return '{\f}';
 	const elements = values.map((value) => {
 		if (value === null) return 'NULL';
 		if (typeof value === 'object') return arrayLiteral(value, elementType);

@@ -248,28 +248,53 @@ test('a setting of one function does not reach its neighbors', { skip }, async (
 	assert.deepEqual(tenants, ['', '', '', 'ann', '', '', '', '', '', '']);
 });
 
-test('a setting that a stored function changes reaches no neighbor', { skip }, async () => {
+for (const [form, body] of Object.entries({
+	'a string': "language sql as $$ select set_config('app.tenant', 'ann', true) $$",
+	'the SQL standard': "language sql return set_config('app.tenant', 'ann', true)",
+	'PL/pgSQL': "language plpgsql as $$ begin set local\napp.tenant = 'ann'; return ''; end $$",
+})) {
+	test(`a setting that a stored function changes reaches no neighbor: ${form}`, {
+		skip,
+	}, async () => {
+		await using opened = new AsyncDisposableStack();
+		const { database } = await open(opened, `create function act_for_ann() returns text ${body}`);
+		const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
+		const tenants = await times(40, (index) =>
+			database.transaction(async (t) => {
+				if (actsFor(index) !== '') await t.query(sql`select act_for_ann()`);
+				const { rows } = await t.query(
+					sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
+				);
+				return rows[0]?.tenant;
+			}),
+		);
+		assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
+	});
+}
+
+test('the `now()` of a neighbor violates no constraint', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
-	// In a schema, the function would end the groups of other tests.
-	const subject = opened.adopt(await openDatabase(url, { layout: 'database' }), (one) =>
+	const { database } = await open(opened, 'create table moments (at timestamptz primary key)');
+	const insert = sql`insert into moments values (now())`;
+	await times(20, () => database.transaction(async (t) => void (await write(t, insert))));
+});
+
+test('a deferred constraint outside of the search path ends groups', { skip }, async () => {
+	// In the shared database, it would end those of other tests.
+	await using opened = new AsyncDisposableStack();
+	const { database } = opened.adopt(await openDatabase(url, { layout: 'database' }), (one) =>
 		one.close(),
 	);
-	const { database } = subject;
 	await database.exclusive((t) =>
-		t.script(`create function act_for(tenant text) returns text language sql
-			as $$ select set_config('app.tenant', tenant, true) $$`),
+		t.script('create schema books; create table books.pages (n int unique initially deferred)'),
 	);
-	const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
-	const tenants = await times(40, (index) =>
+	const starts = await times(40, () =>
 		database.transaction(async (t) => {
-			if (actsFor(index) !== '') await t.query(sql`select act_for('ann')`);
-			const { rows } = await t.query(
-				sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
-			);
-			return rows[0]?.tenant;
+			await t.query(sql`select 1`);
+			return (await t.query(sql`select pg_backend_pid() || now()::text as start`)).rows[0]?.start;
 		}),
 	);
-	assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
+	assert.equal(new Set(starts).size, 40);
 });
 
 test('a neighbor cannot repair a deferred constraint', { skip }, async () => {

@@ -23,6 +23,7 @@ const Notes = contract('notes', {
 	queries: {
 		count: { input: Tenant, output: Count },
 		sum: { input: z.object({ last: z.int() }), output: z.array(z.int()) },
+		nested: { output: z.unknown() },
 		raw: { input: z.object({ text: z.string() }), output: z.unknown() },
 	},
 	commands: { add: { input: Tenant, output: Count }, plain: { output: z.string() } },
@@ -60,6 +61,14 @@ const notes = service(Notes, { migrations }, ({ tx, read }) => ({
 				return sizes;
 			}),
 		raw: ({ text }) => read((t) => t.query(text)).catch((error: Error) => error.message),
+		nested: () =>
+			read(async (t) => {
+				await t.query('begin');
+				await t.query("set local app.tenant = 'inner'");
+				await t.query('select 1 / 0').catch(() => t.query('rollback'));
+				const text = "select coalesce(current_setting('app.tenant', true), ''), $1::timestamp";
+				return (await t.query(text, ['2026-02-03T04:05:06+01:00'])).rows;
+			}),
 	},
 	commands: {
 		add: ({ tenant }) =>
@@ -121,6 +130,10 @@ describe('the handle of a transaction on PostgreSQL', { skip }, () => {
 		] as const) {
 			assert.match(String(await client.raw({ text })), reason);
 		}
+	});
+
+	test('a query library has nested transactions in `read`, and the conversions of its driver', async () => {
+		assert.deepEqual(await client.nested(), [['', '2026-02-03 04:05:06']]);
 	});
 
 	test('pages read more rows than one query may return, also for concurrent callers', async () => {

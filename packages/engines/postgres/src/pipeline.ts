@@ -297,11 +297,13 @@ export class Pipeline {
 				serialize.parse({ name, text: statement.text, types: [...statement.declaredTypes] }),
 			);
 		}
-		flight.endsWithDescribe = statement.parameterTypes === undefined && values.some(needsTypes);
+		flight.endsWithDescribe =
+			statement.parameterTypes === undefined &&
+			values.some(statement.isExact ? needsTypes : Array.isArray);
 		if (prepared === undefined || flight.endsWithDescribe)
 			messages.push(serialize.describe({ type: 'S', name }));
 		if (flight.endsWithDescribe) return;
-		const parameters = encodeParameters(values, statement.parameterTypes);
+		const parameters = encodeParameters(values, statement);
 		messages.push(serialize.bind({ statement: name, values: parameters }), serialize.execute());
 	}
 

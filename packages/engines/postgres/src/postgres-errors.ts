@@ -7,6 +7,7 @@ interface ServerError {
 	readonly message: string;
 	readonly routine?: string;
 	readonly where?: string;
+	readonly detail?: string;
 	readonly table?: string;
 	readonly column?: string;
 	readonly constraint?: string;
@@ -19,6 +20,8 @@ const constraintKinds: Readonly<Record<string, string>> = {
 	'23505': 'unique',
 	'23514': 'check',
 };
+
+const TIME = /\d{4}-\d\d-\d\d \d\d:\d\d/;
 
 /** SQLSTATE: a lock was not free within `lock_timeout`. */
 const LOCKED = '55P03';
@@ -142,5 +145,6 @@ function constraintDetails(error: ServerError): Readonly<Record<string, unknown>
 		kind: constraintKinds[error.code] ?? 'other',
 		...(subject !== undefined && { constraint: subject }),
 		...(table !== undefined && { table }),
+		...(error.code !== '23502' && TIME.test(error.detail ?? '') && { involvesTime: true }),
 	};
 }

@@ -11,6 +11,8 @@ export interface PostgresStatement {
 	readonly declaredTypes: readonly number[];
 	/** The types of the parameters, once the server has described them. */
 	parameterTypes: readonly number[] | undefined;
+	/** Whether a parameter that its type would change is rejected. A query library gets what its usual driver does. */
+	readonly isExact: boolean;
 	/** The positions of the result columns that are quotients or averages. */
 	readonly quotients: ReadonlySet<number>;
 }
@@ -25,7 +27,14 @@ const NO_QUOTIENTS: ReadonlySet<number> = new Set();
 
 /** A statement without parameters that the server does not keep. */
 export function unprepared(text: string): PostgresStatement {
-	return { text, name: '', declaredTypes: [], parameterTypes: [], quotients: NO_QUOTIENTS };
+	return {
+		text,
+		name: '',
+		declaredTypes: [],
+		parameterTypes: [],
+		isExact: true,
+		quotients: NO_QUOTIENTS,
+	};
 }
 
 /** Converts statements to PostgreSQL's notation, and caches what the connections of a database know about them. */
@@ -38,7 +47,7 @@ export class StatementTexts {
 	 * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: a transaction must not run this
 	 * statement.
 	 */
-	of({ strings, values, savepoint }: SqlStatement): PostgresStatement {
+	of({ strings, values, savepoint, isRaw }: SqlStatement): PostgresStatement {
 		if (savepoint !== undefined) return this.control(strings.join(''));
 		const variants = this.#byTemplate.get(strings) ?? [];
 		const known = variants.find(
@@ -61,6 +70,7 @@ export class StatementTexts {
 			name: '',
 			declaredTypes: values.map(declaredType),
 			parameterTypes: undefined,
+			isExact: isRaw !== true,
 			quotients: quotientsOf(text),
 		};
 		if (variants.length < VARIANTS_MAX) this.#byTemplate.set(strings, [...variants, statement]);

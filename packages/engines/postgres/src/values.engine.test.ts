@@ -57,7 +57,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			password: 'secret',
 		}).href;
 		const domains = `
-			create domain price as numeric(38, 18); create domain id as bigint; create type mood as enum ('ok', 'a, "b"')`;
+			create domain price as numeric(38, 18); create domain id as bigint; create domain document as jsonb;
+			 create type mood as enum ('ok', 'a, "b"')`;
 		const migrations = [{ name: '0001', sql: { postgres: domains, sqlite: '' } }];
 		let work: (t: Reader) => Promise<unknown>;
 		let outcome: Promise<unknown>;
@@ -217,6 +218,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			['mood[]', ['ok', 'a, "b"'], z.string()],
 			['id[]', [1n, 2n ** 60n], z.bigint()],
 			['id[]', [1, 2], z.int()],
+			['mood[]', [], z.string()],
 			['price[]', ['1.123456789012345678'], z.string()],
 			['boolean[]', [true, false], z.boolean()],
 			['timestamptz[]', [new Date(1)], z.date()],
@@ -233,6 +235,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 	test('an array is rejected where it would pass for a string or an object', async () => {
 		const misplaced = { ...rejected, message: /is an array/ };
 		await assert.rejects(echo([], 'jsonb', z.unknown()), misplaced);
+		await assert.rejects(echo([], 'document', z.unknown()), rejected);
+		await assert.rejects(echo('{[1,3)}', 'int4multirange', z.array(z.string())), invalid);
 		await assert.rejects(
 			read((t) => t.all(z.object({}))`select where 'a'::text in (${['a']})`),
 			misplaced,

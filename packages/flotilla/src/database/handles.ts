@@ -32,8 +32,13 @@ export class Handles {
 	}
 
 	reader(given: SqlSession): Reader {
-		const session = this.#dialect === 'postgres' ? new PostgresSession(given, false) : given;
-		return this.#reader(session, undefined);
+		// A snapshot of SQLite has neither changes nor settings to undo.
+		if (this.#dialect === 'sqlite') return this.#reader(given, undefined);
+		let opened: Savepoints | undefined;
+		return this.#reader(
+			new PostgresSession(given, false),
+			() => (opened ??= new Savepoints(given, [])),
+		);
 	}
 
 	/** @param participants May still grow until the handler starts. */

@@ -45,3 +45,24 @@ test('a file is divided before the use of an enum value that it adds', () => {
 		{ name: '1', sql: " update t set role = 'GUEST';" },
 	]);
 });
+
+test('a section that undoes a migration never runs, and no other is left out', () => {
+	for (const line of ['-- +migrate Down', '-- +goose Down', '---- create above / drop below ----'])
+		assert.deepEqual(migrationsOfFile('1', `a;\n${line}\nb;`), [{ name: '1', sql: 'a;\n' }]);
+	for (const line of ['-- Down', '--- ROLLBACK ---'])
+		assert.throws(() => migrationsOfFile('1', `a;\n${line}\nb;`), /write '-- migrate:down'/);
+	const sql = String.raw`-- migrate:down is not needed
+		select E'it\'s', 'x; commit; y' /* /* */ ; commit; */;`;
+	assert.deepEqual(migrationsOfFile('1', sql), [{ name: '1', sql }]);
+});
+
+test('each part of a file has its settings', () => {
+	const parts = migrationsOfFile(
+		'1',
+		'set local search_path = b; create index concurrently on t (c); a;',
+	);
+	assert.deepEqual(
+		parts.map(({ sql }) => sql.split(/;\s*/)[0]),
+		['set local search_path = b', 'set search_path = b', 'set search_path = b'],
+	);
+});

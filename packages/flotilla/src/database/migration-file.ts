@@ -9,8 +9,15 @@ import {
 	withSemicolons,
 } from './portable-sql.ts';
 
-/** Begins the section that undoes a migration, for dbmate, goose and node-pg-migrate. */
-const DOWN_SECTION = /^--\s*(?:migrate:down|\+goose down|down migration\s*$)/im;
+/** Begins the section that undoes a migration, for dbmate, goose, sql-migrate, node-pg-migrate, MyBatis, Play and tern. */
+const DOWN_SECTION =
+	/^--[ \t]*(?:migrate:down(?: \w+:\w+)*|\+(?:goose|migrate) down(?: notransaction)?|down migration|\/\/ ?@undo|!downs|-- create above \/ drop below ----)[ \t]*$/im;
+
+/** A heading of one word, which may begin such a section for another tool. */
+const UNKNOWN_SECTION = /^--[^\w\n]*(?:\w+[:.])?(?:down|undo|rollback|revert)[^\w\n]*$/im;
+
+const SETTING =
+	/^(?:set|reset|select\s+(?:pg_catalog\.)?set_config)\b(?!\s+(?:constraints|transaction)\b)/i;
 
 /** pg_dump writes these commands for psql. */
 const PSQL_GUARD = /^\\(?:un)?restrict \w+$/gm;
@@ -26,9 +33,19 @@ interface Part {
 	readonly transaction: boolean;
 }
 
-/** Returns one migration, or several if PostgreSQL cannot run the file in one transaction. The last has the name. */
+/**
+ * Returns one migration, or several if PostgreSQL cannot run the file in one transaction. The last has the name.
+ *
+ * @throws {Error} It may have a section that undoes it.
+ */
 export function migrationsOfFile(name: string, content: string): readonly Migration[] {
 	const [up = ''] = content.replaceAll('\r\n', '\n').split(DOWN_SECTION);
+	const [heading] = UNKNOWN_SECTION.exec(up) ?? [];
+	if (heading !== undefined) {
+		throw new Error(
+			`'${name}' has the line '${heading}'. If the statements after it undo the migration, write '-- migrate:down'; otherwise reword the comment`,
+		);
+	}
 	const statements = up
 		.replaceAll(PSQL_GUARD, '')
 		.split('--> statement-breakpoint')
@@ -48,6 +65,8 @@ function partsOf(statements: readonly string[]): readonly Part[] {
 	const parts: Part[] = [];
 	/** The enum values that the last part adds. No statement can use them before it has committed. */
 	let newValues: string[] = [];
+	/** Each part starts with fresh settings, but needs those of the file, such as its search path. */
+	let settings = '';
 	for (const statement of statements) {
 		const code = codeOf(statement);
 		const transaction = withoutConcurrently(code) === code;
@@ -58,12 +77,13 @@ function partsOf(statements: readonly string[]): readonly Part[] {
 			part === undefined ||
 			(!/^;?$/.test(code) && (part.transaction !== transaction || usesNewValue))
 		) {
-			part = { sql: '', transaction };
+			part = { sql: settings, transaction };
 			parts.push(part);
 			newValues = [];
 		}
 		part.sql += transaction ? statement : repeatable(statement);
 		if (added !== undefined) newValues.push(added);
+		if (SETTING.test(code)) settings += `${code.replace(/^set\s+local\b/i, 'set')}\n`;
 	}
 	return parts.length === 0 ? [{ sql: '', transaction: true }] : parts;
 }

@@ -136,8 +136,24 @@ export function transactionStatement(sql: string): string | undefined {
 	return undefined;
 }
 
+/** PostgreSQL nests block comments. This follows two levels. */
+const BLOCK_COMMENT = /\/\*(?:(?!\/\*|\*\/)[\s\S]|\/\*[\s\S]*?\*\/)*\*\/|\/\*[\s\S]*?\*\//;
+
+/** A string with escapes, `E'it\'s'`, without its prefix. */
+const ESCAPE_STRING = /(?<=(?<![\w$])[Ee])'(?:[^'\\]|''|\\[\s\S])*'/;
+
 /** Strings, quoted names and comments. */
-const NO_CODE = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|(\$\w*\$)[\s\S]*?\1/g;
+const NO_CODE = new RegExp(
+	[ESCAPE_STRING, /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n\r]*/, BLOCK_COMMENT, /(\$\w*\$)[\s\S]*?\1/]
+		.map(({ source }) => source)
+		.join('|'),
+	'g',
+);
+
+/** Replaces each character of strings, quoted names and comments by `_`, so that positions stay. */
+export function masked(sql: string): string {
+	return sql.replaceAll(NO_CODE, (found) => '_'.repeat(found.length));
+}
 
 /** Replaces strings by `''` and quoted names by `quoted_name`, and removes comments. */
 export function withoutTextsAndComments(sql: string): string {
@@ -191,8 +207,7 @@ export function withSemicolons(sql: string): readonly string[] {
 }
 
 function split(sql: string, piece: RegExp): readonly string[] {
-	const masked = sql.replaceAll(NO_CODE, (found) => '_'.repeat(found.length));
-	return [...masked.matchAll(piece)].map(({ 0: { length }, index }) =>
+	return [...masked(sql).matchAll(piece)].map(({ 0: { length }, index }) =>
 		sql.slice(index, index + length),
 	);
 }

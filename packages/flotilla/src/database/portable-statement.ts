@@ -12,11 +12,11 @@ import { isSqlArray } from './postgres-parameters.ts';
 export function rejectUnportableValues(statement: SqlStatement): void {
 	const { strings, values } = statement;
 	if (strings.length !== values.length + 1 && !statement.isRaw) {
-		reject(`It has ${strings.length - 1} parameters but ${values.length} values.`);
+		rejectStatement(`It has ${strings.length - 1} parameters but ${values.length} values.`);
 	}
 	for (let index = 0; index < values.length; index += 1) {
 		const problem = problemOf(values[index] as SqlValue);
-		if (problem !== undefined) reject(`Parameter ${index + 1} is ${problem}.`);
+		if (problem !== undefined) rejectStatement(`Parameter ${index + 1} is ${problem}.`);
 	}
 }
 
@@ -28,17 +28,16 @@ export function rejectUnportableValues(statement: SqlStatement): void {
  */
 export function rejectReservedVerb(sql: string): string {
 	// The word may follow whitespace, semicolons and comments.
-	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]+)/i.exec(sql);
+	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]*)/i.exec(sql);
 	const verb = match?.[1]?.toLowerCase() ?? '';
-	if (SESSION_CONFIG.test(sql)) {
-		reject('`set_config(…, false)` would also apply to the calls of other users. Pass `true`.');
+	// The engines disagree on where such a comment ends, and so on the first word.
+	if (/--[^\n]*\r(?!\n)|\/\*(?:(?!\*\/)[\s\S])*\/\*/.test(match?.[0] ?? '')) {
+		rejectStatement('It begins with a nested comment, or with one that has a carriage return.');
 	}
 	if (verb === 'set') checkSetting(sql.slice(match?.[0].length));
-	if (reserved.has(verb)) reject(`\`${verb}\` belongs to the platform.`);
+	if (reserved.has(verb)) rejectStatement(`\`${verb}\` belongs to the platform.`);
 	return verb;
 }
-
-const SESSION_CONFIG = /\bset_config\s*\([^()]*,\s*false\s*\)/i;
 
 /** Isolation, durability and the text form of values depend on these. */
 const RESERVED_SETTING =
@@ -47,11 +46,19 @@ const RESERVED_SETTING =
 /** @param words What follows `set`. */
 function checkSetting(words: string): void {
 	if (/^\s+constraints\b/i.test(words)) return;
-	const name = /^\s+local\s+"?([\w.]+)/i.exec(words)?.[1]?.toLowerCase();
+	const name = /^\s+local\s+"?([\w.]+)/i.exec(words)?.[1];
 	if (name === undefined) {
-		reject('`set` belongs to the platform, because connections are shared. Use `set local`.');
+		rejectStatement(
+			'`set` belongs to the platform, because connections are shared. Use `set local`.',
+		);
 	}
-	if (RESERVED_SETTING.test(name)) reject(`The setting \`${name}\` belongs to the platform.`);
+	rejectReservedSetting(name);
+}
+
+/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT` */
+export function rejectReservedSetting(name: string): void {
+	if (RESERVED_SETTING.test(name.toLowerCase()))
+		rejectStatement(`The setting \`${name}\` belongs to the platform.`);
 }
 
 /** The verbs of both dialects, so that the result does not depend on the engine. */
@@ -116,6 +123,7 @@ function problemOfJson(json: string): string | undefined {
 	return undefined;
 }
 
-function reject(reason: string): never {
+/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT` */
+export function rejectStatement(reason: string): never {
 	throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', `A statement was not sent. ${reason}`);
 }

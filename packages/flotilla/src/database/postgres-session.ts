@@ -1,7 +1,8 @@
 import type { SqlResult, SqlSession, SqlStatement } from '../host/database.ts';
 import { issue } from './issue.ts';
 import { postgresParameters } from './postgres-parameters.ts';
-import { changesSettings } from './server/statement-traits.ts';
+import { changesSettings, outlivesFunction } from './server/statement-traits.ts';
+import { rejectSessionState } from './session-state.ts';
 import { sql } from './sql.ts';
 
 /** A setting that was only ever set in a transaction is empty after it. */
@@ -27,7 +28,9 @@ export class PostgresSession implements SqlSession {
 		this.#writes = writes;
 	}
 
+	/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`, at once: the statement would leave state in its connection. */
 	query(statement: SqlStatement): Promise<SqlResult> {
+		if (outlivesFunction(statement.strings)) rejectSessionState(statement);
 		if (this.#writes && changesSettings(statement.strings)) {
 			// Each time, because a rollback to a savepoint may have undone it.
 			issue(this.#session, save);

@@ -10,7 +10,7 @@ export interface RawQueryParts {
 	readonly session: SqlSession;
 	readonly dialect: Dialect;
 	readonly limits: Limits;
-	/** `undefined` in a snapshot, which has nothing to undo. */
+	/** `undefined` if there is nothing to undo. */
 	readonly savepoints: (() => Savepoints) | undefined;
 }
 

@@ -22,7 +22,7 @@ export function enteringSchema(schema: string, scope: 'transaction' | 'session')
 	end $$`;
 }
 
-/** Runs a migration in a schema. Restores the search path, which the output of pg_dump empties. */
+/** Runs a migration in a schema. Restores the role, and the search path, which the output of pg_dump empties. */
 export async function inSchema(
 	session: ScriptSession,
 	schema: string,
@@ -31,6 +31,7 @@ export async function inSchema(
 	const { rows } = await session.query(sql`select current_setting('search_path') as path`);
 	await session.script(enteringSchema(schema, 'transaction'));
 	await migrate();
+	await session.script('reset role');
 	await session.query(sql`select set_config('search_path', ${String(rows[0]?.path)}, true)`);
 }
 

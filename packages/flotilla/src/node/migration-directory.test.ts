@@ -30,6 +30,12 @@ test('plain files run in the order of their numbers', () => {
 	assert.deepEqual(namesIn(files), ['1_a', '9_b', '10_c']);
 });
 
+test('a file that undoes another one never runs', () => {
+	const names = ['1.do.a', '1.undo.a', '2_b_up', '2_b_down', '3_scale_down'];
+	const files = Object.fromEntries(names.map((name) => [`${name}.sql`, '']));
+	assert.deepEqual(namesIn(files), ['1.do.a', '2_b_up', '3_scale_down']);
+});
+
 test('the journal of drizzle-kit decides the order', () => {
 	const files = { ...journal('0001_b', '0001_a'), '0001_a.sql': '', '0001_b.sql': '' };
 	assert.deepEqual(namesIn(files), ['0001_b', '0001_a']);

@@ -36,7 +36,9 @@ export function migrationsFrom(directory: URL | string): readonly Migration[] {
 }
 
 function filesIn(directory: string): readonly MigrationFile[] {
-	const files = readdirSync(directory).flatMap((entry) => fileOf(directory, entry) ?? []);
+	const files = withoutUndoing(
+		readdirSync(directory).flatMap((entry) => fileOf(directory, entry) ?? []),
+	);
 	const journal = join(directory, 'meta', '_journal.json');
 	return existsSync(journal) ? inJournalOrder(files, textOf(journal)) : inNumericOrder(files);
 }
@@ -48,6 +50,17 @@ function fileOf(directory: string, entry: string): MigrationFile | undefined {
 	const inner = join(path, 'migration.sql');
 	const isMigration = statSync(path).isDirectory() && (/^\d/.test(entry) || existsSync(inner));
 	return isMigration ? { name: entry, path: inner } : undefined;
+}
+
+/** Leaves out the file that undoes another one with its number: `1.undo.a.sql`, `1_a_down.sql`. */
+function withoutUndoing(files: readonly MigrationFile[]): readonly MigrationFile[] {
+	const numberOf = ({ name }: MigrationFile) => /^\d+/.exec(name)?.[0];
+	const undoes = ({ name }: MigrationFile) =>
+		/\.undo\b|[._-](?:down|undo|rollback|revert)$/i.test(name);
+	return files.filter(
+		(file) =>
+			!undoes(file) || !files.some((one) => !undoes(one) && numberOf(one) === numberOf(file)),
+	);
 }
 
 function inJournalOrder(

@@ -62,7 +62,7 @@ export class SynchronousSession {
 		const description = this.#prepare(statement);
 		const bind = serialize.bind({
 			statement: description.name,
-			values: encodeParameters(values.map(toParameter), description.parameterTypes),
+			values: encodeParameters(values.map(toParameter), { ...statement, ...description }),
 		});
 		const { rows, tag } = this.#exchange(Buffer.concat([bind, ...EXECUTE_AND_SYNC]));
 		return { statement, description, rows, tag };

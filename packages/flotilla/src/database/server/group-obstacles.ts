@@ -3,16 +3,25 @@ import type { Database } from '../../host/database.ts';
 import { singleStatement } from '../single-statement.ts';
 import { sql } from '../sql.ts';
 
-/** Object ids below 16384 belong to the server's own functions. */
+/** The source of a stored function that may leave state behind. `execute` may run anything. */
+const STATEFUL_SOURCE = String.raw`set_config|(^|;|\m(begin|then|else|loop))\s*set\s|\mset\s+local\s|\mtemp(orary)?\s+table\M|\m(pg_)?notify\M|_xact_|\mtxid_|\mexecute\M`;
+
+/** The schemas that its role can use, except those of other services. */
+const usableSchemas = sql`
+	select oid from pg_namespace n
+	where has_schema_privilege(oid, 'usage') and (nspname = any (current_schemas(false))
+		or not exists (select from pg_class where relname = 'flotilla_migrations' and relnamespace = n.oid))`;
+
+/** Object ids below 16384 belong to the server's own functions. A body in the syntax of the SQL standard has no `prosrc`. */
 const findObstacle = {
 	postgres: sql`
-		select 1 as found from pg_trigger
-		where tginitdeferred and pg_table_is_visible(tgrelid)
+		select 1 as found from pg_trigger join pg_class c on c.oid = tgrelid
+		where tginitdeferred and relnamespace in (${usableSchemas})
 		union all
-		select 1 from pg_proc
-		where oid >= 16384 and pronamespace in (select oid from pg_namespace where has_schema_privilege(oid, 'usage'))
-			and prosrc ~* 'set_config *[(]|set +local +'
-			and not exists (select from pg_depend where classid = 'pg_proc'::regclass and objid = pg_proc.oid and deptype = 'e')
+		select 1 from pg_proc p
+		where oid >= 16384 and pronamespace in (${usableSchemas})
+			and case when prosrc = '' then pg_get_functiondef(oid) else prosrc end ~* ${STATEFUL_SOURCE}
+			and not exists (select from pg_depend where classid = 'pg_proc'::regclass and objid = p.oid and deptype = 'e')
 		limit 1`,
 	sqlite: sql`select 1 as found from sqlite_schema where sql like '%initially%deferred%' limit 1`,
 };
@@ -25,6 +34,7 @@ const recheckAfterMs = 10_000;
  * - The server checks a deferred constraint only at COMMIT, so a member could see or even repair the invalid state of an
  *   earlier one.
  * - A stored function that changes a setting, such as the tenant of row-level security, changes it for later members.
+ *   So it is with temporary tables and locks, and equal notifications of one commit become one.
  */
 export class GroupObstacles {
 	readonly #database: Pick<Database, 'dialect' | 'transaction' | 'snapshot'>;

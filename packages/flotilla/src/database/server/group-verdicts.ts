@@ -73,10 +73,16 @@ export function verdictAfterOwnFailure(
 	{ error, wasAssumed }: Failure,
 	{ isShared, isCautious }: { readonly isShared: boolean; readonly isCautious: boolean },
 ): Verdict | undefined {
-	if (isShared && isFlotillaError(error) && error.details.isTimeout === true) return 'alone';
+	if (isShared && mayComeFromSharing(error)) return 'alone';
 	if (!wasAssumed) return undefined;
 	// The function may catch the error, and throw another one.
 	return !isCautious && isRejection(error) ? 'cautious' : failed(error);
+}
+
+/** A group has a short timeout, and one `now()` for all members, which a constraint may compare. */
+export function mayComeFromSharing(error: unknown): boolean {
+	if (!isFlotillaError(error)) return false;
+	return error.details.isTimeout === true || error.details.involvesTime === true;
 }
 
 /** The outcome of a member that has committed, although this process could not decode one of its results. */

@@ -1,4 +1,5 @@
 import type { SqlStatement } from '../../host/database.ts';
+import { withoutComments } from '../portable-sql.ts';
 
 type Template = SqlStatement['strings'];
 
@@ -10,23 +11,26 @@ interface Traits {
 	readonly platformText: string;
 }
 
-/** Settings, the transaction's id and locks, temporary tables and cursors. */
-const statefulSql = /\bset_config\b|_xact_|\btxid_|\bon\s+commit\b|^\s*(?:declare|lock|do|call)\b/;
+/** A block or a procedure may change settings too. */
+const settingSql = /\bset_config\b|^(?:set|do|call)\b/;
 
-/** The engine rejects every other form of `set`. */
-const settingSql = /\bset_config\b|(?:^|\*\/|\n)\s*set\s+(?:local|constraints)\s+[\w"]/;
+/** The transaction's id and locks, temporary tables, cursors, and notifications, which a commit deduplicates. */
+const statefulSql =
+	/_xact_|\btxid_|\bpg_(?:try_)?advisory_|\bpg_notify\b|\btemp(?:orary)?\s+(?:table|view|sequence)\b|^(?:declare|lock|notify)\b/;
 
 const known = new WeakMap<Template, Traits>();
 
 function traitsOf(template: Template): Traits {
 	let traits = known.get(template);
 	if (traits === undefined) {
-		const text = template.join('?').toLowerCase();
+		const text = withoutComments(template.join('?'))
+			.replace(/^[\s;]+/, '')
+			.toLowerCase();
 		traits = {
-			beginsWithWrite: /^\s*(?:insert|update|delete)\b/.test(text),
+			beginsWithWrite: /^(?:insert|update|delete)\b/.test(text),
 			outlivesFunction: statefulSql.test(text) || settingSql.test(text),
 			changesSettings: settingSql.test(text),
-			needsTransaction: /^\s*(?:declare|set)\b/.test(text),
+			needsTransaction: /^(?:declare|set|savepoint)\b/.test(text),
 			platformText: text.includes('flotilla_') ? text : '',
 		};
 		known.set(template, traits);

@@ -18,6 +18,7 @@ import { type GroupPolicy, type GroupProgress, groupLimits } from './group-polic
 import {
 	type FailedGroup,
 	type Failure,
+	mayComeFromSharing,
 	type Rerun,
 	unusable,
 	type Verdict,
@@ -254,6 +255,7 @@ export class TransactionGroup {
 			const { failure } = connection;
 			const isOwn = failure?.member === run.index && !failure.wasAssumed;
 			if (failure !== undefined && !(isOwn && isRejection(failure.error))) throw failure.error;
+			if (this.#isShared && mayComeFromSharing(failure?.error)) throw interrupt(run, 'alone');
 			connection.failure = undefined;
 		}
 		this.#rows.nest(savepoint);

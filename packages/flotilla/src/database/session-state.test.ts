@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { rejectReservedVerb } from './portable-statement.ts';
+import { outlivesFunction } from './server/statement-traits.ts';
+import { rejectSessionState } from './session-state.ts';
+import { sql } from './sql.ts';
+
+const rejected = { code: 'FLOTILLA_DATABASE_STATEMENT' };
+
+test('state that would stay in the session is rejected, however it is written', () => {
+	for (const statement of [
+		sql`select set_config('app.tenant', cast(${'a'} as text), false)`,
+		sql`select set_config('app.tenant', ${'a'}, ${false})`,
+		sql`select set_config('a.b', 'c, true)', true), pg_catalog."set_config"('a.b', 'c', not true)`,
+		sql`select set_config(${'DateStyle'}, 'SQL', true)`,
+		sql`select pg_try_advisory_lock(7)`,
+		sql`create temp table t (n int)`,
+		sql`declare c cursor with hold for select 1`,
+	]) {
+		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
+		assert.throws(() => rejectSessionState(statement), rejected, statement.strings.join());
+	}
+});
+
+test('state of one transaction is accepted, and keeps its function out of groups', () => {
+	for (const statement of [
+		sql`select set_config('app.tenant', coalesce(${'a'}, 'b, false)'), true)`,
+		sql`select set_config(${'app.tenant'}, 'a', ${true}::boolean)`,
+		sql`select pg_advisory_xact_lock(7)`,
+		sql`create temporary table t (n int) on commit drop`,
+		sql`/* tag */ do $$ begin end $$`,
+		sql`; set local app.tenant = 'a'`,
+		sql`select pg_notify('changes', '')`,
+	]) {
+		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
+		rejectSessionState(statement);
+	}
+});
+
+test('a comment cannot hide the verb of a statement', () => {
+	for (const text of ['/* /* */ x */ commit', '-- x\rcommit'])
+		assert.throws(() => rejectReservedVerb(text), rejected);
+	assert.equal(rejectReservedVerb('/* a */ -- b\r\n/* c */ select 1'), 'select');
+});

@@ -7,6 +7,7 @@ const DIRECTORIES = [
 	'packages/flotilla',
 	'packages/simulator',
 	'packages/gateway',
+	'packages/mesh',
 	'packages/engines/postgres',
 	'packages/cli',
 	'examples/shop/contracts',
@@ -32,9 +33,9 @@ test('a package depends on what is below it, and not on its neighbours', () => {
 });
 
 test('the simulator is for development, and for the commands that run it', () => {
-	assert.deepEqual(check('packages/gateway', 'packages/simulator', 'devDependencies'), []);
+	assert.deepEqual(check('packages/mesh', 'packages/simulator', 'devDependencies'), []);
 	assert.deepEqual(check('packages/cli', 'packages/simulator'), []);
-	assert.deepEqual(check('packages/gateway', 'packages/simulator'), [
+	assert.deepEqual(check('packages/mesh', 'packages/simulator'), [
 		'depends on packages/simulator at run time',
 	]);
 });

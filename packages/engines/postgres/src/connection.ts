@@ -16,12 +16,12 @@ import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
 import { resultOf } from './result.ts';
 import {
 	applying,
+	migrationSettingsOf,
 	RESTORING,
 	SAVING,
 	type Settings,
 	type SettingsOptions,
 	settingsOf,
-	UNLIMITED,
 } from './settings.ts';
 import { type PostgresStatement, type StatementTexts, unprepared } from './statement-texts.ts';
 
@@ -162,9 +162,10 @@ export class PostgresConnection implements ServerConnection {
 			select current_setting('search_path') as path, current_setting('transaction_isolation') as isolation,
 				current_setting('transaction_read_only') as read_only`);
 		const { path, isolation, read_only: readOnly } = rows[0] ?? {};
-		const { schema } = this.#options;
+		const { schema, searchPath } = this.#options;
 		const [first] = String(path).replaceAll('"', '').split(',');
-		if (schema !== undefined && first !== schema) throw lostSetting('search_path', path);
+		const isKept = searchPath === undefined ? first === (schema ?? first) : path === searchPath;
+		if (!isKept) throw lostSetting('search_path', path);
 		if (readOnly !== 'on') throw lostSetting('default_transaction_read_only', readOnly);
 		if (isolation !== isolationOf(this.#options)) {
 			throw lostSetting('default_transaction_isolation', isolation);
@@ -257,7 +258,7 @@ export class PostgresConnection implements ServerConnection {
 		await this.#send([
 			// Directly after BEGIN, before the settings of this transaction hide those of the session.
 			...begin.toSpliced(1, 0, saving),
-			new Step(unprepared(applying(UNLIMITED, true)), 'inner'),
+			new Step(unprepared(applying(migrationSettingsOf(this.#options), true)), 'inner'),
 			new Step(
 				unprepared(
 					`select pg_advisory_xact_lock(hashtextextended('flotilla ${this.#options.physicalName}', 0))`,
@@ -287,7 +288,7 @@ export class PostgresConnection implements ServerConnection {
 		};
 		const settings = {
 			...this.#settings,
-			...UNLIMITED,
+			...migrationSettingsOf(this.#options),
 			default_transaction_read_only: 'off',
 			default_transaction_isolation: 'read committed',
 		};

@@ -16,7 +16,7 @@ import {
 } from 'flotilla/engine';
 import { PostgresConnection } from './connection.ts';
 import { isStale } from './postgres-errors.ts';
-import { claimSchema, PLATFORM_SCHEMA } from './schemas.ts';
+import { claimSchema, PLATFORM_SCHEMA, searchPathFor } from './schemas.ts';
 import { UNLIMITED } from './settings.ts';
 import { StatementTexts } from './statement-texts.ts';
 
@@ -28,7 +28,7 @@ import { StatementTexts } from './statement-texts.ts';
 export async function openEmbedded(
 	name: string,
 	stream: () => Duplex,
-	{ declaration, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
+	{ declaration = {}, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
 ): Promise<Database> {
 	const serviceSchema = schemaOf(declaration) ?? 'public';
 	const options = {
@@ -37,7 +37,7 @@ export async function openEmbedded(
 		url: 'postgres://postgres@localhost:5432/postgres?sslmode=disable&connect_timeout=0',
 		physicalName: name.replaceAll('-', '_'),
 		schema: PLATFORM_SCHEMA,
-		serviceSchema,
+		searchPath: searchPathFor(declaration, PLATFORM_SCHEMA),
 		statementTimeoutMs: limits.statementTimeoutMs,
 		settings: UNLIMITED,
 		texts: new StatementTexts(),

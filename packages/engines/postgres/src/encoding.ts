@@ -1,5 +1,4 @@
 import { isSameDecimal, type SqlValue } from 'flotilla/engine';
-import type { PostgresStatement } from './statement-texts.ts';
 import { elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A parameter before its type is known. */
@@ -47,13 +46,19 @@ export function needsTypes(value: Parameter): boolean {
 	return Object.is(value, -0) || wouldChange.values().some((changes) => changes(text));
 }
 
+/** See `PostgresStatement`. */
+interface Encoding {
+	readonly parameterTypes: readonly number[] | undefined;
+	readonly isExact: boolean;
+}
+
 /**
  * Returns parameters as text. A value that its type would change gets a suffix: the server then rejects it, quotes the
  * reason, and fails the transaction as for any other error.
  */
 export function encodeParameters(
 	values: readonly Parameter[],
-	{ parameterTypes, isExact }: Pick<PostgresStatement, 'parameterTypes' | 'isExact'>,
+	{ parameterTypes, isExact }: Encoding,
 ): (string | null)[] {
 	return values.map((value, index) =>
 		encode(value, isExact || Array.isArray(value) ? parameterTypes?.[index] : undefined),

@@ -25,9 +25,13 @@ import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import {
 	claimSchema,
 	findPlatformSchema,
+	hasPlatformTables,
+	hasTables,
 	isSeparate,
 	PLATFORM_SCHEMA,
 	type PlatformSchemas,
+	searchPathFor,
+	usualSearchPath,
 } from './schemas.ts';
 import { Servers } from './servers.ts';
 import { StatementTexts } from './statement-texts.ts';
@@ -260,7 +264,9 @@ async function prepare(
 	const serviceSchema = schemaOf(declaration);
 	// A portable service needs text to sort and change to lower case as in SQLite.
 	const locale = serviceSchema === undefined ? "lc_collate 'C' lc_ctype 'C'" : '';
-	const connection = await connectOrMake(servers, plain, locale);
+	const existing = await connectUnlessMissing(servers, plain);
+	if (existing === undefined) await rejectIgnoredTables(servers, plain, declaration);
+	const connection = existing ?? (await makeAndConnect(servers, plain, locale));
 	try {
 		const found = await findPlatformSchema(connection, schemas);
 		if (serviceSchema !== undefined) {
@@ -272,7 +278,12 @@ async function prepare(
 				schema: serviceSchema,
 				isNamed,
 			});
-			return { ...plain, schema: platform, serviceSchema };
+			const usual = await usualSearchPath(connection, plain.schema !== undefined);
+			const path = searchPathFor(declaration, platform, usual);
+			// No table may hide one of the platform, or one from the time when the service was portable.
+			const mayHide =
+				platform !== schemas.declared || (await hasPlatformTables(connection, serviceSchema));
+			return { ...plain, schema: platform, searchPath: mayHide ? `"${platform}", ${path}` : path };
 		}
 		if (found !== undefined && (await isSeparate(connection, found, schemas)))
 			throw wasDeclared(plain.name);
@@ -296,13 +307,25 @@ function wasDeclared(name: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 }
 
-async function connectOrMake(
+/** A service that takes over existing tables must not get an empty database beside the one that has them. */
+async function rejectIgnoredTables(
+	servers: Servers,
+	plain: ServiceConnection,
+	declaration: DatabaseDeclaration,
+): Promise<void> {
+	if (declaration.baseline === undefined && declaration.managedElsewhere !== true) return;
+	const schema = schemaOf(declaration) ?? 'public';
+	const ofUrl = await connectTo(servers, administrative(plain));
+	if (!(await hasTables(ofUrl, schema).finally(() => ofUrl.close()))) return;
+	const message = `'${plain.name}' takes over existing tables, but would get the new, empty database ${plain.database}, while the database of the URL has tables in the schema ${schema}. Nothing was changed. To use those, configure \`postgres({ url, layout: 'schema' })\`, and unset FLOTILLA_DATABASE, which replaces that setting. To start empty, create the database first.`;
+	throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
+}
+
+async function makeAndConnect(
 	servers: Servers,
 	connection: ServiceConnection,
 	locale: string,
 ): Promise<PostgresConnection> {
-	const existing = await connectUnlessMissing(servers, connection);
-	if (existing !== undefined) return existing;
 	await make(
 		servers,
 		administrative(connection),

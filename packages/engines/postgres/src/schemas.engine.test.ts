@@ -173,6 +173,11 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 		const tags = { name: '0002-tags', sql: 'create table tags (name text)' };
 		const managed = notes('notes', [NOTES, tags], { ...POSTGRES, managedElsewhere: true });
 		await assert.rejects(add(databases, managed), /has none of them/);
+		const pulled = [{ name: '1', sql: `/* ${NOTES.sql} */` }];
+		await assert.rejects(
+			add(databases, notes('notes', pulled, { ...POSTGRES, managedElsewhere: true })),
+			/has none of them/,
+		);
 		await query(url, NOTES.sql);
 		assert.equal(await add(databases, managed), 1);
 		assert.deepEqual(await migrate(databases, [managed.implementation]), []);
@@ -187,6 +192,38 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 		assert.equal(await add(databases, own), 2);
 		assert.deepEqual(await contentOf(url, 'public'), ['notes', 'tags']);
 		assert.equal(await add(databases, managed), 3);
+	});
+
+	test('finds and creates objects where the old application does', async () => {
+		const url = await existingDatabase();
+		const name = new URL(url).pathname.slice(1);
+		await query(
+			url,
+			'create schema extensions; create function extensions.one() returns int return 1',
+		);
+		await query(url, `alter database ${name} set search_path = public, extensions`);
+		const sql = `${NOTES.sql};
+			create function archive() returns trigger language plpgsql as $$ begin
+				create table if not exists archived (n int); perform one(); return null;
+			end $$;
+			create trigger archive after insert on notes execute function archive()`;
+		const own = notes('notes', [{ name: '1', sql }], POSTGRES);
+		assert.equal(await add(postgres({ url, layout: 'schema' }), own), 1);
+		assert.deepEqual(await contentOf(url, 'public'), ['archive', 'archived', 'notes']);
+	});
+
+	test('does not start empty beside the tables that it should take over', async () => {
+		const url = await existingDatabase();
+		await query(url, NOTES.sql);
+		const own = notes(freshName(), [NOTES], { ...POSTGRES, baseline: NOTES.name });
+		await assert.rejects(add(postgres({ url }), own), {
+			code: 'FLOTILLA_DATA_MISMATCH',
+			message: /layout: 'schema'/,
+		});
+		await assert.rejects(
+			add(postgres({ url, layout: 'schema' }), notes('notes', [NOTES], POSTGRES)),
+			/database.baseline/,
+		);
 	});
 
 	test('uses an enum value in the migration after the one that adds it', async () => {

@@ -1,7 +1,7 @@
 // The schemas of a service that declares PostgreSQL: one for its own tables, and one for those of the platform.
 
 import { FlotillaError, sql } from 'flotilla';
-import type { ServerConnection } from 'flotilla/engine';
+import { type DatabaseDeclaration, type ServerConnection, schemaOf } from 'flotilla/engine';
 
 /** The platform's schema in a database that belongs to one service. */
 export const PLATFORM_SCHEMA = 'flotilla';
@@ -35,6 +35,49 @@ export async function isSeparate(
 	{ declared }: PlatformSchemas,
 ): Promise<boolean> {
 	return found === declared && (await claimsIn(connection)).has(found);
+}
+
+/**
+ * Returns the search path of a service that declares PostgreSQL. Its own schema is first, so that the tables which its
+ * stored functions create go there.
+ *
+ * @param usual The search path that other clients of the database have.
+ */
+export function searchPathFor(
+	declaration: DatabaseDeclaration,
+	platform: string,
+	usual = 'public',
+): string {
+	const own = [schemaOf(declaration) ?? 'public', platform, ...(declaration.searchPath ?? [])];
+	return [...own.map((name) => `"${name}"`), usual, 'public']
+		.filter((part) => part !== '')
+		.join(', ');
+}
+
+/**
+ * Returns the search path of other clients: that of the URL, the role or the database.
+ *
+ * @param isReplaced Whether this connection has a schema of the platform in its place.
+ */
+export async function usualSearchPath(
+	connection: ServerConnection,
+	isReplaced: boolean,
+): Promise<string> {
+	const { rows } = await connection.execute(
+		sql`select setting, reset_val from pg_settings where name = 'search_path'`,
+	);
+	return String(isReplaced ? rows[0]?.reset_val : rows[0]?.setting);
+}
+
+/** Whether a schema has the platform's tables of some service. */
+export async function hasPlatformTables(
+	connection: ServerConnection,
+	schema: string,
+): Promise<boolean> {
+	const { rows } = await connection.execute(
+		sql`select from pg_tables where schemaname = ${schema} and tablename = 'flotilla_migrations'`,
+	);
+	return rows.length > 0;
 }
 
 export interface SchemaClaim {
@@ -101,7 +144,7 @@ async function checkClaim(
 	throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 }
 
-async function hasTables(connection: ServerConnection, schema: string): Promise<boolean> {
+export async function hasTables(connection: ServerConnection, schema: string): Promise<boolean> {
 	const { rows } = await connection.execute(
 		sql`select from pg_tables where schemaname = ${schema} limit 1`,
 	);

@@ -6,15 +6,15 @@ import { hostLimits } from 'flotilla/engine';
  */
 const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
 
-/** Run-time parameters of the server by name. No value contains an apostrophe. */
+/** Run-time parameters of the server by name. */
 export type Settings = Readonly<Record<string, string | number>>;
 
 export interface SettingsOptions {
 	readonly url: string;
 	/** The schema of the platform's tables, and of those of a portable service. Default: the role's search path decides. */
 	readonly schema?: string;
-	/** The schema of a service that declares PostgreSQL. */
-	readonly serviceSchema?: string;
+	/** For a service that declares PostgreSQL: the result of `searchPathFor`. */
+	readonly searchPath?: string;
 	readonly statementTimeoutMs: number;
 	/** Replace the usual settings. */
 	readonly settings?: Settings;
@@ -48,12 +48,18 @@ export function settingsOf(options: SettingsOptions): Settings {
 	};
 }
 
-/** For a service that declares PostgreSQL, the URL adds schemas, such as one with extensions. */
-function searchPathOf({ url, schema, serviceSchema }: SettingsOptions): string | undefined {
-	const ofUrl = new URL(url).searchParams.get('search_path');
-	if (serviceSchema === undefined) return ofUrl ?? (schema && `"${schema}"`);
-	const own = [...new Set([schema, serviceSchema, 'public'])].map((name) => `"${name}"`);
-	return [...own, ...(ofUrl === null ? [] : [ofUrl])].join(', ');
+function searchPathOf({ url, schema, searchPath }: SettingsOptions): string | undefined {
+	return searchPath ?? new URL(url).searchParams.get('search_path') ?? (schema && `"${schema}"`);
+}
+
+/** The settings of migrations and of the platform's other changes of tables, which go into the first schema of the path. */
+export function migrationSettingsOf({
+	schema,
+	searchPath,
+}: Pick<SettingsOptions, 'schema' | 'searchPath'>): Settings {
+	return searchPath === undefined
+		? UNLIMITED
+		: { ...UNLIMITED, search_path: `"${schema}", ${searchPath}` };
 }
 
 const SET_IN_SESSION = `pg_settings where source = 'session' and name !~ '^transaction_(isolation|read_only|deferrable)$'`;
@@ -71,7 +77,8 @@ export const RESTORING: string = `select set_config(name, $1::text::json ->> nam
  */
 export function applying(settings: Settings, isLocal: boolean | string): string {
 	const calls = Object.entries(settings).map(
-		([name, value]) => `set_config('${name}', '${value}', ${isLocal})`,
+		([name, value]) =>
+			`set_config('${name}', '${String(value).replaceAll("'", "''")}', ${isLocal})`,
 	);
 	return `select ${calls.join(', ')}, case when current_setting('synchronous_commit') = 'off' then set_config('synchronous_commit', 'on', ${isLocal}) end`;
 }

@@ -96,7 +96,12 @@ export async function checkManagedSchema(database: Database, plan: MigrationPlan
 		);
 		if (columns.length > 0) return;
 	}
-	if (tables.length === 0) return;
+	if (tables.length === 0) {
+		// `drizzle-kit pull` writes its migration into a comment.
+		if (!scripts.some((script) => /\bcreate\s+table\b/i.test(script))) return;
+		const any = sql`select from pg_tables where schemaname = ${schema} limit 1`;
+		if ((await database.snapshot((session) => session.query(any))).rows.length > 0) return;
+	}
 	const { rows } = await database.snapshot((session) =>
 		session.query(sql`select current_database()::text as name`),
 	);

@@ -330,12 +330,14 @@ async function rejecting(database: Database, step: Step, running: Promise<void>)
 		await running;
 	} catch (cause) {
 		if (!isRejection(cause)) throw cause;
-		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}${remedyFor(cause)}`;
+		const message = `The migration '${step.name}' of '${database.name}' was rejected: ${cause.message}${remedyFor(cause, step)}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
 }
 
-function remedyFor({ message }: FlotillaError): string {
+function remedyFor({ message }: FlotillaError, { owner }: Step): string {
+	if (owner === 'service' && /already exists/.test(message))
+		return ' If the database had this schema before the service, set `database.baseline`.';
 	if (!/extension ".*" is not available/.test(message)) return '';
 	return ' For PGlite, list it in `database.extensions` of the service.';
 }

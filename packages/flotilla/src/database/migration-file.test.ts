@@ -62,7 +62,7 @@ test('each part of a file has its settings', () => {
 		'set local search_path = b; create index concurrently on t (c); a;',
 	);
 	assert.deepEqual(
-		parts.map(({ sql }) => sql.split(/;\s*/)[0]),
+		parts.map(({ sql }) => String(sql).split(/;\s*/)[0]),
 		['set local search_path = b', 'set search_path = b', 'set search_path = b'],
 	);
 });

@@ -36,7 +36,7 @@ interface Part {
 /**
  * Returns one migration, or several if PostgreSQL cannot run the file in one transaction. The last has the name.
  *
- * @throws {Error} It may have a section that undoes it.
+ * @throws {Error} It may have a section that undoes it, or it needs psql.
  */
 export function migrationsOfFile(name: string, content: string): readonly Migration[] {
 	const [up = ''] = content.replaceAll('\r\n', '\n').split(DOWN_SECTION);
@@ -44,6 +44,11 @@ export function migrationsOfFile(name: string, content: string): readonly Migrat
 	if (heading !== undefined) {
 		throw new Error(
 			`'${name}' has the line '${heading}'. If the statements after it undo the migration, write '-- migrate:down'; otherwise reword the comment`,
+		);
+	}
+	if (/^copy\s.*\sfrom stdin;$/im.test(up)) {
+		throw new Error(
+			`'${name}' has COPY FROM stdin, which only psql can run. Use \`pg_dump --inserts\``,
 		);
 	}
 	const statements = up

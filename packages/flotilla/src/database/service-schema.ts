@@ -1,4 +1,4 @@
-// On PostgreSQL the platform's schema is first on the search path. The migrations of a service that declares PostgreSQL
+// In exclusive work the platform's schema is first on the search path. The migrations of a service that declares PostgreSQL
 // run with its own schema first, so that their tables go there.
 
 import type { DatabaseDeclaration, ScriptSession } from '../host/database.ts';

@@ -34,7 +34,7 @@ export function rejectSessionState({ strings, values }: SqlStatement): void {
 	}
 	for (const { index, 0: call } of code.matchAll(/\bset_config\s*\(/gi)) {
 		const [name = '', , isLocal] = argumentsAt(text, code, index + call.length).map((one) =>
-			valueOf(one, values),
+			literalOf(one, values),
 		);
 		rejectReservedSetting(name);
 		if (isLocal?.toLowerCase() === 'true') continue;
@@ -60,7 +60,7 @@ function argumentsAt(text: string, code: string, start: number): readonly string
 }
 
 /** The value of a literal or a parameter, without its cast. Other expressions stay as they are. */
-function valueOf(argument: string, values: SqlStatement['values']): string {
+function literalOf(argument: string, values: SqlStatement['values']): string {
 	const bare = argument.replace(/::\s*\w+\s*$/, '').trim();
 	const number = /^\$(\d+)$/.exec(bare)?.[1];
 	return number === undefined

@@ -149,6 +149,11 @@ export interface DatabaseDeclaration {
 	readonly dialect?: 'portable' | Dialect;
 	/** For `postgres`: the schema of its tables, which may exist already. Letters, digits, `_` and `-`. Default: `public`. */
 	readonly schema?: string;
+	/**
+	 * For `postgres`: further schemas for names without one, such as that of its extensions. A server adds the search path of
+	 * the database or the role by itself, but PGlite and simulations know only this list.
+	 */
+	readonly searchPath?: readonly string[];
 	/** For `postgres`: the extensions that its migrations create, such as `pg_trgm`. PGlite must load them first. */
 	readonly extensions?: readonly string[];
 	/**

@@ -7,12 +7,13 @@ import type { DatabaseDeclaration } from '../host/database.ts';
 const OPTIONS: OptionNames<DatabaseDeclaration> = {
 	dialect: true,
 	schema: true,
+	searchPath: true,
 	extensions: true,
 	baseline: true,
 	managedElsewhere: true,
 };
 
-const FOR_POSTGRES = ['schema', 'extensions', 'managedElsewhere'] as const;
+const FOR_POSTGRES = ['schema', 'searchPath', 'extensions', 'managedElsewhere'] as const;
 
 const DIALECTS: readonly unknown[] = ['portable', 'postgres', 'sqlite'];
 
@@ -52,7 +53,7 @@ function problemOfShape(declaration: DatabaseDeclaration): string | undefined {
 }
 
 function problemOfDialect(declaration: DatabaseDeclaration): string | undefined {
-	const { dialect = 'portable', schema, extensions } = declaration;
+	const { dialect = 'portable', schema, searchPath, extensions } = declaration;
 	if (!DIALECTS.includes(dialect)) {
 		return `has the dialect '${dialect}', but must have 'portable', 'postgres' or 'sqlite'`;
 	}
@@ -66,7 +67,9 @@ function problemOfDialect(declaration: DatabaseDeclaration): string | undefined 
 	if (schema !== undefined && RESERVED_SCHEMA.test(schema)) {
 		return `has the schema '${schema}', which is reserved for the server or the platform. Choose another`;
 	}
-	if (extensions !== undefined && !(Array.isArray(extensions) && extensions.every(isName))) {
+	if (!areNames(searchPath))
+		return "must have a list of names as 'searchPath', such as ['extensions']";
+	if (!areNames(extensions)) {
 		return "must have a list of names as 'extensions', such as ['pg_trgm']";
 	}
 	return undefined;
@@ -83,6 +86,10 @@ function problemOfMigrations(
 	if (migrations.some(({ name }) => name === baseline)) return undefined;
 	const last = migrations.length === 0 ? '' : `. The last is '${migrations.at(-1)?.name}'`;
 	return `has the baseline '${baseline}', but no migration has that name${last}`;
+}
+
+function areNames(list: unknown = []): boolean {
+	return Array.isArray(list) && list.every(isName);
 }
 
 function isName(value: unknown): boolean {

@@ -15,11 +15,15 @@ async function open(context: TestContext, tables: string, seed = 1) {
 	const loan = loans.use(await borrowPostgres(['uuid-ossp']));
 	const release = (): void => loans.dispose();
 	let nowMs = START_MS;
-	const engine = new PostgresEngine(loan.server, 'public', {
-		service: 'shop',
-		random: new Chance(seed).stream('database'),
-		wallMs: () => (nowMs += 1_000),
-	});
+	const engine = new PostgresEngine(
+		loan.server,
+		{ dialect: 'postgres' },
+		{
+			service: 'shop',
+			random: new Chance(seed).stream('database'),
+			wallMs: () => (nowMs += 1_000),
+		},
+	);
 	context.after(release);
 	const begin = (access: Access = 'write') => {
 		const transaction = engine.begin(access, 'serializable');

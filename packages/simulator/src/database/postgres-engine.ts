@@ -1,6 +1,12 @@
 import type { DeterministicPostgres } from '@flotilla/pglite/simulation';
 import { sql } from 'flotilla';
-import type { Isolation, SqlResult, SqlRow, SqlStatement } from 'flotilla/engine';
+import type {
+	DatabaseDeclaration,
+	Isolation,
+	SqlResult,
+	SqlRow,
+	SqlStatement,
+} from 'flotilla/engine';
 import { Chance } from '../kernel/chance.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import {
@@ -30,13 +36,17 @@ export class PostgresEngine implements DatabaseEngine {
 	#resident: Transaction | undefined;
 
 	/** @param server Must be empty, and stays open after `close`. */
-	constructor(server: DeterministicPostgres, schema: string, surroundings: EngineSurroundings) {
+	constructor(
+		server: DeterministicPostgres,
+		declaration: DatabaseDeclaration,
+		surroundings: EngineSurroundings,
+	) {
 		this.#server = server;
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
 		this.#startAlone(0);
 		server.script(sequenceFunctions);
-		server.serve(surroundings.service, schema);
+		server.serve(surroundings.service, declaration);
 	}
 
 	begin(access: Access, isolation: Isolation): EngineTransaction {
@@ -77,7 +87,8 @@ export class PostgresEngine implements DatabaseEngine {
 			this.#startAlone(this.#drawSeed());
 			const server = this.#server;
 			try {
-				if (path !== undefined) server.script(`set search_path = ${path}`);
+				if (path === undefined) server.prepareMigration('session');
+				else server.script(`set search_path = ${path}`);
 				const result = this.#now(() => this.#sequences.unwatched(() => server.run(text)));
 				path = server.run('show search_path').rows[0]?.search_path;
 				return result;
@@ -136,6 +147,7 @@ export class PostgresEngine implements DatabaseEngine {
 		this.#resident = transaction;
 		this.#server.nowMs = transaction.beganAtMs;
 		this.#server.script(beginOf(transaction));
+		if (transaction.access === 'exclusive') this.#server.prepareMigration('transaction');
 		try {
 			return transaction.steps.every((step) => this.#repeat(step));
 		} catch {

@@ -36,7 +36,9 @@ export async function borrowServers(
 		const { borrowPostgres } = await importPglite(name);
 		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
 		const { server } = loans.use(await borrowPostgres(extensions));
-		engines.set(name, (surroundings) => new PostgresEngine(server, schema, surroundings));
+		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
+		const declaration = { dialect: 'postgres', schema, searchPath } as const;
+		engines.set(name, (surroundings) => new PostgresEngine(server, declaration, surroundings));
 	}
 	return engines;
 }

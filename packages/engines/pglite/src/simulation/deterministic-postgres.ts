@@ -2,17 +2,19 @@ import { PGlite } from '@electric-sql/pglite';
 import {
 	applying,
 	isStale,
+	migrationSettingsOf,
 	PLATFORM_SCHEMA,
 	postgresError,
 	resultOf,
 	type StatementResponse,
 	StatementTexts,
+	searchPathFor,
 	settingsOf,
 	UNLIMITED,
 	unprepared,
 } from '@flotilla/postgres/protocol';
 import { FlotillaError } from 'flotilla';
-import type { SqlResult, SqlStatement } from 'flotilla/engine';
+import type { DatabaseDeclaration, SqlResult, SqlStatement } from 'flotilla/engine';
 import { DatabaseError } from 'pg-protocol';
 import { loadExtensions } from '../create-pglite.ts';
 import { type Backend, takeBackend } from './backend.ts';
@@ -55,6 +57,7 @@ export class DeterministicPostgres {
 	#texts = new StatementTexts();
 	#name = '';
 	#settings = '';
+	#migrationSettings: ReturnType<typeof migrationSettingsOf> = {};
 	#crash: Error | undefined;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
@@ -95,19 +98,28 @@ export class DeterministicPostgres {
 	}
 
 	/** Makes it the database of a service, with the settings of a real connection. */
-	serve(service: string, serviceSchema: string): void {
+	serve(service: string, declaration: DatabaseDeclaration): void {
+		const schemas = {
+			schema: PLATFORM_SCHEMA,
+			searchPath: searchPathFor(declaration, PLATFORM_SCHEMA),
+		};
 		const settings = settingsOf({
 			url: 'postgres://',
-			schema: PLATFORM_SCHEMA,
-			serviceSchema,
+			...schemas,
 			statementTimeoutMs: 0,
 			// The machine has its own timeouts, in virtual time.
 			settings: UNLIMITED,
 		});
 		this.#name = service;
 		this.#settings = applying(settings, false);
+		this.#migrationSettings = migrationSettingsOf(schemas);
 		this.script(`create schema ${PLATFORM_SCHEMA}`);
 		this.resetSession();
+	}
+
+	/** Applies the settings of migrations, until the end of the transaction or until `resetSession`. */
+	prepareMigration(scope: 'transaction' | 'session'): void {
+		this.script(applying(this.#migrationSettings, scope === 'transaction'));
 	}
 
 	/** Undoes what a migration may have changed in the session, and drops the plans of the earlier tables. */

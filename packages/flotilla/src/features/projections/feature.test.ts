@@ -263,7 +263,10 @@ test('a start rejects a projection that is invalid, or has changed within its ve
 	);
 	assert.throws(() => projection('a; drop', unrelated), /its name must be/);
 	assert.throws(() => lines(0), /its version/);
-	assert.throws(() => lines(2, { more: ', at timestamp' }), /not portable/);
+	await assert.rejects(
+		notes.start({ projections: [lines(2, { more: ', at timestamp' })] }),
+		/not portable/,
+	);
 });
 
 test('a token beyond the end of its log is the fault of the caller, and holds no read up', async () => {

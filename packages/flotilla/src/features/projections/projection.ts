@@ -1,4 +1,3 @@
-import { portabilityProblem } from '../../database/portable-sql.ts';
 import type { Needs } from '../../service/transaction.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { checkHandlesErasure } from '../events/erasure-rules.ts';
@@ -58,8 +57,7 @@ function checkTables(name: string, layout: Projection['layout']): void {
 		if (!isName(table, 20)) {
 			throwInvalidProjection(name, `the name of its table '${table}' must be 1 to 20 ${nameRule}`);
 		}
-		const problem = columns ? portabilityProblem(columns) : '`columns` is missing';
-		if (problem !== undefined) throwInvalidProjection(name, `in its table '${table}', ${problem}`);
+		if (!columns) throwInvalidProjection(name, `in its table '${table}', \`columns\` is missing`);
 	}
 }
 

@@ -1,4 +1,5 @@
 import { databaseLimits } from '../../database/limits.ts';
+import { portabilityProblem } from '../../database/portable-sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { FeatureParts } from '../../service/feature.ts';
@@ -40,6 +41,8 @@ export class ServiceProjections {
 		const { host, telemetry, units, peers, limits } = parts;
 		const { contract } = service;
 		const projections = projectionsOf(service);
+		if ((service.database?.dialect ?? 'portable') === 'portable')
+			projections.forEach(checkPortable);
 		const unit = requireDatabase(units.get(contract.name), contract.name);
 		const store = new GenerationStore(unit.database, host.clock);
 		const sourced = withSources(service, parts);
@@ -204,4 +207,11 @@ function withSources(
 		});
 		return { projection, sources };
 	});
+}
+
+function checkPortable({ name, layout }: Projection): void {
+	for (const [table, { columns }] of Object.entries(layout)) {
+		const problem = portabilityProblem(columns);
+		if (problem !== undefined) throwInvalidProjection(name, `in its table '${table}', ${problem}`);
+	}
 }

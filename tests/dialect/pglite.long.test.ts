@@ -11,6 +11,7 @@ import { app, contract, type Service, service } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { replicated } from 'flotilla/replication';
 import { type RunOptions, run } from 'flotilla/run';
+import { z } from 'zod';
 import { Notes, Tickets } from './contracts.ts';
 import { notes } from './notes.ts';
 import { tickets } from './tickets.ts';
@@ -69,16 +70,29 @@ test('a service that declares PostgreSQL runs without a server', async (t) => {
 		await assert.rejects(again, { code: 'FLOTILLA_DATABASE_IN_USE' });
 	});
 
-	await t.test('it rejects `atomic` with the reason, and changes nothing', async () => {
-		const Desk = contract('desk', { version: 1, commands: { both: {} } });
-		const options = { needs: { notes: Notes }, migrations: [] };
+	await t.test('concurrent callers of `atomic` commit in all services or in none', async () => {
+		const both = { input: z.object({ text: z.string(), fails: z.boolean() }) };
+		const Desk = contract('desk', { version: 1, commands: { both } });
+		const options = { needs: { notes: Notes, tickets: Tickets }, migrations: [] };
 		const desk = service(Desk, options, ({ atomic, call }) => ({
-			commands: { both: () => atomic(() => call.notes.add({ text: 'atomic' })) },
+			commands: {
+				both: ({ text, fails }) =>
+					atomic(async () => {
+						await call.notes.add({ text });
+						await call.tickets.draw({ text });
+						if (fails) throw new Error('Changed my mind.');
+					}),
+			},
 		}));
 		const quiet = { dataDir: path, logLevel: 'error' } as const;
 		await using fleet = await run(app('desk', [notes(), tickets, desk]), quiet);
-		await assert.rejects(fleet.client(Desk).both(), /because it runs on PGlite/);
-		assert.deepEqual(await fleet.client(Notes).similar({ text: 'atomic' }), []);
+		const calls = [false, true, false, true].map((fails) =>
+			fleet.client(Desk).both({ text: fails ? 'rollback' : 'atomic', fails }),
+		);
+		const outcomes = (await Promise.allSettled(calls)).map(({ status }) => status);
+		assert.deepEqual(outcomes, ['fulfilled', 'rejected', 'fulfilled', 'rejected']);
+		assert.equal((await fleet.client(Notes).similar({ text: 'atomic' })).length, 2);
+		assert.deepEqual(await fleet.client(Notes).similar({ text: 'rollback' }), []);
 	});
 
 	await t.test('no start ignores its data', async () => {

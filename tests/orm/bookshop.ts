@@ -31,9 +31,11 @@ export function bookshop(
 	dialect: keyof typeof tables,
 	steps: Steps = { run: [], look: [] },
 ): App {
+	// A projection takes the types of its service's dialect.
+	const tags = dialect === 'postgres' ? 'text[]' : 'text';
 	const sales = projection('sales', {
 		version: 1,
-		tables: { authors: { columns: 'id text primary key, units bigint not null' } },
+		tables: { authors: { columns: `id text primary key, units bigint not null, tags ${tags}` } },
 		from: needs,
 		on: { bookshop: { sold: ({ authorId }, { t }) => shelf(t).project(authorId) } },
 	});

@@ -21,8 +21,6 @@ export interface DatabaseUnderTest {
 	 * Opens the same data a second time, like another process; absent if the engine allows only one.
 	 */
 	openAnother?(): Promise<Database>;
-	/** `false` if the engine rejects prepared transactions, and its documentation says so. Default: `true`. */
-	readonly canPrepare?: boolean;
 	/** Closes all connections and removes the data. */
 	close(): Promise<void>;
 }
@@ -44,13 +42,7 @@ export function databaseSuite(name: string, open: () => Promise<DatabaseUnderTes
 	};
 	describe(`${name} as a database`, () => {
 		commits(scenario);
-		prepared((title, run) =>
-			scenario(title, async (world) =>
-				world.subject.canPrepare === false
-					? world.context.skip('not supported: the engine prepares no transactions')
-					: run(world),
-			),
-		);
+		prepared(scenario);
 		isolation(scenario);
 		asyncContexts(scenario);
 		externalWaits(scenario);
@@ -364,7 +356,7 @@ function isolation(scenario: Register): void {
 
 function asyncContexts(scenario: Register): void {
 	scenario('each function runs in the async context of its caller', async (world) => {
-		const { database, subject } = world;
+		const { database } = world;
 		await makeAccounts(database);
 		const callers = new AsyncLocalStorage<string>();
 		const wrong: string[] = [];
@@ -389,10 +381,9 @@ function asyncContexts(scenario: Register): void {
 		]);
 		const alone = [
 			callAs('exclusive', (work) => database.exclusive(work), read),
-			subject.canPrepare !== false &&
-				callAs('prepare', (work) => database.prepare('one', work), read).then(() =>
-					database.decide('one', 'abort'),
-				),
+			callAs('prepare', (work) => database.prepare('one', work), read).then(() =>
+				database.decide('one', 'abort'),
+			),
 		];
 		await Promise.all([...calls.flat(), ...alone]);
 		assert.deepEqual(wrong, []);

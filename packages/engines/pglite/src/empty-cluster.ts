@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createPglite } from './create-pglite.ts';
+import { PGlite } from '@electric-sql/pglite';
 
 /**
  * Creates an empty cluster, completely or not at all. initdb takes seconds, so it runs once for each installation, and
@@ -27,7 +27,7 @@ function templatePath(): string {
 
 async function initdb(dataDir: string): Promise<void> {
 	// The first segment of the write-ahead log would be almost half of each copy.
-	const pglite = await createPglite({ dataDir, initDbStartParams: ['--wal-segsize=1'] });
+	const pglite = await PGlite.create({ dataDir, initDbStartParams: ['--wal-segsize=1'] });
 	await pglite.close();
 }
 

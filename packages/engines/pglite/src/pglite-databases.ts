@@ -1,17 +1,10 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { openEmbedded } from '@flotilla/postgres/embedded';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import {
-	type Database,
-	type Databases,
-	type DiskLock,
-	nodeHost,
-	type OpenDatabaseOptions,
-} from 'flotilla/engine';
-import { createPglite, loadExtensions } from './create-pglite.ts';
+import { type Databases, type DiskLock, nodeHost, type OpenDatabaseOptions } from 'flotilla/engine';
 import { createCluster } from './empty-cluster.ts';
-import { SessionSocket } from './session-socket.ts';
+import { loadExtensions } from './extensions.ts';
+import { SingleSession } from './single-session.ts';
 
 /**
  * PGlite as the database of services, in `DIRECTORY/NAME.pglite`. `run()` uses it by itself for a service that declares
@@ -36,10 +29,12 @@ export const pgliteDatabases: Required<Pick<Databases, 'open' | 'check'>> = {
 		await nodeHost().disk.makeDirectory(options.directory);
 		await using opened = new AsyncDisposableStack();
 		opened.adopt(await lock(name, options.directory), (held) => held.release());
-		const pglite = opened.use(await start(path, options));
-		const database = await openEmbedded(name, () => new SessionSocket(pglite), options);
+		const session = opened.use(await start(path, options));
+		const database = await session.open(name, options);
 		opened.defer(() => database.close());
-		return owning(database, opened.move());
+		const resources = opened.move();
+		let closed: Promise<void> | undefined;
+		return { ...database, close: () => (closed ??= resources.disposeAsync()) };
 	},
 };
 
@@ -62,39 +57,10 @@ async function lock(name: string, directory: string): Promise<DiskLock> {
 async function start(path: string, { declaration }: OpenDatabaseOptions) {
 	try {
 		if (!existsSync(path)) await createCluster(path);
-		return await createPglite({ dataDir: path, extensions: declaration?.extensions });
+		return await SingleSession.start(path, declaration?.extensions);
 	} catch (cause) {
 		if (isFlotillaError(cause)) throw cause;
 		const message = `${path} cannot be opened: ${(cause as Error).message}. If a power failure has damaged it, or another version of PGlite has written it, use a new data directory.`;
 		throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message, { details: { path }, cause });
 	}
-}
-
-/** Returns the same database, which also closes PGlite and releases the lock. */
-function owning(database: Database, resources: AsyncDisposableStack): Database {
-	let closed: Promise<void> | undefined;
-	return {
-		name: database.name,
-		dialect: database.dialect,
-		// Services take the same paths as on a server.
-		shared: true,
-		transaction: (work, isolation) => database.transaction(work, isolation),
-		snapshot: (work, isolation) => database.snapshot(work, isolation),
-		exclusive: (work) => database.exclusive(work),
-		prepare: () => Promise.reject(cannotPrepare(database.name)),
-		decide: async () => {},
-		prepared: async () => [],
-		notify: (message) => database.notify(message),
-		onNotify: (listener) => database.onNotify(listener),
-		close() {
-			closed ??= resources.disposeAsync();
-			return closed;
-		},
-	};
-}
-
-/** A statement that met the locks of a prepared transaction would block the only session, and so its decision, forever. */
-function cannotPrepare(name: string): FlotillaError {
-	const message = `Database ${name} cannot take part in a transaction with others, because it runs on PGlite, which has one session. Run the service on a PostgreSQL server.`;
-	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }

@@ -1,6 +1,7 @@
 import { Duplex } from 'node:stream';
 import type { PGlite } from '@electric-sql/pglite';
 import { serialize } from 'pg-protocol';
+import type { LockWaits } from './lock-waits.ts';
 
 /** Leaves nothing of the previous client. */
 const RESET = [serialize.sync(), serialize.query('rollback'), serialize.query('discard all')];
@@ -8,10 +9,12 @@ const RESET = [serialize.sync(), serialize.query('rollback'), serialize.query('d
 /** A socket for `pg` to the only session of PGlite. Each write must hold whole messages. */
 export class SessionSocket extends Duplex {
 	readonly #pglite: PGlite;
+	readonly #lockWaits: LockWaits;
 
-	constructor(pglite: PGlite) {
+	constructor(pglite: PGlite, lockWaits: LockWaits) {
 		super();
 		this.#pglite = pglite;
+		this.#lockWaits = lockWaits;
 	}
 
 	connect(): void {
@@ -42,8 +45,10 @@ export class SessionSocket extends Duplex {
 		const chunks: Buffer[] = [];
 		// The data is a view of WebAssembly's memory.
 		const onRawData = (data: Uint8Array): void => void chunks.push(Buffer.from(data));
-		for (const request of requests)
+		for (const request of requests) {
+			this.#lockWaits.beginRequest(performance.now());
 			await this.#pglite.execProtocolRawStream(request, { onRawData });
+		}
 		return Buffer.concat(chunks);
 	}
 }

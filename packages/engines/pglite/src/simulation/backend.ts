@@ -1,4 +1,4 @@
-import type { Runtime } from './emscripten.ts';
+import type { Runtime } from '../emscripten.ts';
 
 /** The exit status by which PGlite leaves a statement after an ordinary error of PostgreSQL. */
 const ERROR_STATUS = 100;

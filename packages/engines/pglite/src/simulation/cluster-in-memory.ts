@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, posix, relative, sep } from 'node:path';
 import { type Extension, PGlite } from '@electric-sql/pglite';
 import { createCluster } from '../empty-cluster.ts';
-import type { Runtime } from './emscripten.ts';
+import type { Runtime } from '../emscripten.ts';
 
 /** A file within the data directory, or a directory if it has no bytes. */
 interface Entry {

@@ -16,11 +16,12 @@ import {
 import { FlotillaError } from 'flotilla';
 import type { DatabaseDeclaration, SqlResult, SqlStatement } from 'flotilla/engine';
 import { DatabaseError } from 'pg-protocol';
-import { loadExtensions } from '../create-pglite.ts';
+import { loadExtensions } from '../extensions.ts';
+import { LockWaits, PREPARING_PARAMETERS } from '../lock-waits.ts';
 import { type Backend, takeBackend } from './backend.ts';
 import { clusterInMemory } from './cluster-in-memory.ts';
 import { findGenerators } from './generators.ts';
-import { LOCK_TIMER_MS, Sandbox } from './sandbox.ts';
+import { Sandbox } from './sandbox.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { SynchronousSession } from './synchronous-session.ts';
 
@@ -28,8 +29,6 @@ const START_SETTINGS = {
 	// Each reset copies the shared memory, whose size follows from these.
 	shared_buffers: '4MB',
 	max_connections: 10,
-	max_prepared_transactions: 100,
-	deadlock_timeout: LOCK_TIMER_MS,
 };
 
 /** Libraries of the server that statements often need: PL/pgSQL and full-text search. See `Sandbox.hasNewLibrary`. */
@@ -51,6 +50,7 @@ export class DeterministicPostgres {
 	nowMs = 0;
 	readonly #backend: Backend;
 	readonly #sandbox: Sandbox;
+	readonly #lockWaits: LockWaits;
 	readonly #seedGenerators: () => void;
 	readonly #restore: () => void;
 	#session: SynchronousSession;
@@ -63,21 +63,24 @@ export class DeterministicPostgres {
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
 	static async start(extensions: readonly string[]): Promise<DeterministicPostgres> {
 		const sandbox = new Sandbox();
+		const lockWaits = new LockWaits();
 		const settings = Object.entries(START_SETTINGS).flatMap((pair) => ['-c', pair.join('=')]);
 		await PGlite.create({
 			extensions: {
 				sandbox: sandbox.extension,
+				lockWaits: lockWaits.extension,
 				clusterInMemory,
 				...(await loadExtensions(extensions)),
 			},
-			startParams: [...PGlite.defaultStartParams, ...settings],
+			startParams: [...PGlite.defaultStartParams, ...settings, ...PREPARING_PARAMETERS],
 		});
-		return new DeterministicPostgres(sandbox);
+		return new DeterministicPostgres(sandbox, lockWaits);
 	}
 
-	private constructor(sandbox: Sandbox) {
+	private constructor(sandbox: Sandbox, lockWaits: LockWaits) {
 		this.#backend = takeBackend(sandbox.runtime);
 		this.#sandbox = sandbox;
+		this.#lockWaits = lockWaits;
 		this.#session = new SynchronousSession(this.#backend);
 		this.script(LOAD_LIBRARIES);
 		this.#seedGenerators = findGenerators(sandbox, (sql, nowMs) => {
@@ -85,6 +88,7 @@ export class DeterministicPostgres {
 			this.script(sql);
 		});
 		sandbox.reset();
+		lockWaits.reset();
 		this.#restore = takeSnapshot(sandbox.runtime, sandbox.exports);
 	}
 
@@ -94,7 +98,7 @@ export class DeterministicPostgres {
 
 	/** Whether the last statement failed because it would have waited for a lock, which a prepared transaction holds. */
 	get wasBlocked(): boolean {
-		return this.#sandbox.wasBlocked;
+		return this.#lockWaits.cancelled > 0;
 	}
 
 	/** Makes it the database of a service, with the settings of a real connection. */
@@ -159,6 +163,7 @@ export class DeterministicPostgres {
 		this.#restore();
 		this.#crash = undefined;
 		this.#sandbox.reset();
+		this.#lockWaits.reset();
 		this.#session = new SynchronousSession(this.#backend);
 		this.#texts = new StatementTexts();
 		return true;
@@ -167,6 +172,8 @@ export class DeterministicPostgres {
 	#request<R>(text: string, exchange: () => R): R {
 		if (this.#crash !== undefined) throw this.#crash;
 		this.#sandbox.beginRequest(this.nowMs);
+		this.#lockWaits.cancelled = 0;
+		this.#lockWaits.beginRequest(this.nowMs);
 		try {
 			return exchange();
 		} catch (cause) {

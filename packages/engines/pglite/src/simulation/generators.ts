@@ -1,4 +1,4 @@
-import { viewOf } from './emscripten.ts';
+import { viewOf } from '../emscripten.ts';
 import { nanosecondsOf, type Sandbox } from './sandbox.ts';
 
 /** The first half of the state of `random()` after `setseed(0)`: the first number of SplitMix64. */

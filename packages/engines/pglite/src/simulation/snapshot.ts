@@ -1,4 +1,4 @@
-import { type Exports, type FileNode, type Runtime, viewOf } from './emscripten.ts';
+import { type Exports, type FileNode, type Runtime, viewOf } from '../emscripten.ts';
 
 /**
  * Saves the whole state of an idle PGlite: its memory and its files. No SQL could reset caches, object ids and the places

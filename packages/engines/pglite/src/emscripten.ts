@@ -1,5 +1,7 @@
 // The parts of PGlite's Emscripten runtime that its type declarations lack. They hold for the exact version in package.json.
 
+import type { Extension } from '@electric-sql/pglite';
+
 export interface Runtime {
 	/** A new view replaces it when the memory grows. */
 	readonly HEAPU8: Uint8Array;
@@ -58,4 +60,41 @@ interface FileOperations {
 
 export function viewOf({ HEAPU8 }: Runtime): DataView {
 	return new DataView(HEAPU8.buffer);
+}
+
+/** The functions that the server imports from JavaScript, by name. */
+export type Imports = Record<string, (...parameters: never[]) => unknown>;
+
+interface Hooks {
+	/** Returns the imports to replace. */
+	replace(imports: Readonly<Imports>): Imports;
+	/** Called before the server runs. */
+	attach(runtime: Runtime, exports: Exports): void;
+}
+
+/** Returns an extension that installs hooks in the PGlite that gets it. */
+export function extensionWith(name: string, hooks: Hooks): Extension {
+	let exports: Exports;
+	return {
+		name,
+		setup: async (_, options) => ({
+			emscriptenOpts: {
+				...options,
+				preRun: [...options.preRun, (runtime: Runtime) => hooks.attach(runtime, exports)],
+				instantiateWasm: (
+					imports: { env: Imports },
+					done: (instance: { exports: Exports }, module: unknown) => void,
+				) => {
+					for (const [key, replacement] of Object.entries(hooks.replace(imports.env))) {
+						// The dynamic linker reads the signature from a property of the function.
+						imports.env[key] = Object.assign(replacement, imports.env[key]);
+					}
+					return options.instantiateWasm(imports, (instance: never, module: unknown) => {
+						({ exports } = instance);
+						done(instance, module);
+					});
+				},
+			},
+		}),
+	};
 }

@@ -3,16 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { databaseSuite } from '@flotilla/conformance';
-import { openEmbedded } from '@flotilla/postgres/embedded';
-import { createPglite } from './create-pglite.ts';
 import { createCluster } from './empty-cluster.ts';
-import { SessionSocket } from './session-socket.ts';
+import { SingleSession } from './single-session.ts';
 
 // All tests share one instance, because a start takes longer than most of them.
 const directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-pglite-'));
 const dataDir = join(directory.path, 'cluster');
 await createCluster(dataDir);
-const pglite = await createPglite({ dataDir });
+const session = await SingleSession.start(dataDir);
+const { pglite } = session;
 
 after(async () => {
 	await pglite.close();
@@ -20,12 +19,11 @@ after(async () => {
 });
 
 databaseSuite('PGlite', async () => {
-	const reopen = () => openEmbedded('test', () => new SessionSocket(pglite), { directory: '' });
+	const reopen = () => session.open('test', { directory: '' });
 	const database = await reopen();
 	return {
 		database,
 		reopen,
-		canPrepare: false,
 		async close() {
 			await database.close();
 			await pglite.exec('begin read write; drop schema flotilla cascade; commit');

@@ -1,24 +1,11 @@
-import { type Extension, PGlite, type PGliteOptions } from '@electric-sql/pglite';
+import type { Extension } from '@electric-sql/pglite';
 import { FlotillaError } from 'flotilla';
 
-/** The options of PGlite, with extensions by their names in `create extension`. */
-export interface PgliteOptions extends Omit<PGliteOptions, 'extensions'> {
-	readonly extensions?: readonly string[] | undefined;
-}
-
 /**
- * Starts PGlite, in memory unless `dataDir` names a directory.
+ * Loads extensions by their names in `create extension`.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. Nothing was created.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of them.
  */
-export async function createPglite({
-	extensions = [],
-	...options
-}: PgliteOptions = {}): Promise<PGlite> {
-	return PGlite.create({ ...options, extensions: await loadExtensions(extensions) });
-}
-
-/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
 export async function loadExtensions(names: readonly string[]): Promise<Record<string, Extension>> {
 	// Every database has this one.
 	const wanted = names.filter((name) => name !== 'plpgsql');

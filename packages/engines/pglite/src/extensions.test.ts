@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadExtensions } from './create-pglite.ts';
+import { loadExtensions } from './extensions.ts';
 
 test('extensions are found by their names in `create extension`', async () => {
 	assert.deepEqual(Object.keys(await loadExtensions(['plpgsql', 'uuid-ossp'])), ['uuid_ossp']);

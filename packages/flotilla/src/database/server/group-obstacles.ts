@@ -12,14 +12,17 @@ const usableSchemas = sql`
 	where has_schema_privilege(oid, 'usage') and (nspname = any (current_schemas(false))
 		or not exists (select from pg_class where relname = 'flotilla_migrations' and relnamespace = n.oid))`;
 
-/** Object ids below 16384 belong to the server's own functions. A body in the syntax of the SQL standard has no `prosrc`. */
+/**
+ * Object ids below 16384 belong to the server's own functions, and those of the platform are made for groups. A body in the
+ * syntax of the SQL standard has no `prosrc`.
+ */
 const findObstacle = {
 	postgres: sql`
 		select 1 as found from pg_trigger join pg_class c on c.oid = tgrelid
 		where tginitdeferred and relnamespace in (${usableSchemas})
 		union all
 		select 1 from pg_proc p
-		where oid >= 16384 and pronamespace in (${usableSchemas})
+		where oid >= 16384 and not starts_with(proname, 'flotilla_') and pronamespace in (${usableSchemas})
 			and case when prosrc = '' then pg_get_functiondef(oid) else prosrc end ~* ${STATEFUL_SOURCE}
 			and not exists (select from pg_depend where classid = 'pg_proc'::regclass and objid = p.oid and deptype = 'e')
 		limit 1`,

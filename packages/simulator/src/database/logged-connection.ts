@@ -27,6 +27,7 @@ export interface Entry {
 
 export interface LoggedConnectionOptions {
 	readonly database: DatabaseSync;
+	readonly rewrite: (sql: string) => string;
 	readonly wallMs: () => number;
 	readonly replay: (entries: readonly Entry[]) => void;
 	/** Called before a transaction or single statement that will not be synced. */
@@ -57,7 +58,7 @@ export class LoggedConnection implements ChangesetConnection {
 
 	prepare(sql: string): SqliteStatement {
 		this.#assertOpen();
-		const statement = this.#inner.prepare(sql);
+		const statement = this.#inner.prepare(this.#options.rewrite(sql));
 		const kind = kindOf(sql);
 		const perform = <R>(values: readonly SqliteValue[], run: () => R): R =>
 			kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);

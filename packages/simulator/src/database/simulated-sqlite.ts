@@ -45,13 +45,18 @@ export class SimulatedSqlite {
 		this.#database = this.#open(':memory:');
 	}
 
-	/** Opens a connection. Ends the previous one as a crash of its process would. */
-	connect(): ChangesetConnection {
+	/**
+	 * Opens a connection. Ends the previous one as a crash of its process would.
+	 *
+	 * @param rewrite Returns a statement with the same meaning, which is compiled instead.
+	 */
+	connect(rewrite = (sql: string): string => sql): ChangesetConnection {
 		this.disconnect();
 		// These settings belong to the connection. Start with the defaults.
 		this.#database.exec('pragma synchronous = full; pragma foreign_keys = on');
 		this.#connection = new LoggedConnection({
 			database: this.#database,
+			rewrite,
 			wallMs: () => this.#surroundings.wallMs(),
 			replay: (entries) => this.#replay(this.#database, entries),
 			beforeUnsynced: () => {

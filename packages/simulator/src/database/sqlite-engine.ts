@@ -15,6 +15,7 @@ import {
 	type EngineTransaction,
 	lockedOut,
 } from './database-engine.ts';
+import { withOpaqueParameters } from './opaque-parameters.ts';
 import { RowIds, type TakenIds } from './row-ids.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
 
@@ -96,7 +97,7 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	#connect(): OpenSqlite {
-		const connection = this.#sqlite.connect();
+		const connection = this.#sqlite.connect(withOpaqueParameters);
 		makeDurable(connection);
 		const statements = new StatementCache(connection);
 		const reads = new StatementCache(connection, { rejectsWrites: true });

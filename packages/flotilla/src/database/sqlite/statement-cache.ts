@@ -115,7 +115,8 @@ export class StatementCache {
 		}
 		const placeholders = code.replaceAll(ownParameter, '').split('?').length - 1;
 		const compiled = this.#connection.prepare(sql);
-		const onlyReads = verb === 'select' || verb === 'values';
+		const onlyReads =
+			verb === 'select' || verb === 'values' || (verb === 'with' && !mayWrite.test(sql));
 		return {
 			compiled,
 			sql,
@@ -170,6 +171,9 @@ function textOf(template: readonly string[]): string {
 	// The space separates the number of the parameter from a following digit.
 	return template.reduce((text, part, index) => `${text}?${index} ${part}`);
 }
+
+/** A statement that begins with `with` and has none of these words is a query. */
+const mayWrite = /\b(?:into|update|delete)\b/i;
 
 const ownParameter = /\?\d+ /g;
 

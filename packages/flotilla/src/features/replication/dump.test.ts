@@ -27,3 +27,20 @@ for (const [kind, value] of Object.entries(values)) {
 		}
 	});
 }
+
+test('a dump has all rows at the edges of its pages, and reads no empty page', (t) => {
+	const pagesByRows = { 0: 0, 1: 1, 255: 1, 256: 1, 257: 2, 512: 2 };
+	for (const [rows, pages] of Object.entries(pagesByRows)) {
+		const [source, copy] = [openSqliteWriter(':memory:'), openSqliteWriter(':memory:')];
+		for (const one of [source, copy]) t.after(() => one.close());
+		source.exec(`
+			create table t (id primary key);
+			with recursive n (i) as (select 1 union all select i + 1 from n where i < 512)
+			insert into t select i from n limit ${rows}`);
+		const prepare = t.mock.method(source, 'prepare');
+		for (const sql of dump(source)) copy.exec(sql);
+		assert.equal(copy.prepare('select * from t').all([]).length, Number(rows));
+		const reads = prepare.mock.calls.filter((call) => call.arguments[0].includes('flotilla_row'));
+		assert.equal(reads.length, pages, `${rows} rows`);
+	}
+});

@@ -34,7 +34,9 @@ export function sequencesOf(connection: SqliteConnection): string {
 	return list ? `delete from sqlite_sequence; insert into sqlite_sequence values ${list}` : '';
 }
 
+/** Most tables are empty or fit into a page, and compiling their statements costs more than running them. */
 function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Generator<string> {
+	if (connection.prepare(`select 1 from ${quoted(name)} limit 1`).all([]).length === 0) return;
 	const found = connection.prepare('select name from pragma_table_info(?1)').all([name]);
 	const columns = found.map((column) => quoted(column.name));
 	const hasRowid =
@@ -42,14 +44,15 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 	const order = hasRowid ? ['_rowid_'] : key;
 	const size = columns.map((column) => `ifnull(octet_length(${column}), 0)`).join(' + ');
 	/** Measures the rows before it reads them: earlier ones say nothing about their sizes. */
-	const countFitting = (rest: string): number => {
+	const measure = (rest: string): { readonly count: number; readonly isLast: boolean } => {
 		const select = `select ${size} as size from ${quoted(name)} ${rest} limit ${PAGE_ROWS}`;
+		const rows = connection.prepare(select).all([]);
 		let [count, length] = [0, 0];
-		for (const row of connection.prepare(select).all([])) {
+		for (const row of rows) {
 			if (length < PAGE_LENGTH) count++;
 			length += Number(row.size);
 		}
-		return count;
+		return { count, isLast: count === rows.length && count < PAGE_ROWS };
 	};
 	const read = (rest: string, literal: (column: string) => string) => {
 		const [row, place] = [columns, order].map((list) => `concat_ws(',', ${list.map(literal)})`);
@@ -57,14 +60,15 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 		return connection.prepare(`${select} ${rest}`).all([]);
 	};
 	for (let where = ''; ; ) {
-		const count = countFitting(`${where} order by ${order}`);
+		const { count, isLast } = measure(`${where} order by ${order}`);
+		if (count === 0) return;
 		const rest = `${where} order by ${order} limit ${count}`;
 		let page = read(rest, shortLiteral);
 		// The driver has replaced bytes that are not UTF-8.
 		if (page.some((row) => `${row.flotilla_row}`.includes('\ufffd'))) page = read(rest, hexLiteral);
-		if (page.length === 0) return;
 		const values = page.map((row) => `(${row.flotilla_row})`).join();
 		yield `insert into ${quoted(name)} (${columns}) values ${values}`;
+		if (isLast) return;
 		where = `where (${order}) > (${page.at(-1)?.flotilla_place})`;
 	}
 }

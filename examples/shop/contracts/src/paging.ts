@@ -1,14 +1,14 @@
 import { z } from 'zod';
 
 /** The input fields of every list. */
-export const paging = {
+export const paging = Object.freeze({
 	limit: z.int().min(1).max(100).default(20).describe('The maximum number of items.'),
 	cursor: z
 		.string()
 		.regex(/^[A-Za-z0-9_-]{1,200}$/)
 		.optional()
 		.describe('The nextCursor of the previous page; absent for the first page.'),
-};
+});
 
 /** A page of a list. */
 export function pageOf<Item extends z.ZodType>(item: Item) {

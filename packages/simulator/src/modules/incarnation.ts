@@ -11,6 +11,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
 import { rejectStatefulPrismaDefaults } from './prisma-defaults.ts';
+import { SharedModules } from './shared-modules.ts';
 
 export interface LoadOptions {
 	/** Source texts that replace files on disk, by file URL. For planted bugs. */
@@ -53,7 +54,7 @@ interface Resolved {
  * Imports a module for one incarnation of a process. The module and everything that it imports, now
  * or later, gets its own copy for this incarnation, except the platform, most packages in
  * `node_modules` and Node's own modules. Those are shared, so the state of a shared package
- * connects processes and runs.
+ * connects processes and runs. Modules without state are shared too: see `SharedModules`.
  *
  * Settles within the microtasks of the calling event. The shop and the platform, 128 modules of 430
  * kB, take at least 22 ms, mostly for V8's compiler, and 0.5 s the first time. They leave 1.5 MiB
@@ -108,6 +109,12 @@ class IncarnationLoader {
 	readonly #changedPlatforms = new Map<string, number>();
 	readonly #ownPackages = new Map<number, readonly string[]>();
 	readonly #warm = new Set<string>();
+	readonly #stateless = new SharedModules({
+		resolved: (specifier, importer) => this.#resolved.get(`${specifier}\0${importer}`)?.url,
+		importShared: (url) => import(tagged(url, WARM_UP)),
+	});
+	/** The modules that each incarnation takes from the warm-up. */
+	readonly #shared = new Map<number, ReadonlySet<string>>();
 	readonly #hooks: ReturnType<typeof registerHooks>;
 	#checkouts: readonly string[] = [];
 
@@ -131,10 +138,20 @@ class IncarnationLoader {
 		if (replacements !== undefined) this.#replacements.set(incarnation, replacements);
 		if (ownPackages !== undefined) this.#ownPackages.set(incarnation, ownPackages);
 		this.#choosePlatform(incarnation, options);
+		getOrAdd(this.#shared, incarnation, () => this.#chooseShared(incarnation, options));
 		if (runningProcess() !== undefined) await this.#warmUp(url, incarnation);
 		const loaded = await import(this.#urlFor(url, incarnation));
 		this.#warm.add(url);
+		if (runningProcess() === undefined) await this.#stateless.examine();
 		return loaded;
+	}
+
+	/** The warm-up has the original platform, zod and workspaces, so others cannot use its modules. */
+	#chooseShared(incarnation: number, options: LoadOptions): ReadonlySet<string> {
+		const { replacements, ownPackages = [], checkouts = [] } = options;
+		const differs =
+			this.#platforms.has(incarnation) || ownPackages.includes('zod') || checkouts.length > 0;
+		return differs ? new Set() : this.#stateless.list(replacements?.keys() ?? []);
 	}
 
 	#choosePlatform(incarnation: number, { replacements, ownPlatform }: LoadOptions): void {
@@ -167,6 +184,7 @@ class IncarnationLoader {
 	/** Returns the URL of the incarnation's copy of a module. */
 	#urlFor(url: string, incarnation: number): string {
 		if (!this.#isOwn(url, incarnation)) return url;
+		if (this.#shared.get(incarnation)?.has(url)) return tagged(url, WARM_UP);
 		const platform = isPlatform(url) ? this.#platforms.get(incarnation) : undefined;
 		return tagged(url, platform ?? incarnation);
 	}
@@ -229,7 +247,10 @@ class IncarnationLoader {
 	#source(url: string, read: () => LoadFnOutput): Source {
 		return getOrAdd(this.#sources, url, () => {
 			const { format, source } = read();
-			return compilable(url, format ?? 'module', source);
+			const loaded = compilable(url, format ?? 'module', source);
+			if (loaded.format === 'module' && !isPlatform(url))
+				this.#stateless.add(url, String(loaded.source));
+			return loaded;
 		});
 	}
 

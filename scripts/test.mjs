@@ -16,6 +16,7 @@
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { useCompileCache } from './testing/compile-cache.mjs';
 import { findTests, select, tierOf } from './testing/plan.mjs';
 import { runTests } from './testing/run-tests.mjs';
 import { changesIn } from './testing/watch.mjs';
@@ -35,7 +36,7 @@ const options = {
 	verbose: words.length > 0,
 };
 
-process.env.NODE_COMPILE_CACHE ??= join(root, 'node_modules/.cache/flotilla-compile');
+useCompileCache(join(root, 'node_modules/.cache/flotilla-compile'));
 
 // Exits normally, so that the running jobs are stopped and their files removed.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { progressLine } from './progress.ts';
 
@@ -23,4 +24,18 @@ test('the bar grows by eighths of a cell, from empty to full', () => {
 	assert.equal(bars.at(-1), `▕${'█'.repeat(8)}▏`);
 	assert.equal(new Set(bars).size, 8 * 8 + 1);
 	assert.equal(new Set(bars.map(({ length }) => length)).size, 1);
+});
+
+test('without a terminal, progress is a plain line every ten seconds', () => {
+	const script = `
+		import { mock } from 'node:test';
+		import { Progress } from '${import.meta.resolve('./progress.ts')}';
+		mock.timers.enable({ apis: ['setInterval'] });
+		const progress = new Progress(() => ({ share: 0.5, parts: ['1/2 runs', '0 findings'] }));
+		mock.timers.tick(25_000);
+		progress.end();
+		mock.timers.tick(25_000);`;
+	const flags = ['--conditions=flotilla-src', '--no-warnings', '--input-type=module'];
+	const { stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });
+	assert.equal(stderr, '1/2 runs, 0 findings\n'.repeat(2));
 });

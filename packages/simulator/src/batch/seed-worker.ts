@@ -52,8 +52,11 @@ export class SeedWorker {
 
 	#start(): Worker {
 		notifyWorkersOfDebugger();
+		// A portable compile cache has one entry for each file. The usual one has an entry for each URL,
+		// and so for each incarnation.
+		const env = { ...process.env, NODE_COMPILE_CACHE_PORTABLE: '1' };
 		// The thread inherits the conditions and other flags of this process.
-		const worker = new Worker(entry, { stdout: true, stderr: true });
+		const worker = new Worker(entry, { env, stdout: true, stderr: true });
 		for (const stream of [worker.stdout, worker.stderr]) {
 			stream.setEncoding('utf8').on('data', this.#options.output);
 		}

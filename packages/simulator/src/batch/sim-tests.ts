@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { seedsFrom } from '../findings/sim-test.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
+import { progressLines } from './progress-lines.ts';
 import type { BatchFinding, BatchOptions, BatchResult } from './results.ts';
 
 /** The seeds and the concurrency for testing the simulations of a file. */
@@ -38,6 +39,7 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		files: [file],
 		seeds: seedsFrom(seeds),
 		regressions: true,
+		on: progressLines(basename(fileURLToPath(file))),
 		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),
 		...(forMs !== undefined && { options: { forMs } }),

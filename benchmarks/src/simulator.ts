@@ -2,20 +2,28 @@ import type { Bench } from './harness/bench.ts';
 import type { Plan } from './harness/plan.ts';
 import type { Subject } from './harness/subject.ts';
 
-async function shopWith(faults: 'none' | 'all', { trials }: Plan): Promise<Subject> {
+/** The duration of a usual scenario, and one in which the start of the fleet hardly matters. */
+const SHORT_SECONDS = 30;
+const LONG_SECONDS = 600;
+
+async function shopWith(
+	faults: 'none' | 'all',
+	seconds: number,
+	{ trials }: Plan,
+): Promise<Subject> {
 	const { simulatedShop } = await import('./simulator/simulated-shop.ts');
-	// In ten virtual minutes the start of the fleet hardly matters. A smoke run takes ten seconds.
-	return simulatedShop(trials > 1 ? 600 : 10, { faults });
+	// A smoke run takes a sixtieth of the time, and at least an order of each customer.
+	return simulatedShop(trials > 1 ? seconds : Math.max(2, seconds / 60), { faults });
 }
 
-/** The speed of virtual time in a simulation of the whole shop. */
+/** The cost of a seed, and the speed of virtual time, in a simulation of the whole shop. */
 export const bench: Bench = {
 	name: 'simulator',
 	url: import.meta.url,
 	about: [
-		'The whole shop, unchanged, in a simulated world: users, products, orders and payments with three instances each, four database machines and two machines of clients. Customers place two orders a virtual second, and every one of them has come to its end when a run ends. A run is ten virtual minutes; starting its fleet counts. One thread does it all; `flotilla sim` runs as many threads as there are cores.',
-		"- **no fault** is the budget's row: everything is traced and hashed, telemetry is on, and nothing fails.\n- **faults** switches on the swarm that `flotilla sim` uses: a random half of all faults in each run. A service that waits for the end of a partition does less in a virtual second, and one that retries does more.",
-		'There is no peer in this language: FoundationDB reports about 10 times real time for its simulator, TigerBeetle up to 700 times. Both are compiled, and simulate a database, not the services of others. The profile is flat: SQLite takes a fifth of a run, and no function of our own more than 2 %.',
+		'The whole shop, unchanged, in a simulated world: users, products, orders and payments with three instances each, four database machines and a machine of clients. Customers place two orders a virtual second, and every one of them has come to its end when a run ends. Starting the fleet counts. One thread does it all; `flotilla sim` runs as many threads as there are cores.',
+		'- **30 s** lasts as long as a usual scenario, so it gives the seeds in a minute of CPU time. The time includes the threads of the compiler and the collector. The other runs are ten virtual minutes.\n- **no fault**: everything is traced and hashed, telemetry is on, and nothing fails.\n- **faults** switches on the swarm that `flotilla sim` uses: a random half of all faults in each run. A service that waits for the end of a partition does less in a virtual second, and one that retries does more.',
+		'There is no peer in this language: FoundationDB reports about 10 times real time for its simulator, TigerBeetle up to 700 times. Both are compiled, and simulate a database, not the services of others. The profile is flat: SQLite takes a quarter of a long run, and no function of our own more than 2 %.',
 	],
 	unit: 'virtual s/s',
 	concurrencies: [1],
@@ -23,20 +31,35 @@ export const bench: Bench = {
 	latencyUnit: 'ms',
 	subjects: [
 		{
+			id: 'short',
+			subject: 'Flotilla simulator',
+			variant: 'whole shop, 3 instances each, no fault, 30 s',
+			start: (plan) => shopWith('none', SHORT_SECONDS, plan),
+		},
+		{
 			id: 'quiet',
 			subject: 'Flotilla simulator',
 			variant: 'whole shop, 3 instances each, no fault',
-			start: (plan) => shopWith('none', plan),
+			start: (plan) => shopWith('none', LONG_SECONDS, plan),
 		},
 		{
 			id: 'hostile',
 			subject: 'Flotilla simulator',
 			variant: 'whole shop, 3 instances each, faults',
-			start: (plan) => shopWith('all', plan),
+			start: (plan) => shopWith('all', LONG_SECONDS, plan),
 		},
 	],
 	own: ['quiet'],
 	ratios: [
+		{
+			name: 'simulator: whole shop, 3 instances each, a scenario of 30 virtual seconds: seeds a CPU minute',
+			of: 'short',
+			// An operation is a virtual second, so this is its share of a minute in microseconds.
+			against: 60_000_000 / SHORT_SECONDS,
+			metric: 'cpuUsPerOp',
+			concurrency: 1,
+			atLeast: 170,
+		},
 		{
 			name: 'simulator: whole shop, 3 instances each, 2 orders a virtual second, tracing on: virtual over real time',
 			of: 'quiet',

@@ -1,0 +1,67 @@
+// The cost of a seed, in counts: times depend on the machine. Each bound is about a tenth above the count.
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { runBatch, simulate } from '@flotilla/simulator';
+
+const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
+const options = { seed: 1, instances: 3, faults: 'none', forMs: 70_000, entries: 100_000 } as const;
+
+test('the start of the shop, and an idle minute of it, stay within their events and statements', async (t) => {
+	const { failures, entries } = await simulate(shop, options, (world) => world.sleep(70_000));
+	assert.deepEqual(failures, []);
+	const phases = [
+		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 8_800, statementsMax: 2_050 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 21_500, statementsMax: 5_150 },
+	];
+	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
+		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
+		const statements = events.filter(({ kind }) => kind === 'sql');
+		const counts = `${name}: ${events.length} described events, ${statements.length} statements`;
+		t.diagnostic(counts);
+		assert.ok(statements.length > 0 && statements.length <= statementsMax, counts);
+		assert.ok(events.length <= eventsMax, counts);
+	}
+});
+
+test('a process of the shop evaluates none of its contracts, and few other modules', async (t) => {
+	const start = () => simulate(shop, { seed: 1, instances: 1, faults: 'none' }, async () => {});
+	await start();
+	const loaded: URL[] = [];
+	const hooks = registerHooks({
+		load(url, context, next) {
+			loaded.push(new URL(url));
+			return next(url, context);
+		},
+	});
+	t.after(() => hooks.deregister());
+	await start();
+	const paths = new Set(loaded.map(({ pathname }) => pathname));
+	const incarnations = new Set(loaded.map(({ search }) => search));
+	t.diagnostic(`${paths.size} modules in each of ${incarnations.size} incarnations`);
+	assert.deepEqual(
+		[...paths].filter((path) => path.includes('/shop/contracts/')),
+		[],
+	);
+	assert.ok(loaded.length > 0 && loaded.length <= 370, `${loaded.length} modules`);
+});
+
+test('further seeds add nothing to the compile cache', async (t) => {
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-compile-'));
+	const { env } = process;
+	t.after(() => {
+		process.env = env;
+		rmSync(directory, { recursive: true });
+	});
+	process.env = { ...env, NODE_COMPILE_CACHE: directory, NODE_COMPILE_CACHE_PORTABLE: '' };
+	const entriesAfter = async (seeds: readonly number[]): Promise<number> => {
+		await runBatch({ files: [import.meta.resolve('./memory.sim.ts')], seeds, jobs: 1 });
+		return readdirSync(directory, { recursive: true }).length;
+	};
+	const first = await entriesAfter([1]);
+	assert.ok(first > 100, 'the cache is in use');
+	assert.equal(await entriesAfter([1, 1, 1, 1]), first);
+});

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
-import { faults } from 'flotilla/engine';
+import { faults, platformStates } from 'flotilla/engine';
 import { type LimitTable, limitTable } from 'flotilla/run';
 import { configTables, flagsTable, limitVariables } from './configuration.ts';
 import { table } from './markdown.ts';
@@ -72,6 +72,16 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 			Object.entries(faults)
 				.filter(([name]) => name.startsWith(`${family}.`))
 				.map(([name, meaning]) => [`\`${name}\``, meaning]),
+		),
+	states: () =>
+		table(
+			'state | what happens | after | likely with',
+			Object.entries(platformStates).map(([name, state]) => [
+				`\`${name}\``,
+				state.description,
+				state.after === undefined ? '' : `\`${state.after}\``,
+				state.faults.map((fault) => `\`${fault}\``).join(', '),
+			]),
 		),
 	errors: () =>
 		Object.entries(errorTable)

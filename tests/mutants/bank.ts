@@ -775,12 +775,7 @@ export const bank: readonly Mutant[] = [
 		story:
 			'A participant asks about a transaction without a decision. It was aborted, so there is nothing to record.',
 		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
-		changes: [
-			[
-				"\t\treturn outcome === 'recover' ? recover(database, transaction, host.clock.wallMs()) : outcome;",
-				"\t\treturn outcome === 'recover' ? 'abort' : outcome;",
-			],
-		],
+		changes: [['return recover(database, transaction, host.clock.wallMs());', "return 'abort';"]],
 		simulations: [wallets],
 	},
 	{

@@ -99,6 +99,7 @@ export type {
 } from './host/network.ts';
 export type { RandomSource } from './host/random.ts';
 export { eitherRegistry, serviceName } from './host/registry.ts';
+export { type PlatformState, type PlatformStateEntry, platformStates } from './host/states.ts';
 export { type TextKind, type TypedText, typedText } from './host/typed-text.ts';
 export { defaultLimits, type Limits } from './limits.ts';
 export { bindError } from './node/bind.ts';

@@ -51,6 +51,7 @@ export class Attempts {
 		const service = this.#service;
 		if (!service.bulkhead.enter(call.priority)) throw overloaded(this.#operation, service);
 		service.budget.called(this.#nowMs());
+		this.#host.onState?.('call.sent');
 		const failed: Failed[] = [];
 		const isHeld = this.#releaseWhenQuiet(() => service.bulkhead.leave());
 		try {
@@ -98,6 +99,7 @@ export class Attempts {
 				isNested: isNested(this.#operation, error),
 			}) &&
 			this.#service.budget.take(this.#nowMs());
+		if (error.effect === 'unknown') this.#host.onState?.(again ? 'call.repeated' : 'call.given-up');
 		if (!again) throw finalError(call, error, failed);
 		return sleep(this.#host.clock, waitMs, call.cancellation);
 	}
@@ -134,6 +136,7 @@ export class Attempts {
 				this.#host.clock.setTimer(ms, () => {
 					const other = this.#another(asked);
 					if (other === undefined) return;
+					this.#host.onState?.('call.hedged');
 					ask(other);
 					timer = askAnotherIn(2 * ms);
 				});

@@ -6,6 +6,7 @@ import type { FaultPoints } from './faults.ts';
 import type { LogSink } from './logs.ts';
 import type { Network } from './network.ts';
 import type { RandomSource } from './random.ts';
+import type { PlatformState } from './states.ts';
 
 /**
  * The interface to the outside world. All impure code of the platform goes through its members, so
@@ -37,6 +38,11 @@ export interface Host {
 	 * @param handler Such as `orders@1/place` or `mailer on orders@1/placed`.
 	 */
 	onHandlerError?(handler: string, error: unknown): void;
+	/**
+	 * Called each time the platform reaches one of `platformStates`. A simulation counts them, to show what no run has
+	 * tested. Must not throw, and gets no `this`.
+	 */
+	onState?(state: PlatformState): void;
 	/** The directory that the processes of this user on this machine share, if the user has one. */
 	readonly userDirectory?: string;
 	/** The environment variables, which have settings of services; absent for none. */

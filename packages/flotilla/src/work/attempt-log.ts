@@ -12,7 +12,7 @@ import { crashDelayMs, notStarted } from './retry-policy.ts';
 
 export interface AttemptLogParts {
 	readonly database: Pick<Database, 'transaction'>;
-	readonly host: Pick<Host, 'clock' | 'random'>;
+	readonly host: Pick<Host, 'clock' | 'random' | 'onState'>;
 	readonly quarantine: Quarantine;
 	/** The number of crashes after which work has failed. */
 	readonly maxCrashes: number;
@@ -101,6 +101,7 @@ export class AttemptLog {
 	async run<T>(work: string, attempt: () => Promise<T>, options: AttemptOptions = {}): Promise<T> {
 		const admission = await this.#admit(work, false, options);
 		if (admission.verdict !== 'suspect') return this.#run({ work, ...options }, admission, attempt);
+		this.#parts.host.onState?.('work.quarantined');
 		const isLast = admission.crashes + 1 >= this.#parts.maxCrashes;
 		const turnMs = isLast ? lastTurnMs : crashDelayMs(admission.crashes);
 		return this.#parts.quarantine.run(turnMs, async () =>

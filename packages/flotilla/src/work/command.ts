@@ -128,6 +128,7 @@ export class CommandRunner {
 				if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
 				continue;
 			}
+			this.#host.onState?.('command.joined');
 			try {
 				return await follow(leader, call);
 			} catch (error) {
@@ -174,8 +175,12 @@ export class CommandRunner {
 	): Promise<unknown> {
 		if (!call.hasNewKey) {
 			const recorded = await this.#unit.find(run.key, call);
-			if (recorded !== undefined) return this.#replay(call, run, recorded);
+			if (recorded !== undefined) {
+				this.#host.onState?.('command.replayed');
+				return this.#replay(call, run, recorded);
+			}
 		}
+		this.#host.onState?.('command.started');
 		this.#runs.set(call, run);
 		let result: unknown;
 		try {

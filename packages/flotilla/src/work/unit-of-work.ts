@@ -161,6 +161,7 @@ export class UnitOfWork {
 			} catch (error) {
 				const recorded = once && mayBeRecorded(error) && (await this.find(once.key));
 				if (!recorded) throw error;
+				host.onState?.('command.raced');
 				return { recorded };
 			}
 		});

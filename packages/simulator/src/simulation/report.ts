@@ -21,6 +21,8 @@ export interface Report {
 	readonly sometimes: Readonly<Record<string, number>>;
 	/** How often each operation of the app ran, by its address such as `orders@1/place`. */
 	readonly operations: Readonly<Record<string, number>>;
+	/** How often the platform reached each of `platformStates`; those that it never reached are absent. */
+	readonly states: Readonly<Record<string, number>>;
 	/** The calls that the new version handled before its `rollout` had ended; absent without one. */
 	readonly rolloutCalls?: number;
 	readonly events: number;

@@ -5,6 +5,7 @@ import type {
 	Dialect,
 	Host,
 	OpenDatabaseOptions,
+	PlatformState,
 	SqliteValue,
 	SqlRow,
 	SqlStatement,
@@ -52,9 +53,18 @@ export class SimulatedHardware {
 	readonly #disks = new Map<string, SimulatedDisk>();
 	/** The services with a database. */
 	readonly #services = new Set<string>();
+	readonly #states = new Map<PlatformState, number>();
+	readonly #onState = (state: PlatformState): void => {
+		this.#states.set(state, (this.#states.get(state) ?? 0) + 1);
+	};
 
 	constructor(options: SimulatedHardwareOptions) {
 		this.#options = options;
+	}
+
+	/** How often the processes have reached each state of the platform. */
+	get states(): Readonly<Record<string, number>> {
+		return Object.fromEntries(this.#states);
 	}
 
 	/** Makes the host of a process. @param engine The process's own copy of the database engines. */
@@ -72,6 +82,7 @@ export class SimulatedHardware {
 			logs: log.sinkOf(process),
 			end: (reason, cause) => this.#end(process, reason, cause),
 			onHandlerError: (handler, error) => this.#options.onHandlerError(process, handler, error),
+			onState: this.#onState,
 		};
 	}
 
@@ -106,6 +117,7 @@ export class SimulatedHardware {
 			random: process.random,
 			endOfTurn: (look) => kernel.atEndOfEvent(process, look),
 			rerunShare,
+			onState: this.#onState,
 		});
 	}
 

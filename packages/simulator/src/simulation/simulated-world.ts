@@ -259,12 +259,13 @@ export class SimulatedWorld implements World {
 	/** The parts of the report that the kernel does not have. */
 	get results(): Pick<
 		Report,
-		'failures' | 'sometimes' | 'operations' | 'rolloutCalls' | 'messages' | 'logs'
+		'failures' | 'sometimes' | 'operations' | 'states' | 'rolloutCalls' | 'messages' | 'logs'
 	> {
 		return {
 			failures: this.#phases.failures,
 			sometimes: Object.fromEntries(this.#sometimes),
 			operations: this.#monitor.runs,
+			states: this.#hardware.states,
 			...(this.#parts.options.rollout && { rolloutCalls: this.#rolloutCalls }),
 			messages: this.#network.messages,
 			logs: this.#log.records,

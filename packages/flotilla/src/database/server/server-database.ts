@@ -11,6 +11,7 @@ import type {
 	SqlSession,
 	Transactions,
 } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
@@ -51,6 +52,8 @@ export interface ServerDatabaseOptions {
 	/** A read replica, which gets a separate pool of up to `connectionsMax` connections. */
 	readonly replica?: ReplicaServer | undefined;
 	readonly openSession?: Database['openSession'];
+	/** Receives the states of transactions and their groups. */
+	readonly onState?: Host['onState'];
 	/** See `ConflictRetryOptions`. */
 	readonly isTransient?: (rejection: FlotillaError) => boolean;
 }
@@ -103,6 +106,7 @@ export class ServerDatabase implements Database {
 			dialect,
 			detector,
 			history: new WriteHistory(),
+			onState: options.onState,
 			queuedMax,
 			clock,
 		};
@@ -144,7 +148,9 @@ export class ServerDatabase implements Database {
 		return this.#options.openSession;
 	}
 
-	#reserve(parts: SnapshotQueueParts & Pick<GroupQueueParts, 'dialect' | 'history'>): Transactions {
+	#reserve(
+		parts: SnapshotQueueParts & Pick<GroupQueueParts, 'dialect' | 'history' | 'onState'>,
+	): Transactions {
 		const snapshots = new SnapshotQueue(parts);
 		const writes = new GroupQueue({
 			...parts,
@@ -184,10 +190,11 @@ export class ServerDatabase implements Database {
 		given: (session: SqlSession) => Promise<T>,
 		preparedAs?: string,
 	): Promise<T> {
-		const { random, rerunShare } = this.#options;
+		const { random, rerunShare, onState } = this.#options;
 		const work = bindAsyncContext(given);
 		return this.#track(() =>
 			retryOnConflict(this.#conflictRetry, (losses) => {
+				onState?.(losses === 0 ? 'transaction.started' : 'transaction.conflict');
 				const isTrial = losses === 0 && rerunShare > 0 && random.next() < rerunShare;
 				return queue.run({ work, losses, isTrial, preparedAs }) as Promise<RunOutcome<T>>;
 			}),

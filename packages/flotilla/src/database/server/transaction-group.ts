@@ -7,6 +7,7 @@ import type {
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
@@ -46,6 +47,7 @@ export interface TransactionGroupParts {
 	readonly history: WriteHistory;
 	readonly policy: GroupPolicy;
 	readonly clock: Pick<Clock, 'monotonicMs'>;
+	readonly onState?: Host['onState'];
 }
 
 /** One run of a member's function. */
@@ -150,6 +152,7 @@ export class TransactionGroup {
 		const failure = await this.#commit(preparedAs);
 		const outcomes = await Promise.all(this.#outcomes);
 		const group = failure && this.#describe(failure);
+		if (failure !== undefined) this.#reportFailure(failure);
 		return this.#runs.map(({ index, member, isUndone, verdict }) => {
 			const outcome = outcomes[index] as RunOutcome<unknown>;
 			if (verdict !== undefined) return verdict;
@@ -185,6 +188,13 @@ export class TransactionGroup {
 		const ofCommit = { error: rejected.error, member: undefined, wasAssumed: false };
 		const isUnknown = isFlotillaError(rejected.error, 'FLOTILLA_COMMIT_UNKNOWN');
 		return isUnknown ? ofCommit : (connection.failure ?? ofCommit);
+	}
+
+	#reportFailure({ error }: Failure): void {
+		const { onState } = this.#parts;
+		const isUnknown = isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN');
+		if (isUnknown) onState?.('transaction.commit-unknown');
+		if (this.#runs.length > 1) onState?.(isUnknown ? 'group.commit-unknown' : 'group.failed');
 	}
 
 	#describe(failure: Failure): FailedGroup {

@@ -6,7 +6,7 @@ import { decodeSegment, encodeBatch, type SegmentEnd } from './segment.ts';
 
 /** A directory on the disk of a host. */
 export interface Place {
-	readonly host: Pick<Host, 'disk' | 'crypto'>;
+	readonly host: Pick<Host, 'disk' | 'crypto' | 'onState'>;
 	readonly directory: string;
 }
 
@@ -51,6 +51,7 @@ export class DiskLog {
 			records.push(segment.records);
 			log.#end = segment.end;
 			if (!isLast) continue;
+			if (segment.rest === 'torn') place.host.onState?.('replication.log-torn');
 			// The pages of a failed sync look clean, and no later sync writes them (Rebello and others,
 			// "Can Applications Recover from fsync Failures?", 2020). So even a whole segment is copied.
 			await log.#writeSegment(bytes.subarray(0, segment.end.offset));

@@ -166,6 +166,7 @@ export class RunningReplica implements Replica {
 			this.#driver.afterSync(() => this.#snapshots.keepOnly(snapshot));
 		}
 		if (status.role !== 'leader' || status.term !== this.#seen.term) {
+			if (this.#seen.role === 'leader') this.#parts.network.host.onState?.('replication.deposed');
 			this.#waiters.deposed();
 			this.#writesFrom = Infinity;
 		}

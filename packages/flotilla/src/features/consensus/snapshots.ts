@@ -82,9 +82,12 @@ export class Snapshots {
 	}
 
 	store(piece: Piece): void {
-		const { step } = this.#parts;
+		const { network, step } = this.#parts;
 		this.#inOrder(async () => {
-			if (await this.#files.store(piece)) step({ kind: 'snapshot', snapshot: piece.snapshot });
+			if (await this.#files.store(piece)) {
+				network.host.onState?.('replication.snapshot-received');
+				step({ kind: 'snapshot', snapshot: piece.snapshot });
+			}
 			step({ kind: 'stored' });
 		});
 	}

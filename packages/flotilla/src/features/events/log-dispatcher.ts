@@ -27,7 +27,7 @@ export interface LogDispatcherParts {
 	readonly subscriberOf: (service: string) => Subscriber;
 	/** The name of this instance. */
 	readonly instance: string;
-	readonly host: Pick<Host, 'clock' | 'random' | 'faults'>;
+	readonly host: Pick<Host, 'clock' | 'random' | 'faults' | 'onState'>;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 }
@@ -220,7 +220,7 @@ export class LogDispatcher {
 	/** Opens the queue for the current subscriptions of a reader. Its deliveries in progress delay no other reader. */
 	async #replaceQueue(reader: string): Promise<void> {
 		const { database, attempts, subscriberOf, host, telemetry, limits } = this.#parts;
-		const { clock, random, faults } = host;
+		const { clock, random, faults, onState } = host;
 		let delayMs = 0;
 		try {
 			await this.#closeQueue(reader);
@@ -251,6 +251,7 @@ export class LogDispatcher {
 				random,
 				telemetry,
 				faults,
+				onState,
 				limits,
 			};
 			const queue: ReaderQueue = new ReaderQueue(parts);
@@ -269,6 +270,7 @@ export class LogDispatcher {
 	/** Claiming again before the members are known would take the keys from their rightful holder. */
 	#claimLost(reader: string, queue: ReaderQueue): void {
 		if (this.#queues.get(reader) !== queue) return;
+		this.#parts.host.onState?.('event.claim-lost');
 		const closing = this.#closeQueue(reader).then(() => {
 			this.#replacing.delete(reader);
 			this.#hasLostClaim = true;

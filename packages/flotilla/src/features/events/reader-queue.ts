@@ -5,6 +5,7 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
+import type { Host } from '../../host/host.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
@@ -68,6 +69,7 @@ export interface ReaderQueueParts {
 	readonly telemetry: Telemetry;
 	/** The fault points of the host, in simulations and drills. */
 	readonly faults?: FaultPoints | undefined;
+	readonly onState?: Host['onState'];
 	readonly limits: Limits;
 }
 
@@ -314,6 +316,7 @@ export class ReaderQueue {
 	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
 		const { database, subscriber, faults } = this.#parts;
 		this.#inFlight++;
+		if (this.claim !== undefined) this.#parts.onState?.('event.shared');
 		try {
 			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true)
@@ -335,6 +338,7 @@ export class ReaderQueue {
 	#attempt({ isRetry }: KeyQueue, event: StoredEvent): Promise<void> {
 		const { subscriber, attempts, head, isRunning } = this.#parts;
 		if (!isRetry && event.position > head) return subscriber.deliver(event, true);
+		this.#parts.onState?.(isRetry ? 'event.retried' : 'event.taken-over');
 		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
 		return attempts.run(work, () => subscriber.deliver(event), {
 			request: 'event',
@@ -424,6 +428,7 @@ export class ReaderQueue {
 		}, 'read-committed');
 		this.#queues.delete(key);
 		this.#held -= queue.waiting.length;
+		this.#parts.onState?.(isDone ? 'event.released' : 'event.parked');
 		if (isDone) return;
 		this.#parkedDueMs = Math.min(this.#parkedDueMs, nextAtMs);
 		if (attempts > 0 && (!isParked || attempts === 1 || delayMs === undefined)) this.#report(queue);

@@ -198,7 +198,7 @@ async function deliver(
 			await runInContext(context, handler, data as never, delivery as never);
 			return ended('ok');
 		}
-		await unit.transaction(
+		const outcome = await unit.transaction(
 			context,
 			{
 				key: { scope: `event ${type.address}`, key: id, untilSwept: true },
@@ -208,6 +208,7 @@ async function deliver(
 			},
 			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),
 		);
+		host.onState?.('recorded' in outcome ? 'event.duplicate' : 'event.delivered');
 		ended('ok');
 	} catch (error) {
 		const { code = 'exception' } = (error ?? {}) as { code?: unknown };

@@ -92,7 +92,10 @@ export class ClaimedJobs {
 		const known = this.#ids();
 		const strays = ids.filter((id) => !known.has(id));
 		for (const id of strays) if (this.#strays.has(id)) this.#unstarted.push(id);
-		if (strays.some((id) => this.#strays.has(id))) this.epoch++;
+		if (strays.some((id) => this.#strays.has(id))) {
+			this.#parts.host.onState?.('job.claim-unnoticed');
+			this.epoch++;
+		}
 		this.#strays = new Set(strays);
 	}
 
@@ -126,6 +129,7 @@ export class ClaimedJobs {
 
 	/** Keeps outcomes however long the database is unavailable: without them, the jobs would run again. */
 	restore({ endings, progress, unstarted }: Writes): void {
+		if (endings.length > 0) this.#parts.host.onState?.('job.outcome-unsaved');
 		this.#endings = [...endings, ...this.#endings];
 		this.#unstarted = [...unstarted, ...this.#unstarted];
 		const jobs = new Set(progress.map(([job]) => job));

@@ -62,6 +62,7 @@ export class JobAttempt {
 
 	/** Aborts the signal of the handler, because other instances may be running the job now. */
 	abandon(): void {
+		this.#parts.host.onState?.('job.abandoned');
 		const message = `The instance of '${this.#parts.sender}' that ran the job ${this.job.id} has lost its lease.`;
 		this.#cancellation.cancel(
 			new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect: 'unknown' }),
@@ -100,10 +101,24 @@ export class JobAttempt {
 		const input = job.input === '' ? undefined : JSON.parse(job.input);
 		// A job belongs to no call, not even to the one whose commit has started it.
 		const attempt = () => host.clock.detach(() => calls.invoke(command, input, options));
+		this.#reportState();
 		const mayHaveRun = job.attempts + job.takeovers > 0 && job.sagaSinceMs === undefined;
 		return mayHaveRun
 			? attempts.run(`the job ${job.id}`, attempt, { request: job.operation })
 			: attempt();
+	}
+
+	#reportState(): void {
+		const { onState } = this.#parts.host;
+		if (onState === undefined) return;
+		const { attempts, takeovers } = this.job;
+		if (this.#schedule === undefined) {
+			onState(attempts === 0 ? 'job.started' : 'job.retried');
+			if (takeovers > 0) onState('job.taken-over');
+		} else {
+			if (attempts > 0) onState('schedule.retried');
+			if (takeovers > 0) onState('schedule.taken-over');
+		}
 	}
 
 	#findSchedule(): Schedule | undefined {

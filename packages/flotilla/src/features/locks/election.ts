@@ -22,7 +22,7 @@ export interface ElectionParts {
 	readonly lead: (leadership: never) => unknown;
 	readonly locks: ServiceLocks;
 	readonly unit: UnitOfWork | undefined;
-	readonly host: Pick<Host, 'clock' | 'random' | 'onHandlerError'>;
+	readonly host: Pick<Host, 'clock' | 'random' | 'onHandlerError' | 'onState'>;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 }
@@ -92,6 +92,7 @@ export class Election {
 			return this.#transact(calling?.inTransaction ? calling : term, held, work);
 		};
 		this.#log('info', 'this instance leads', { token });
+		host.onState?.('lock.elected');
 		try {
 			await runInContext(term, lead, { token, signal, tx } as never, undefined);
 			await ended;

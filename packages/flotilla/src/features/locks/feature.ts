@@ -52,7 +52,7 @@ class Coordination implements FeatureInstance {
 			});
 			this.#locks.set(service, locks);
 			unit?.join(
-				new Fences({ database: unit.database, locks, isRecorded: lockStore !== undefined }),
+				new Fences({ database: unit.database, locks, host, isRecorded: lockStore !== undefined }),
 			);
 		}
 	}

@@ -4,6 +4,7 @@ import { reported } from '../../database/reported.ts';
 import type { Rewind } from '../../database/savepoints.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
 import type { LockClaim } from '../../host/lock-store.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { HeldLock } from './lock.ts';
@@ -14,6 +15,7 @@ import type { ServiceLocks } from './service-locks.ts';
 export interface FencesParts {
 	readonly database: Database;
 	readonly locks: ServiceLocks;
+	readonly host: Pick<Host, 'onState'>;
 	/** Whether another store keeps the locks, and the database only records their holders. */
 	readonly isRecorded: boolean;
 }
@@ -43,7 +45,7 @@ export class Fences implements TransactionPart {
 	}
 
 	async #check(context: Context, session: SqlSession, held: HeldLock): Promise<void> {
-		const { database, locks } = this.#parts;
+		const { database, locks, host } = this.#parts;
 		const rejection = (problem: string): TypeError =>
 			new TypeError(`'t.fence' of '${database.name}' ${problem}. Nothing was written.`);
 		const claimant = locks.claimantOf(held);
@@ -56,8 +58,9 @@ export class Fences implements TransactionPart {
 			throw rejection("cannot take part in 'atomic', which commits after the release of the lock");
 		}
 		const { rows } = await session.query(this.#selectHolder(claimant.claim));
-		if (rows.length === 0)
-			throw claimant.end('FLOTILLA_LOCK_LOST', 'has passed on, so nothing was written');
+		if (rows.length > 0) return;
+		host.onState?.('lock.fenced-out');
+		throw claimant.end('FLOTILLA_LOCK_LOST', 'has passed on, so nothing was written');
 	}
 
 	/** SQLite has one writer. PostgreSQL must keep a successor out until the commit; `key share` lets renewals pass. */

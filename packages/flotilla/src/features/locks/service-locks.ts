@@ -18,7 +18,7 @@ export interface ServiceLocksParts {
 	readonly service: string;
 	readonly instance: string;
 	readonly queues: LockQueues;
-	readonly host: Pick<Host, 'clock' | 'random'>;
+	readonly host: Pick<Host, 'clock' | 'random' | 'onState'>;
 	readonly telemetry: Telemetry;
 }
 
@@ -147,7 +147,9 @@ export class ServiceLocks {
 			context.cancellation.unsubscribe(cancel);
 			this.#living.delete(claim.id);
 			ofCall.delete(claimant);
-			if (!claimant.isHolder || reason.code !== 'FLOTILLA_LOCK_LOST') return;
+			if (reason.code !== 'FLOTILLA_LOCK_LOST') return;
+			host.onState?.(claimant.isHolder ? 'lock.lost' : 'lock.place-lost');
+			if (!claimant.isHolder) return;
 			this.#parts.telemetry.log('warn', 'a lock was lost', { service, error: String(reason) });
 		});
 		return claimant;

@@ -118,12 +118,14 @@ export class GenerationWriter {
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
-		const { store, logger, moves, projection } = this.#runtime;
+		const { store, logger, moves, projection, host } = this.#runtime;
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
 		const next = { ...generation, cursors, positionsRead: generation.positionsRead + read };
-		if (!(await store.advance(generation, next, await this.#batchOf(page.events)))) return false;
+		const isApplied = await store.advance(generation, next, await this.#batchOf(page.events));
+		host.onState?.(isApplied ? 'projection.advanced' : 'projection.overtaken');
+		if (!isApplied) return false;
 		this.generation = next;
 		if (generation.state === 'live') moves.advanced();
 		if (page.events.some(({ event }) => projection.handlers.get(event)?.type.erases))
@@ -175,6 +177,7 @@ export class GenerationWriter {
 		});
 		const random = (): number => host.random.next();
 		const setback = pace.failed(page, error, { policy, nowMs: host.clock.monotonicMs(), random });
+		host.onState?.('projection.retried');
 		if (setback === 'narrowing') return;
 		const event = page?.events[0];
 		host.onHandlerError?.(

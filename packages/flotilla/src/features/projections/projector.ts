@@ -72,6 +72,7 @@ export class Projector {
 	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
 	standIn(): void {
 		if (this.#isInCharge) return;
+		this.#runtime.host.onState?.('projection.stand-in');
 		this.#standsInUntilMs = this.#runtime.host.clock.monotonicMs() + this.#runtime.limits.leaseMs;
 		this.reload();
 	}
@@ -160,11 +161,12 @@ export class Projector {
 	}
 
 	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
-		const { store, logger, moves } = this.#runtime;
+		const { store, logger, moves, host } = this.#runtime;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
 		if (!(await store.switchTo(generation, rewound))) return;
 		const { projection, version, positionsRead: positions } = generation;
 		logger.info('a projection was built', { projection, version, positions });
+		if (this.#writers.length > 1) host.onState?.('projection.rebuilt');
 		moves.switched();
 		this.#task.wake();
 	}

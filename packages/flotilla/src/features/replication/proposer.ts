@@ -79,7 +79,9 @@ export class Proposer implements Agreement {
 	/** A transaction without changes has read, and its turn may have come from a deposed leader. */
 	async #isCurrent(base: number): Promise<boolean> {
 		await this.#group.current();
-		return this.#store.index === base;
+		if (this.#store.index === base) return true;
+		this.#group.network.host.onState?.('replication.stale-read');
+		return false;
 	}
 
 	/** Exactly one entry follows the base. Says whether it is this one. */
@@ -88,7 +90,12 @@ export class Proposer implements Agreement {
 			this.#next = resolve;
 		});
 		const following = await this.#group.propose(entry, next).catch(() => undefined);
-		if (following !== undefined) return following.id === id;
+		const { onState } = this.#group.network.host;
+		if (following !== undefined) {
+			onState?.(following.id === id ? 'replication.committed' : 'replication.overtaken');
+			return following.id === id;
+		}
+		onState?.('replication.commit-unknown');
 		const message = `Database ${this.#store.file.name} lost touch with the majority of its members while they decided about a transaction.`;
 		throw new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', message);
 	}

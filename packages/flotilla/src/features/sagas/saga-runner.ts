@@ -132,8 +132,10 @@ export class SagaRunner {
 	}
 
 	async #afterUnrecorded({ id, operation }: OwnedSaga, error: unknown): Promise<false> {
-		if (isLostSaga(error) || this.#isClosed) return false;
 		const { log, host } = this.#parts;
+		if (isLostSaga(error)) host.onState?.('saga.lost');
+		if (isLostSaga(error) || this.#isClosed) return false;
+		host.onState?.('saga.outcome-unsaved');
 		log.warn('a saga could not be recorded', { saga: id, operation, error: String(error) });
 		// The database has no delay for it either, so the keeper would take it again at once.
 		await sleep(host.clock, databaseLimits.pollIntervalMs, undefined);
@@ -144,11 +146,14 @@ export class SagaRunner {
 	async #drive(saga: OwnedSaga, running: Running): Promise<boolean> {
 		const { journal, command } = running;
 		const stepsBefore = journal.size;
+		this.#reportState(saga);
 		const attempt = (): Promise<Ending> => this.#attempt(saga, running);
 		const ending = await (saga.isRetry ? this.#recorded(saga, journal, attempt) : attempt());
-		if (running.calls.call.cancellation.reason !== undefined || this.#isClosed) return false;
+		const { reason } = running.calls.call.cancellation;
 		const failures = ending.type === 'failed' ? [ending, ...(ending.others ?? [])] : [];
-		if (failures.some(({ error }) => isLostSaga(error))) return false;
+		const isLost = isLostSaga(reason) || failures.some(({ error }) => isLostSaga(error));
+		if (isLost) this.#parts.host.onState?.('saga.lost');
+		if (isLost || reason !== undefined || this.#isClosed) return false;
 		this.#warnIfLong(saga, stepsBefore, journal.size);
 		const decision = await this.#record(saga, running, ending);
 		if (decision.next !== 'compensate')
@@ -156,6 +161,15 @@ export class SagaRunner {
 		running.calls = new SagaCalls(saga, command, this.#parts);
 		const { rejection } = decision;
 		return this.#drive({ ...saga, rejection, attempts: 0, counted: 0 }, running);
+	}
+
+	#reportState({ rejection, isRetry, attempts }: OwnedSaga): void {
+		const { onState } = this.#parts.host;
+		if (onState === undefined) return;
+		const isCompensating = rejection !== undefined;
+		if (attempts > 0) onState(isCompensating ? 'saga.compensation-retried' : 'saga.retried');
+		else if (isRetry) onState(isCompensating ? 'saga.compensation-taken-over' : 'saga.taken-over');
+		else onState(isCompensating ? 'saga.compensating' : 'saga.started');
 	}
 
 	async #record(saga: OwnedSaga, running: Running, ending: Ending): Promise<Decision> {

@@ -76,6 +76,7 @@ export class Coordinator {
 		const effectsBefore = command.externalEffects;
 		command.collect(run);
 		this.#inFlight.add(transaction);
+		host.onState?.('atomic.started');
 		let outcome: Outcome | undefined = 'abort';
 		try {
 			const result = await run.collect(work);
@@ -104,7 +105,9 @@ export class Coordinator {
 			'read-committed',
 		);
 		const outcome = outcomeFor({ stored, isInFlight: this.#inFlight.has(transaction) });
-		return outcome === 'recover' ? recover(database, transaction, host.clock.wallMs()) : outcome;
+		if (outcome !== 'recover') return outcome;
+		host.onState?.('atomic.recovered');
+		return recover(database, transaction, host.clock.wallMs());
 	}
 
 	/** Commits the decision together with the result of the command. */
@@ -114,9 +117,10 @@ export class Coordinator {
 		decision: Decision,
 		result: T,
 	): Promise<void> {
-		const { clock } = this.#parts.host;
+		const { clock, onState } = this.#parts.host;
 		const decide = async (t: Parameters<typeof decideCommit>[0]): Promise<T> => {
 			if (await decideCommit(t, decision, clock.wallMs())) return result;
+			onState?.('atomic.overruled');
 			const message = `${call.operation.address} was aborted: a participant did not hear from it for too long.`;
 			throw new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message);
 		};
@@ -128,6 +132,7 @@ export class Coordinator {
 	async #outcomeAfter(transaction: string, error: unknown): Promise<Outcome | undefined> {
 		if (isFlotillaError(error) && error.effect === 'none') return 'abort';
 		const { database, host } = this.#parts;
+		host.onState?.('atomic.decision-unknown');
 		return recover(database, transaction, host.clock.wallMs()).catch(() => undefined);
 	}
 
@@ -170,7 +175,9 @@ export class Coordinator {
 	async #notifyRemaining(): Promise<void> {
 		const left = await this.#parts.database.snapshot(listCommits, 'read-committed');
 		for (const { transaction, participants } of left) {
-			if (!this.#inFlight.has(transaction)) await this.#notify(transaction, participants, 'commit');
+			if (this.#inFlight.has(transaction)) continue;
+			this.#parts.host.onState?.('atomic.commit-resent');
+			await this.#notify(transaction, participants, 'commit');
 		}
 	}
 }

@@ -125,7 +125,11 @@ export class Participant {
 		try {
 			const outcome = await this.ask(transaction, instance);
 			isGone = false;
-			if (outcome !== 'undecided') await this.end(transaction, outcome);
+			if (outcome !== 'undecided') {
+				const isOwn = this.#committed.has(transaction);
+				await this.end(transaction, outcome);
+				this.#parts.host.onState?.(isOwn ? 'atomic.asked' : 'atomic.inherited');
+			}
 		} catch {
 			// The next question comes soon, for as long as it takes.
 		}

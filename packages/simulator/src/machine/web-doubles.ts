@@ -29,6 +29,7 @@ export class WebDoubles {
 	readonly #kernel: Kernel;
 	readonly #network: SimulatedNetwork;
 	readonly #handlers = new Map<string, WebHandler>();
+	#hasScenarioBegun = false;
 
 	constructor(kernel: Kernel, network: SimulatedNetwork) {
 		this.#kernel = kernel;
@@ -52,6 +53,11 @@ export class WebDoubles {
 		});
 	}
 
+	/** Until then, the scenario has had no chance to add its doubles, so a missing one is no mistake. */
+	scenarioBegins(): void {
+		this.#hasScenarioBegun = true;
+	}
+
 	/**
 	 * Implements `fetch` for a process. Rejects with a `TypeError` if the connection fails, like
 	 * Node.
@@ -60,6 +66,10 @@ export class WebDoubles {
 		const { url, method, signal } = request;
 		const { origin } = new URL(url);
 		if (!this.#handlers.has(origin)) {
+			if (!this.#hasScenarioBegun) {
+				const cause = new Error(`${origin} is not up yet: doubles start with the scenario.`);
+				throw new TypeError('fetch failed', { cause });
+			}
 			const remedy = `Nothing serves ${origin}. Give it a double in the scenario: world.double('${origin}', (request) => Response.json({})).`;
 			throw reportEscape(process, 'fetch', remedy);
 		}

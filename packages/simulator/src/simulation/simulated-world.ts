@@ -449,6 +449,7 @@ export class SimulatedWorld implements World {
 			ready: () => this.#machines.ready && this.#isRolledOut(),
 			notReady: () => this.#machines.notReady,
 			breakThings: () => {
+				this.#doubles.scenarioBegins();
 				this.#nemesis.start();
 				this.#planUpgrade();
 			},

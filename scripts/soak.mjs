@@ -12,6 +12,7 @@ const parts = {
 	],
 	replicated: ['tests/behaviour/replicated.long.test.ts --services'],
 	simulations: [`${sim} . --random --seeds 2000`],
+	states: ['tests/soak/states.ts'],
 	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
 	orms: ['tests/soak/orms.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
@@ -23,7 +24,9 @@ if (part !== undefined && !Object.hasOwn(parts, part)) {
 	process.exit(2);
 }
 const names =
-	part === undefined ? ['cores', 'replicated', 'simulations', 'benchmarks', 'orms'] : [part];
+	part === undefined
+		? ['cores', 'replicated', 'simulations', 'states', 'benchmarks', 'orms']
+		: [part];
 for (const command of names.flatMap((name) => parts[name])) {
 	const code = await runCommand(['node', ...command.split(' '), ...options]);
 	if (code !== 0) process.exit(code);

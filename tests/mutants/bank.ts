@@ -28,6 +28,7 @@ const trips = 'a trip is booked as a whole or not at all';
 const guidedTrips = 'a trip has a guide, or is compensated';
 const pausedTrips = 'an instance that was paused has lost its trips';
 const wallets = 'money in two databases agrees';
+const unheard = 'a coordinator that does not hear of its decision keeps to it';
 const projections = 'every projection equals a replay of its logs';
 const pausedProjections = 'an instance that was paused applies no event again';
 const crashedProjections = 'a projection continues after its writer has crashed';
@@ -788,7 +789,14 @@ export const bank: readonly Mutant[] = [
 				"		if (error) return 'abort';",
 			],
 		],
-		simulations: [wallets],
+		simulations: [unheard],
+	},
+	{
+		name: 'unreadable decision taken for an abort',
+		story: 'Without a decision that can be read, a transaction is presumed to have aborted.',
+		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
+		changes: [['.catch(() => undefined);', ".catch(() => 'abort');"]],
+		simulations: [unheard],
 	},
 	{
 		name: 'decisions wait for a connection like all others',

@@ -3,8 +3,9 @@ import type { Mutant } from './mutant.ts';
 const directory = 'packages/flotilla/src';
 const limits = ['lanes keep their limits across instances'];
 const heartbeats = ['heartbeats keep a long job alive'];
+const schedules = ['a run of a schedule is repeated after a failure and after a crash'];
 
-/** Bugs in the lanes, heartbeats and keys of jobs. */
+/** Bugs in the lanes, heartbeats, takeovers and keys of jobs. */
 export const jobBugs: readonly Mutant[] = [
 	{
 		name: 'lane counts only the jobs of its instance',
@@ -47,5 +48,26 @@ export const jobBugs: readonly Mutant[] = [
 		file: `${directory}/features/jobs/job-keys.ts`,
 		changes: [['job_key = null, is_cancelled = 1', 'job_key = null']],
 		simulations: ['a cancelled job never starts'],
+	},
+	{
+		name: 'job runs on without its lease',
+		story: 'Its outcome will not be recorded, so the handler may as well finish.',
+		file: `${directory}/features/jobs/claimed-jobs.ts`,
+		changes: [['for (const attempt of this.#running.keys()) attempt.abandon();', '']],
+		simulations: ['an instance that has lost its lease aborts its job'],
+	},
+	{
+		name: 'failed run of a schedule is not repeated',
+		story: 'A schedule runs again anyway.',
+		file: `${directory}/features/jobs/schedule.ts`,
+		changes: [["decision.state === 'retrying' && (", 'false && (']],
+		simulations: schedules,
+	},
+	{
+		name: 'run of a schedule is skipped after a takeover',
+		story: 'The instance that has gone has started this run, and runs must not repeat.',
+		file: `${directory}/features/jobs/job-attempt.ts`,
+		changes: [['!isSkipped(this.#schedule, job)', 'job.takeovers === 0']],
+		simulations: schedules,
 	},
 ];

@@ -34,6 +34,7 @@ const files = [
 	'../simulation/policies.sim.ts',
 	'../simulation/parcels.sim.ts',
 	'../simulation/prices.sim.ts',
+	'../simulation/printing.sim.ts',
 	'../simulation/refunds.sim.ts',
 	'../simulation/checkout-update.sim.ts',
 	'../simulation/cruises.sim.ts',

@@ -47,4 +47,16 @@ export const sagaBugs: readonly Mutant[] = [
 		changes: [["and outcome in ('', ", "and state <> 'ended' and outcome in ('', "]],
 		simulations: [cruises],
 	},
+	{
+		name: 'saga keeps its place when its failure is not recorded',
+		story: 'The database still names this instance as the owner, so the saga still runs here.',
+		file: `${directory}/saga-runner.ts`,
+		changes: [
+			[
+				'await sleep(host.clock, databaseLimits.pollIntervalMs, undefined);',
+				'await new Promise(() => {});',
+			],
+		],
+		simulations: ['a trip survives an outage of its database after every write to its journal'],
+	},
 ];

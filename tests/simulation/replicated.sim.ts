@@ -75,6 +75,41 @@ export const responded: Simulation = simulation(
 	},
 );
 
+/** Members stall in turns whose transactions write nothing, so that no entry in the log decides about them. */
+export const rejected: Simulation = simulation(
+	'a rejection rests on every acknowledged write',
+	bank.app,
+	{ replicated: true, faults: 'none', forMs: 10_000 },
+	async (world) => {
+		const members = world.instances('bank');
+		const fortune = { from: 'bob', to: 'ada', amount: 1_000 };
+		let least = await balanceOfBob(world);
+		let isOver = false;
+		const stall = async (): Promise<void> => {
+			for (const member of [...members, ...members]) {
+				await world.sleep(100 + world.random.next() * 100);
+				world.faults.pause(member, 900);
+				await world.sleep(900);
+			}
+			isOver = true;
+		};
+		const call = async (caller: number): Promise<void> => {
+			for (let count = 0; !isOver; count++) {
+				const known = least;
+				const options = { idempotencyKey: `${caller}-${count}` };
+				// Ada must not run out of coins.
+				const transfer = caller % 3 === 0 && least < 190 ? coin : fortune;
+				const done = await world.retry(() => world.client(Bank).try.transfer(transfer, options));
+				if (done.ok) least++;
+				else assert.ok(done.error.data.balance >= known, 'an acknowledged transfer is missing');
+				await world.sleep(world.random.next() * 50);
+			}
+		};
+		await Promise.all([stall(), world.times(12, call)]);
+		assert.equal(await balanceOfBob(world), least);
+	},
+);
+
 export const failover: Simulation = simulation(
 	'a group writes within two seconds of a loss, and rejects writes without a majority',
 	bank.app,

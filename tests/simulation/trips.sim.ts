@@ -124,37 +124,63 @@ export const crashingTrips: Simulation = simulation(
 	async (world) => {
 		const booked = new Map<string, number>();
 		agree(world, booked, ['back', 'out']);
-		const crashes = crashAtJournalWrites(world);
-		// A purse has enough for the cheap trip only.
-		const amount = world.random.next() < 0.5 ? 300 : 1_300;
-		const trip = { id: 'trip', traveller: 'ada', amount };
-		const { ok } = await world.retry(() =>
-			world.client(Trips).try.book(trip, { idempotencyKey: trip.id }),
-		);
-		if (ok) booked.set(trip.id, amount);
-		assert.equal(ok, amount === 300);
+		const crashes = afterJournalWrites(world, () => {
+			world.faults.crash('trips-1');
+			world.faults.restart('trips-1');
+		});
+		const ok = world.random.next() < 0.5;
+		await bookOne(world, booked, ok);
 		await Promise.all(crashes);
 		// The beginning, three calls and the end; and the record, or the decision and two compensations.
 		assert.equal(crashes.length, ok ? 6 : 8);
 	},
 );
 
-/** Returns a list that grows by a promise for each crash, which resolves after the restart. */
-function crashAtJournalWrites(world: World): readonly Promise<void>[] {
-	const crashes: Promise<void>[] = [];
-	const crash = async (): Promise<void> => {
+/** After every write to the journal, connections to the database break for a while: not even the failure can be recorded. */
+export const unsavedTrips: Simulation = simulation(
+	'a trip survives an outage of its database after every write to its journal',
+	app,
+	{ instances: 1, clients: 1, faults: 'none', forMs: 0, settleMs: 600_000 },
+	async (world) => {
+		const booked = new Map<string, number>();
+		agree(world, booked, ['back', 'out']);
+		const outages = afterJournalWrites(world, async () => {
+			for (let count = 0; count < 200; count++) {
+				world.faults.reset('trips-1', 'db-trips');
+				await world.sleep(2);
+			}
+		});
+		await bookOne(world, booked, world.seed % 2 === 0);
+		await Promise.all(outages);
+	},
+);
+
+/** Books a trip that succeeds, or one that is compensated. */
+async function bookOne(world: World, booked: Map<string, number>, isCheap: boolean): Promise<void> {
+	// A purse has enough for the cheap trip only.
+	const trip = { id: 'trip', traveller: 'ada', amount: isCheap ? 300 : 1_300 };
+	const { ok } = await world.retry(() =>
+		world.client(Trips).try.book(trip, { idempotencyKey: trip.id }),
+	);
+	if (ok) booked.set(trip.id, trip.amount);
+	assert.equal(ok, isCheap);
+}
+
+/** Strikes at once after each write, or a moment later. Returns a list that grows by a promise for each fault. */
+function afterJournalWrites(world: World, strike: () => unknown): readonly Promise<void>[] {
+	const faults: Promise<void>[] = [];
+	const strikeSoon = async (): Promise<void> => {
 		await world.sleep(world.random.next() < 0.5 ? 0 : world.random.next() * 20);
-		world.faults.crash('trips-1');
-		world.faults.restart('trips-1');
+		await strike();
 	};
 	let last = '[]';
-	world.always('a crash follows each write to the journal', 'trips', (rows) => {
+	world.always('a fault follows each write to the journal', 'trips', (rows) => {
 		const journal = JSON.stringify(rows`
 			select id, state from flotilla_sagas union select step, state from flotilla_saga_steps`);
-		if (journal !== last) crashes.push(crash());
+		if (journal !== last) faults.push(strikeSoon());
 		last = journal;
 	});
-	return crashes;
+	return faults;
 }
 
 /** Checks that seats, payments and trips agree with the responses in the end. */

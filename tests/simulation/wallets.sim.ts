@@ -73,6 +73,30 @@ export const halfNotified: Simulation = simulation(
 	},
 );
 
+/** The response to the COMMIT of each decision is lost. Every other time, the database then stays away for a while. */
+export const unheard: Simulation = simulation(
+	'a coordinator that does not hear of its decision keeps to it',
+	app,
+	{ instances: 1, faults: 'none', forMs: 20_000 },
+	(world) => {
+		const decided = new Set<unknown>();
+		const interrupt = async (downMs: number): Promise<void> => {
+			await world.sleep(0);
+			world.faults.reset('exchange-1', 'db-exchange');
+			if (downMs === 0) return;
+			world.faults.crash('db-exchange');
+			await world.sleep(downMs);
+			world.faults.restart('db-exchange');
+		};
+		world.always('a lost connection follows each decision', 'exchange', (rows) => {
+			for (const { id } of rows`select id from flotilla_decisions where outcome = 'commit'`) {
+				if (!decided.has(id)) void interrupt((decided.add(id).size % 2) * 1_500);
+			}
+		});
+		return exchangeMoney(world);
+	},
+);
+
 async function exchangeMoney(world: World): Promise<void> {
 	/** The dollars that each owner got in completed exchanges, and those of exchanges without a response yet. */
 	const gained = new Map(owners.map((owner) => [owner, 0]));

@@ -2,7 +2,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shownPath, UsageError } from '@flotilla/server/cli';
 import { hasModernNode, npm } from './machine.ts';
-import { FOR_ORMS, manifestText, PLATFORM, POSTGRES } from './manifest.ts';
+import { FOR_ORMS, manifestText, PLATFORM, POSTGRES, pnpmSettingsText } from './manifest.ts';
 import type { OrmName } from './orms.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
 import { findProjectDirectory, type ProjectDirectory } from './project-directory.ts';
@@ -85,6 +85,7 @@ function writeProject(
 		['package.json', manifest],
 		...projectFiles(name, { hasVendor, database, orm }),
 	]);
+	if (hasVendor) texts.set('pnpm-workspace.yaml', pnpmSettingsText(platform));
 	const copies = tarballs.map((from) => [from, join('vendor', basename(from))] as const);
 	try {
 		for (const [file, text] of texts) {

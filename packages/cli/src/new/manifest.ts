@@ -89,6 +89,12 @@ export function manifestText({ name, platform, bringsNode, orm }: ManifestParts)
 	return `${JSON.stringify(manifest, null, '\t')}\n`;
 }
 
+/** The pnpm-workspace.yaml of a project with tarballs. Unlike npm, pnpm does not use them for each other by itself. */
+export function pnpmSettingsText(platform: ManifestParts['platform']): string {
+	const overrides = Object.entries(sorted(platform)).map(([name, to]) => `  '${name}': ${to}\n`);
+	return `# Keeps pnpm from asking a registry for the packages in vendor/.\noverrides:\n${overrides.join('')}`;
+}
+
 /** Sorts packages by name, as npm does. */
 function sorted(packages: Readonly<Record<string, string>>): Record<string, string> {
 	return Object.fromEntries(Object.entries(packages).sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -88,6 +88,7 @@ const ENGINES = {
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
 	'lock-peers': packagesOf('benchmarks/src/peers/lock'),
 	'orm-peers': packagesOf('tests/orm/peers'),
+	'typescript-peers': packagesOf('tests/typescript/peers'),
 	'opentelemetry-peers': {
 		...packagesOf('benchmarks/src/peers/opentelemetry'),
 		start: (path) => ({ environment: { FLOTILLA_OTEL_JS: join(path, '..') } }),

@@ -3,7 +3,7 @@ import type { Repository } from './repository.ts';
 
 /** From the bottom to the top: a package depends only on packages of lower rows. */
 const ROWS: readonly RegExp[] = [
-	/^packages\/(?:checkers|protocols)$/,
+	/^packages\/(?:checkers|protocols|loader)$/,
 	/^packages\/flotilla$/,
 	/^packages\/(?:conformance|api-page|http|orm)$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,

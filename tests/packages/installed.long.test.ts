@@ -67,6 +67,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/etcd',
 		'@flotilla/gateway',
 		'@flotilla/http',
+		'@flotilla/loader',
 		'@flotilla/mesh',
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',
@@ -156,6 +157,8 @@ test('a project that a command from tarballs makes brings them along, and instal
 	const { dependencies } = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
 	assert.match(dependencies.flotilla, /^file:vendor\/flotilla-.*\.tgz$/);
 	assert.match(readFileSync(join(project, 'Dockerfile'), 'utf8'), /vendor/);
+	const overrides = readFileSync(join(project, 'pnpm-workspace.yaml'), 'utf8');
+	assert.match(overrides, /^ {2}'@flotilla\/api-page': file:vendor\/flotilla-api-page-.*\.tgz$/m);
 	await must('npm install --prefer-offline --no-audit --no-fund', project);
 	assert.match(await must('npm test', project), /pass [1-9]/);
 });

@@ -3,6 +3,7 @@
 export { runLimitsOf, stopTimeoutOf } from './config/limits.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
 export { warnOfConnectionTotal } from './project/connection-total.ts';
+export { importModule } from './project/import-module.ts';
 export { lockPath, parseLock, readLock } from './project/lock-file.ts';
 export { type OpenProject, openProject } from './project/open-project.ts';
 export {

@@ -20,6 +20,8 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/http/grpc',
 	'@flotilla/http/protobuf',
 	'@flotilla/http/proxy',
+	'@flotilla/loader',
+	'@flotilla/loader/register',
 	'@flotilla/server/admin',
 	'@flotilla/server/cli',
 	'@flotilla/server/project',

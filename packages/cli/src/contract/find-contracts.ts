@@ -1,7 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { pathToFileURL } from 'node:url';
 import { appSourceOf, exitCodes, findProject, shownPath, UsageError } from '@flotilla/server/cli';
-import { contractsIn, hasBrand, readSettings } from '@flotilla/server/project';
+import { contractsIn, hasBrand, importModule, readSettings } from '@flotilla/server/project';
 import type { App, Contract, Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
 
@@ -27,7 +26,7 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 		project.module === undefined ? (await readSettings(project, {})).app : undefined;
 	const source = appSourceOf(project, configured);
 	const module = typeof source === 'string' ? source : (project.configFile ?? project.directory);
-	const exported = typeof source === 'string' ? await importModule(source) : { default: source };
+	const exported = typeof source === 'string' ? await importNoScript(source) : { default: source };
 	const apps = Object.values(exported).filter((one) => hasBrand<App>(one, 'app'));
 	const found = Object.values(exported).flatMap(contractsIn);
 	const contracts = new Map<string, Contract>();
@@ -58,10 +57,10 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 	};
 }
 
-async function importModule(module: string): Promise<Readonly<Record<string, unknown>>> {
+async function importNoScript(module: string): Promise<Readonly<Record<string, unknown>>> {
 	const reject = (): void => rejectScript(module);
 	subscribe(processChannel, reject);
-	const exported = await import(pathToFileURL(module).href);
+	const exported = await importModule(module);
 	unsubscribe(processChannel, reject);
 	return exported;
 }

@@ -43,7 +43,7 @@ test('a change restarts the app, at the same port, and a broken file waits for t
 
 		writeFileSync(join(directory, 'app.ts'), `${GREETER}\nconst broken = ;\n`);
 		const reported = await dev.says('stderr', /app\.ts changed[\s\S]*Waiting for a change/);
-		assert.match(reported, /app\.ts:\d+\n\s*const broken = ;/);
+		assert.match(reported, /app\.ts:\d+: .*\n\s*const broken = ;/);
 		assert.match(reported, /SyntaxError/);
 		assert.ok(!reported.includes('node:internal'), reported);
 
@@ -54,10 +54,7 @@ test('a change restarts the app, at the same port, and a broken file waits for t
 			"function f() { throw new Error('at its start'); }\nf();\n",
 		);
 		const thrown = await dev.says('stderr', /more\.ts changed[\s\S]*?Waiting/);
-		assert.match(
-			thrown,
-			/Error: at its start\n\s+at f \(.*more\.ts:1:\d+\)\n\s+at .*more\.ts:2:1\n/,
-		);
+		assert.match(thrown, /more\.ts:1 \(called from more\.ts:2\): Error: at its start/);
 		assert.ok(!thrown.includes('node:'), thrown);
 		writeFileSync(join(directory, 'more.ts'), '');
 		await dev.says('stdout', AGAIN);

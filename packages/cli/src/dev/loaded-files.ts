@@ -1,11 +1,13 @@
 import { subscribe } from 'node:diagnostics_channel';
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { consultedPaths } from '@flotilla/loader';
 import { fileVersion } from '@flotilla/server/cli';
 
 /**
  * Reports each file that this process loads as a module from now on, and each one that it could not
- * find. Leaves out installed packages, which nobody edits. Also reports what `migrationsFrom` reads.
+ * find. Leaves out installed packages, which nobody edits. Also reports what `migrationsFrom` and the
+ * loader read.
  *
  * @param report Gets the version from before the file was read, so that no later change is missed.
  */
@@ -15,9 +17,9 @@ export function reportLoadedFiles(report: (path: string, version: string) => voi
 		const path = fileURLToPath(url);
 		report(path, fileVersion(path));
 	};
-	subscribe('flotilla:migration-path', (path) =>
-		report(path as string, fileVersion(path as string)),
-	);
+	for (const name of ['flotilla:migration-path', consultedPaths.name]) {
+		subscribe(name, (path) => report(path as string, fileVersion(path as string)));
+	}
 	module.registerHooks({
 		resolve(specifier, context, next) {
 			try {

@@ -201,13 +201,19 @@ test('all errors of a configuration are reported at once, with its file', async 
 	await inDirectory(
 		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
 		async (directory) => {
-			rejected(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+			rejected(
+				await flotilla(directory, 'run'),
+				/cannot be read: flotilla\.config\.ts:3: SyntaxError/,
+			);
 		},
 	);
 	await inDirectory(
 		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
 		async (directory) => {
-			rejected(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+			rejected(
+				await flotilla(directory, 'run'),
+				/cannot be read: flotilla\.config\.ts:3: SyntaxError/,
+			);
 		},
 	);
 });

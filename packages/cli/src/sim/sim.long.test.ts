@@ -170,7 +170,7 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	await inDirectory(files, async (directory) => {
 		const rejections: readonly (readonly [path: string, says: RegExp])[] = [
 			['missing', /^error: There is no file or directory missing\.\n$/],
-			['throws.ts', /throws\.ts cannot be run: Error: no luck/],
+			['throws.ts', /throws\.ts cannot be run: throws\.ts:1: Error: no luck/],
 			['empty.ts', /exports no simulation[\s\S]*export default simulation\(/],
 		];
 		const results = await Promise.all(rejections.map(([path]) => flotilla(directory, 'sim', path)));

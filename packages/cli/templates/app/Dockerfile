@@ -20,7 +20,7 @@ RUN mkdir /data .cache && chown 1000:1000 /data .cache
 # A number, so that Kubernetes can tell that it is not root.
 USER 1000:1000
 # Compiles the app now instead of at each start. Its modules may fail here, without their secrets.
-RUN node -e "Promise.allSettled(['./src/app.ts', './flotilla.config.ts', '@flotilla/server', '@flotilla/server/cli', '@flotilla/gateway'].map((name) => import(name))).then(() => process.exit())"
+RUN node --import @flotilla/loader/register -e "Promise.allSettled(['./src/app.ts', './flotilla.config.ts', '@flotilla/server', '@flotilla/server/cli', '@flotilla/gateway'].map((name) => import(name))).then(() => process.exit())"
 # A process writes only here and to /tmp, so the rest may be read-only.
 VOLUME /data
 EXPOSE 8080

@@ -24,6 +24,12 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Fix the configuration and restart.',
 	},
+	FLOTILLA_MODULE_FAILED: {
+		when: 'A module of the app cannot be loaded: it has a syntax error, imports something that is missing, or throws.',
+		effect: 'none',
+		status: 500,
+		remedy: 'Fix the module and restart.',
+	},
 	// Calls.
 	FLOTILLA_INPUT_INVALID: {
 		when: 'An input does not match the schema of the operation.',

@@ -12,6 +12,8 @@ export async function importConfigFile(file: string, version?: string): Promise<
 	if (!existsSync(file)) {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no file ${file}.`);
 	}
+	const { explainLoadFailure, installLoader } = await import('@flotilla/loader');
+	installLoader();
 	try {
 		// Node.js caches modules by their URL, and the targets of symbolic links.
 		const url =
@@ -21,15 +23,8 @@ export async function importConfigFile(file: string, version?: string): Promise<
 		const module: { readonly default?: unknown } = await import(url);
 		return module.default;
 	} catch (cause) {
-		const message = `${file} cannot be read: ${reasonOf(cause)}.`;
+		// The message may be logged, and the line may have a secret.
+		const message = `${file} cannot be read: ${explainLoadFailure(cause, { quote: false })}`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 	}
-}
-
-/** Adds the line of a syntax error, which Node.js puts at the beginning of the stack. */
-function reasonOf(cause: unknown): string {
-	if (!(cause instanceof Error)) return String(cause);
-	const [, line] = /^\S+:(\d+)\n/.exec(cause.stack ?? '') ?? [];
-	const message = cause.message.trim().replace(/\.$/, '');
-	return line === undefined ? message : `${message} (line ${line})`;
 }

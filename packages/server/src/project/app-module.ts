@@ -1,10 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
 import { type App, type Contract, FlotillaError, type Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
+import { importModule } from './import-module.ts';
 
 export interface LoadOptions {
 	/** `process.argv` for a module that starts the app itself. */
@@ -18,7 +18,8 @@ export interface LoadOptions {
  * `flotilla/run`. An app in place of the path is returned as it is.
  *
  * @returns The app; `undefined` if the module has started it.
- * @throws {UsageError} The module does neither. Errors of the module itself pass through.
+ * @throws {UsageError} The module does neither.
+ * @throws {FlotillaError} The module cannot be loaded: see `importModule`.
  */
 export async function loadApp(path: string | App, options: LoadOptions): Promise<App | undefined> {
 	if (typeof path !== 'string') return path;
@@ -32,7 +33,7 @@ export async function loadApp(path: string | App, options: LoadOptions): Promise
 	};
 	subscribe(processChannel, onStart);
 	try {
-		const importing: Promise<Readonly<Record<string, unknown>>> = import(pathToFileURL(path).href);
+		const importing = importModule(path);
 		// If a module awaits `main()`, the import lasts as long as the app runs.
 		const exported = await Promise.race([importing, started.promise]);
 		return exported === undefined ? undefined : appOf(exported, path);
@@ -46,7 +47,7 @@ export async function importApp(path: string): Promise<App> {
 	if (!existsSync(path)) {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no module ${path} for 'app'.`);
 	}
-	const { default: app }: { readonly default?: unknown } = await import(pathToFileURL(path).href);
+	const { default: app } = await importModule(path);
 	if (hasBrand<App>(app, 'app')) return app;
 	const message = `${path} exports no app by default. Write \`export default app(...)\` in it.`;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);

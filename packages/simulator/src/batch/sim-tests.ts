@@ -2,6 +2,7 @@ import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { seedsFrom } from '../findings/sim-test.ts';
+import { NO_TIMEOUT, runningVitest, type Vitest } from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
 import { progressLines } from './progress-lines.ts';
@@ -24,7 +25,7 @@ export interface SimTestsOptions {
 const SHRINK_ATTEMPTS = 60;
 
 /**
- * Registers a test (node:test) for each simulation that a file exports. The test replays the
+ * Registers a test (node:test or Vitest) for each simulation that a file exports. The test replays the
  * findings saved in `regressions/` beside the file, then runs some seeds. It fails on any finding,
  * and prints it shrunk, with the command to replay it. From 20 seeds on, it also fails if a
  * `sometimes` never happened.
@@ -44,16 +45,42 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		...(jobs !== undefined && { jobs }),
 		...(forMs !== undefined && { options: { forMs } }),
 	};
-	test(basename(fileURLToPath(file)), async (context) => {
+	const title = basename(fileURLToPath(file));
+	const vitest = runningVitest();
+	if (vitest === undefined) registerInNode(title, batch);
+	else registerInVitest(title, batch, vitest);
+}
+
+function registerInNode(title: string, batch: BatchOptions): void {
+	test(title, async (context) => {
 		const result = await runBatch(batch);
 		for (const { name } of result.simulations) {
 			await context.test(name, (own) => {
-				const problems = problemsOf(result, name);
-				if (problems.length > 0) throw new Error(problems.join('\n\n'));
-				for (const never of neverIn(result, name)) own.diagnostic(`never happened: ${never}`);
+				for (const remark of checkResult(result, name)) own.diagnostic(remark);
 			});
 		}
 	});
+}
+
+/** Vitest needs the names of all tests before it runs one. */
+function registerInVitest(title: string, batch: BatchOptions, vitest: Vitest): void {
+	vitest.describe(title, async () => {
+		const { simulations } = await runBatch({ ...batch, seeds: [], regressions: false });
+		for (const { name } of simulations) {
+			const body: Parameters<Vitest['test']>[1] = async ({ annotate }) => {
+				const result = await runBatch({ ...batch, simulations: [name] });
+				for (const remark of checkResult(result, name)) await annotate(remark);
+			};
+			vitest.test(name, body, NO_TIMEOUT);
+		}
+	});
+}
+
+/** Throws the problems of a simulation, and otherwise returns remarks. */
+function checkResult(result: BatchResult, name: string): readonly string[] {
+	const problems = problemsOf(result, name);
+	if (problems.length > 0) throw new Error(problems.join('\n\n'));
+	return neverIn(result, name).map((never) => `never happened: ${never}`);
 }
 
 function problemsOf(result: BatchResult, name: string): readonly string[] {

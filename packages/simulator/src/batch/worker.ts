@@ -2,10 +2,12 @@
 // seeds.
 import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
+import { explainLoadFailure, installLoader } from '@flotilla/loader';
 import { runSeed } from '../findings/seeds.ts';
 import { isSimulation } from '../simulation/simulation.ts';
 import type { Outcome, Request } from './messages.ts';
 
+installLoader();
 parentPort?.on('message', (request: Request) => void reply(request));
 
 async function reply(request: Request): Promise<void> {
@@ -20,7 +22,7 @@ async function reply(request: Request): Promise<void> {
 async function responseTo(request: Request): Promise<Outcome> {
 	try {
 		// A module may export simulations in arrays, and one under two names.
-		const exported: unknown[] = Object.values(await import(request.file)).flat();
+		const exported: unknown[] = Object.values(await importFile(request.file)).flat();
 		const simulations = [...new Set(exported.filter(isSimulation))];
 		if (request.kind === 'list') {
 			return { kind: 'listed', names: simulations.map(({ name }) => name) };
@@ -33,6 +35,14 @@ async function responseTo(request: Request): Promise<Outcome> {
 		};
 	} catch (error) {
 		return { kind: 'rejected', message: explanationOf(error) };
+	}
+}
+
+async function importFile(url: string): Promise<object> {
+	try {
+		return await import(url);
+	} catch (cause) {
+		throw new TypeError(explainLoadFailure(cause), { cause });
 	}
 }
 

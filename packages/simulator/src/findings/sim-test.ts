@@ -6,6 +6,7 @@ import { type Simulation, type SimulationOptions, simulation } from '../simulati
 import type { Finding } from './investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from './regression.ts';
 import { investigateSeed, neverHappened, runSeed, type SeedOptions } from './seeds.ts';
+import { NO_TIMEOUT, runningVitest } from './test-runner.ts';
 import { findingText } from './text.ts';
 
 /** The runs of a test. */
@@ -23,7 +24,7 @@ export interface SimTestRuns {
 export interface SimTestOptions extends SimulationOptions, SimTestRuns {}
 
 /**
- * Registers a test (node:test) that runs a scenario with some seeds. It fails at the first finding,
+ * Registers a test (node:test or Vitest) that runs a scenario with some seeds. It fails at the first finding,
  * and prints it shrunk, with the command to replay it. It also fails if a `sometimes` of the
  * scenario never happened. For all simulations of a file, use `simTests`.
  *
@@ -58,7 +59,7 @@ export function simTest(
 
 function register(subject: Simulation, { seeds = 10, regressions }: SimTestRuns): void {
 	const numbers = seedsFrom(seeds);
-	test(subject.name, async () => {
+	const body = async (): Promise<void> => {
 		for (const regression of earlier(regressions, subject.name)) {
 			await expectNothing(subject, replayOptionsOf(regression));
 		}
@@ -69,7 +70,10 @@ function register(subject: Simulation, { seeds = 10, regressions }: SimTestRuns)
 		throw new Error(
 			`Over ${reports.length} seeds these never happened, so they were not tested: ${never.join('; ')}.`,
 		);
-	});
+	};
+	const vitest = runningVitest();
+	if (vitest === undefined) test(subject.name, body);
+	else vitest.test(subject.name, body, NO_TIMEOUT);
 }
 
 /** @param seeds The number of seeds, from 1 on, or a list of seeds. */

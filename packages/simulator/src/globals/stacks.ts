@@ -1,3 +1,4 @@
+import { findSourceMap } from 'node:module';
 import { readTag } from '../kernel/tagged-url.ts';
 import type { Patches } from './patch.ts';
 import { inside } from './run.ts';
@@ -5,6 +6,8 @@ import { inside } from './run.ts';
 /** The part of V8's call sites that is used here. */
 interface Frame {
 	getFileName(): string | null | undefined;
+	getLineNumber(): number | null;
+	getColumnNumber(): number | null;
 	toString(): string;
 }
 
@@ -21,7 +24,7 @@ export function patchStacks(all: Patches): void {
 	all.value(Error, 'prepareStackTrace', (error: Error, frames: readonly Frame[]) => {
 		const limit = Error.stackTraceLimit === DEEP ? usual : Error.stackTraceLimit;
 		const seen = inside() === undefined ? frames : frames.filter(isOfProcess);
-		const shown = seen.slice(0, limit).map((frame) => `    at ${withoutTag(frame)}`);
+		const shown = seen.slice(0, limit).map((frame) => `    at ${textOf(frame)}`);
 		return [headOf(error), ...shown].join('\n');
 	});
 }
@@ -55,10 +58,16 @@ function isOfProcess(frame: Frame): boolean {
 	return !file.startsWith('node:') && (!file.startsWith(simulator) || OF_TESTS.test(file));
 }
 
-function withoutTag(frame: Frame): string {
-	const file = frame.getFileName();
-	const tag = readTag(file ?? undefined);
-	return tag === undefined ? String(frame) : String(frame).replace(String(file), tag.url);
+/** Formats a frame without its incarnation, and with the position in the source of a transformed module. */
+function textOf(frame: Frame): string {
+	const file = frame.getFileName() ?? '';
+	const url = readTag(file)?.url ?? file;
+	const text = String(frame).replace(file, () => url);
+	if (!/^file:.*\.m?ts$/.test(url)) return text;
+	const [line, column] = [frame.getLineNumber() ?? 0, frame.getColumnNumber() ?? 0];
+	const entry = findSourceMap(file)?.findEntry(line - 1, column - 1);
+	if (entry === undefined || !('originalLine' in entry)) return text;
+	return text.replace(/\d+:\d+(?=\)?$)/, `${entry.originalLine + 1}:${entry.originalColumn + 1}`);
 }
 
 /** Returns the first lines of a stack like V8. Formatting the error may throw. */

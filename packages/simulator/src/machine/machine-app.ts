@@ -1,9 +1,9 @@
+import { explainLoadFailure } from '@flotilla/loader';
 import type { App } from 'flotilla';
 import type { Broker, Host } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
-import { messageOf } from '../kernel/assertions.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
 
 /** The app of a process, and the options to run it. */
@@ -70,7 +70,9 @@ export async function inspectApp(appUrl: string, load: LoadOptions): Promise<App
 	try {
 		module = await loadIncarnation(appUrl, ++lastIncarnation, load);
 	} catch (error) {
-		throw new TypeError(`${appUrl} cannot be imported: ${messageOf(error)}`, { cause: error });
+		throw new TypeError(`${appUrl} cannot be imported: ${explainLoadFailure(error)}`, {
+			cause: error,
+		});
 	}
 	return appOf(appUrl, module);
 }

@@ -4,8 +4,8 @@ import {
 	type LoadHookSync,
 	type ResolveHookSync,
 	registerHooks,
-	stripTypeScriptTypes,
 } from 'node:module';
+import { installLoader, toJavaScript } from '@flotilla/loader';
 import { installGlobals } from '../globals/install.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
@@ -119,9 +119,11 @@ class IncarnationLoader {
 	#checkouts: readonly string[] = [];
 
 	constructor() {
+		// First, so that `next` leads to it. It reads files, which simulated processes may not.
+		installLoader();
 		this.#hooks = registerHooks({
-			resolve: (specifier, context, next) => this.#resolve(specifier, context, next),
-			load: (url, context, next) => this.#load(url, context, next),
+			resolve: (...args) => runOutside(() => this.#resolve(...args)),
+			load: (...args) => runOutside(() => this.#load(...args)),
 		});
 	}
 
@@ -256,7 +258,8 @@ class IncarnationLoader {
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
 		const sources = getOrAdd(this.#replaced, replacements, () => new Map());
-		const format = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
+		const ofCode = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
+		const format = url.endsWith('.json') ? 'json' : ofCode;
 		return getOrAdd(sources, url, () => compilable(url, format, text));
 	}
 }
@@ -276,7 +279,7 @@ function isPlatform(url: string): boolean {
 	return platform.some((directory) => url.startsWith(directory));
 }
 
-/** Replaces types by spaces, so that lines and columns in stacks match the file. */
+/** Turns TypeScript into JavaScript, once for all incarnations. */
 function compilable(url: string, format: string, content: unknown): Source {
 	if (format.startsWith('commonjs')) {
 		throw new TypeError(
@@ -289,18 +292,7 @@ function compilable(url: string, format: string, content: unknown): Source {
 	if (format === 'module' || format === 'module-typescript') {
 		const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
 		rejectStatefulPrismaDefaults(url, text);
-		return { format: 'module', source: format === 'module' ? text : strip(text) };
+		return { format: 'module', source: format === 'module' ? text : toJavaScript(url, text) };
 	}
 	return { format, source: bytes };
-}
-
-/** Strips types without the experimental warning: Node itself does so for every TypeScript file. */
-function strip(text: string): string {
-	const { emitWarning } = process;
-	process.emitWarning = () => {};
-	try {
-		return stripTypeScriptTypes(text, { mode: 'strip' });
-	} finally {
-		process.emitWarning = emitWarning;
-	}
 }

@@ -1,0 +1,100 @@
+import { isAbsolute, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { placeOfSyntaxError } from './engine-syntax.ts';
+import { readText } from './files.ts';
+import { PLACE, type Place } from './placed-error.ts';
+import { isSource } from './sources.ts';
+
+/** Remedies by the name and message of the error, and the line below them. The first match counts. */
+const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
+	[/Cannot find package/, "Install the package, or add the name to 'paths' in tsconfig.json."],
+	[/Cannot find module|Directory import/, 'Correct the import, or create or build the file.'],
+	[
+		/does not provide an export named/,
+		'Correct the name. If it is a type, write `import type` or `export type`.',
+	],
+	[/is not valid JSON|in JSON at|end of JSON/, 'Correct the JSON.'],
+	[
+		/Invalid or unexpected token\n.*@\w/,
+		'Decorators are not supported: call the function instead, or compile the module first.',
+	],
+	[/Unknown file extension/, 'Only TypeScript without JSX, JavaScript and JSON can be imported.'],
+	[
+		/is not defined in ES module scope|(?:module|exports) is not defined\n/,
+		'This is an ES module: use `import` and `export`.',
+	],
+	[
+		/import statement outside a module|Unexpected token 'export'/,
+		'Node takes the file for CommonJS: name it .mjs or .ts, or set "type": "module" in package.json.',
+	],
+	[/before initialization/, 'If modules import each other, move what both need into a third one.'],
+];
+
+const FRAME = /^\s+at (?:.*? \()?(?:async )?(file:\S+?|\/.+?|[A-Z]:\\.+?):(\d+):\d+\)?$/gm;
+
+/** How many of the user's calls an explanation names. */
+const PLACES_MAX = 3;
+
+/** How much of a line an explanation quotes. */
+const QUOTE_LENGTH_MAX = 160;
+
+/**
+ * Says why an import has failed, without a stack: the place as `file:line`, the error, the line, and what to do.
+ *
+ * @param options.quote Whether to quote the line. Default: `true`.
+ */
+export function explainLoadFailure(
+	error: unknown,
+	{ quote = true }: { quote?: boolean } = {},
+): string {
+	if (!(error instanceof Error)) return `${String(error)} was thrown. Throw an Error to see where.`;
+	const problem = `${error.name}: ${error.message.trim()}`.replace(/ imported from .*|\.$/g, '');
+	const [place, ...callers] = findPlaces(error);
+	const line = place === undefined ? '' : textAt(place);
+	const [, known] = REMEDIES.find(([one]) => one.test(`${problem}\n${line}`)) ?? [];
+	if (place === undefined) return `${problem}. ${known ?? ''}`.trim();
+	const remedy = known ?? usualRemedy(error);
+	const calls = callers.length === 0 ? '' : ` (called from ${callers.map(shown).join(', ')})`;
+	const between = quote && line !== '' ? `\n    ${line.slice(0, QUOTE_LENGTH_MAX)}\n` : ' ';
+	return `${shown(place)}${calls}: ${problem}.${between}${remedy}`;
+}
+
+function usualRemedy({ name, stack = '' }: Error): string {
+	const isOfSyntax = name === 'SyntaxError' && (PLACE.test(stack) || framesOf(stack).length === 0);
+	return isOfSyntax ? 'Correct the syntax.' : 'Importing the module must not throw.';
+}
+
+/** Returns where an error arose in the user's modules, as `file:line`, the innermost call first. */
+export function placesOf(error: Error): readonly string[] {
+	return findPlaces(error).map(shown);
+}
+
+function findPlaces(error: Error): readonly Place[] {
+	const { name, stack = '' } = error;
+	const [, file, line] = PLACE.exec(stack) ?? [];
+	if (file !== undefined) return [{ url: urlOf(file), line: Number(line) }];
+	const found = name === 'SyntaxError' ? placeOfSyntaxError(error) : undefined;
+	return found === undefined ? framesOf(stack) : [found];
+}
+
+/** Leaves out awaiting functions, which only wait for the import. */
+function framesOf(stack: string): readonly Place[] {
+	const places = [...stack.matchAll(FRAME)]
+		.filter(([frame, file = '']) => isSource(urlOf(file)) && !frame.includes('at async '))
+		.map(([, file = '', line]) => ({ url: urlOf(file), line: Number(line) }));
+	return [...new Map(places.map((place) => [shown(place), place])).values()].slice(0, PLACES_MAX);
+}
+
+function urlOf(file: string): string {
+	return isAbsolute(file) ? pathToFileURL(file).href : file;
+}
+
+function shown({ url, line }: Place): string {
+	const path = fileURLToPath(url);
+	const short = relative(process.cwd(), path);
+	return `${short.length < path.length ? short : path}:${line}`;
+}
+
+function textAt({ url, line }: Place): string {
+	return readText(url).split('\n')[line - 1]?.trim() ?? '';
+}

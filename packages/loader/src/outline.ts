@@ -1,0 +1,141 @@
+import { mask } from './mask.ts';
+
+/** Offsets in the JavaScript of a module: the first character, and the one after the last. */
+export type Range = readonly [start: number, end: number];
+
+/** A name that a module exports and has from another module. */
+export interface Reexport {
+	readonly name: string;
+	/** The name in the other module. */
+	readonly original: string;
+	readonly from: string;
+	/** The entries of the lists in braces that mention it. */
+	readonly entries: readonly Range[];
+}
+
+/** The exports of a module, and what else the loader must know about it. */
+export interface Outline {
+	/** The names of the values that it declares and exports. `export const a = 1, b = 2` yields only `a`. */
+	readonly values: readonly string[];
+	/** The names of its types. */
+	readonly types: readonly string[];
+	readonly reexports: readonly Reexport[];
+	/** The specifiers of `export * from`. */
+	readonly stars: readonly string[];
+	/**
+	 * Whether an import or export may be of a type without saying so. In doubt it is `true`, which only costs time.
+	 */
+	readonly mayLinkTypes: boolean;
+	/** The variables of CommonJS that it uses and does not declare. */
+	readonly commonJsNames: readonly string[];
+	/** Whether it has no `import` or `export` statement, and uses what CommonJS has instead. */
+	readonly isCommonJs: boolean;
+}
+
+/** `original as name` in a list, or a default or namespace import. */
+interface Entry {
+	readonly name: string;
+	readonly original: string;
+	readonly range: Range;
+	/** Absent in `export { name }`. */
+	readonly from: string | undefined;
+}
+
+const NAME = String.raw`[\p{ID_Continue}$]+`;
+const pattern = (source: string): RegExp => new RegExp(source.replaceAll('NAME', NAME), 'gdu');
+
+const IMPORT = pattern(String.raw`\bimport\b([\p{ID_Continue}$\s{},*]+?)\bfrom\s*"( *)"`);
+const EXPORT_LIST = pattern(String.raw`\bexport\s*(\{[^}]*\})(?:\s*from\s*"( *)")?`);
+const EXPORT_STAR = pattern(String.raw`\bexport\s*\*\s*from\s*"( *)"`);
+const ENTRY = pattern(String.raw`(NAME|\*)(?:\s*\bas\s+(NAME))?\s*,?`);
+const DECLARATION = String.raw`(?:async\s+)?(?:function\b\s*\*?|(?:class|const|let|var)\b)\s*(NAME|[{\[][^=]*)`;
+const DECLARED = pattern(String.raw`\b${DECLARATION}`);
+const EXPORTED = pattern(String.raw`\bexport\s*(?:(default)\b|\*\s*as\s+(NAME)|${DECLARATION})`);
+const EXPORTED_BY_DEFAULT = pattern(String.raw`\bexport\s+default\s+(NAME)`);
+const TYPE = pattern(
+	String.raw`\b(?:(default)\s+interface|(?:interface|type|namespace)\s+(NAME)(?:\s+as\s+(NAME))?|export\s+type\s*(\{[^}]*))`,
+);
+/** A name that is no property, as in `a.name`. */
+const VARIABLE = pattern(String.raw`(?<![\p{ID_Continue}$#]|[^.]\.\s*)(NAME)`);
+
+/**
+ * @param code The JavaScript of a module.
+ * @param source Its TypeScript.
+ */
+export function outlineOf(code: string, source: string): Outline {
+	const masked = mask(code);
+	const imports = entriesOf(IMPORT, masked, code);
+	const listed = entriesOf(EXPORT_LIST, masked, code);
+	const reexports = listed.flatMap((entry) => reexportOf(entry, imports) ?? []);
+	const own = listed.filter(({ name }) => !reexports.some((one) => one.name === name));
+	const types = namesIn(mask(source), TYPE);
+	const declared = new Set(namesIn(masked, DECLARED));
+	const used = variablesIn(masked, source);
+	const exportsType = [
+		...own.map(({ original }) => original),
+		...namesIn(masked, EXPORTED_BY_DEFAULT),
+	].some((name) => types.includes(name) && !declared.has(name));
+	const importsType = [...masked.matchAll(IMPORT)].some(([, clause = '']) => !/\w/.test(clause));
+	const isFree = (name: string): boolean =>
+		used.has(name) &&
+		!declared.has(name) &&
+		!imports.some((one) => one.name === name) &&
+		!masked.includes(`typeof ${name}`);
+	return {
+		values: [...namesIn(masked, EXPORTED), ...own.map(({ name }) => name)],
+		types,
+		reexports,
+		stars: [...masked.matchAll(EXPORT_STAR)].map((found) => textOf(found, 1, code) ?? ''),
+		mayLinkTypes: exportsType || importsType || imports.some(({ name }) => !used.has(name)),
+		commonJsNames: ['__dirname', '__filename', 'require'].filter(isFree),
+		isCommonJs:
+			!used.has('export') &&
+			!/\bimport\b(?!\s*\()/.test(masked) &&
+			['require', 'module', 'exports'].some(isFree),
+	};
+}
+
+function entriesOf(statement: RegExp, masked: string, code: string): readonly Entry[] {
+	return [...masked.matchAll(statement)].flatMap((found) => {
+		const [, clause = ''] = found;
+		const [offset = 0] = found.indices?.[1] ?? [];
+		return [...clause.matchAll(ENTRY)].map(({ 0: text, 1: first = '', 2: alias, index }) => ({
+			name: alias ?? first,
+			// Only entries in braces can be removed.
+			original: clause.lastIndexOf('{', index) === -1 ? '*' : first,
+			range: [offset + index, offset + index + text.length],
+			from: textOf(found, 2, code),
+		}));
+	});
+}
+
+function reexportOf(entry: Entry, imports: readonly Entry[]): Reexport | undefined {
+	const { name, original, from, range } = entry;
+	if (from !== undefined) return { name, original, from, entries: [range] };
+	const imported = imports.find((one) => one.name === original && one.original !== '*');
+	if (imported?.from === undefined) return undefined;
+	const entries = [range, imported.range];
+	return { name, original: imported.original, from: imported.from, entries };
+}
+
+/** Returns the names that the code certainly uses. Keys and fields, as in `{ name: 1 }`, do not count. */
+function variablesIn(masked: string, source: string): ReadonlySet<string> {
+	const body = masked.replaceAll(IMPORT, (statement) => ' '.repeat(statement.length));
+	// Without its type, a field looks like a variable. Stripping keeps positions, so the source shows the difference.
+	const text = source.length === masked.length ? source : masked;
+	const isKey = (end: number): boolean => /^[?!]?:/.test(text.slice(end, end + 2));
+	const found = body.matchAll(VARIABLE).filter(({ 0: name, index }) => !isKey(index + name.length));
+	return new Set(found.map(([name]) => name));
+}
+
+/** Returns the names in all groups of all matches. */
+function namesIn(text: string, search: RegExp): readonly string[] {
+	const groups = [...text.matchAll(search)].flatMap((found) => found.slice(1));
+	return groups.join(' ').match(pattern('NAME')) ?? [];
+}
+
+/** Returns the unmasked text of a group. */
+function textOf(found: RegExpExecArray, group: number, code: string): string | undefined {
+	const range = found.indices?.[group];
+	return range && code.slice(...range);
+}

@@ -1,0 +1,5 @@
+// For `node --import @flotilla/loader/register`.
+
+import { installLoader } from './hooks.ts';
+
+installLoader();

@@ -1,0 +1,63 @@
+import type { ResolveFnOutput, ResolveHookSync } from 'node:module';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { readText } from './files.ts';
+import { aliasesOf, findFile, isPath, spellingsOf } from './find-file.ts';
+import { lineAt, placed } from './placed-error.ts';
+import { consultedPaths, isSource } from './sources.ts';
+
+const NOT_FOUND = ['ERR_MODULE_NOT_FOUND', 'ERR_UNSUPPORTED_DIR_IMPORT', 'MODULE_NOT_FOUND'];
+const IMPORTED = /\b(?:from|import|require)\s*\(?\s*['"`]([^'"`\n]+)/g;
+
+/**
+ * Resolves an import of the user as TypeScript does: by the aliases of tsconfig.json, then by Node's rules, then by
+ * other spellings of the path that Node has missed.
+ */
+export const resolveImport: ResolveHookSync = (specifier, context, next) => {
+	const importer = context.parentURL ?? '';
+	// A tsconfig.json is the importer of its bases, which must be found before its aliases are known.
+	const isOfUser = isSource(importer) && !importer.endsWith('.json');
+	// The platform imports the user's modules by URL.
+	if (!isOfUser && !specifier.startsWith('file:')) return next(specifier, context);
+	const take = (file: string, search = ''): ResolveFnOutput =>
+		next(context.conditions.includes('require') ? file : pathToFileURL(file) + search, context);
+	const aliases = isOfUser ? aliasesOf(specifier, importer) : [];
+	const aliased = findFile(aliases);
+	if (aliased !== undefined) return take(aliased);
+	try {
+		return next(specifier, context);
+	} catch (error) {
+		const missed = missedBy(error, specifier, importer);
+		const paths = missed === undefined ? [] : [fileURLToPath(missed)];
+		const file = findFile(paths);
+		const meansDirectory = specifier.endsWith('/') && !isImported(specifier, importer);
+		if (file !== undefined && !meansDirectory) return take(file, missed?.search);
+		if (!isOfUser) throw error;
+		for (const path of [...aliases, ...paths].flatMap(spellingsOf)) consultedPaths.publish(path);
+		const line = lineOfImport(specifier, importer);
+		throw line === undefined ? error : placed(error as Error, importer, line);
+	}
+};
+
+/** Returns the URL that Node did not find. It may be in a package, or come from `imports` of package.json. */
+function missedBy(error: unknown, specifier: string, importer: string): URL | undefined {
+	const { code = '', url } = error as { readonly code?: string; readonly url?: string };
+	if (!NOT_FOUND.includes(code)) return undefined;
+	if (isPath(specifier)) return new URL(specifier, importer || undefined);
+	return url === undefined ? undefined : new URL(url);
+}
+
+/** Whether a module of the user imports a specifier. Hooks get the same arguments for `import.meta.resolve`. */
+export function isImported(specifier: string, importer: string): boolean {
+	if (!isSource(importer)) return false;
+	// A computed specifier is in no statement, so it counts as imported if the module resolves nothing.
+	return (
+		lineOfImport(specifier, importer) !== undefined ||
+		!readText(importer).includes('import.meta.resolve')
+	);
+}
+
+function lineOfImport(specifier: string, importer: string): number | undefined {
+	const text = readText(importer);
+	const found = text.matchAll(IMPORTED).find(([, one]) => one === specifier);
+	return found && lineAt(text, found.index);
+}

@@ -1,0 +1,79 @@
+import { createRequire, stripTypeScriptTypes } from 'node:module';
+import { cached } from './cache.ts';
+import { type Outline, outlineOf } from './outline.ts';
+import { placed } from './placed-error.ts';
+import { compilerOptionsOf } from './tsconfig.ts';
+
+/** The JavaScript of one TypeScript file, regardless of other modules. */
+export interface Translation {
+	readonly code: string;
+	/** A source map as JSON. Absent if the types were only replaced by spaces, as Node does. */
+	readonly map?: string;
+	readonly outline: Outline;
+}
+
+interface TransformOptions {
+	readonly verbatimModuleSyntax: boolean;
+	readonly nativeClassProperties: boolean;
+}
+
+/** An error of amaro. */
+interface Diagnostic {
+	readonly message: string;
+	readonly startLine?: number;
+}
+
+/** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
+const VERSION = 1;
+
+/**
+ * Strips the types of a module, or transforms it if that is not enough.
+ *
+ * @param url Without a query.
+ * @throws {SyntaxError} With its place: see `placed`.
+ */
+export function translate(url: string, source: string): Translation {
+	const { verbatimModuleSyntax, useDefineForClassFields, target } = compilerOptionsOf(url);
+	const options: TransformOptions = {
+		verbatimModuleSyntax: verbatimModuleSyntax === true,
+		nativeClassProperties: useDefineForClassFields ?? !/^es(?:.|201.|202[01])$/i.test(target ?? ''),
+	};
+	const input = JSON.stringify([VERSION, options, source]);
+	return cached(url, input, () => stripped(source, options) ?? transformed(url, source, options));
+}
+
+function stripped(source: string, options: TransformOptions): Translation | undefined {
+	let code: string;
+	try {
+		code = stripTypes(source);
+	} catch {
+		// The transform accepts more, and names the line of an error.
+		return undefined;
+	}
+	const outline = outlineOf(code, source);
+	return outline.mayLinkTypes && !options.verbatimModuleSyntax ? undefined : { code, outline };
+}
+
+/** Strips types without the experimental warning: Node itself does so for every TypeScript file. */
+export function stripTypes(source: string): string {
+	const { emitWarning } = process;
+	process.emitWarning = () => {};
+	try {
+		return stripTypeScriptTypes(source, { mode: 'strip' });
+	} finally {
+		process.emitWarning = emitWarning;
+	}
+}
+
+function transformed(url: string, source: string, transform: TransformOptions): Translation {
+	// Node's own parser as a package: Node 26 no longer offers its transform. It takes 60 ms to load.
+	const amaro: typeof import('amaro') = createRequire(import.meta.url)('amaro');
+	try {
+		const options = { mode: 'transform', filename: url, sourceMap: true, transform } as const;
+		const { code, map = '' } = amaro.transformSync(source, options);
+		return { code, map, outline: outlineOf(code, source) };
+	} catch (error) {
+		const { message, startLine } = error as Diagnostic;
+		throw startLine === undefined ? error : placed(new SyntaxError(message), url, startLine);
+	}
+}

@@ -1,0 +1,75 @@
+import { createRequire } from 'node:module';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { readText } from './files.ts';
+import { aliasesOf, findFile, isPath } from './find-file.ts';
+import { blank } from './mask.ts';
+import type { Outline } from './outline.ts';
+import { isSource, isTypeScript } from './sources.ts';
+import { type Translation, translate } from './translate.ts';
+
+const EMPTY_LIST = /^[ \t]*(?:import|export)\s*\{\s*\}\s*from\s*(['"]).*?\1/gm;
+
+/**
+ * Blanks the types in `export { Order } from './order'`. A transform of one file cannot distinguish them from values, so this
+ * looks into the other modules, if they are TypeScript.
+ */
+export function withoutTypeExports(url: string, { code, outline }: Translation): string {
+	const exports = new Exports();
+	const ranges = outline.reexports
+		.filter(({ original, from }) => exports.kindOf(original, from, url) === 'type')
+		.flatMap(({ entries }) => entries);
+	if (ranges.length === 0) return code;
+	let rest = code;
+	for (const [start, end] of ranges) {
+		rest = rest.slice(0, start) + blank(rest.slice(start, end)) + rest.slice(end);
+	}
+	return rest.replaceAll(EMPTY_LIST, blank);
+}
+
+type Kind = 'value' | 'type' | 'unknown';
+
+/** Follows names through modules, and reads each module once. */
+class Exports {
+	readonly #outlines = new Map<string, Outline>();
+
+	/** @param visited The names and modules on the way here, because modules may export each other. */
+	kindOf(name: string, specifier: string, importer: string, visited: readonly string[] = []): Kind {
+		const url = typeScriptOf(specifier, importer);
+		if (url === undefined || visited.includes(`${name} ${url}`)) return 'unknown';
+		const { values, reexports, stars, types } = this.#outlineOf(url);
+		if (values.includes(name)) return 'value';
+		const follow = (original: string, from: string): Kind =>
+			this.kindOf(original, from, url, [...visited, `${name} ${url}`]);
+		const reexport = reexports.find((one) => one.name === name);
+		if (reexport !== undefined) return follow(reexport.original, reexport.from);
+		const kinds = stars.map((from) => follow(name, from));
+		if (kinds.includes('value')) return 'value';
+		// A package behind `export *` may have a value of that name.
+		const isClosed = stars.every((from) => typeScriptOf(from, url) !== undefined);
+		return kinds.includes('type') || (isClosed && types.includes(name)) ? 'type' : 'unknown';
+	}
+
+	#outlineOf(url: string): Outline {
+		const outline = this.#outlines.get(url) ?? translate(url, readText(url)).outline;
+		this.#outlines.set(url, outline);
+		return outline;
+	}
+}
+
+/** Returns the URL of an imported module, if it is TypeScript of the user. */
+function typeScriptOf(specifier: string, importer: string): string | undefined {
+	const file = isPath(specifier)
+		? findFile([fileURLToPath(new URL(specifier, importer))])
+		: (findFile(aliasesOf(specifier, importer)) ?? fileOfPackage(specifier, importer));
+	const url = file === undefined ? '' : pathToFileURL(file).href;
+	return isTypeScript(url) && isSource(url) ? url : undefined;
+}
+
+function fileOfPackage(specifier: string, importer: string): string | undefined {
+	try {
+		return createRequire(importer).resolve(specifier);
+	} catch {
+		// The import itself reports a missing package.
+		return undefined;
+	}
+}

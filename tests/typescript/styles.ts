@@ -1,0 +1,192 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
+
+/** A way to write TypeScript. Its module `index.ts` exports `'ok'` by default if it has loaded correctly. */
+export type Style = Readonly<Record<string, string>> & { readonly 'index.ts': string };
+
+const ok = "export default 'ok';";
+const from = (specifier: string): string => `export { default } from '${specifier}';`;
+const check = (condition: string): string => `\nexport default ${condition} ? 'ok' : 'wrong';`;
+const mustNotRun = "throw new Error('The wrong module was loaded.');";
+
+/** The files of each style lie in `src/NAME/`. */
+export const styles: Readonly<Record<string, Style>> = {
+	'js-extension': { 'index.ts': from('./a.js'), 'a.ts': from('./b.mjs'), 'b.mts': ok },
+	'no-extension': {
+		'index.ts': from('./a.service'),
+		'a.service.ts': from('./b'),
+		'b.ts': ok,
+	},
+	'file-before-directory': { 'index.ts': from('./a'), 'a.ts': ok, 'a/index.ts': mustNotRun },
+	'directory-index': {
+		'index.ts': from('./a'),
+		'a/index.ts': from('./b/c/'),
+		'a/b/c/index.ts': from('..'),
+		'a/b/index.ts': ok,
+	},
+	'resolved-directory': { 'index.ts': check("import.meta.resolve('./').endsWith('/')") },
+	'dynamic-import': { 'index.ts': "export default (await import('./a')).default;", 'a.ts': ok },
+	'from-javascript': { 'index.ts': from('./a.mjs'), 'a.mjs': from('./b'), 'b.ts': ok },
+	paths: { 'index.ts': from('@/paths/a.js'), 'a.ts': from('@exact'), 'exact.ts': ok },
+	'paths-before-packages': { 'index.ts': from('stale'), 'fresh.ts': ok },
+	'paths-into-node-modules': { 'index.ts': from('exporting') },
+	'base-url': {
+		'index.ts': from('src/base-url/a'),
+		'a.ts': ok,
+		'tsconfig.json': '{ "compilerOptions": { "baseUrl": "../.." } }',
+	},
+	'package-imports': { 'index.ts': from('#package-imports/a'), 'a.ts': ok },
+	'referenced-tsconfig': {
+		'index.ts': from('~/a'),
+		'a.ts': ok,
+		'tsconfig.json': '{ "files": [], "references": [{ "path": "./tsconfig.app.json" }] }',
+		'tsconfig.app.json': '{ "compilerOptions": { "paths": { "~/*": ["${configDir}/*"] } } }',
+	},
+	enum: {
+		'index.ts': `import { A, B } from './a';${check("A[A.Two] === 'Two' && B.X === 'x'")}`,
+		'a.ts': "export enum A { One = 1, Two }\nexport const enum B { X = 'x' }",
+	},
+	namespace: {
+		'index.ts': `namespace A.B { export const c = 1; }\nimport c = A.B.c;${check('c === 1')}`,
+	},
+	'parameter-property': {
+		'index.ts': `class A { b = this.a + 1; constructor(private a: number) {} }${check('new A(1).b === 2')}`,
+	},
+	'angle-cast': { 'index.ts': "export default <string>'ok';" },
+	'type-import': {
+		'index.ts': `import { Order, Line, total } from './a';
+			import Shape from './types';
+			import { Declared } from './declared';
+			import { type Request } from 'not-installed';
+			import { App } from 'flotilla';
+			/** An Order. */
+			class Cart { Order?: Order; Line: Line = { Line: \`Order\`, Order: 'Line' }; }
+			export type All = [Shape, Declared, Request, App];${check('total(new Cart().Order) === 1')}`,
+		'a.ts':
+			'export interface Order {}\nexport type Line = {};\nexport const total = (_: unknown) => 1;',
+		'types.ts': `export default interface Shape {}\n${mustNotRun}`,
+		'declared.d.ts': 'export interface Declared {}',
+	},
+	'type-in-a-comment': {
+		'index.ts': `import { Order } from './a.ts';\n// Order\nclass A { Order: Order = \`Order\`; }\n${ok}`,
+		'a.ts': 'export type Order = string;',
+	},
+	'type-export': {
+		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'Both,b,c,renamed'")}`,
+		'barrel.ts': `export { Order, a as renamed, Both, b, c, Deep as Far } from './a';
+			export { Only, default as Shape } from './types';
+			import { Line } from '@/type-export/a';
+			interface Own {}
+			export { Line, Own };`,
+		'a.ts': `export interface Order {}
+			export type Line = {};
+			export const a = 1, b = 2;
+			export const { c, Both } = { c: 3, Both: 4 };
+			export type Both = 4;
+			export * from './deep';`,
+		'deep.ts': 'export type Deep = 1;',
+		'types.ts': `export type Only = 1;\nexport default interface Shape {}\n${mustNotRun}`,
+	},
+	'only-types': { 'index.ts': `import './a';\n${ok}`, 'a.ts': 'interface A {}' },
+	'verbatim-imports': {
+		'index.ts': `import { unused } from './a.ts';\nimport { log } from './log.ts';${check('log.length === 1')}`,
+		'a.ts': "import { log } from './log.ts';\nexport const unused = log.push(1);",
+		'log.ts': 'export const log: number[] = [];',
+		'tsconfig.json': '{ "compilerOptions": { "verbatimModuleSyntax": true } }',
+	},
+	json: {
+		'index.ts': `import plain, { name } from './a.json';
+			import { same } from './with';${check("plain === same && name === 'a' && plain['b-c'] === 1")}`,
+		'with.ts': "export { default as same } from './a.json' with { type: 'json' };",
+		'a.json': '{ "name": "a", "b-c": 1, "default": 2 }',
+	},
+	'commonjs-package': {
+		'index.ts': `#!/usr/bin/env node
+			import path = require('node:path');${check("path.join(__dirname, 'index.ts') === __filename")}`,
+		'package.json': '{ "type": "commonjs" }',
+	},
+	'linked-workspace': { 'index.ts': from('@acme/linked') },
+	'installed-sources': { 'index.ts': from('@acme/copied') },
+};
+
+const workspace = (directory: string, name: string): Record<string, string> => ({
+	[`${directory}/package.json`]: JSON.stringify({ name, version: '1.0.0', main: 'src/index.ts' }),
+	[`${directory}/src/index.ts`]: "import { Word } from './word';\nexport default Word.Ok;",
+	[`${directory}/src/word.ts`]: "export enum Word { Ok = 'ok' }",
+});
+
+/** The files that the styles need around them. `node_modules/@acme/linked` must link to `packages/linked`. */
+export const surroundings: Readonly<Record<string, string>> = {
+	'package.json': '{ "imports": { "#*": "./src/*" } }',
+	'tsconfig.json': `{
+		// Production lacks the first.
+		"extends": ["@tsconfig/not-installed", "@acme/tsconfig", "./config/base"],
+	}`,
+	'config/base.json': `{ "compilerOptions": { "baseUrl": "..", /* "paths": {}, */ "paths": {
+		"*": ["node_modules/*"], "@*": ["nowhere/*"], "@/*": ["nowhere/*", "src/*"], "@exact": ["src/paths/exact.ts"],
+		"stale": ["src/paths-before-packages/fresh"],
+	} } }`,
+	'node_modules/@acme/tsconfig/tsconfig.json': '{ "compilerOptions": { "target": "ES2021" } }',
+	'node_modules/exporting/package.json': '{ "exports": "./main.mjs" }',
+	'node_modules/exporting/main.mjs': ok,
+	'node_modules/exporting/index.js': mustNotRun,
+	'node_modules/stale/index.js': mustNotRun,
+	...workspace('packages/linked', '@acme/linked'),
+	...workspace('node_modules/@acme/copied', '@acme/copied'),
+};
+
+/** A module that cannot load: its files, and its explanation from the place on. Lines are those of the source. */
+export type Failure = readonly [files: Style, explanation: RegExp];
+
+/** Moves lines in a transform. */
+const ENUM = 'enum A { B, C }\ninterface D {\n}\n';
+
+export const failures: Readonly<Record<string, Failure>> = {
+	syntax: [
+		{ 'index.ts': "import './a';", 'a.ts': '\nconst a: = 1;' },
+		/a\.ts:2: SyntaxError: .*\n {4}const a: = 1;\nCorrect the syntax/,
+	],
+	'declared-twice': [
+		{ 'index.ts': `${ENUM}const a = 1;\nconst a = 2;` },
+		/index\.ts:5: SyntaxError: Identifier 'a' has already/,
+	],
+	'javascript-syntax': [
+		{ 'index.ts': "import './a.mjs';", 'a.mjs': '\n\nconst = 1;' },
+		/a\.mjs:3: SyntaxError/,
+	],
+	'missing-file': [
+		{ 'index.ts': `${ENUM}import './gone';` },
+		/index\.ts:4: Error: Cannot find module '.*gone'\.\n.*\nCorrect the import/,
+	],
+	'missing-package': [
+		{ 'index.ts': "\nimport 'gone';" },
+		/index\.ts:2: Error: Cannot find package 'gone'\.\n.*\nInstall the package/,
+	],
+	'missing-export': [
+		{ 'index.ts': `${ENUM}import { b } from './a';\nb();`, 'a.ts': 'export {};' },
+		/index\.ts:4: SyntaxError: .* export named 'b'\.\n.*\nCorrect the name/,
+	],
+	throw: [
+		{
+			'index.ts': "import { fail } from './a';\nfail();",
+			'a.ts': `${ENUM}export function fail() {\n\tthrow new RangeError('No secret');\n}`,
+		},
+		/a\.ts:5 \(called from .*index\.ts:2\): RangeError: No secret\./,
+	],
+	commonjs: [
+		{ 'index.ts': "import 'node:path';\nmodule.exports = {};" },
+		/index\.ts:2: ReferenceError: .*\n.*\nThis is an ES module/,
+	],
+	decorator: [
+		{ 'index.ts': `${ENUM}// a@b\n@sealed class E {}` },
+		/index\.ts:5: SyntaxError: .*\n.*\nDecorators are not supported/,
+	],
+	json: [
+		{ 'index.ts': "import './a.json';", 'a.json': '{\n"a": 1,\n}' },
+		/a\.json.*Correct the JSON/s,
+	],
+	jsx: [{ 'index.ts': "import './a';", 'a.tsx': '' }, /a\.tsx.*without JSX/s],
+	tsconfig: [
+		{ 'index.ts': '', 'tsconfig.json': '{\n"a": 1\n"b": 2 }' },
+		/tsconfig\.json:3: SyntaxError: The configuration of TypeScript is not valid/,
+	],
+};

@@ -17,6 +17,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/database/server/statement-traits.ts known':
 		'a pure function of a template, kept',
 	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
+	'packages/flotilla/src/database/migration-steps.ts knownSteps':
+		'a pure function of a migration, kept',
 	'packages/flotilla/src/call/error-makers.ts made': 'a pure function of an operation, kept',
 };
 

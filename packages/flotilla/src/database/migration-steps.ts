@@ -93,6 +93,12 @@ function stepsOf(
 
 /** @throws {FlotillaError} `FLOTILLA_MIGRATION_NOT_PORTABLE`, `FLOTILLA_MIGRATION_FAILED`: the step must not run. */
 export function examine(database: Database, step: Step): void {
+	const known = knownOf(step);
+	if (!known.isValid) rejectInvalid(database, step);
+	known.isValid = true;
+}
+
+function rejectInvalid(database: Database, step: Step): void {
 	const { name, sql, portable, compatible, transaction } = step;
 	const subject = `The migration '${name}' of '${database.name}'`;
 	const problem = portable
@@ -128,7 +134,26 @@ export function examine(database: Database, step: Step): void {
 }
 
 export function isCompatibleStep(step: Step): boolean {
-	return step.compatible ?? incompatibleStatement(step.sql, step.schema) === undefined;
+	const known = knownOf(step);
+	known.isCompatible ??=
+		step.compatible ?? incompatibleStatement(step.sql, step.schema) === undefined;
+	return known.isCompatible;
+}
+
+/** The results of the checks of a step. */
+interface Known {
+	isValid?: true;
+	isCompatible?: boolean;
+}
+
+/** Cached, because all services, and all processes of a simulation, check the same migrations of the platform. */
+const knownSteps = new Map<string, Known>();
+
+function knownOf({ sql, portable, compatible, transaction, schema }: Step): Known {
+	const key = `${portable} ${compatible} ${transaction} ${schema}\0${sql}`;
+	const known = knownSteps.get(key) ?? {};
+	knownSteps.set(key, known);
+	return known;
 }
 
 /** The SQL of a step within a transaction. */

@@ -60,8 +60,12 @@ export class LoggedConnection implements ChangesetConnection {
 		this.#assertOpen();
 		const statement = this.#inner.prepare(this.#options.rewrite(sql));
 		const kind = kindOf(sql);
-		const perform = <R>(values: readonly SqliteValue[], run: () => R): R =>
-			kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);
+		const isQuery = onlyReads(sql);
+		const perform = <R>(values: readonly SqliteValue[], run: () => R): R => {
+			this.#assertOpen();
+			if (isQuery) return run();
+			return kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);
+		};
 		return {
 			columns: () => statement.columns(),
 			all: (values, form) => perform(values, () => statement.all(values, form)),

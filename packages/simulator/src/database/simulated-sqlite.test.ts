@@ -34,6 +34,15 @@ test('a crash keeps every commit and rolls back what is open', () => {
 	}
 });
 
+test("the shortcut for the platform's clock has the result of SQLite", () => {
+	const sqlite = new SimulatedSqlite({ wallMs: () => 1_767_323_045_678.9, uint32: () => 0 });
+	const [row] = sqlite.rows(
+		"select unixepoch('now', 'subsec') as short, unixepoch('NOW', 'subsec') as long",
+	);
+	assert.deepEqual({ ...row }, { short: 1_767_323_045.678, long: 1_767_323_045.678 });
+	sqlite.close();
+});
+
 test('a power loss keeps what was synced, and of later commits only the first ones', () => {
 	fc.assert(
 		fc.property(fc.nat(), fc.nat({ max: 8 }), fc.nat({ max: 8 }), (seed, synced, unsynced) => {

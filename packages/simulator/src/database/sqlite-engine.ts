@@ -43,11 +43,9 @@ export class SqliteEngine implements DatabaseEngine {
 
 	begin(access: Access): EngineTransaction {
 		const transaction: Transaction = { access, steps: [], seenCommits: this.#commits };
-		return {
+		const open: { -readonly [Key in keyof EngineTransaction]: EngineTransaction[Key] } = {
 			holdsLock: false,
-			get hasSavepoint() {
-				return transaction.steps.some((step) => 'control' in step);
-			},
+			hasSavepoint: false,
 			enter: () => this.#enter(transaction),
 			leave: () => {
 				if (this.#resident === transaction) this.#leave();
@@ -56,10 +54,12 @@ export class SqliteEngine implements DatabaseEngine {
 			savepoint: (sql) => {
 				this.#converting(() => this.#open.connection.exec(sql));
 				transaction.steps.push({ control: sql });
+				open.hasSavepoint = true;
 			},
 			script: (sql) => this.#converting(() => this.#open.connection.exec(sql)),
 			commit: (preparedAs) => this.#converting(() => this.#commit(transaction, preparedAs)),
 		};
+		return open;
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): void {

@@ -36,6 +36,9 @@ export function replaceImpureFunctions(database: DatabaseSync, surroundings: Sur
 	const original = originalFunctions();
 	for (const [name, { first, count }] of Object.entries(functionsOfTime)) {
 		database.function(name, { ...stable, varargs: true }, (...given: SQLInputValue[]) => {
+			// The platform reads the clock of the database like this, in most of its polls.
+			if (name === 'unixepoch' && given.length === 2 && given[0] === 'now' && given[1] === 'subsec')
+				return Math.trunc(surroundings.wallMs()) / 1_000;
 			const values = given.filter((value, index) => index < first + count || !isZone(value));
 			// Without a time, SQLite takes the present, also when only `subsec` is given.
 			const isBare = values.length === first || isText(values[first], 'subsec');

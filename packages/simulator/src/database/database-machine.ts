@@ -413,15 +413,18 @@ export class DatabaseMachine {
 		});
 	}
 
-	/** Rejects a transaction after the next decision about a prepared one: until then it waits for its locks. */
+	/** Rejects a transaction after the next decision about a prepared one: until then, or its timeout, it waits for its locks. */
 	#respondWhenDecided(session: Session): void {
-		const respond = (): void => {
+		const respond = (reply = lockedOutReply): void => {
 			session.busy?.cancel();
 			this.#locked.delete(respond);
-			session.result(lockedOutReply);
+			session.result(reply);
 		};
 		this.#locked.add(respond);
-		session.busy = this.#after(LOCK_LIMIT_MS, respond);
+		session.busy =
+			session.statementTimeoutMs < LOCK_LIMIT_MS
+				? this.#after(session.statementTimeoutMs, () => respond(rejected(timeout())))
+				: this.#after(LOCK_LIMIT_MS, respond);
 	}
 
 	#tryCommit(

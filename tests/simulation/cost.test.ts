@@ -14,8 +14,8 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	const { failures, entries } = await simulate(shop, options, (world) => world.sleep(70_000));
 	assert.deepEqual(failures, []);
 	const phases = [
-		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 8_800, statementsMax: 2_050 },
-		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 21_500, statementsMax: 5_150 },
+		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 7_300, statementsMax: 2_050 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 16_400, statementsMax: 5_150 },
 	];
 	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
 		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);

@@ -67,6 +67,21 @@ test('messages arrive whole and in order, as they are, in their process', async 
 	assert.deepEqual([server.closes, server.error], [1, undefined]);
 });
 
+test('messages that are sent at the same time arrive in one event, after the time to make them all', async () => {
+	const world = new TestingNetwork({ messages: 5 });
+	const { client, server } = await connected(world);
+	const eventsBefore = world.kernel.trace.count;
+	for (const payload of [1, 2, 3])
+		client.channel.send({ payload, sizeBytes: 1, madeInMs: 100, digest: payload });
+	await pass(world.kernel, 299);
+	assert.deepEqual(server.received, []);
+	client.send(4);
+	await run(world.kernel);
+	assert.deepEqual(server.received, [1, 2, 3, 4]);
+	assert.equal(world.network.messages.length, 4, 'the log has each of them');
+	assert.equal(world.kernel.trace.count - eventsBefore, 3, 'two arrivals, and the wait');
+});
+
 test('whatever breaks, what arrives is the beginning of what was sent', async () => {
 	let unconnected = 0;
 	await fc.assert(

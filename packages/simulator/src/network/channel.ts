@@ -13,7 +13,7 @@ export interface Channel {
 	 * returns.
 	 */
 	start(handlers: ChannelHandlers): void;
-	/** Sends a message. Drops it after the end of the channel. */
+	/** Sends a message. Those sent at the same time arrive together. Drops it after the end of the channel. */
 	send(message: ChannelMessage): void;
 	/** Sends the queued messages, then ends. The other side then ends, too. */
 	end(): void;
@@ -108,8 +108,10 @@ export class SimulatedChannel implements Channel, EndUser {
 		if (this.#life.lost !== undefined) this.#life.close();
 	};
 
-	#receive({ message, ends }: Segment): void {
-		if (message !== undefined) this.#life.handlers?.message(message.payload);
+	#receive({ messages, ends }: Segment): void {
+		for (const { payload } of messages) {
+			if (!this.#life.isOver) this.#life.handlers?.message(payload);
+		}
 		if (!ends || this.#life.isOver) return;
 		this.#endedThere = true;
 		if (!this.#endedHere) this.#end.send({ ends: true });

@@ -28,7 +28,8 @@ export interface Segment {
 	arriveAtMs: number;
 	/** The bytes that were written at the same time. */
 	readonly bytes: Uint8Array[];
-	readonly message: ChannelMessage | undefined;
+	/** The messages that were sent at the same time. */
+	readonly messages: ChannelMessage[];
 	sizeBytes: number;
 	/** Whether the sender sends nothing after this. */
 	ends: boolean;
@@ -144,7 +145,7 @@ export class ConnectionEnd {
 		return this.#state === 'open';
 	}
 
-	/** Sends data, unless the connection has ended. */
+	/** Sends data, unless the connection has ended. Messages that are sent at the same time share a segment. */
 	send(content: {
 		readonly bytes?: Uint8Array;
 		readonly message?: ChannelMessage;
@@ -152,6 +153,9 @@ export class ConnectionEnd {
 	}): Segment | undefined {
 		if (this.#state !== 'open') return undefined;
 		const { bytes, message, ends = false } = content;
+		const last = this.#flight.at(-1);
+		if (message !== undefined && last?.sentAtMs === this.#medium.kernel.nowMs)
+			return this.#join(last, message);
 		const number = this.link.next();
 		const sizeBytes = bytes?.length ?? message?.sizeBytes ?? 0;
 		if (this.#strikes(number)) return undefined;
@@ -164,7 +168,7 @@ export class ConnectionEnd {
 			sentAtMs: this.#medium.kernel.nowMs,
 			arriveAtMs,
 			bytes: bytes === undefined ? [] : [bytes],
-			message,
+			messages: message === undefined ? [] : [message],
 			sizeBytes,
 			ends,
 		};
@@ -177,8 +181,24 @@ export class ConnectionEnd {
 	/** Adds bytes to a segment that was sent at the current time. */
 	grow(segment: Segment, bytes: Uint8Array): void {
 		segment.bytes.push(bytes);
-		segment.sizeBytes += bytes.length;
-		segment.arriveAtMs += this.link.growthMs(bytes.length);
+		this.#lengthen(segment, bytes.length);
+	}
+
+	#join(segment: Segment, message: ChannelMessage): Segment {
+		const { arriveAtMs } = segment;
+		segment.messages.push(message);
+		this.#lengthen(segment, message.sizeBytes, message.madeInMs);
+		const isScheduled = segment === this.#flight[0] && this.#stalledSinceMs === undefined;
+		if (isScheduled && segment.arriveAtMs > arriveAtMs) {
+			this.#next?.cancel();
+			this.#scheduleArrival();
+		}
+		return segment;
+	}
+
+	#lengthen(segment: Segment, sizeBytes: number, madeInMs = 0): void {
+		segment.sizeBytes += sizeBytes;
+		segment.arriveAtMs += this.link.growthMs(sizeBytes) + madeInMs;
 		this.#lastArrivalMs = Math.max(this.#lastArrivalMs, segment.arriveAtMs);
 	}
 
@@ -328,7 +348,7 @@ export class ConnectionEnd {
 	#countArrival(segment: Segment): void {
 		const { kernel, log } = this.#medium;
 		for (const bytes of segment.bytes) kernel.trace.add(bytes);
-		if (segment.message !== undefined) kernel.trace.add(segment.message.digest);
+		for (const { digest } of segment.messages) kernel.trace.add(digest);
 		if (segment.sizeBytes > 0 && log.keeps) this.#record(segment);
 		if (this.#peer.link.blocked) this.#watchAcknowledgement();
 	}
@@ -511,18 +531,22 @@ export class ConnectionEnd {
 		return `${segment.sizeBytes} bytes${meaning === undefined ? '' : `: ${meaning}`}`;
 	}
 
-	#meaningOf({ bytes, message }: Segment): string | undefined {
+	#meaningOf({ bytes, messages }: Segment): string | undefined {
 		if (bytes.length > 0) return this.#medium.describeBytes?.(joined(bytes));
-		return message?.describe?.();
+		return messages.flatMap(({ describe }) => describe?.() ?? []).join('; ') || undefined;
 	}
 
 	#record(segment: Segment): void {
 		const { log, kernel } = this.#medium;
 		const { from, to } = this.link;
-		const { sentAtMs } = segment;
-		const text = this.#meaningOf(segment) ?? this.#contentOf(segment);
+		const { sentAtMs, bytes, messages } = segment;
+		const texts =
+			bytes.length > 0
+				? [this.#meaningOf(segment) ?? this.#contentOf(segment)]
+				: messages.map(({ describe, sizeBytes }) => describe?.() ?? `${sizeBytes} bytes`);
 		const deliveredAtMs = kernel.nowMs;
-		log.add({ connection: this.#number, from, to, sentAtMs, deliveredAtMs, text });
+		for (const text of texts)
+			log.add({ connection: this.#number, from, to, sentAtMs, deliveredAtMs, text });
 	}
 }
 

@@ -14,6 +14,10 @@ const parts = {
 	simulations: [`${sim} . --random --seeds 2000`],
 	states: ['tests/soak/states.ts'],
 	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
+	blind: ['tests/blind/main.ts'],
+	generated: ['packages/cli/templates/app', 'examples/plain-shop', 'examples/shop/app'].map(
+		(project) => `${sim} ${project}/src/app.ts --seeds 200 --strict`,
+	),
 	orms: ['tests/soak/orms.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
 };

@@ -113,7 +113,8 @@ onEachNode('every entry can be imported', async (env) => {
 	assert.ok(names.length >= 11, names.join());
 	const example = `for (const name of ${JSON.stringify(names)}) {
 		const all = Object.keys(await import(name));
-		if (all.length === 0) throw new Error(name + ' exports nothing');
+		// That entry is imported for its effect.
+		if (all.length === 0 && name !== '@flotilla/loader/register') throw new Error(name + ' exports nothing');
 	}`;
 	writeFileSync(join(directory, 'imports.mjs'), example);
 	await must('node imports.mjs', directory, env);

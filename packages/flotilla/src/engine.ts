@@ -6,6 +6,7 @@
  */
 
 // Databases.
+export { currentContext } from './context/current.ts';
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { rejectReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.

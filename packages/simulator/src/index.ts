@@ -10,8 +10,11 @@ export type {
 } from './batch/results.ts';
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
 export { type CoresOptions, type CoresReport, simulateCores } from './cores/simulate-cores.ts';
+export type { CoverageItem } from './coverage/coverage.ts';
 export { type Finding, type InvestigateOptions, investigate } from './findings/investigate.ts';
+export { findingPage } from './findings/page.ts';
 export {
+	findingFileName,
 	type Regression,
 	readRegression,
 	readRegressions,
@@ -36,15 +39,19 @@ export type { TraceEntry } from './kernel/trace.ts';
 export type { SimulatedLogRecord } from './machine/logs.ts';
 export type { BrokerOfWorld } from './machine/simulated-broker.ts';
 export type { WebHandler } from './machine/web-doubles.ts';
+export type { SourceLocation } from './recording/sources.ts';
 export { type History, history } from './scenario/history.ts';
 export type { ClientOptions, Effort, FaultsByHand, Scenario, World } from './scenario/scenario.ts';
 export { type FaultSelection, selectFaults } from './scenario/swarm.ts';
+export type { WorkloadOptions } from './scenario/workload-options.ts';
 export type { AppUrl, SimulateOptions } from './simulation/options.ts';
 export type { Report } from './simulation/report.ts';
 export { simulate } from './simulation/simulate.ts';
 export {
+	generatedName,
 	isSimulation,
 	type Simulation,
 	type SimulationOptions,
 	simulation,
 } from './simulation/simulation.ts';
+export type { StoryStep } from './story/story.ts';

@@ -10,12 +10,20 @@ export const limits = {
 	workerHeapBytes: 256_000_000,
 	/** Default number of runs to shrink a finding. */
 	shrinkAttempts: 150,
+	/** The same for a generated workload, whose runs are longer. */
+	shrinkAttemptsOfWorkloads: 24,
 	/** Findings of one batch that are shrunk; further ones are only listed. */
 	findingsShrunk: 20,
 	/** Further seeds of a finding that are kept. */
 	seedsOfFinding: 1_000,
 	/** Seeds after which a condition that never occurred is a finding. */
 	seedsThatShowAll: 20,
+	/** Seeds of a simulation that run before the first is steered. Each further round is twice as long. */
+	seedsBeforeSteering: 10,
+	/** The last handlers, and the last transactions, that a run keeps for its checks and stories. */
+	recordedRuns: 20_000,
+	/** Queries of commands in flight that are watched for lost updates, in each service. */
+	watchedReads: 200,
 	/** Events of one run of cores, after which it counts as stuck. */
 	eventsOfCores: 3_000_000,
 };

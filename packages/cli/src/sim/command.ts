@@ -11,7 +11,7 @@ export function addSim(cli: Command): void {
 	cli
 		.command('sim')
 		.description('Find bugs by simulating network, machine, disk and clock failures')
-		.argument('[PATH]', 'a directory with *.sim.ts files, a file, or a saved finding', '.')
+		.argument('[PATH]', 'a project, a *.sim.ts file, the module of an app, or a saved finding', '.')
 		.option('--seeds <N>', 'the number of seeds (default: 20)', wholeNumber(1, SEEDS_MAX))
 		.option('--seed <S>', 'the first seed; without --seeds, the only one', wholeNumber(0, 2 ** 52))
 		.addOption(new Option('--random', 'start with a random seed').conflicts('seed'))
@@ -40,13 +40,15 @@ export function addSim(cli: Command): void {
 			'--rollout <VERSIONS...>',
 			'OLD NEW, two directories or modules: roll out and roll back during each run',
 		)
+		.option('--focus <NAME>', 'steer every run towards an operation, an error, a step or a state')
+		.option('--strict', 'exit with 1 after a warning too')
 		.option('--no-save', 'do not save findings')
 		.option('--trace', 'print all events of one run')
 		.option('--json', 'print one JSON object per run, then a summary')
 		.addOption(
 			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
 				.choices(['raft', 'paxos', 'pbft'])
-				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkAttempts', 'rollout']),
+				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkAttempts', 'rollout', 'focus']),
 		)
 		.addOption(
 			new Option('--demo <NAME>', 'show both sides of a partition at each consistency level')
@@ -78,7 +80,10 @@ export function addSim(cli: Command): void {
 }
 
 const EXAMPLES = `
+Without a *.sim.ts file, or with the module of the app, it generates calls from the contracts.
+
 Examples:
+  flotilla sim src/app.ts
   flotilla sim examples/shop --seeds 200
   flotilla sim shop.sim.ts --random --seeds 1000 --faults network.*,process.crash --for 2m
   flotilla sim shop.sim.ts --seed 42 --trace

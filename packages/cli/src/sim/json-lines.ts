@@ -16,16 +16,18 @@ export class JsonLines implements View {
 		this.#typed = typed;
 	}
 
-	ran({ simulation, seed, regression, failures, report }: SeedRun): void {
+	ran({ simulation, seed, regression, focus, failures, report }: SeedRun): void {
 		print({
 			...placeOf(simulation),
 			seed,
 			regression: regression === undefined ? null : shownPath(regression),
+			focus: focus ?? null,
 			traceHash: report?.traceHash ?? null,
 			events: report?.events ?? 0,
 			virtualMs: report?.virtualMs ?? 0,
 			realMs: report?.realMs ?? 0,
 			failures,
+			warnings: report?.warnings ?? [],
 			sometimes: report?.sometimes ?? {},
 		});
 	}
@@ -40,7 +42,7 @@ export class JsonLines implements View {
 	}
 
 	ended(result: BatchResult): void {
-		const { simulations, findings, never, neverCounts, ...sums } = result;
+		const { simulations, findings, warnings, never, neverCounts, ...sums } = result;
 		const { seeds } = this.#request.batch;
 		print({
 			summary: {
@@ -49,6 +51,7 @@ export class JsonLines implements View {
 				lastSeed: seeds.at(-1),
 				...sums,
 				findings: findings.map((finding) => this.#found(finding)),
+				warnings: warnings.map((warning) => this.#found(warning)),
 				never: never.map(({ simulation, name }) => ({ ...placeOf(simulation), name })),
 				neverIsFinding: neverCounts,
 			},
@@ -65,10 +68,12 @@ export class JsonLines implements View {
 			hasComeBack: regression !== undefined,
 			failure: investigated?.failure ?? failure,
 			faults: investigated?.faults ?? [],
+			story: investigated?.report.stories[`${failure.kind}: ${failure.name}`] ?? [],
 			only: investigated?.only ?? null,
 			remark: remark ?? null,
 			replay: replayLine(finding, this.#typed),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),
+			page: saved?.page ?? null,
 			diagrams: saved?.diagrams ?? [],
 		};
 	}

@@ -6,6 +6,7 @@ import {
 	type BatchOptions,
 	type Regression,
 	replayOptionsOf,
+	type SimulateOptions,
 	selectFaults,
 } from '@flotilla/simulator';
 import type { Limits } from 'flotilla/run';
@@ -22,6 +23,8 @@ export interface SimArguments {
 	readonly for?: number;
 	/** The paths of the old and the new version. */
 	readonly rollout?: readonly string[];
+	readonly focus?: string;
+	readonly strict?: boolean;
 	readonly jobs?: number;
 	readonly shrinkAttempts?: number;
 	readonly save: boolean;
@@ -46,16 +49,25 @@ const TRACE_ENTRIES = 500_000;
 /** Small enough to type, large enough to be new. */
 const RANDOM_MAX = 2 ** 31;
 
+/** The parts of a project's configuration that simulations use. */
+export interface Configured {
+	/** A saved finding has its own. */
+	readonly limits?: Partial<Limits>;
+	/** Only for a generated workload: a scenario has its own. */
+	readonly settings?: SimulateOptions['settings'];
+	/** The path of the module with the app. */
+	readonly app?: string | undefined;
+}
+
 /**
- * @param limits The configured limits. A saved finding has its own.
  * @throws {UsageError} Options contradict each other, or name something that does not exist.
  */
 export function requestOf(
 	path: string,
 	typed: SimArguments,
-	limits: Partial<Limits> = {},
+	{ limits = {}, settings, app }: Configured = {},
 ): SimRequest {
-	const { files, regression } = findSimulations(path);
+	const { files, regression, isApp } = findSimulations(path, app);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
 	if (regression !== undefined) rejectBesideRegression(typed);
@@ -74,8 +86,10 @@ export function requestOf(
 			seeds,
 			options: {
 				...(regression === undefined && Object.keys(limits).length > 0 && { limits }),
+				...(isApp && settings !== undefined && { settings }),
 				...runOptionsOf(typed, regression),
 			},
+			steer: true,
 			// With an explicit seed only that seed runs.
 			regressions: typed.seed === undefined && regression === undefined,
 			...(simulations !== undefined && { simulations }),
@@ -106,6 +120,7 @@ function runOptionsOf(
 	return {
 		...(typed.faults !== undefined && { faults: faultsOf(typed.faults) }),
 		...(forMs !== undefined && { forMs }),
+		...(typed.focus !== undefined && { focus: typed.focus }),
 		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
 		...(trace && { entries: TRACE_ENTRIES }),
 		...(regression !== undefined && replayOptionsOf(regression)),
@@ -135,8 +150,8 @@ function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] 
 
 /** Rejects options beside a saved finding, which already fixes the seed and its faults. */
 function rejectBesideRegression(typed: SimArguments): void {
-	const { seed, seeds, random, simulation, faults, for: forMs, rollout } = typed;
-	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout };
+	const { seed, seeds, random, simulation, faults, for: forMs, rollout, focus } = typed;
+	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout, focus };
 	const name = Object.entries(given).find(([, value]) => value !== undefined)?.[0];
 	if (name === undefined) return;
 	throw new UsageError(`A saved finding defines its own run: leave out --${name}.`);

@@ -1,11 +1,18 @@
-import { exitCodes, Interruption, projectAround, UsageError } from '@flotilla/server/cli';
+import { resolve } from 'node:path';
+import {
+	exitCodes,
+	findProject,
+	Interruption,
+	projectAround,
+	UsageError,
+} from '@flotilla/server/cli';
 import { readSettings, runLimitsOf } from '@flotilla/server/project';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
 import { showCap } from './cap/demo.ts';
 import { runCores } from './cores.ts';
 import { JsonLines } from './json-lines.ts';
-import { requestOf, type SimArguments, type SimRequest } from './request.ts';
+import { type Configured, requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
@@ -22,18 +29,36 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		return runCores(typed.cores, typed);
 	}
 	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');
-	const limits = runLimitsOf(await readSettings(projectAround(path), {}));
-	const request = requestOf(path, typed, limits);
+	const request = requestOf(path, typed, await configuredFor(path));
 	const view = viewOf(request, typed);
 	using interruption = new Interruption();
 	try {
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
-		return interruption.exitCode ?? exitCodeOf(result);
+		return interruption.exitCode ?? exitCodeOf(result, typed);
 	} catch (error) {
 		view.abandoned?.();
 		throw withExample(error);
+	}
+}
+
+async function configuredFor(path: string): Promise<Configured> {
+	const project = projectAround(path);
+	const config = await readSettings(project, {});
+	const app =
+		typeof config.app === 'string'
+			? resolve(project.directory, config.app)
+			: (usualModuleIn(path) ?? project.usualModule);
+	return { limits: runLimitsOf(config), settings: config.settings, app };
+}
+
+/** A directory may have an app without being a package. */
+function usualModuleIn(path: string): string | undefined {
+	try {
+		return findProject(path).usualModule;
+	} catch {
+		return undefined;
 	}
 }
 
@@ -56,8 +81,11 @@ function requireRolled(
 	view.output?.(`${text}\n`);
 }
 
-function exitCodeOf({ findings, never, neverCounts }: BatchResult): number {
-	const found = findings.length + (neverCounts ? never.length : 0);
+function exitCodeOf(
+	{ findings, warnings, never, neverCounts }: BatchResult,
+	{ strict }: SimArguments,
+): number {
+	const found = findings.length + (neverCounts ? never.length : 0) + (strict ? warnings.length : 0);
 	return found === 0 ? exitCodes.ok : exitCodes.found;
 }
 

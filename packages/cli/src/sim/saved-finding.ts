@@ -4,6 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { shownPath } from '@flotilla/server/cli';
 import {
 	type BatchFinding,
+	type Finding,
+	findingFileName,
+	findingPage,
+	generatedName,
 	saveRegression,
 	sequenceOf,
 	toMermaid,
@@ -13,29 +17,45 @@ import type { SimRequest } from './request.ts';
 
 /** The files of a finding, with paths relative to the current directory. */
 export interface SavedFinding {
-	/** The regression, which later runs replay first. */
-	readonly regression: string;
+	/** The regression, which later runs replay first. A warning has none. */
+	readonly regression: string | undefined;
+	readonly page: string;
 	readonly diagrams: readonly string[];
 }
 
 const DIRECTORY = '.flotilla/findings';
 
 /** Saves a finding; `undefined` if it is saved already or could not be shrunk. */
-export function saveFinding(
-	finding: BatchFinding,
-	{ batch: { options: { forMs, limits } = {} } }: SimRequest,
-): SavedFinding | undefined {
+export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFinding | undefined {
 	const { simulation, investigated, regression } = finding;
 	if (investigated === undefined || regression !== undefined) return undefined;
-	const beside = fileURLToPath(new URL('regressions/', simulation.file));
-	const path = saveRegression(beside, simulation.name, investigated, {
-		...(forMs !== undefined && { forMs }),
-		...(limits !== undefined && { limits }),
-	});
+	const isWarning = investigated.failure.kind === 'warning';
 	const sequence = sequenceOf(investigated);
 	mkdirSync(DIRECTORY, { recursive: true });
-	const picture = join(DIRECTORY, basename(path, '.json'));
-	const files = { [`${picture}.svg`]: toSvg(sequence), [`${picture}.mmd`]: toMermaid(sequence) };
-	for (const [file, text] of Object.entries(files)) writeFileSync(file, text);
-	return { regression: shownPath(path), diagrams: Object.keys(files) };
+	const write = (extension: string, text: string): string => {
+		const path = join(DIRECTORY, `${findingFileName(simulation.name, investigated)}.${extension}`);
+		writeFileSync(path, text);
+		return path;
+	};
+	return {
+		regression: isWarning ? undefined : shownPath(keep(finding, investigated, request)),
+		page: write('html', findingPage(simulation.name, investigated)),
+		diagrams: [write('svg', toSvg(sequence)), write('mmd', toMermaid(sequence))],
+	};
+}
+
+/** Saves the regression beside its simulation. Returns its path. */
+function keep(
+	{ simulation, focus }: BatchFinding,
+	investigated: Finding,
+	{ batch }: SimRequest,
+): string {
+	const { forMs, limits } = batch.options ?? {};
+	const beside = fileURLToPath(new URL('regressions/', simulation.file));
+	return saveRegression(beside, simulation.name, investigated, {
+		...(forMs !== undefined && { forMs }),
+		...(limits !== undefined && { limits }),
+		...(focus !== undefined && { focus }),
+		...(simulation.name === generatedName && { module: basename(fileURLToPath(simulation.file)) }),
+	});
 }

@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { shownPath, UsageError } from '@flotilla/server/cli';
-import { type Regression, readRegression } from '@flotilla/simulator';
+import { generatedName, type Regression, readRegression } from '@flotilla/simulator';
 
 const SIMULATION = /\.sim\.(ts|mts|js|mjs)$/;
 const SKIPPED = new Set(['node_modules', 'dist']);
@@ -11,39 +11,41 @@ const SKIPPED = new Set(['node_modules', 'dist']);
 export interface FoundSimulations {
 	/** `file:` URLs. */
 	readonly files: readonly string[];
+	/** Whether the file may be the module of an app, which gets a generated workload. */
+	readonly isApp?: boolean;
 	/** The saved finding to replay, if the path names one. */
 	readonly regression?: Regression;
 }
 
 /**
  * Finds the simulations to run: all `*.sim.ts` below a directory, one file, or that of a saved
- * finding.
+ * finding. A directory without any stands for its app.
  *
+ * @param app The path of the module with the app of the project.
  * @throws {UsageError} The path names no simulation.
  */
-export function findSimulations(path: string): FoundSimulations {
+export function findSimulations(path: string, app?: string): FoundSimulations {
 	const whole = resolve(path);
 	if (isDirectory(whole, path)) {
 		const files = [...simulationsBelow(whole)];
-		if (files.length === 0)
-			throw new UsageError(`There is no *.sim.ts below ${path}.\n\n${EXAMPLE}`);
-		return { files: files.map(urlOf) };
+		if (files.length > 0) return { files: files.map(urlOf) };
+		if (app !== undefined) return { files: [urlOf(app)], isApp: true };
+		throw new UsageError(
+			`There is no *.sim.ts below ${path}, and no module with an app. Name the module that exports your app by default, or write a simulation.\n\n${EXAMPLE}`,
+		);
 	}
-	return whole.endsWith('.json') ? simulationsOfRegression(whole) : { files: [urlOf(whole)] };
+	if (whole.endsWith('.json')) return simulationsOfRegression(whole);
+	return { files: [urlOf(whole)], ...(!SIMULATION.test(whole) && { isApp: true }) };
 }
 
 /** A first simulation, shown if none is found. */
 export const EXAMPLE = `A simulation is an export of a file such as orders.sim.ts:
 
   import { simulation } from '@flotilla/simulator';
-  import { Orders } from './contracts/orders.ts';
 
   export default simulation('orders', import.meta.resolve('./app.ts'), {}, async (world) => {
-    const orders = world.client(Orders);
-    const order = await world.retry(() => orders.place({ lines: [] }, { idempotencyKey: 'k1' }));
-    world.eventually('the order is there', async () => {
-      if (world.rows('orders')\`select id from orders\`.length !== 1) throw new Error(order.id);
-    });
+    world.always('no total is negative', 'orders', 'select * from orders where total < 0');
+    await world.runWorkload();
   });`;
 
 function isDirectory(whole: string, path: string): boolean {
@@ -73,6 +75,13 @@ function simulationsOfRegression(path: string): FoundSimulations {
 		throw new UsageError((error as Error).message);
 	}
 	const directory = dirname(dirname(path));
+	if (regression.simulation === generatedName) {
+		return {
+			files: [urlOf(join(directory, regression.module ?? 'app.ts'))],
+			regression,
+			isApp: true,
+		};
+	}
 	const files = readdirSync(directory)
 		.filter((name) => SIMULATION.test(name))
 		.map((name) => urlOf(join(directory, name)));

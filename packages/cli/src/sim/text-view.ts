@@ -8,6 +8,7 @@ import {
 } from '@flotilla/simulator';
 import { readableColumnsOf } from '../terminal/columns.ts';
 import { Progress, type ProgressState } from '../terminal/progress.ts';
+import { coverageLines } from './coverage-lines.ts';
 import { replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
@@ -96,13 +97,18 @@ export class TextView implements View {
 
 	#textOf(finding: BatchFinding, saved: SavedFinding | undefined): string {
 		const [first = '', ...body] = bodyOf(finding).split('\n');
-		const lines = [paint(['red', 'bold'], first), ...body, ''];
+		const lines = [
+			paint([finding.failure.kind === 'warning' ? 'yellow' : 'red', 'bold'], first),
+			...body,
+			'',
+		];
 		if (finding.remark !== undefined) lines.push(`  ${paint('yellow', finding.remark)}`);
 		if (finding.regression !== undefined) lines.push('  An earlier finding, which has come back.');
 		lines.push(`  Replay:  ${replayLine(finding, this.#typed)}`);
 		if (saved === undefined) return lines.join('\n');
-		const { regression, diagrams } = saved;
-		lines.push(`  Shrunk:  npx flotilla sim ${regression} --trace`);
+		const { regression, page, diagrams } = saved;
+		if (regression !== undefined) lines.push(`  Shrunk:  npx flotilla sim ${regression} --trace`);
+		lines.push(`  Page:    ${page}`);
 		lines.push(...diagrams.map((diagram) => `  Diagram: ${diagram}`));
 		return lines.join('\n');
 	}
@@ -117,8 +123,18 @@ function bodyOf({ simulation, seed, failure, investigated }: BatchFinding): stri
 }
 
 function summaryOf(result: BatchResult, planned: number): string {
-	const { runs, findings, never, neverCounts, unused, events, virtualMs, realMs, isStopped } =
-		result;
+	const {
+		runs,
+		findings,
+		warnings,
+		never,
+		neverCounts,
+		coverage,
+		events,
+		virtualMs,
+		realMs,
+		isStopped,
+	} = result;
 	const done = isStopped
 		? `Stopped after ${runs} of ${quantity(planned, 'run')}`
 		: quantity(runs, 'run');
@@ -128,18 +144,17 @@ function summaryOf(result: BatchResult, planned: number): string {
 	];
 	if (findings.length > 0) {
 		lines.push(paint('red', quantity(findings.length, 'finding')), ...findings.map(lineOf));
-	} else {
+	} else if (warnings.length === 0) {
 		lines.push(paint(isStopped ? 'yellow' : 'green', `Nothing found${isStopped ? ' so far' : ''}`));
 	}
+	if (warnings.length > 0)
+		lines.push(paint('yellow', quantity(warnings.length, 'warning')), ...warnings.map(lineOf));
 	if (never.length > 0) {
 		const colour = neverCounts ? 'red' : 'yellow';
 		lines.push(paint(colour, 'Never happened, so it was not tested:'));
 		lines.push(...never.map(({ simulation, name }) => `  ${simulation.name}: ${name}`));
 	}
-	if (unused.length > 0) {
-		lines.push(paint('yellow', 'No run has used these operations:'), `  ${unused.join(', ')}`);
-	}
-	return lines.join('\n');
+	return [...lines, ...coverageLines(coverage)].join('\n');
 }
 
 function lineOf({ simulation, seed, otherSeeds, failure }: BatchFinding): string {

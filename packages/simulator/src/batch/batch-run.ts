@@ -26,6 +26,7 @@ export class Batch {
 	readonly #options: BatchOptions;
 	readonly #pool: WorkerPool;
 	readonly #findings = new Findings();
+	readonly #warnings = new Findings();
 	readonly #tally = new Tally();
 	readonly #investigations: Promise<void>[] = [];
 	readonly #simulations: SimulationName[] = [];
@@ -67,7 +68,8 @@ export class Batch {
 			...this.#tally.sums,
 			findings: this.#findings.inOrderOf(this.#simulations),
 			never: this.#simulations.flatMap((simulation) => this.#tally.neverIn(simulation)),
-			unused: this.#tally.unused,
+			warnings: this.#warnings.inOrderOf(this.#simulations),
+			coverage: this.#tally.coverage,
 			rolled: this.#simulations.filter((simulation) => this.#tally.hasRolled(simulation)),
 			neverCounts: this.#options.seeds.length >= limits.seedsThatShowAll,
 			realMs: performance.now() - startedMs,
@@ -108,8 +110,8 @@ export class Batch {
 	#regressions(): readonly Task[] {
 		const { regressions = false, options = {} } = this.#options;
 		if (!regressions) return [];
-		const { replacements } = options;
-		const replacing = replacements === undefined ? {} : { replacements };
+		const { replacements, settings } = options;
+		const replacing = { ...(replacements && { replacements }), ...(settings && { settings }) };
 		return this.#simulations.flatMap((simulation) => {
 			const directory = fileURLToPath(new URL('regressions/', simulation.file));
 			try {
@@ -125,21 +127,38 @@ export class Batch {
 		});
 	}
 
-	*#tasks(regressions: readonly Task[]): Generator<Task> {
-		const { seeds, options } = this.#options;
+	/** The seeds of one round. Its goals depend only on the earlier rounds, never on the order of the threads. */
+	*#tasks(
+		regressions: readonly Task[],
+		seeds: readonly number[],
+		earlierSeeds: number,
+	): Generator<Task> {
+		const { options } = this.#options;
+		const goals = this.#simulations.map((one) =>
+			earlierSeeds > 0 ? this.#tally.goalsOf(one) : [],
+		);
 		yield* regressions;
-		for (const simulation of this.#simulations) {
-			for (const seed of seeds) {
-				yield { simulation, options: { ...options, seed } };
+		for (const [place, simulation] of this.#simulations.entries()) {
+			const own = goals[place] ?? [];
+			for (const [index, seed] of seeds.entries()) {
+				const turn = (earlierSeeds - limits.seedsBeforeSteering + index) / 2;
+				const focus = index % 2 === 0 ? own[turn % own.length] : undefined;
+				yield { simulation, options: { ...(focus !== undefined && { focus }), ...options, seed } };
 			}
 		}
 	}
 
-	/** Starts as many loops as jobs. Each begins a run when its previous one has ended. */
 	async #runAll(regressions: readonly Task[]): Promise<void> {
-		const runs = regressions.length + this.#simulations.length * this.#options.seeds.length;
-		this.#options.on?.planned?.(this.#simulations, runs);
-		const tasks = this.#tasks(regressions);
+		const { seeds, steer = false, on } = this.#options;
+		on?.planned?.(this.#simulations, regressions.length + this.#simulations.length * seeds.length);
+		let end = steer ? limits.seedsBeforeSteering : seeds.length;
+		await this.#runRound(this.#tasks(regressions, seeds.slice(0, end), 0));
+		for (; end < seeds.length; end *= 2)
+			await this.#runRound(this.#tasks([], seeds.slice(end, 2 * end), end));
+	}
+
+	/** Starts as many loops as jobs. Each begins a run when its previous one has ended. */
+	async #runRound(tasks: Iterator<Task>): Promise<void> {
 		const lane = async (): Promise<void> => {
 			while (!this.#isOver) {
 				const { value: task, done } = tasks.next();
@@ -152,8 +171,13 @@ export class Batch {
 
 	async #run({ simulation, options, regression }: Task): Promise<void> {
 		const { file, name } = simulation;
-		const { seed } = options;
-		const run = { simulation, seed, ...(regression !== undefined && { regression }) };
+		const { seed, focus } = options;
+		const run = {
+			simulation,
+			seed,
+			...(regression !== undefined && { regression }),
+			...(focus !== undefined && { focus }),
+		};
 		const result = await this.#pool.ask({ kind: 'run', file, name, options });
 		if (result.kind === 'ran') {
 			const { report } = result;
@@ -170,10 +194,13 @@ export class Batch {
 	#ended(run: SeedRun, options: SeedOptions): void {
 		this.#tally.add(run);
 		this.#options.on?.ran?.(run);
-		const [failure] = run.failures;
-		if (failure === undefined) return;
-		const { finding, isNew } = this.#findings.add(run, failure);
-		if (isNew) this.#investigations.push(this.#conclude(finding, run.report, options));
+		for (const failure of [...run.failures.slice(0, 1), ...(run.report?.warnings ?? [])]) {
+			const { finding, isNew } = (failure.kind === 'warning' ? this.#warnings : this.#findings).add(
+				run,
+				failure,
+			);
+			if (isNew) this.#investigations.push(this.#conclude(finding, run.report, options));
+		}
 	}
 
 	/** Shrinks a finding if possible, and reports it. */
@@ -182,7 +209,10 @@ export class Batch {
 		report: Report | undefined,
 		options: SeedOptions,
 	): Promise<void> {
-		if (this.#findings.count > limits.findingsShrunk) {
+		if (
+			(finding.failure.kind === 'warning' ? this.#warnings : this.#findings).count >
+			limits.findingsShrunk
+		) {
 			finding.remark = `Only the first ${limits.findingsShrunk} findings are shrunk.`;
 		} else if (report !== undefined && this.#options.shrinkAttemptsMax !== 0) {
 			try {
@@ -207,8 +237,10 @@ export class Batch {
 		const second = await rerun({});
 		const isRepeatable = second.traceHash === first.traceHash;
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
-		const { shrinkAttemptsMax = limits.shrinkAttempts, on } = this.#options;
+		const usual = first.isGenerated ? limits.shrinkAttemptsOfWorkloads : limits.shrinkAttempts;
+		const { shrinkAttemptsMax = usual, on } = this.#options;
 		finding.investigated = await investigate(first, rerun, {
+			failure: finding.failure,
 			attemptsMax: isRepeatable && finding.regression === undefined ? shrinkAttemptsMax : 0,
 			shouldContinue: () => !this.#isStopped,
 			progress: (attempts, faults) => on?.shrinking?.(finding, attempts, faults),

@@ -21,7 +21,7 @@ export class Findings {
 	}
 
 	add(
-		{ simulation, seed, regression }: SeedRun,
+		{ simulation, seed, regression, focus }: SeedRun,
 		failure: Failure,
 	): { readonly finding: OpenFinding; readonly isNew: boolean } {
 		const key = JSON.stringify([simulation.file, simulation.name, failure.kind, failure.name]);
@@ -31,7 +31,10 @@ export class Findings {
 			if (!isKept && known.otherSeeds.length < limits.seedsOfFinding) known.otherSeeds.push(seed);
 			return { finding: known, isNew: false };
 		}
-		const earlier = regression === undefined ? {} : { regression };
+		const earlier = {
+			...(regression !== undefined && { regression }),
+			...(focus !== undefined && { focus }),
+		};
 		const finding: OpenFinding = { simulation, seed, otherSeeds: [], failure, ...earlier };
 		this.#findings.set(key, finding);
 		return { finding, isNew: true };

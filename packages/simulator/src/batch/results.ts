@@ -1,3 +1,4 @@
+import type { CoverageItem } from '../coverage/coverage.ts';
 import type { Finding } from '../findings/investigate.ts';
 import type { SeedOptions } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
@@ -17,6 +18,8 @@ export interface SeedRun {
 	readonly seed: number;
 	/** The path of the saved finding that was replayed: its seed with only the necessary faults. */
 	readonly regression?: string;
+	/** The goal towards which it was steered. */
+	readonly focus?: string;
 	/** The failures, oldest first. */
 	readonly failures: readonly Failure[];
 	/** Absent if the worker thread was lost: it ended or did not respond in time. */
@@ -31,6 +34,8 @@ export interface BatchFinding {
 	/** The other seeds with the failure, in the order in which they ended. */
 	readonly otherSeeds: readonly number[];
 	readonly failure: Failure;
+	/** The goal towards which the first seed was steered. Its replay needs it too. */
+	readonly focus?: string;
 	/** The path of the saved finding whose replay failed again. */
 	readonly regression?: string;
 	/** The shrunk finding, with the necessary faults. */
@@ -48,7 +53,7 @@ export interface NeverHappened {
 
 /** The simulations and seeds of a batch, and the number of concurrent runs. */
 export interface BatchOptions {
-	/** `file:` URLs of modules that export simulations. */
+	/** `file:` URLs of modules that export simulations. A module whose default export is an app gets a generated workload. */
 	readonly files: readonly string[];
 	/** The names of the simulations to run. Default: all. */
 	readonly simulations?: readonly string[];
@@ -58,6 +63,11 @@ export interface BatchOptions {
 	 * Whether to replay the findings in `regressions/` beside each file first. Default: `false`.
 	 */
 	readonly regressions?: boolean;
+	/**
+	 * Whether every second seed after the tenth gets a `focus` that the earlier seeds of its simulation have not reached.
+	 * Default: `false`.
+	 */
+	readonly steer?: boolean;
 	/** The options for each seed. */
 	readonly options?: Omit<SeedOptions, 'seed'>;
 	/**
@@ -66,7 +76,7 @@ export interface BatchOptions {
 	 */
 	readonly jobs?: number;
 	/**
-	 * The maximum number of runs to shrink a finding. Default: 150. With 0, findings are not
+	 * The maximum number of runs to shrink a finding. Default: 150, and 24 for a generated workload. With 0, findings are not
 	 * shrunk.
 	 */
 	readonly shrinkAttemptsMax?: number;
@@ -103,13 +113,12 @@ export interface BatchResult {
 	/** The number of completed runs, without shrinking. */
 	readonly runs: number;
 	readonly findings: readonly BatchFinding[];
+	/** The same for warnings. They do not count towards `findingsMax`. */
+	readonly warnings: readonly BatchFinding[];
 	/** Each `sometimes` that never happened in any run. */
 	readonly never: readonly NeverHappened[];
-	/**
-	 * Operations of the apps that no run has called, by address such as `orders@1/list`. They are not
-	 * tested.
-	 */
-	readonly unused: readonly string[];
+	/** The sums over all runs. An item with the count 0 is not tested. */
+	readonly coverage: readonly CoverageItem[];
 	/** The simulations in which the new version handled a call during its `rollout`. */
 	readonly rolled: readonly SimulationName[];
 	/**

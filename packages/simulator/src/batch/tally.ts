@@ -1,4 +1,6 @@
+import type { CoverageItem } from '../coverage/coverage.ts';
 import { neverHappened } from '../findings/seeds.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { NeverHappened, SeedRun, SimulationName } from './results.ts';
 
 /** Sums up the runs of a batch. Its size does not grow with the number of runs. */
@@ -6,8 +8,9 @@ export class Tally {
 	#runs = 0;
 	#events = 0;
 	#virtualMs = 0;
-	/** The number of runs of each operation in all simulations, by address. */
-	readonly #operations: Record<string, number> = {};
+	/** By simulation, and then by kind and name. */
+	readonly #coverage = new Map<SimulationName, Map<string, CoverageItem>>();
+	readonly #generated = new Set<SimulationName>();
 	readonly #sometimes = new Map<SimulationName, Record<string, number>>();
 	readonly #rolled = new Set<SimulationName>();
 
@@ -20,16 +23,39 @@ export class Tally {
 		const sums = this.#sometimes.get(simulation) ?? {};
 		this.#sometimes.set(simulation, sums);
 		addTo(sums, report.sometimes);
-		addTo(this.#operations, report.operations);
+		if (report.isGenerated) this.#generated.add(simulation);
+		merge(
+			getOrAdd(this.#coverage, simulation, () => new Map()),
+			report.coverage,
+		);
 	}
 
 	get sums(): { readonly runs: number; readonly events: number; readonly virtualMs: number } {
 		return { runs: this.#runs, events: this.#events, virtualMs: this.#virtualMs };
 	}
 
-	/** The addresses of operations that no run has called. */
-	get unused(): readonly string[] {
-		return neverHappened([{ sometimes: this.#operations }]);
+	/** The sums over all simulations, sorted by name. */
+	get coverage(): readonly CoverageItem[] {
+		const sums = new Map<string, CoverageItem>();
+		for (const items of this.#coverage.values()) merge(sums, [...items.values()]);
+		return sorted(sums);
+	}
+
+	/** The unreached items of a simulation that a `focus` can influence. */
+	goalsOf(simulation: SimulationName): readonly string[] {
+		const unreached = sorted(this.#coverage.get(simulation) ?? new Map()).filter(
+			({ count }) => count === 0,
+		);
+		const ofApp = this.#generated.has(simulation)
+			? unreached.filter(({ kind }) => kind !== 'state')
+			: [];
+		const states = unreached.filter(({ kind }) => kind === 'state');
+		// Alternates between both, so that neither list has to end first.
+		const goals = Array.from({ length: unreached.length }, (_, index) => [
+			ofApp[index],
+			states[index],
+		]);
+		return goals.flat().flatMap((item) => item?.name ?? []);
 	}
 
 	hasRolled(simulation: SimulationName): boolean {
@@ -44,4 +70,23 @@ export class Tally {
 
 function addTo(sums: Record<string, number>, counts: Readonly<Record<string, number>>): void {
 	for (const [name, count] of Object.entries(counts)) sums[name] = (sums[name] ?? 0) + count;
+}
+
+function merge(sums: Map<string, CoverageItem>, items: readonly CoverageItem[]): void {
+	for (const { kind, name, count: more, hint: newer } of items) {
+		const known = sums.get(`${kind} ${name}`);
+		const count = (known?.count ?? 0) + more;
+		// The least one, so that the order of the threads does not matter.
+		const [hint] = [known?.hint, newer].filter((one) => one !== undefined).sort();
+		sums.set(`${kind} ${name}`, {
+			kind,
+			name,
+			count,
+			...(count === 0 && hint !== undefined && { hint }),
+		});
+	}
+}
+
+function sorted(items: ReadonlyMap<string, CoverageItem>): readonly CoverageItem[] {
+	return [...items].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, item]) => item);
 }

@@ -4,7 +4,12 @@ import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
 import { explainLoadFailure, installLoader } from '@flotilla/loader';
 import { runSeed } from '../findings/seeds.ts';
-import { isSimulation } from '../simulation/simulation.ts';
+import {
+	generatedName,
+	isSimulation,
+	type Simulation,
+	simulation,
+} from '../simulation/simulation.ts';
 import type { Outcome, Request } from './messages.ts';
 
 installLoader();
@@ -21,29 +26,31 @@ async function reply(request: Request): Promise<void> {
  */
 async function responseTo(request: Request): Promise<Outcome> {
 	try {
-		// A module may export simulations in arrays, and one under two names.
-		const exported: unknown[] = Object.values(await importFile(request.file)).flat();
-		const simulations = [...new Set(exported.filter(isSimulation))];
+		const simulations = await simulationsOf(request.file);
 		if (request.kind === 'list') {
 			return { kind: 'listed', names: simulations.map(({ name }) => name) };
 		}
-		const simulation = simulations.find(({ name }) => name === request.name);
-		if (simulation === undefined) throw new TypeError(`it exports no '${request.name}'`);
+		const chosen = simulations.find(({ name }) => name === request.name);
+		if (chosen === undefined) throw new TypeError(`it exports no '${request.name}'`);
 		return {
 			kind: 'ran',
-			report: await runSeed(simulation, request.options),
+			report: await runSeed(chosen, request.options),
 		};
 	} catch (error) {
 		return { kind: 'rejected', message: explanationOf(error) };
 	}
 }
 
-async function importFile(url: string): Promise<object> {
-	try {
-		return await import(url);
-	} catch (cause) {
+async function simulationsOf(file: string): Promise<readonly Simulation[]> {
+	const module = await import(file).catch((cause) => {
 		throw new TypeError(explainLoadFailure(cause), { cause });
-	}
+	});
+	// A module may export simulations in arrays, and one under two names.
+	const simulations = [...new Set(Object.values(module).flat().filter(isSimulation))];
+	if (simulations.length > 0 || module.default?.['~flotilla'] !== 'app') return simulations;
+	return [
+		simulation(generatedName, file, { rerunTransactions: 0.25 }, (world) => world.runWorkload()),
+	];
 }
 
 /** Describes an error. A `TypeError` explains itself; any other error needs its stack. */

@@ -39,6 +39,12 @@ export interface DatabaseMachineOptions {
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
 }
 
+/** A statement of a transaction that has committed. */
+export interface CommittedStatement {
+	readonly statement: SqlStatement;
+	readonly changes: number;
+}
+
 /** The duration of a statement, of each returned row, and of a COMMIT with its sync. */
 const STATEMENT_MS = 0.05;
 const ROW_MS = 0.002;
@@ -56,6 +62,8 @@ const COMMIT_UNKNOWN = 0.01;
 const SERIALIZATION_FAILURE = 0.02;
 const SLOW_STATEMENT = 0.01;
 const SLOW_MS_MAX = 3_000;
+/** The depth of the savepoint around one function of a group. */
+const MEMBER = -1;
 const slowSalt = hashOf('slow statement');
 const unknownSalt = hashOf('unknown commit');
 
@@ -86,6 +94,8 @@ export class DatabaseMachine {
 	/** The number of statements so far. Faults depend on this number, not on earlier faults. */
 	#statements = 0;
 	#commitsAsked = 0;
+	/** The statements of the commit in progress. */
+	#committing: readonly CommittedStatement[] = [];
 
 	constructor(options: DatabaseMachineOptions) {
 		const { kernel, service } = options;
@@ -111,9 +121,9 @@ export class DatabaseMachine {
 		return this.#engine.rows(statement);
 	}
 
-	/** Calls `listener` directly after every commit. It must not throw. */
-	onCommit(listener: () => void): void {
-		this.#engine.onCommit(listener);
+	/** Calls `listener` directly after every commit. It must not throw, and gets no statements of a prepared transaction. */
+	onCommit(listener: (statements: readonly CommittedStatement[]) => void): void {
+		this.#engine.onCommit(() => listener(this.#committing));
 	}
 
 	/** Stops the machine: rolls back open transactions and breaks connections. */
@@ -181,6 +191,7 @@ export class DatabaseMachine {
 				this.#takeTurn(session, request.start);
 				break;
 			case 'savepoint':
+				session.mark('create', MEMBER);
 				this.#savepoint(session, 'savepoint member');
 				break;
 			case 'release savepoint':
@@ -188,6 +199,7 @@ export class DatabaseMachine {
 				break;
 			case 'roll back to savepoint':
 				session.recover();
+				session.mark('rollback', MEMBER);
 				this.#savepoint(session, 'rollback to member');
 				break;
 			case 'lock':
@@ -254,6 +266,7 @@ export class DatabaseMachine {
 			return;
 		}
 		if (savepoint.action === 'rollback') session.recover();
+		session.mark(savepoint.action, savepoint.depth);
 		const result = { rows: [], changes: 0 };
 		this.#savepoint(session, strings.join(''), { type: 'result', result });
 	}
@@ -370,6 +383,7 @@ export class DatabaseMachine {
 			this.#fail(session, error);
 			return;
 		}
+		session.executed.push({ statement, changes: result.changes });
 		if (open.holdsLock) this.#holder = session;
 		const rows = JSON.stringify(result.rows);
 		// The request is part of the hash since it arrived.
@@ -433,12 +447,14 @@ export class DatabaseMachine {
 		preparedAs: string | undefined,
 	): DatabaseReply {
 		try {
+			this.#committing = session.executed;
 			open.commit(preparedAs);
 			if (preparedAs !== undefined) this.#prepared.set(preparedAs, this.#options.kernel.nowMs);
 			return { type: 'done' };
 		} catch (error) {
 			return error === lockedOut ? lockedOutReply : rejected(error);
 		} finally {
+			this.#committing = [];
 			this.#end(session);
 		}
 	}
@@ -545,6 +561,10 @@ class Session {
 	/** The access of the open transaction; `undefined` if none is open. */
 	access: Access | undefined;
 	transaction: EngineTransaction | undefined;
+	/** Its statements that have not been rolled back. */
+	executed: CommittedStatement[] = [];
+	/** Their number at each savepoint, by its depth. */
+	readonly #marks = new Map<number, number>();
 	/** Runs a statement, if the connection is an `AutocommitSession`. */
 	autocommit: ((sql: string) => SqlResult) | undefined;
 	/** Continues the request that waits for the machine to become free. */
@@ -579,6 +599,12 @@ class Session {
 		this.rejection = undefined;
 		this.transaction?.leave();
 		this.transaction = transaction;
+		this.executed = [];
+	}
+
+	mark(action: 'create' | 'release' | 'rollback', depth: number): void {
+		if (action === 'create') this.#marks.set(depth, this.executed.length);
+		if (action === 'rollback') this.executed.splice(this.#marks.get(depth) ?? 0);
 	}
 
 	/** Lets the transaction continue after a failed statement, unless it has ended. */

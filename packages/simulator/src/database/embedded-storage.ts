@@ -1,5 +1,6 @@
 import type {
 	ChangesetConnection,
+	currentContext,
 	EmbeddedDatabases,
 	makeDurable,
 	OpenDatabaseOptions,
@@ -21,6 +22,7 @@ export interface OwnEngine {
 	readonly ServerDatabase: typeof ServerDatabase;
 	readonly SqliteDatabase: typeof SqliteDatabase;
 	readonly makeDurable: typeof makeDurable;
+	readonly currentContext: typeof currentContext;
 }
 
 /** The databases on the disk of one machine. They outlive its processes. */

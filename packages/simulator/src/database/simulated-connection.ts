@@ -17,6 +17,7 @@ import {
 	databaseMachineName,
 	type Request,
 } from './database-protocol.ts';
+import { statementInWords } from './statement-text.ts';
 
 /** A connection of a process to a database machine. Replies come in the order of the requests. */
 export class SimulatedConnection implements ServerConnection {
@@ -215,26 +216,6 @@ function digestOf(strings: readonly string[]): { readonly hash: number; readonly
 	const digest = { hash: hashOf(text), length: text.length };
 	digests.set(strings, digest);
 	return digest;
-}
-
-/** How much text of a statement a trace entry shows. */
-const WORDS_LENGTH = 400;
-
-/** Formats a statement with its values. */
-function statementInWords({ strings, values, isRaw }: SqlStatement): string {
-	const words = values.map((value) => (typeof value === 'bigint' ? value : JSON.stringify(value)));
-	const text = isRaw
-		? withValues(strings.join(''), words)
-		: strings.reduce((left, right, index) => `${left}${words[index - 1]}${right}`);
-	return text.replaceAll(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH);
-}
-
-/** Replaces the placeholders of a query library: `$1`, or else `?`, which is an operator in PostgreSQL. */
-function withValues(text: string, words: readonly unknown[]): string {
-	let next = 0;
-	return /\$\d/.test(text)
-		? text.replaceAll(/\$(\d+)/g, (found, number) => String(words[number - 1] ?? found))
-		: text.replaceAll('?', (found) => String(words[next++] ?? found));
 }
 
 function describe(request: Request): string {

@@ -11,7 +11,7 @@ function reportOf(ids: readonly string[], fails: boolean): Report {
 	const faults = ids.map((id, atMs) => {
 		return { id, fault: id.split('/')[0], atMs, text: id } as FaultRecord;
 	});
-	return { seed: 3, failures: fails ? [failure] : [], faults } as unknown as Report;
+	return { seed: 3, failures: fails ? [failure] : [], warnings: [], faults } as unknown as Report;
 }
 
 const many = ['network.loss', 'process.crash', 'clock.jump'].flatMap((fault) =>

@@ -1,4 +1,4 @@
-import type { Failure } from '../kernel/assertions.ts';
+import { type Failure, keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
@@ -24,6 +24,8 @@ export interface Finding {
 
 /** The limits of shrinking. */
 export interface InvestigateOptions {
+	/** One of the failures or warnings of the report. Default: its first failure. */
+	readonly failure?: Failure;
 	/** The maximum number of runs. Default: 150. */
 	readonly attemptsMax?: number;
 	/** Called before each run. Returning `false` ends the shrinking early. */
@@ -49,21 +51,21 @@ const OTHER_SEEDS = 5;
 export async function investigate(
 	first: Report,
 	rerun: (options: Partial<Pick<SimulateOptions, 'seed' | 'only' | 'entries'>>) => Promise<Report>,
-	{ attemptsMax = 150, shouldContinue = () => true, progress = () => {} }: InvestigateOptions = {},
+	options: InvestigateOptions = {},
 ): Promise<Finding> {
-	const failure = first.failures[0] as Failure;
+	const { attemptsMax = 150, shouldContinue = () => true, progress = () => {} } = options;
+	const { failure = first.failures[0] as Failure } = options;
 	let attempts = 0;
 	const fails = async (only: readonly string[], seed = first.seed): Promise<boolean> => {
 		// The first run only checks that the failure can be replayed.
 		if (!shouldContinue() || attempts > attemptsMax) return false;
 		progress(++attempts, only.length);
-		const { failures } = await rerun({ seed, only });
-		return failures.some((other) => isSame(failure, other));
+		return sameIn(await rerun({ seed, only }), failure) !== undefined;
 	};
 	const quiet = attemptsMax > 0 ? await withoutFaults(first, fails) : undefined;
 	const shrunk = quiet ?? (await withFewFaults(first, fails, attemptsMax));
 	const report = await rerun({ ...shrunk, entries: ENTRIES });
-	const replayed = report.failures.find((other) => isSame(failure, other)) ?? failure;
+	const replayed = sameIn(report, failure) ?? failure;
 	const { faults } = report;
 	const faultsBefore = first.faults.length;
 	return { failure: replayed, ...shrunk, faults, faultsBefore, report };
@@ -85,13 +87,16 @@ async function withoutFaults({ seed }: Report, fails: Fails): Promise<Replay | u
 }
 
 async function withFewFaults(
-	{ seed, faults }: Report,
+	{ seed, faults, isGenerated }: Report,
 	fails: Fails,
 	attemptsMax: number,
 ): Promise<Replay> {
 	// Faults may depend on each other's times. Then they cannot be replayed by id.
 	if (!(await fails(faults.map(({ id }) => id)))) return { seed };
-	return { seed, only: await shrink(await ofOneKind(faults, fails), fails, attemptsMax) };
+	// The faults that a workload aims at its calls are the likeliest to suffice.
+	const aimed = isGenerated ? faults.filter(({ id }) => id.includes('/after ')) : [];
+	const ids = await ofOneKind(faults, aimed, fails);
+	return { seed, only: await shrink(ids, fails, attemptsMax) };
 }
 
 /** More faults than a single kind usually has. */
@@ -100,18 +105,18 @@ const MANY = 12;
 /** Looks for a single kind of fault that suffices, because many bugs need only one kind. */
 async function ofOneKind(
 	faults: readonly FaultRecord[],
+	likely: readonly FaultRecord[],
 	fails: (only: readonly string[]) => Promise<boolean>,
 ): Promise<readonly string[]> {
 	const ids = faults.map(({ id }) => id);
 	if (ids.length < MANY) return ids;
-	for (const kind of new Set(faults.map(({ fault }) => fault))) {
+	for (const kind of new Set([...likely, ...faults].map(({ fault }) => fault))) {
 		const own = faults.filter(({ fault }) => fault === kind).map(({ id }) => id);
 		if (await fails(own)) return own;
 	}
 	return ids;
 }
 
-/** Whether two failures are the same. The numbers in their messages may differ. */
-function isSame(left: Failure, right: Failure): boolean {
-	return left.kind === right.kind && left.name === right.name;
+function sameIn({ failures, warnings }: Report, failure: Failure): Failure | undefined {
+	return [...failures, ...warnings].find((other) => keyOfFailure(other) === keyOfFailure(failure));
 }

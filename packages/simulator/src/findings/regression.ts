@@ -18,6 +18,10 @@ export interface Regression {
 	readonly forMs?: number;
 	/** The limits that its run had in addition to those of the simulation. */
 	readonly limits?: SimulateOptions['limits'];
+	/** The goal towards which its batch had steered the run. */
+	readonly focus?: string;
+	/** For a generated workload: the name of the app's file, beside the directory. */
+	readonly module?: string;
 	/** A description of the finding, for readers of the file. */
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
 }
@@ -40,7 +44,7 @@ export function saveRegression(
 	directory: string,
 	simulation: string,
 	finding: Finding,
-	{ forMs, limits }: Pick<Regression, 'forMs' | 'limits'> = {},
+	{ forMs, limits, focus, module }: Pick<Regression, 'forMs' | 'limits' | 'focus' | 'module'> = {},
 ): string {
 	const { seed, only, failure } = finding;
 	const { kind, name, message } = failure;
@@ -51,17 +55,24 @@ export function saveRegression(
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
 		...(limits !== undefined && { limits }),
+		...(focus !== undefined && { focus }),
+		...(module !== undefined && { module }),
 		found: { kind, name, message },
 	};
 	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;
-	const digest = createHash('sha256')
-		.update((only ?? ['all']).join('\n'))
-		.digest('hex')
-		.slice(0, 6);
-	const path = join(directory, `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}.json`);
+	const path = join(directory, `${findingFileName(simulation, finding)}.json`);
 	mkdirSync(directory, { recursive: true });
 	writeFileSync(path, text);
 	return path;
+}
+
+/** Returns a name for the files of a finding, without an extension. */
+export function findingFileName(
+	simulation: string,
+	{ seed, only = ['all'], failure }: Finding,
+): string {
+	const digest = createHash('sha256').update(only.join('\n')).digest('hex').slice(0, 6);
+	return `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}`;
 }
 
 /**
@@ -94,12 +105,14 @@ export function replayOptionsOf({
 	only,
 	forMs,
 	limits,
-}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'limits'> {
+	focus,
+}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'limits' | 'focus'> {
 	return {
 		seed,
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
 		...(limits !== undefined && { limits }),
+		...(focus !== undefined && { focus }),
 	};
 }
 

@@ -11,6 +11,8 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 		Pick<
 			SimulateOptions,
 			| 'only'
+			| 'focus'
+			| 'settings'
 			| 'entries'
 			| 'replacements'
 			| 'ownPlatform'

@@ -1,64 +1,48 @@
-import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { Finding } from './investigate.ts';
 import type { Sequence, SequenceStep } from './sequence.ts';
-import { faultText, isDatabase, isResponse, storyOf, withShortIds } from './story.ts';
+import { type Moment, timelineOf, withShortIds } from './timeline.ts';
 
-/** The maximum number of arrows in a diagram. */
-const MESSAGES = 60;
-
-/** Makes a sequence diagram of a shrunk run: the relevant messages, and all faults. */
+/** Makes a sequence diagram of the story of a finding. */
 export function sequenceOf(finding: Finding): Sequence {
-	const { faults, failure, seed } = finding;
-	const { parts, leftOut, about } = storyOf(finding, MESSAGES);
-	const messages = parts.flat();
-	const machines = [...new Set(messages.flatMap(({ from, to }) => [from, to]))].sort(byRole);
-	const steps: SequenceStep[] = messages.map(({ from, to, sentAtMs, text }) => ({
-		kind: 'message',
-		atMs: sentAtMs,
-		from,
-		to,
-		text: withShortIds(text),
-		isResponse: isResponse(text),
-	}));
-	for (const fault of faults) steps.push(faultStep(fault, machines));
-	for (const part of parts.slice(1)) {
-		const atMs = part[0]?.sentAtMs ?? 0;
-		steps.unshift({ kind: 'note', atMs, over: [], text: '…', tone: 'remark' });
-	}
-	steps.sort((left, right) => left.atMs - right.atMs);
-	const remark = remarkOf(leftOut, about);
-	if (remark !== '') {
-		const atMs = steps[0]?.atMs ?? 0;
-		steps.unshift({ kind: 'note', atMs, over: [], text: remark, tone: 'remark' });
-	}
+	const { failure, seed } = finding;
 	const { atMs, kind, name, message } = failure;
+	const steps = timelineOf(finding).flatMap(stepsOf);
+	const named = steps.flatMap((step) =>
+		step.kind === 'message' ? [step.from, step.to] : step.over,
+	);
 	const text = `${name}\n${withShortIds(message)}`;
-	steps.push({ kind: 'note', atMs, over: [], text, tone: 'failure' });
-	return { title: `${kind}: ${name} (seed ${seed})`, machines, steps };
+	return {
+		title: `${kind}: ${name} (seed ${seed})`,
+		machines: [...new Set(named)].sort(byRole),
+		steps: [...steps, { kind: 'note', atMs, over: [], text, tone: 'failure' }],
+	};
 }
 
-function faultStep(record: FaultRecord, machines: readonly string[]): SequenceStep {
-	const { id, atMs, text } = record;
-	const named = new Set(`${id} ${text}`.match(/[a-z][a-z0-9-]*/g));
-	const over = machines.filter((machine) => named.has(machine));
-	return { kind: 'note', atMs, over, text: faultText(record), tone: 'fault' };
-}
-
-function remarkOf(leftOut: number, about: readonly string[]): string {
-	const parts = [];
-	if (about.length > 0) parts.push(`only what mentions ${withShortIds(about.join(', '))}`);
-	if (leftOut > 0) parts.push(`without ${leftOut} messages that are farther from it`);
-	return parts.join(', ');
+function stepsOf({ kind, atMs, machine, peer, text, result }: Moment): readonly SequenceStep[] {
+	if (peer === undefined) {
+		const over = machine === '' ? [] : [machine];
+		// The start of the other handler draws a call.
+		if (kind === 'action' && text.startsWith('calls ')) return [];
+		return [{ kind: 'note', atMs, over, text, tone: kind === 'fault' ? 'fault' : 'remark' }];
+	}
+	const sent = { kind: 'message', atMs, from: machine, to: peer } as const;
+	const received = { ...sent, from: peer, to: machine };
+	if (kind === 'start') return [{ ...received, text }];
+	if (result === undefined) return [{ ...sent, text, isResponse: kind === 'end' }];
+	return [
+		{ ...sent, text },
+		{ ...received, text: result, isResponse: true },
+	];
 }
 
 /** Sorts clients to the left, then the instances of each service with their database. */
-function byRole(left: string, right: string): number {
+export function byRole(left: string, right: string): number {
 	const [one, other] = [placeOf(left), placeOf(right)];
 	return one < other ? -1 : one > other ? 1 : 0;
 }
 
 function placeOf(machine: string): string {
-	if (machine.startsWith('client-')) return `0 ${machine}`;
-	if (isDatabase(machine)) return `1 ${machine.slice('db-'.length)} 1`;
+	if (machine.startsWith('client')) return `0 ${machine}`;
+	if (machine.startsWith('db-')) return `1 ${machine.slice('db-'.length)} 1`;
 	return `1 ${machine.replace(/-\d+$/, '')} 0 ${machine}`;
 }

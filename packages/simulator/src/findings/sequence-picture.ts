@@ -104,6 +104,6 @@ function within(value: number, least: number, most: number): number {
 	return Math.max(least, Math.min(most, value));
 }
 
-function escapeXml(text: string): string {
+export function escapeXml(text: string): string {
 	return text.replaceAll(/[&<>"']/g, (mark) => `&#${mark.charCodeAt(0)};`);
 }

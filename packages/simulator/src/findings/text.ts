@@ -1,82 +1,73 @@
 import type { Finding } from './investigate.ts';
-import { faultText, type Story, storyOf, withShortIds } from './story.ts';
+import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './timeline.ts';
 
-/** The maximum number of messages in the text of a finding. */
-const LINES = 40;
+/** The room that the text of a step keeps in a narrow terminal. */
+const TEXT_MIN = 50;
+
+const MARKS: Readonly<Record<Moment['kind'], string>> = {
+	start: '▶ ',
+	end: '◀ ',
+	statement: '  ',
+	action: '  ',
+	commit: '  ',
+	output: '  ',
+	fault: '⚡ ',
+	stalled: '… ',
+};
 
 /**
- * Formats a finding for a terminal: the failure, the necessary faults, and the events.
+ * Formats a finding for a terminal: the failure, the necessary faults, and its story.
  *
  * @param lineLength The maximum length of a line about one event. Default: 150.
  */
 export function findingText(name: string, finding: Finding, lineLength = 150): string {
 	const { seed, failure, faults } = finding;
-	const { parts, about } = storyOf(finding, LINES);
-	const only = about.length === 0 ? '' : `, of what mentions ${withShortIds(about.join(', '))}`;
+	const timeline = timelineOf(finding);
+	const listed = hasFewFaults(finding) ? faults : [];
 	return [
 		`${name}: ${failure.kind}: ${failure.name}`,
 		`  ${failure.message.trimEnd().replaceAll('\n', '\n  ')}`,
 		`  seed ${seed}, after ${Math.round(failure.atMs)} virtual ms`,
 		'',
 		`  ${takesText(finding)}`,
-		...faults.map((fault) => `    ${stamp(fault.atMs)}  ${faultText(fault)}`),
-		'',
-		`  What happened${only}:`,
-		...happenings(finding, parts).map((text) => shorten(text, lineLength)),
+		...listed.map((fault) => `  ${stamp(fault.atMs)}  ${faultText(fault)}`),
+		...(timeline.length === 0 ? [] : ['', '  What happened:', ...linesOf(timeline, lineLength)]),
 	].join('\n');
 }
 
-function takesText({ only, faults, faultsBefore }: Finding): string {
-	const struck = count(faults.length, 'fault');
-	if (only === undefined) return `It was not shrunk. ${struck} struck:`;
-	if (faults.length === 0) return 'It takes no fault at all.';
-	return `It takes ${struck} (of ${faultsBefore} that struck):`;
-}
-
-/** Formats messages, with the faults and logs between them. */
-function happenings({ report, faults }: Finding, parts: Story['parts']): readonly string[] {
-	const others = [
-		...faults.map((fault) => ({ atMs: fault.atMs, text: `⚡ ${faultText(fault)}` })),
-		...report.entries
-			.filter(({ kind }) => SHOWN_KINDS.has(kind))
-			.map(({ atMs, machine, kind, text }) => {
-				const what = kind === 'start failed' ? `did not start: ${text}` : text;
-				return { atMs, text: `${machine.padEnd(26)}  ${what}` };
-			}),
-	].sort((left, right) => left.atMs - right.atMs);
-	if (parts.length === 0) {
-		// Processes that fail to start send nothing, and log the same message each time.
-		const different = new Map(others.map((one) => [one.text, one]));
-		return [...different.values()].slice(-LINES).map(lineOf);
-	}
-	return parts.flatMap((part, index) => {
-		const [firstMs, lastMs] = [part[0]?.sentAtMs ?? 0, part.at(-1)?.sentAtMs ?? 0];
-		const between = others.filter(({ atMs }) => atMs >= firstMs && atMs <= lastMs);
-		const messages = part.map(({ sentAtMs, from, to, text }) => ({
-			atMs: sentAtMs,
-			text: `${`${from} → ${to}`.padEnd(26)}  ${text}`,
-		}));
-		const shown = [...messages, ...between].sort((left, right) => left.atMs - right.atMs);
-		return index === 0 ? shown.map(lineOf) : ['            …', ...shown.map(lineOf)];
+function linesOf(timeline: readonly Moment[], lineLength: number): readonly string[] {
+	const placeOf = ({ source }: Moment): string =>
+		source?.place.replace(/^.*\/(?=[^/]*\/)/, '') ?? '';
+	const machineWidth = Math.max(...timeline.map(({ machine }) => machine.length));
+	const placeWidth = Math.max(...timeline.map((moment) => placeOf(moment).length));
+	return timeline.map((moment) => {
+		const { atMs, trace, machine, kind } = moment;
+		const columns = [
+			stamp(atMs),
+			trace.padEnd(1),
+			machine.padEnd(machineWidth),
+			placeOf(moment).padEnd(placeWidth),
+		];
+		const head = `  ${columns.join('  ')}  ${MARKS[kind]}`;
+		return head + textOf(moment, Math.max(TEXT_MIN, lineLength - head.length));
 	});
 }
 
-/** The kinds of trace entries, besides messages, that a finding shows. */
-const SHOWN_KINDS: ReadonlySet<string> = new Set(['log', 'console', 'healed', 'start failed']);
-
-function lineOf({ atMs, text }: { readonly atMs: number; readonly text: string }): string {
-	return `    ${stamp(atMs)}  ${withShortIds(text)}`;
+/** Shortens a statement and its result separately, because both matter. */
+function textOf({ text, result }: Moment, room: number): string {
+	if (result === undefined) return shorten(text, room);
+	const shown = shorten(result, Math.max(Math.floor(room * 0.4), room - text.length - 3));
+	return `${shorten(text, room - shown.length - 3)} → ${shown}`;
 }
 
+/** Cuts out the middle, because the end of a statement says which rows it concerns. */
 function shorten(text: string, length: number): string {
 	const line = text.replaceAll('\n', ' ');
-	return line.length <= length ? line : `${line.slice(0, length - 1)}…`;
+	if (line.length <= length) return line;
+	const end = Math.floor(length * 0.45);
+	return `${line.slice(0, length - end - 1)}…${line.slice(-end)}`;
 }
 
 function stamp(atMs: number): string {
 	return `${atMs.toFixed(1).padStart(9)} ms`;
-}
-
-function count(number: number, noun: string): string {
-	return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }

@@ -43,7 +43,11 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		target: object,
 		name: string,
 		virtual: (random: Random, ...args: unknown[]) => unknown,
-	) => patches.virtual(target, name, ({ random }, args) => virtual(random, ...args));
+	) =>
+		patches.virtual(target, name, ({ random, kernel }, args) => {
+			if (name === 'random' || name === 'randomInt') kernel.randomNumbers++;
+			return virtual(random, ...args);
+		});
 	draw(Math, 'random', (random) => random.next());
 	for (const target of [crypto, Crypto.prototype]) {
 		draw(target, 'randomUUID', (random) => uuid(bytes(random, 16), 4));

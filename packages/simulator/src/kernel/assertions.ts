@@ -30,7 +30,14 @@ export type FailureKind =
 	/** Code tried to use the real world. */
 	| 'escape'
 	/** An event did not end, or virtual time did not advance. */
-	| 'stuck';
+	| 'stuck'
+	/** A pattern that is usually a bug. It fails nothing. */
+	| 'warning';
+
+/** Equal for failures that are the same, although the numbers in their messages may differ. */
+export function keyOfFailure({ kind, name }: Failure): string {
+	return `${kind}: ${name}`;
+}
 
 /** Reads the committed data of a service. Each row is an object by column. */
 export type ReadRows = (
@@ -38,27 +45,36 @@ export type ReadRows = (
 	...values: readonly (string | number | null | Sql)[]
 ) => readonly Readonly<Record<string, unknown>>[];
 
-/** An invariant of the committed data of one service. */
-export interface Invariant {
-	readonly name: string;
-	readonly service: string;
-	/** Throws or returns `false` if the state violates the invariant. */
-	readonly check: (rows: ReadRows) => unknown;
-}
-
-/** Checks an invariant. Returns a description of the violation, if there is one. */
-export function violationOf({ check }: Invariant, rows: ReadRows): string | undefined {
+/** Evaluates a synchronous check. Returns a description of the violation, if there is one. */
+export function violationOf(check: () => unknown): string | undefined {
 	try {
-		const result = check(rows);
+		const result = check();
 		if (isPromise(result)) {
 			result.then(undefined, () => {});
 			return 'it is asynchronous: what must always hold is looked at in one moment';
 		}
-		return result === false ? 'it was false' : undefined;
+		return violationIn(result);
 	} catch (error) {
 		return messageOf(error);
 	}
 }
+
+const OFFENDERS_SHOWN = 3;
+
+/** A check fails by returning `false`, or the rows that violate it. */
+export function violationIn(result: unknown): string | undefined {
+	if (result === false) return 'it was false';
+	const offenders = Array.isArray(result) ? result.filter((one) => one !== undefined) : [];
+	if (offenders.length === 0) return undefined;
+	const lines = offenders
+		.slice(0, OFFENDERS_SHOWN)
+		.map((one) => inspected(one).replace(NO_PROTOTYPE, ''));
+	const others = offenders.length - lines.length;
+	return ['It is violated by:', ...lines, ...(others > 0 ? [`and ${others} more`] : [])].join('\n');
+}
+
+/** Rows have no prototype, which does not matter to readers. */
+const NO_PROTOTYPE = '[Object: null prototype] ';
 
 export function isPromise(value: unknown): value is Promise<unknown> {
 	return typeof (value as Partial<Promise<unknown>> | null | undefined)?.then === 'function';
@@ -117,8 +133,7 @@ function differenceText({ message, actual, expected }: Difference): string {
 	const [first] = String(message).split('\n', 1);
 	const shown = (value: unknown): string =>
 		inspect(value, { depth: 4, breakLength: 100 })
-			// Rows have no prototype, which does not matter to readers.
-			.replaceAll('[Object: null prototype] ', '')
+			.replaceAll(NO_PROTOTYPE, '')
 			.slice(0, VALUE_LENGTH_MAX);
 	return `${first}\nactual:   ${shown(actual)}\nexpected: ${shown(expected)}`;
 }

@@ -33,3 +33,13 @@ export class Latest<T> {
 		this.#items.push(item);
 	}
 }
+
+/** Returns an object with the same keys, and mapped values. */
+export function mapped<T, R>(
+	members: { readonly [name: string]: T },
+	map: (name: string, member: T) => R,
+): Record<string, R> {
+	return Object.fromEntries(
+		Object.entries(members).map(([name, member]) => [name, map(name, member)]),
+	);
+}

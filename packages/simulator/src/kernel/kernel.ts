@@ -86,6 +86,12 @@ export class Kernel {
 	readonly chance: Chance;
 	readonly trace: Trace;
 	readonly faults: FaultDecisions;
+	/** How far all wall clocks have skipped ahead of virtual time, in milliseconds. */
+	skippedMs = 0;
+	/** Whether monotonic clocks skip too. The time of a replicated database follows those. */
+	skipsMonotonic = false;
+	/** How often code has called `Math.random` or `randomInt`. */
+	randomNumbers = 0;
 	readonly #scheduler: Scheduler;
 	#eventMachine = 'world';
 	#endings: Ending[] = [];

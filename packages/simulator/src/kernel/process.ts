@@ -45,11 +45,13 @@ export class MachineProcess implements SimulatedProcess {
 
 	wallMs(): number {
 		const { offsetMs, drift } = this.#clock;
-		return Math.floor(startOfTimeMs + offsetMs + this.kernel.nowMs * (1 + drift));
+		const { nowMs, skippedMs } = this.kernel;
+		return Math.floor(startOfTimeMs + offsetMs + nowMs * (1 + drift)) + skippedMs;
 	}
 
 	monotonicMs(): number {
-		return (this.kernel.nowMs - this.#startedMs) * (1 + this.#clock.drift);
+		const { nowMs, skippedMs, skipsMonotonic } = this.kernel;
+		return (nowMs - this.#startedMs) * (1 + this.#clock.drift) + (skipsMonotonic ? skippedMs : 0);
 	}
 
 	trueDelayMs(ownMs: number): number {

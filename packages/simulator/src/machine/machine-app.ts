@@ -1,7 +1,7 @@
 import { explainLoadFailure } from '@flotilla/loader';
 import type { App } from 'flotilla';
-import type { Broker, Host } from 'flotilla/engine';
-import type { ReplicatedOptions } from 'flotilla/replication';
+import type { Broker, Databases, Host } from 'flotilla/engine';
+import type { Replicated, ReplicatedOptions } from 'flotilla/replication';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
@@ -13,6 +13,7 @@ export interface MachineApp {
 	readonly serve: readonly string[] | undefined;
 	readonly settings: RunOptions['settings'];
 	readonly limits: RunOptions['limits'];
+	readonly rerunTransactions: number;
 	/** Makes the host. It gets the embedded database engine of the process. */
 	readonly hostWith: (engine: OwnEngine) => Host;
 	readonly brokerWith: (host: Host) => Broker;
@@ -23,14 +24,13 @@ export interface MachineApp {
 	readonly transport: NonNullable<RunOptions['transport']>;
 	readonly load: LoadOptions;
 	/** Wraps the handlers of the app for monitoring. */
-	readonly watched: (app: App) => App;
+	readonly watched: (app: App, engine: OwnEngine) => App;
+	/** Gets the replicated databases before the first is opened. */
+	readonly watchDatabases: (databases: Databases) => void;
 }
 
 /** The path of the data directory on every machine. */
 const DATA_DIRECTORY = '/data';
-
-/** The share of transactions that run twice on purpose. */
-const RERUN_SHARE = 0.05;
 
 /** The last incarnation in this thread. Every process of every run gets its own modules. */
 let lastIncarnation = 0;
@@ -44,20 +44,32 @@ export async function start(app: MachineApp): Promise<Fleet> {
 	const databases =
 		app.group &&
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
-	const host = hostWith((await own(engineUrl)) as unknown as OwnEngine);
-	return run(watched(appOf(appUrl, await own(appUrl))), {
+	const engine = (await own(engineUrl)) as unknown as OwnEngine;
+	const host = hostWith(engine);
+	return run(watched(appOf(appUrl, await own(appUrl)), engine), {
 		dataDir: DATA_DIRECTORY,
 		host,
 		transport,
 		broker: app.brokerWith(host),
 		logLevel: 'warn',
-		rerunTransactions: RERUN_SHARE,
+		rerunTransactions: app.rerunTransactions,
 		...(isStateless && { databases: host.databases }),
-		...(databases && { databases }),
+		...(databases && { databases: watchedGroup(databases, app.watchDatabases) }),
 		...(serve !== undefined && { serve }),
 		...(settings !== undefined && { settings }),
 		...(limits !== undefined && { limits }),
 	});
+}
+
+function watchedGroup(group: Replicated, watch: MachineApp['watchDatabases']): Replicated {
+	return {
+		...group,
+		listen: (parts) => {
+			const listening = group.listen(parts);
+			listening.then(watch, () => {});
+			return listening;
+		},
+	};
 }
 
 const runUrl = import.meta.resolve('flotilla/run');

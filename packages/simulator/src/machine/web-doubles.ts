@@ -36,6 +36,10 @@ export class WebDoubles {
 		this.#network = network;
 	}
 
+	has(origin: string): boolean {
+		return this.#handlers.has(origin);
+	}
+
 	/** @throws {TypeError} `origin` is not an origin. */
 	add(origin: string, handler: WebHandler): void {
 		if (URL.parse(origin)?.origin !== origin) {

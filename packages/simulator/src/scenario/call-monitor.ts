@@ -2,11 +2,10 @@ import type { App, Client, Contract, Principal, Result } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import { identityOf } from 'flotilla/gateway';
 import { isPromise } from '../kernel/assertions.ts';
-import { getOrAdd } from '../kernel/collections.ts';
+import { getOrAdd, Latest, mapped } from '../kernel/collections.ts';
+import { withHandlers } from '../recording/with-handlers.ts';
 
-type Service = App['services'][number];
 type Handler = (input: unknown, call: HandledCall) => unknown;
-type Handlers = Readonly<Record<string, Handler>>;
 type Call = (input: unknown, options?: unknown) => unknown;
 type Calls = Readonly<Record<string, Call>>;
 
@@ -19,6 +18,16 @@ interface HandledCall {
 	readonly peer: string | undefined;
 	readonly remainingMs: number;
 }
+
+/** A call of a client with its result. */
+export interface Exchange {
+	readonly operation: Operation;
+	readonly principal: Principal | undefined;
+	readonly input: unknown;
+	readonly output: unknown;
+}
+
+const EXCHANGES_KEPT = 100;
 
 /** An input of an operation from one caller, and the responses of handlers to it. */
 interface Question {
@@ -40,6 +49,7 @@ export class CallMonitor {
 	readonly #wrong: (message: string) => void;
 	readonly #questions = new Map<string, Question>();
 	readonly #runs = new Map<string, number>();
+	readonly #exchanges = new Latest<Exchange>(EXCHANGES_KEPT);
 
 	/**
 	 * @param wrong Called with a description when a client gets a response that no handler gave to
@@ -57,6 +67,11 @@ export class CallMonitor {
 		return Object.fromEntries(this.#runs);
 	}
 
+	/** The last calls of clients that have got a response. */
+	get exchanges(): readonly Exchange[] {
+		return this.#exchanges.items;
+	}
+
 	/** How many more times handlers ran than clients called. */
 	get repeats(): number {
 		let sum = 0;
@@ -68,7 +83,11 @@ export class CallMonitor {
 	watched(app: App, onRun?: () => void): App {
 		return {
 			...app,
-			services: app.services.map((service) => this.#watchedService(service, onRun)),
+			services: app.services.map((service) =>
+				withHandlers(service, (operation, handler) =>
+					this.#watchedHandler(operation, handler as Handler, onRun),
+				),
+			),
 		};
 	}
 
@@ -85,25 +104,6 @@ export class CallMonitor {
 			return result.ok ? result.value : undefined;
 		};
 		return { ...wrap(calls, (result) => result), try: wrap(attempts, tried) } as Client<C>;
-	}
-
-	#watchedService(service: Service, onRun?: () => void): Service {
-		const watch = (handlers: Handlers = {}): Handlers =>
-			mapped(handlers, (name, handler) => {
-				const operation = service.contract.operations.get(name);
-				return operation === undefined ? handler : this.#watchedHandler(operation, handler, onRun);
-			});
-		return {
-			...service,
-			implement: (environment) => {
-				const { queries, commands, ...rest } = service.implement(environment);
-				const handlers = {
-					queries: watch(queries as Handlers),
-					commands: watch(commands as Handlers),
-				};
-				return { ...rest, ...(handlers as object) };
-			},
-		};
 	}
 
 	#watchedHandler(
@@ -156,6 +156,7 @@ export class CallMonitor {
 			return (result as Promise<unknown>).then((response) => {
 				const value = by.resultIn(response);
 				if (value !== undefined) compare(value);
+				this.#exchanges.add({ operation, principal: by.principal, input, output: value });
 				return response;
 			});
 		};
@@ -183,15 +184,6 @@ export class CallMonitor {
 		const make = (): Question => ({ results: new Set(), asked: 0, handled: 0, unresolved: 0 });
 		return getOrAdd(this.#questions, key, make);
 	}
-}
-
-function mapped<T, R>(
-	members: { readonly [name: string]: T },
-	map: (name: string, member: T) => R,
-) {
-	return Object.fromEntries(
-		Object.entries(members).map(([name, member]) => [name, map(name, member)]),
-	);
 }
 
 /** Passes the items on, after `take` has seen them. */

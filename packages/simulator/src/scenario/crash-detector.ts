@@ -21,11 +21,12 @@ export interface CrashDetectorParts {
 /** The statuses of errors that every call may have: the callee is unavailable or busy, or the caller has left. */
 const unavailable: ReadonlySet<number> = new Set([429, 499, 502, 503, 504]);
 
-/** Other errors that only certain faults cause, with the prefix of their names. */
-const causedBy: Readonly<Record<string, string>> = {
-	FLOTILLA_DISK_FAILED: 'disk.',
-	FLOTILLA_DATABASE_CORRUPT: 'disk.',
-	FLOTILLA_IDEMPOTENCY_KEY_EXPIRED: 'clock.',
+/** Other errors that only certain faults cause, with the names of those. */
+const causedBy: Readonly<Record<string, RegExp>> = {
+	// The successor of a twin takes its disk.
+	FLOTILLA_DISK_FAILED: /^disk\.|^process\.twin$/,
+	FLOTILLA_DATABASE_CORRUPT: /^disk\./,
+	FLOTILLA_IDEMPOTENCY_KEY_EXPIRED: /^clock\./,
 };
 
 /** The errors with which the language reports a mistake in the code. */
@@ -92,8 +93,8 @@ export class CrashDetector {
 		if (hasStatus(cause, unavailable)) return records.length > 0 || isDisturbed();
 		// The reader waits for its own update, as it should.
 		if (cause.code === 'FLOTILLA_EVENT_UNREADABLE' && cause.details.isNewer === true) return true;
-		const prefix = causedBy[cause.code];
-		if (prefix !== undefined) return records.some(({ fault }) => fault.startsWith(prefix));
+		const names = causedBy[cause.code];
+		if (names !== undefined) return records.some(({ fault }) => names.test(fault));
 		// The failure of a called operation was checked where it happened.
 		const { operation } = cause.details;
 		const isOwn = operation === undefined || handler.split(' ')[0] === operation;

@@ -4,6 +4,7 @@ import type { RandomSource } from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
 import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
 import type { WebHandler } from '../machine/web-doubles.ts';
+import type { WorkloadOptions } from './workload-options.ts';
 
 /** A scenario: calls services in a simulated world, and asserts properties. */
 export type Scenario = (world: World) => Promise<void> | void;
@@ -23,6 +24,27 @@ export interface World extends AdminConnection {
 
 	/** Waits in virtual time. */
 	sleep(ms: number): Promise<void>;
+
+	/**
+	 * Moves the wall clocks of all machines forward at once, so that delayed jobs, schedules and sleeping sagas become due
+	 * without the cost of simulating the wait. Timers and `nowMs` stay as they are.
+	 *
+	 * @param ms A whole number from 0.
+	 * @throws {TypeError} It is out of its range.
+	 */
+	skipTime(ms: number): void;
+
+	/**
+	 * Generates concurrent calls from the contracts of the app, lets time pass, ends the faults, and waits until all work
+	 * has drained. It applies the checks that need no author. Add invariants, doubles and data before it: it reuses the ids
+	 * of earlier calls.
+	 *
+	 * @throws {TypeError} An option is invalid, or names an unknown operation.
+	 * @example
+	 * world.always('no card is overdrawn', 'cards', 'select * from cards where balance_minor < 0');
+	 * await world.runWorkload();
+	 */
+	runWorkload(options?: WorkloadOptions): Promise<void>;
 
 	/**
 	 * Creates a client of a service, on a separate machine that reaches the service over the network.
@@ -61,13 +83,14 @@ export interface World extends AdminConnection {
 	/**
 	 * Checks an invariant after each commit of a service; the first violation ends the run.
 	 *
-	 * @param check Throws or returns `false` if the committed data violates the invariant.
+	 * @param check A query for the rows that violate the invariant. Or a function that throws, or returns `false` or
+	 * such rows.
 	 */
-	always(name: string, service: string, check: (rows: ReadRows) => unknown): void;
+	always(name: string, service: string, check: string | ((rows: ReadRows) => unknown)): void;
 
 	/**
 	 * Checks a condition after all faults and the scenario have ended. Retries until `check` neither
-	 * throws nor returns `false`. If that takes too long, the run fails.
+	 * throws nor returns `false` or offending rows. If that takes too long, the run fails.
 	 */
 	eventually(name: string, check: () => unknown): void;
 

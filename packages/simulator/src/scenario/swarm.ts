@@ -1,4 +1,4 @@
-import { type FaultName, faults } from 'flotilla/engine';
+import { type FaultName, faults, type PlatformState, platformStates } from 'flotilla/engine';
 import type { Chance } from '../kernel/chance.ts';
 
 /** Faults by name. A name that ends in `*` selects all that begin with the part before it. */
@@ -37,15 +37,20 @@ function matches(name: string, wanted: string): boolean {
 /**
  * Swarm testing (Groce et al., ISSTA 2012): each run enables only some of the faults, with random
  * weights. If all faults were enabled, no run would get far enough to reveal some bugs.
+ *
+ * @param focus If it is a state of the platform, the selected faults that lead to it get their full weight.
  */
 export function drawSwarm(
 	chance: Chance,
 	selection: FaultSelection,
+	focus?: string,
 ): ReadonlyMap<FaultName, number> {
+	const wanted: readonly string[] = platformStates[focus as PlatformState]?.faults ?? [];
 	const weights = new Map<FaultName, number>();
 	for (const fault of selectFaults(selection)) {
 		const random = chance.stream(`swarm ${fault}`);
 		if (random.next() < ON_SHARE) weights.set(fault, 0.1 + 0.9 * random.next() * random.next());
+		if (wanted.includes(fault)) weights.set(fault, 1);
 	}
 	return weights;
 }

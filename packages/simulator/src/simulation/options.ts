@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import type { App } from 'flotilla';
+import { platformStates } from 'flotilla/engine';
 import { type RunOptions, resolveLimits } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
 
@@ -29,6 +30,8 @@ export interface SimulateOptions {
 	readonly settings?: RunOptions['settings'];
 	/** The limits of every process, as for `run()`. Simulated database servers have small pools and no statement timeout. */
 	readonly limits?: RunOptions['limits'];
+	/** The share of transactions that run twice on purpose, 0 to 1, as for `run()`. Default: 0.05. */
+	readonly rerunTransactions?: number;
 	/** The number of machines with clients. Default: 2. */
 	readonly clients?: number;
 	/** The faults that a run may enable. Each run enables some of them. Default: `all`. */
@@ -49,7 +52,12 @@ export interface SimulateOptions {
 	readonly expectedErrors?: readonly (string | RegExp)[];
 	/** The ids of the only faults that may strike. Replays a part of an earlier run. */
 	readonly only?: readonly string[];
-	/** How many of the last events to describe. Default: 0. */
+	/**
+	 * The name of a `CoverageItem` to steer the run towards: a state of the platform gets the faults that lead to it, and
+	 * a generated workload prefers an operation.
+	 */
+	readonly focus?: string;
+	/** How many of the last events to describe. With any, the report has stories too. Default: 0. */
 	readonly entries?: number;
 	/** Source texts that replace files on disk, by file URL. For planted bugs. */
 	readonly replacements?: ReadonlyMap<string, string>;
@@ -71,6 +79,7 @@ export const defaults = {
 	instances: 2,
 	members: 3,
 	clients: 2,
+	rerunTransactions: 0.05,
 	faults: 'all',
 	forMs: 30_000,
 	settleMs: 120_000,
@@ -88,12 +97,14 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	settings: true,
 	limits: true,
 	clients: true,
+	rerunTransactions: true,
 	faults: true,
 	forMs: true,
 	settleMs: true,
 	rollout: true,
 	expectedErrors: true,
 	only: true,
+	focus: true,
 	entries: true,
 	replacements: true,
 	ownPlatform: true,
@@ -133,6 +144,9 @@ export function checkOptions(options: SimulateOptions): void {
 		throw new TypeError(`'drain' is ${drain}, neither 'tick' nor 'macrotask'.`);
 	}
 	const { seed, instances = 1, clients = 1, forMs = 0, settleMs = 0, entries = 0 } = options;
+	const { rerunTransactions: share = 0 } = options;
+	if (!(share >= 0 && share <= 1))
+		throw new TypeError(`'rerunTransactions' is ${share}, not a number from 0 to 1.`);
 	whole('seed', seed, 0, Number.MAX_SAFE_INTEGER);
 	whole('clients', clients, 1, CLIENTS_MAX);
 	whole('forMs', forMs, 0, 86_400_000);
@@ -183,6 +197,18 @@ export function checkInstances({ name, services }: App, { instances }: SimulateO
 			`'instances' names '${service}', but the app ${name} has: ${known.join(', ')}.`,
 		);
 	}
+}
+
+/** @throws {TypeError} The focus is neither a state of the platform nor a part of an operation. */
+export function checkFocus({ services }: App, { focus }: SimulateOptions): void {
+	if (focus === undefined || Object.hasOwn(platformStates, focus)) return;
+	const addresses = services.flatMap(({ contract }) =>
+		[...contract.operations.values()].map(({ address }) => address),
+	);
+	if (addresses.includes(String(focus).split(':', 1)[0] as string)) return;
+	throw new TypeError(
+		`'focus' is '${focus}', but must be a state such as saga.taken-over, or begin with one of: ${addresses.join(', ')}.`,
+	);
 }
 
 function whole(name: string, value: number, least: number, most: number): void {

@@ -13,9 +13,12 @@ const findGenerations: Readonly<Record<Dialect, SqlStatement>> = {
 const liveGenerations = sql`select name, version, number from flotilla_views where state = 'live' order by number desc`;
 
 /** Makes `world.rows`. A table of a projection stands for its newest live generation; before the first there are no rows. */
-export function readRows(dialect: Dialect, query: Query): ReadRows {
-	return (template, ...parameters) => {
-		const statement = sql(template, ...parameters);
+export function readRows(
+	dialect: Dialect,
+	query: Query,
+	seen: (statement: SqlStatement, rows: readonly SqlRow[]) => readonly SqlRow[],
+): ReadRows {
+	const read: Query = (statement) => {
 		const named = projectionsNamed(statement.strings.join('?'));
 		if (named.length === 0) return query(statement);
 		if (query(findGenerations[dialect]).length === 0) return [];
@@ -28,5 +31,9 @@ export function readRows(dialect: Dialect, query: Query): ReadRows {
 		if (!isBuilt) return [];
 		const strings = statement.strings.map((text) => replacePlaceholders(text, live));
 		return query({ strings, values: statement.values });
+	};
+	return (template, ...parameters) => {
+		const statement = sql(template, ...parameters);
+		return seen(statement, read(statement));
 	};
 }

@@ -1,8 +1,10 @@
+import type { CoverageItem } from '../coverage/coverage.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import type { MessageRecord } from '../network/message-log.ts';
+import type { StoryStep } from '../story/story.ts';
 
 /** The result of one run. */
 export interface Report {
@@ -15,6 +17,14 @@ export interface Report {
 	readonly checkpoints: readonly string[];
 	/** The findings, oldest first; usually one, because a violation ends the run. */
 	readonly failures: readonly Failure[];
+	/** The patterns that are usually bugs, each once. Only a run with a generated workload looks for them. */
+	readonly warnings: readonly Failure[];
+	/** The causes of each failure and warning, by `KIND: NAME`; empty unless entries were requested. */
+	readonly stories: Readonly<Record<string, readonly StoryStep[]>>;
+	/** The operations, errors, steps, compensations and states that it has reached, and those that it has not. */
+	readonly coverage: readonly CoverageItem[];
+	/** Whether it had a generated workload. */
+	readonly isGenerated: boolean;
 	/** The faults that struck, in order. */
 	readonly faults: readonly FaultRecord[];
 	/** How often each `sometimes` happened. */

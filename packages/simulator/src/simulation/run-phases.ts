@@ -1,5 +1,11 @@
 import { isFlotillaError } from 'flotilla';
-import { type Failure, type FailureKind, messageOf, nameOf } from '../kernel/assertions.ts';
+import {
+	type Failure,
+	type FailureKind,
+	messageOf,
+	nameOf,
+	violationIn,
+} from '../kernel/assertions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { MachineProcess } from '../kernel/process.ts';
 
@@ -38,6 +44,7 @@ export class RunPhases {
 	readonly #whenHealed: (() => void)[] = [];
 	#healed = false;
 	#played = false;
+	#progressMs = -Infinity;
 	#done = false;
 
 	constructor(
@@ -54,6 +61,10 @@ export class RunPhases {
 	/** Whether the run has ended. */
 	get done(): boolean {
 		return this.#done;
+	}
+
+	get isHealed(): boolean {
+		return this.#healed;
 	}
 
 	/** Schedules the run. */
@@ -89,11 +100,7 @@ export class RunPhases {
 		if (!(await this.#untilReady('the start'))) return;
 		this.#target.breakThings();
 		this.#after(this.#forMs, 'heal', () => this.heal());
-		const limitMs = this.#forMs + this.#settleMs;
-		this.#after(limitMs, 'limit', () => {
-			const message = `the scenario had not ended ${this.#settleMs} ms after the world had healed`;
-			if (!this.#played) this.fail('no progress', 'the scenario', this.#withLastRejection(message));
-		});
+		this.#limitScenario(this.#forMs + this.#settleMs);
 		try {
 			await this.#target.runScenario();
 		} catch (error) {
@@ -106,6 +113,21 @@ export class RunPhases {
 		if (!(await this.#untilReady('healing'))) return;
 		await this.#untilChecksPass();
 		this.#done = true;
+	}
+
+	/** Gives the scenario `settleMs` again, after a wait that it expects. */
+	progressed(waitMs = 0): void {
+		this.#progressMs = Math.max(this.#progressMs, this.#target.kernel.nowMs + waitMs);
+	}
+
+	#limitScenario(ms: number): void {
+		this.#after(ms, 'limit', () => {
+			if (this.#played) return;
+			const leftMs = this.#progressMs + this.#settleMs - this.#target.kernel.nowMs;
+			const message = `the scenario had not ended ${this.#settleMs} ms after the world had healed`;
+			if (leftMs >= 1) this.#limitScenario(leftMs);
+			else this.fail('no progress', 'the scenario', this.#withLastRejection(message));
+		});
 	}
 
 	/** Ends all faults, at the planned time or earlier. */
@@ -165,7 +187,7 @@ export class RunPhases {
 
 async function whyNot(check: () => unknown): Promise<string | undefined> {
 	try {
-		return (await check()) === false ? 'it was false' : undefined;
+		return violationIn(await check());
 	} catch (error) {
 		return messageOf(error);
 	}

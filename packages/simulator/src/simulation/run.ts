@@ -6,7 +6,13 @@ import { Kernel } from '../kernel/kernel.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
-import { type AppUrl, checkInstances, defaults, type SimulateOptions } from './options.ts';
+import {
+	type AppUrl,
+	checkFocus,
+	checkInstances,
+	defaults,
+	type SimulateOptions,
+} from './options.ts';
 import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
 import { checkoutsOf, versionsOf } from './rollout.ts';
@@ -30,12 +36,13 @@ export async function runOnce(
 	selectFaults(faults);
 	const inspected: App = await inspect(urls.old, load);
 	checkInstances(inspected, options);
+	checkFocus(inspected, options);
 	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
 	using loans = new DisposableStack();
 	const postgres = await borrowServers([inspected, ...newer], options, loans);
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);
-	const weights = drawSwarm(new Chance(seed), faults);
+	const weights = drawSwarm(new Chance(seed), faults, options.focus);
 	const kernel = new Kernel({ seed, weights, only, entries });
 	const world = new SimulatedWorld({
 		kernel,
@@ -56,14 +63,14 @@ export async function runOnce(
 			kernel.note(machine, 'console', text, () => `${method} ${text}`),
 	});
 	check(end, world);
-	world.close();
+	loans.defer(() => world.close());
 	if (end.kind === 'interrupted') return undefined;
 	const { trace, nowMs } = kernel;
 	return {
 		seed,
 		traceHash: trace.hash,
 		checkpoints: trace.checkpoints,
-		...world.results,
+		...world.conclude(),
 		faults: kernel.faults.records,
 		events: trace.count,
 		virtualMs: nowMs,

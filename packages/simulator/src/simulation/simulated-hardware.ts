@@ -25,12 +25,15 @@ import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
+import { recordedDatabases } from '../recording/recorded-database.ts';
+import type { Recording } from '../recording/recording.ts';
 import type { PostgresEngines } from './postgres-servers.ts';
 
 export interface SimulatedHardwareOptions {
 	readonly kernel: Kernel;
 	readonly network: SimulatedNetwork;
 	readonly log: LogBook;
+	readonly recording: Recording;
 	/** Whether databases are embedded in the processes instead of running on separate machines. */
 	readonly embedded: boolean;
 	/** These databases are never embedded. */
@@ -69,8 +72,12 @@ export class SimulatedHardware {
 
 	/** Makes the host of a process. @param engine The process's own copy of the database engines. */
 	hostOf(process: SimulatedProcess, role: Role, engine: OwnEngine): Host {
-		const { kernel, network, log } = this.#options;
-		const databases = this.#databasesOf(process, role, engine);
+		const { kernel, network, log, recording } = this.#options;
+		const databases = recordedDatabases(
+			this.#databasesOf(process, role, engine),
+			recording,
+			process.machine,
+		);
 		return {
 			clock: clockOf(kernel, process),
 			random: process.random,
@@ -127,12 +134,13 @@ export class SimulatedHardware {
 
 	/** Adds the database of a service. Returns its machine, unless it is embedded. */
 	addDatabase(service: string): DatabaseMachine | undefined {
-		const { kernel, network, embedded, postgres } = this.#options;
+		const { kernel, network, embedded, postgres, recording } = this.#options;
 		this.#services.add(service);
 		if (embedded && !postgres.has(service)) return undefined;
 		const openEngine = postgres.get(service) ?? ((surroundings) => new SqliteEngine(surroundings));
 		const server = new DatabaseMachine({ kernel, network, service, openEngine });
 		this.#servers.set(service, server);
+		server.onCommit((statements) => recording.serverCommitted(statements));
 		return server;
 	}
 

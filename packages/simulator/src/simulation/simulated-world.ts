@@ -1,15 +1,9 @@
 import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
 import type { AdminPage, AdminRequest } from 'flotilla/admin';
-import { describeFrames } from 'flotilla/engine';
+import { describeFrames, type SqlStatement } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
-import {
-	type FailureKind,
-	type Invariant,
-	messageOf,
-	type ReadRows,
-	violationOf,
-} from '../kernel/assertions.ts';
+import { type FailureKind, messageOf, type ReadRows, violationOf } from '../kernel/assertions.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
@@ -22,13 +16,20 @@ import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/incarnation.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
+import { recordedDatabases } from '../recording/recorded-database.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
 import { CrashDetector } from '../scenario/crash-detector.ts';
 import { Nemesis } from '../scenario/nemesis.ts';
 import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../scenario/scenario.ts';
+import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { AimedFaults } from '../workload/aimed-faults.ts';
+import { GuessedDoubles } from '../workload/guessed-doubles.ts';
+import { Workload } from '../workload/workload.ts';
+import type { WorkloadWorld } from '../workload/workload-world.ts';
 import { faultsByHand } from './faults-by-hand.ts';
 import { NewEvents } from './new-events.ts';
+import { Observer } from './observer.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import type { PostgresEngines } from './postgres-servers.ts';
 import { readRows } from './read-rows.ts';
@@ -94,6 +95,9 @@ export class SimulatedWorld implements World {
 	readonly #log: LogBook;
 	readonly #nemesis: Nemesis;
 	readonly #monitor: CallMonitor;
+	readonly #observer: Observer;
+	/** Present once a generated workload has begun. */
+	#guesses: GuessedDoubles | undefined;
 	readonly #newEvents: NewEvents;
 	readonly #crashes: CrashDetector;
 	readonly #phases: RunPhases;
@@ -137,12 +141,17 @@ export class SimulatedWorld implements World {
 			this.fail('always', 'a response belongs to its request', message),
 		);
 		this.#newEvents = new NewEvents(parts.app);
+		const rows = (service: string, statement: SqlStatement) =>
+			this.#hardware.rows(service, statement);
+		this.#observer = new Observer({ kernel, app: parts.app, options, rows });
 		const replicated = Boolean(options.replicated);
+		kernel.skipsMonotonic = replicated;
 		const embedded = replicated || options.instances === 'one process';
 		this.#hardware = new SimulatedHardware({
 			kernel,
 			network: this.#network,
 			log: this.#log,
+			recording: this.#observer.recording,
 			embedded,
 			replicated,
 			postgres: parts.postgres,
@@ -218,11 +227,17 @@ export class SimulatedWorld implements World {
 		};
 		const fleet = await start({
 			appUrl: this.#urlFor(machine),
-			watched: (app) => this.#monitor.watched(isNew ? this.#newEvents.watched(app) : app, onRun),
+			watched: (app, { currentContext }) => {
+				const observed = this.#observer.watched(app, { machine, currentContext });
+				return this.#monitor.watched(isNew ? this.#newEvents.watched(observed) : observed, onRun);
+			},
+			watchDatabases: (databases) =>
+				recordedDatabases(databases, this.#observer.recording, machine),
 			load,
 			serve,
 			settings: options.settings,
 			limits: options.limits,
+			rerunTransactions: options.rerunTransactions ?? defaults.rerunTransactions,
 			isStateless: role === 'client' || options.instances !== 'one process',
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
 			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),
@@ -256,13 +271,14 @@ export class SimulatedWorld implements World {
 		return this.#phases.done;
 	}
 
-	/** The parts of the report that the kernel does not have. */
-	get results(): Pick<
+	/** Returns the parts of the report that the kernel does not have. Call it after the run, and before `close`. */
+	conclude(): Omit<
 		Report,
-		'failures' | 'sometimes' | 'operations' | 'states' | 'rolloutCalls' | 'messages' | 'logs'
+		'seed' | 'traceHash' | 'checkpoints' | 'faults' | 'events' | 'virtualMs' | 'realMs' | 'entries'
 	> {
 		return {
-			failures: this.#phases.failures,
+			...this.#observer.conclude(this.#phases.failures, this.#hardware.states),
+			isGenerated: this.#guesses !== undefined,
 			sometimes: Object.fromEntries(this.#sometimes),
 			operations: this.#monitor.runs,
 			states: this.#hardware.states,
@@ -283,6 +299,15 @@ export class SimulatedWorld implements World {
 
 	/** Implements `fetch` for processes: sends requests to the doubles of the scenario. */
 	fetch(process: SimulatedProcess, request: Request): Promise<Response> {
+		const { method, url, headers } = request;
+		const options = headers.get('idempotency-key') ?? undefined;
+		this.#observer.recording.act({
+			kind: 'fetch',
+			target: `${method} ${url}`,
+			input: undefined,
+			options,
+		});
+		this.#guesses?.serve(request);
 		return this.#crashes.watched(process, this.#doubles.fetch(process, request));
 	}
 
@@ -298,6 +323,45 @@ export class SimulatedWorld implements World {
 
 	sleep(ms: number): Promise<void> {
 		return this.#phases.sleep(ms);
+	}
+
+	skipTime(ms: number): void {
+		if (!Number.isSafeInteger(ms) || ms < 0)
+			throw new TypeError(`Time can skip a whole number of milliseconds from 0, unlike ${ms}.`);
+		this.#kernel.skippedMs += ms;
+		this.#kernel.note('world', 'time skipped', ms, () => `all wall clocks skip ${ms} ms ahead`);
+	}
+
+	async runWorkload(workload: WorkloadOptions = {}): Promise<void> {
+		const { app, options } = this.#parts;
+		const observer = this.#observer;
+		const guesses = new GuessedDoubles(this.#doubles, observer.recording);
+		const host: WorkloadWorld = {
+			world: this,
+			app,
+			recording: observer.recording,
+			earlier: this.#monitor.exchanges,
+			focus: options.focus,
+			settleMs: options.settleMs ?? defaults.settleMs,
+			isHealed: () => this.#phases.isHealed,
+			progressed: (waitMs) => this.#phases.progressed(waitMs),
+			lacksDouble: () => guesses.hasFailed,
+			fail: (kind, name, { message, ...clues }) => {
+				observer.explain(clues);
+				this.fail(kind, name, message);
+			},
+			hint: (address, text) => observer.coverage.hint(address, text),
+		};
+		const running = new Workload(host, workload);
+		this.#guesses = guesses;
+		const aimed = new AimedFaults({
+			kernel: this.#kernel,
+			machines: this.#machines,
+			instancesOf: (service) => this.instances(service),
+		});
+		observer.startChecks();
+		observer.recording.onCommit = (transaction) => aimed.committed(transaction);
+		await this.#inFlight(() => running.run());
 	}
 
 	healed(): Promise<void> {
@@ -365,18 +429,25 @@ export class SimulatedWorld implements World {
 		);
 	}
 
-	always(name: string, service: string, check: (rows: ReadRows) => unknown): void {
-		const invariant: Invariant = { name, service, check };
+	always(name: string, service: string, check: string | ((rows: ReadRows) => unknown)): void {
 		const rows = this.rows(service);
+		const query = typeof check === 'string' ? Object.assign([check], { raw: [check] }) : undefined;
+		const evaluate = () =>
+			typeof check === 'string' ? rows(query as TemplateStringsArray) : check(rows);
+		const observer = this.#observer;
 		this.#hardware.onCommit(service, () => {
 			if (this.done) return;
-			const wrong = runAs(this.#process, () => violationOf(invariant, rows));
-			if (wrong !== undefined) this.fail('always', name, wrong);
+			const wrong = runAs(this.#process, () =>
+				violationOf(() => observer.evaluate(name, evaluate)),
+			);
+			if (wrong === undefined) return;
+			observer.explain({ transactions: observer.committing(service) });
+			this.fail('always', name, wrong);
 		});
 	}
 
 	eventually(name: string, check: () => unknown): void {
-		this.#livenessChecks.set(name, check);
+		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check));
 	}
 
 	sometimes(name: string, happened = true): void {
@@ -393,8 +464,10 @@ export class SimulatedWorld implements World {
 	}
 
 	rows(service: string): ReadRows {
-		return readRows(this.#hardware.dialectOf(service), (statement) =>
-			this.#hardware.rows(service, statement),
+		return readRows(
+			this.#hardware.dialectOf(service),
+			(statement) => this.#hardware.rows(service, statement),
+			(statement, rows) => this.#observer.evidence.read({ service, statement, rows }),
 		);
 	}
 
@@ -529,6 +602,15 @@ export class SimulatedWorld implements World {
 		) {
 			this.fail('no progress', 'the start', `${machine} (${error.message}) did not start`);
 		}
+		if (isFlotillaError(error, 'FLOTILLA_CONFIGURATION') && 'problems' in error.details) {
+			const remedy =
+				'A simulation reads no environment variables. Give it `settings`: in its options, or without a scenario in flotilla.config.ts.';
+			this.fail(
+				'no progress',
+				'the start',
+				`${machine} (${error.message}) did not start\n${remedy}`,
+			);
+		}
 		if (!isFlotillaError(error) || !outdated.has(error.code)) return;
 		this.fail('always', 'both versions can start', `${machine}: ${error.message}`);
 	}
@@ -536,6 +618,16 @@ export class SimulatedWorld implements World {
 	#checkHandler(process: SimulatedProcess, handler: string, error: unknown): void {
 		const crash = this.#crashes.crashIn(process, handler, error);
 		if (crash === undefined) return;
+		const clues = this.#observer.crashed(process.machine, handler, error);
+		const guessed = this.#guesses?.explains(clues.runs?.[0]);
+		if (guessed !== undefined) {
+			this.#observer.warn(
+				guessed.name,
+				`${crash.message.split('\n    at ', 1)[0]}\n${guessed.remedy}`,
+			);
+			return;
+		}
+		this.#observer.explain(clues);
 		const isRollingOut = this.#parts.options.rollout !== undefined && this.#isDisturbed;
 		if (isRollingOut) this.fail('always', 'both versions work together', crash.message);
 		else this.fail('crash', crash.name, crash.message);

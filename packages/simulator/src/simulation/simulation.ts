@@ -4,7 +4,7 @@ import type { AppUrl, SimulateOptions } from './options.ts';
 /** The options of a simulation. The seed and the details of the report belong to a run. */
 export type SimulationOptions = Omit<
 	SimulateOptions,
-	'seed' | 'only' | 'entries' | 'replacements' | 'drain'
+	'seed' | 'only' | 'focus' | 'entries' | 'replacements' | 'drain'
 >;
 
 /** A named scenario with its app: what a file `*.sim.ts` exports and `flotilla sim` runs. */
@@ -41,3 +41,6 @@ export function simulation(
 export function isSimulation(value: unknown): value is Simulation {
 	return (value as Partial<Simulation> | null | undefined)?.[brand] === true;
 }
+
+/** The name of the simulation that a batch runs for a module that exports an app instead of simulations. */
+export const generatedName = 'generated workload';

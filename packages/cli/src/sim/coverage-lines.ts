@@ -1,0 +1,40 @@
+import { paint } from '@flotilla/server/cli';
+import type { CoverageItem } from '@flotilla/simulator';
+
+const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, title: string])[] = [
+	['operation', 'operations', 'Operations that never succeeded'],
+	['error', 'declared errors', 'Errors that were never thrown'],
+	['step', 'saga steps', 'Steps that never ran'],
+	['compensation', 'compensations', 'Compensations that never ran'],
+	['state', 'states of the platform', 'States that were never reached'],
+];
+
+const NAMES_MAX = 12;
+
+/** Says how much of the app and of the platform a batch has reached, and names the rest. */
+export function coverageLines(coverage: readonly CoverageItem[]): readonly string[] {
+	const groups = KINDS.map(([kind, plural, title]) => {
+		const all = coverage.filter((item) => item.kind === kind);
+		return { plural, title, all, missing: all.filter(({ count }) => count === 0) };
+	}).filter(({ all }) => all.length > 0);
+	if (groups.length === 0) return [];
+	const shares = groups.map(
+		({ plural, all, missing }) => `${all.length - missing.length}/${all.length} ${plural}`,
+	);
+	return [
+		`Reached ${shares.join(', ')}`,
+		...groups.flatMap(({ title, missing }) =>
+			missing.length === 0 ? [] : [paint('yellow', `  ${title}:`), ...namesOf(missing)],
+		),
+	];
+}
+
+function namesOf(items: readonly CoverageItem[]): readonly string[] {
+	const plain = items.filter(({ hint }) => hint === undefined).map(({ name }) => name);
+	const others =
+		plain.length > NAMES_MAX ? ` and ${plain.length - NAMES_MAX} more (see --json)` : '';
+	return [
+		...items.flatMap(({ name, hint }) => (hint === undefined ? [] : `    ${name}: ${hint}`)),
+		...(plain.length === 0 ? [] : [`    ${plain.slice(0, NAMES_MAX).join(', ')}${others}`]),
+	];
+}

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { flotilla, inDirectory } from './testing-command.ts';
+
+const racing = `
+import { app, contract, service } from 'flotilla';
+import { z } from 'zod';
+const Count = z.object({ n: z.int() });
+const Counter = contract('counter', { version: 1, commands: { add: { errors: { full: Count } } } });
+const migrations = [{ name: '0001', sql: 'create table counter (n bigint); insert into counter values (0);' }];
+const settings = z.object({ most: z.int() });
+export default app('counting', [service(Counter, { migrations, settings }, ({ read, tx, settings }) => ({
+	commands: {
+		add: async (_, { errors }) => {
+			const { n } = await read((t) => t.one(Count)\`select n from counter\`);
+			if (n >= settings.most) throw errors.full({ n });
+			await tx(async (t) => void (await t.run\`update counter set n = \${n + 1}\`));
+		},
+	},
+}))]);
+`;
+
+const files = {
+	'app.ts': racing,
+	'flotilla.config.ts': 'export default { settings: { counter: { most: 1_000 } } };',
+};
+
+test('a project without a scenario gets generated calls; its finding is saved and replays', async () => {
+	await inDirectory({}, async (directory) => {
+		const { code, stdout } = await flotilla(directory, 'sim', '--seeds', '1');
+		assert.equal(code, 1, stdout);
+		assert.match(
+			stdout,
+			/generated workload: crash: counter@1\/add threw FLOTILLA_DATABASE_CONSTRAINT/,
+		);
+		assert.match(stdout, /app\.ts:11 +insert into added/);
+		assert.ok(existsSync(join(directory, /Page: +(.+)/.exec(stdout)?.[1] ?? 'none')));
+		const [, saved = ''] = /Shrunk: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
+		const replayed = await flotilla(directory, 'sim', saved);
+		assert.match(replayed.stdout, /An earlier finding|1 finding/);
+		assert.equal(replayed.code, 1);
+	});
+});
+
+test('a warning names its lines, saves no regression, and fails only with --strict', async () => {
+	await inDirectory(files, async (directory) => {
+		const few = ['--seeds', '1', '--faults', 'none'];
+		const { code, stdout } = await flotilla(directory, 'sim', ...few);
+		assert.equal(code, 0, stdout);
+		assert.match(stdout, /read +app\.ts:11 .*\n.*\n +written +app\.ts:13 /);
+		assert.match(stdout, /Errors that were never thrown:\n +counter@1\/add:full/);
+		assert.ok(!existsSync(join(directory, 'regressions')));
+		const strict = await flotilla(directory, 'sim', ...few, '--strict', '--shrink-attempts', '0');
+		assert.equal(strict.code, 1);
+	});
+});
+
+test('later seeds are steered to what earlier ones have missed, and --focus repeats them', async () => {
+	await inDirectory(files, async (directory) => {
+		const runsOf = async (...options: readonly string[]) => {
+			const common = ['--json', '--faults', 'none', '--shrink-attempts', '0'];
+			const { stdout } = await flotilla(directory, 'sim', ...common, ...options);
+			return stdout
+				.trim()
+				.split('\n')
+				.slice(0, -1)
+				.map((line) => JSON.parse(line));
+		};
+		const steered = (await runsOf('--seeds', '12')).filter(({ focus }) => focus !== null);
+		assert.deepEqual(
+			steered.map(({ seed, focus }) => [seed, focus]),
+			[[11, 'counter@1/add:full']],
+		);
+		const [again] = await runsOf('--seed', '11', '--focus', 'counter@1/add:full');
+		assert.equal(again.traceHash, steered[0].traceHash);
+		const { code, stderr } = await flotilla(directory, 'sim', '--focus', 'nonsense');
+		assert.deepEqual([code, /'focus' is 'nonsense'/.test(stderr)], [2, true]);
+	});
+});

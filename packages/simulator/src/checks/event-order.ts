@@ -1,0 +1,128 @@
+import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
+import { type Recording, textOf } from '../recording/recording.ts';
+import {
+	type Action,
+	type HandlerRun,
+	hasEffect,
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
+} from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** The committed transaction of an event or a job. */
+interface Delivery {
+	readonly transaction: RecordedTransaction;
+	readonly run: HandlerRun;
+	readonly cause: Action;
+}
+
+/** How many deliveries may lie between two that have overtaken each other. */
+const DISTANCE_MAX = 100;
+
+/** Finds events and jobs that have overtaken earlier ones, where their handlers seem to rely on the order. */
+export function eventOrder({ transactions }: Recording): Suspicion[] {
+	const deliveries = transactions
+		.flatMap(deliveryOf)
+		.sort((left, right) => committedMs(left.transaction) - committedMs(right.transaction));
+	return [...Map.groupBy(deliveries, ({ run }) => run.service).values()].flatMap((own) =>
+		own.flatMap((early, index) =>
+			own
+				.slice(index + 1, index + DISTANCE_MAX)
+				.filter((late) => precedes(late.cause, early.cause))
+				.flatMap((late) => [...dropped(early, late), ...overwritten(early, late)]),
+		),
+	);
+}
+
+function deliveryOf(transaction: RecordedTransaction): Delivery[] {
+	const { run } = transaction;
+	const cause = run?.cause;
+	if (run === undefined || cause === undefined || transaction.committedMs === undefined) return [];
+	const { delayMs, at } = (cause.options ?? {}) as {
+		readonly delayMs?: number;
+		readonly at?: Date;
+	};
+	const isAtOnce = cause.kind === 'enqueue' && delayMs === undefined && at === undefined;
+	return cause.kind === 'emit' || isAtOnce ? [{ transaction, run, cause }] : [];
+}
+
+function precedes(first: Action, second: Action): boolean {
+	if (first.transaction === second.transaction) return first.order < second.order;
+	return committedMs(first.transaction) < second.atMs;
+}
+
+function committedMs(transaction: RecordedTransaction | undefined): number {
+	return transaction?.committedMs ?? Infinity;
+}
+
+/** The early one has found no row, which the late one then inserts. */
+function dropped(early: Delivery, late: Delivery): Suspicion[] {
+	const missed = early.transaction.statements.filter((statement) => foundNothing(statement, early));
+	const inserts = writesOf(late.transaction).filter(({ shape }) => shape.verb === 'insert');
+	return missed.flatMap((miss) => {
+		const insert = inserts.find((one) => concernSameRows(miss, one));
+		if (insert === undefined || hasSeen(late, early)) return [];
+		const outcome = `It found no row in '${insert.shape.target}', and its change is lost.`;
+		return [suspicionOf([early, miss], [late, insert], outcome)];
+	});
+}
+
+function foundNothing(statement: RecordedStatement, { transaction }: Delivery): boolean {
+	const { shape, rows, changes } = statement;
+	if (shape.isPlatform || parametersOf(statement).length === 0) return false;
+	if (shape.verb === 'select') return rows?.length === 0 && !hasEffect(transaction);
+	const isWrittenOtherwise = writesOf(transaction).some((one) => one.shape.target === shape.target);
+	return shape.verb !== 'insert' && changes === 0 && !isWrittenOtherwise;
+}
+
+/** Whether the late one has looked at a table that the early one has written, such as one of tombstones. */
+function hasSeen(late: Delivery, early: Delivery): boolean {
+	const written = writesOf(early.transaction).map(({ shape }) => shape.target);
+	return late.transaction.statements.some(({ shape }) =>
+		shape.tables.some((table) => written.includes(table) && table !== shape.target),
+	);
+}
+
+/** The late one has replaced a newer value by its older one, without a condition on it. */
+function overwritten(early: Delivery, late: Delivery): Suspicion[] {
+	const isReading = late.transaction.statements.some(({ shape }) => shape.verb === 'select');
+	if (isReading) return [];
+	return writesOf(late.transaction).flatMap((older) => {
+		const { assigned, incremented, condition } = older.shape;
+		const newer = writesOf(early.transaction).find((one) => concernSameRows(older, one));
+		if (newer === undefined || parametersOf(older).length === 0 || isSame(older, newer)) return [];
+		const columns = newer.shape.assigned;
+		const column = assigned.find((one) => columns.includes(one) && !incremented.includes(one));
+		if (column === undefined || columns.some((one) => mentions(condition, one))) return [];
+		const outcome = `The older one has overwritten '${older.shape.target}.${column}'.`;
+		return [suspicionOf([early, newer], [late, older], outcome)];
+	});
+}
+
+function isSame(left: RecordedStatement, right: RecordedStatement): boolean {
+	return textOf(left.statement) === textOf(right.statement);
+}
+
+function suspicionOf(
+	[early, first]: readonly [Delivery, RecordedStatement],
+	[late, second]: readonly [Delivery, RecordedStatement],
+	outcome: string,
+): Suspicion {
+	return {
+		check: 'event-order',
+		name: `${early.run.name} seems to rely on the order`,
+		summary: `${early.run.address} arrived before an earlier ${late.run.address}: only events and jobs with the same key keep their order. ${outcome}`,
+		lines: [
+			{ role: 'sent first', sites: [late.cause.site], isOwn: false },
+			{ role: 'sent second', sites: [early.cause.site], isOwn: false },
+			{ role: 'ran first', sites: [first.site], isOwn: true },
+			{ role: 'ran second', sites: [second.site], isOwn: true },
+		],
+		...(early.cause.kind === 'emit' && { option: { address: early.run.address, name: 'key' } }),
+		remedy: 'Give both the same key, or make the handlers work in either order.',
+		runs: [late.run, early.run],
+		atMs: committedMs(late.transaction),
+	};
+}

@@ -1,0 +1,81 @@
+import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/**
+ * Finds jobs and steps that overwrite a row that their trace has written, without looking at it, although somebody else has changed
+ * it since. Their decision is as old as a read in another transaction.
+ */
+export function lateWrites({ transactions }: Recording): Suspicion[] {
+	const writes = transactions
+		.flatMap(writesOf)
+		.sort((left, right) => committedMs(left) - committedMs(right) || left.order - right.order);
+	const byTable = Map.groupBy(
+		writes,
+		({ transaction, shape }) => `${transaction.service} ${shape.target}`,
+	);
+	return [...byTable.values()].flatMap((ofTable) =>
+		ofTable.flatMap((write, index) => {
+			if (!isBlind(write)) return [];
+			const earlier = ofTable.slice(0, index).filter((other) => concernSameRows(write, other));
+			const own = earlier.findLastIndex((other) => traceOf(other) === traceOf(write));
+			const change = earlier.slice(own + 1).findLast((other) => isOverwritten(other, write));
+			return own < 0 || change === undefined
+				? []
+				: suspicionOf(earlier[own] as RecordedStatement, change, write);
+		}),
+	);
+}
+
+function isBlind(write: RecordedStatement): boolean {
+	const { shape, transaction } = write;
+	const { run, statements } = transaction;
+	const isLater = run?.kind === 'step' || run?.cause?.kind === 'enqueue';
+	const hasRead = statements.some(
+		(one) => one.order < write.order && one.shape.verb === 'select' && !one.shape.isPlatform,
+	);
+	return isLater && shape.verb === 'update' && !hasRead && parametersOf(write).length > 0;
+}
+
+function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {
+	const [change, shape] = [other.shape, write.shape];
+	if (other.statement.strings.join() === write.statement.strings.join()) return false;
+	if (change.assigned.some((column) => mentions(shape.condition, column))) return false;
+	const replaced = shape.assigned.filter((column) => !shape.incremented.includes(column));
+	// Every write sets the time of the last change.
+	return replaced.some(
+		(column) => change.assigned.includes(column) && !/updated|changed|modified/.test(column),
+	);
+}
+
+function suspicionOf(
+	first: RecordedStatement,
+	change: RecordedStatement,
+	write: RecordedStatement,
+): Suspicion {
+	const runs = [write, change, first].flatMap(({ transaction }) => transaction.run ?? []);
+	const { name } = write.transaction.run as HandlerRun;
+	return {
+		check: 'lost-update',
+		name: `suspected race in ${name}`,
+		summary: `${name} overwrote a row of '${write.shape.target}' without a condition on its state. Since its own last write, ${change.transaction.run?.name ?? 'a projection'} had changed that row.`,
+		lines: [
+			{ role: 'written', sites: [first.site, first.transaction.site], isOwn: false },
+			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
+			{ role: 'overwritten', sites: [write.site, write.transaction.site], isOwn: true },
+		],
+		remedy: 'Add the state that it expects to its `where`.',
+		runs,
+		atMs: committedMs(write),
+	};
+}
+
+function traceOf({ transaction }: RecordedStatement): string | undefined {
+	return transaction.run?.traceId;
+}
+
+function committedMs({ transaction }: RecordedStatement): number {
+	return transaction.committedMs as number;
+}

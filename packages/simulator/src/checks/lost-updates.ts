@@ -1,0 +1,143 @@
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import { getOrAdd } from '../kernel/collections.ts';
+import { limits } from '../limits.ts';
+import { concernSameRows } from '../recording/identifiers.ts';
+import { type RecordingListener, textOf } from '../recording/recording.ts';
+import {
+	type Action,
+	type HandlerRun,
+	hasEffect,
+	outermostOf,
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
+} from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** A query of a command that has yet to write. */
+interface Watch {
+	readonly read: RecordedStatement;
+	readonly command: HandlerRun;
+	/** Its result on the committed data, as JSON. */
+	readonly result: string;
+	/** The first statement of somebody else that has changed that result. */
+	change?: RecordedStatement;
+}
+
+/**
+ * Finds commands that read in one transaction and write in another, while somebody changes what they have read. It
+ * repeats the query on the committed data after each commit to its tables.
+ */
+export class LostUpdates implements RecordingListener {
+	readonly suspicions: Suspicion[] = [];
+	readonly #rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
+	/** By service; then by command and query, so that a repeated query replaces the earlier one. */
+	readonly #watches = new Map<string, Map<string, Watch>>();
+
+	constructor(rows: (service: string, statement: SqlStatement) => readonly SqlRow[]) {
+		this.#rows = rows;
+	}
+
+	read(read: RecordedStatement): void {
+		const { run, service, isSnapshot } = read.transaction;
+		// Only a saga and an inner command can read in a transaction, and write in a later one.
+		if (run === undefined || (!isSnapshot && outermostOf(run) === run)) return;
+		const command = outermostOf(run);
+		const result = command.kind === 'command' ? this.#resultOf(read) : undefined;
+		if (result === undefined) return;
+		const watches = getOrAdd(this.#watches, service, () => new Map());
+		const key = `${command.key} ${read.shape.text} ${textOf(read.statement.values)}`;
+		watches.set(key, { read, command, result });
+		if (watches.size > limits.watchedReads) watches.delete(watches.keys().next().value as string);
+	}
+
+	committed(transactions: readonly RecordedTransaction[]): void {
+		const watches = this.#watches.get(transactions[0]?.service ?? '');
+		for (const [key, watch] of watches ?? []) {
+			if (this.#isOverAfter(watch, transactions)) watches?.delete(key);
+		}
+	}
+
+	#isOverAfter(watch: Watch, transactions: readonly RecordedTransaction[]): boolean {
+		const { read, command } = watch;
+		const place = transactions.findIndex(
+			(one) => one.run !== undefined && outermostOf(one.run).key === command.key && hasEffect(one),
+		);
+		const own = transactions[place];
+		if (own === read.transaction || (own === undefined && command.end !== undefined)) return true;
+		const others = (own === undefined ? transactions : transactions.slice(0, place))
+			.flatMap(writesOf)
+			.filter(({ shape }) => read.shape.tables.includes(shape.target as string));
+		if (watch.change === undefined && others.length > 0 && this.#resultOf(read) !== watch.result) {
+			// In a commit that it shares, the command's own write may have made the difference.
+			const change = others.find((other) => concernSameRows(read, other));
+			if (change !== undefined || own === undefined)
+				watch.change = change ?? (others[0] as RecordedStatement);
+		}
+		if (own === undefined) return false;
+		const isSameAttempt = command.isSaga || outermostOf(own.run as HandlerRun) === command;
+		if (watch.change !== undefined && isSameAttempt && !isGuarded(own, read, watch.change)) {
+			this.suspicions.push(suspicionOf(watch, watch.change, own));
+		}
+		return true;
+	}
+
+	#resultOf({ transaction, statement }: RecordedStatement): string | undefined {
+		try {
+			return textOf(this.#rows(transaction.service, statement));
+		} catch {
+			// It depends on its transaction, as a cursor does.
+			return undefined;
+		}
+	}
+}
+
+/** Whether a transaction checks again, before or while it writes, what a statement of another one has changed. */
+function isGuarded(
+	{ statements }: RecordedTransaction,
+	read: RecordedStatement,
+	change: RecordedStatement,
+): boolean {
+	const { verb: changeVerb, assigned, target } = change.shape;
+	const isChecked = (text: string): boolean => assigned.some((column) => mentions(text, column));
+	const own = statements.filter(({ shape }) => !shape.isPlatform);
+	const firstWrite = own.findIndex(({ shape }) => shape.target !== undefined);
+	return own.some((statement, index) => {
+		const { verb, text, tables, condition } = statement.shape;
+		if (!tables.includes(target as string)) return false;
+		if (verb !== 'select') {
+			const checksRows =
+				/\bselect\b/.test(text) || (changeVerb === 'insert' && text.includes('do nothing'));
+			return checksRows || isChecked(condition);
+		}
+		if (firstWrite >= 0 && index > firstWrite) return false;
+		if (text === read.shape.text) return true;
+		const hasColumns = changeVerb !== 'update' || text.includes('*') || isChecked(text);
+		return hasColumns && concernSameRows(statement, change) && concernSameRows(statement, read);
+	});
+}
+
+function suspicionOf(
+	{ read, command }: Watch,
+	change: RecordedStatement,
+	own: RecordedTransaction,
+): Suspicion {
+	const writes = writesOf(own);
+	const write: RecordedStatement | Action | undefined =
+		writes.find(({ shape }) => shape.target === change.shape.target) ?? writes[0] ?? own.actions[0];
+	const other = change.transaction.run;
+	return {
+		check: 'lost-update',
+		name: `suspected race in ${command.name}`,
+		summary: `${command.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
+		lines: [
+			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },
+			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
+			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
+		],
+		remedy: 'Read in the transaction that writes, or repeat the condition in its `where`.',
+		runs: [read.transaction.run, other, own.run].filter((run) => run !== undefined),
+		atMs: own.committedMs as number,
+	};
+}

@@ -1,0 +1,103 @@
+import { isDeclaredError } from 'flotilla';
+import type { Recording } from '../recording/recording.ts';
+import {
+	COMPENSATED,
+	callersOf,
+	errorOf,
+	type HandlerRun,
+	hasEffect,
+	outermostOf,
+	type RecordedStatement,
+	writesOf,
+} from '../recording/records.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/**
+ * Finds commands and sagas that fail with a declared error, which has the effect `none`, although their steps or the
+ * commands that they have called have written to a table that nothing of their trace touches again.
+ */
+export function partialEffects({ runs }: Recording): Suspicion[] {
+	const byTrace = Map.groupBy(runs, ({ traceId }) => traceId);
+	const byKey = Map.groupBy(runs, (run) => outermostOf(run).key);
+	return [...byKey.values()].flatMap((family) => {
+		const attempts = family.filter((run) => outermostOf(run) === run && !run.isDelegated);
+		const failed = attempts.findLast(({ end }) => end !== undefined);
+		if (failed?.kind !== 'command' || !isDeclaredError(errorOf(failed.end))) return [];
+		// The caller gets the response of the attempt that has committed.
+		const hasSucceeded = ({ transactions, end }: HandlerRun): boolean =>
+			transactions.some(hasEffect) || (end !== undefined && 'result' in end);
+		if (!failed.isSaga && attempts.some(hasSucceeded)) return [];
+		const traces = new Set(family.map(({ traceId }) => traceId));
+		const left = leftBehind(
+			family,
+			[...traces].flatMap((traceId) => byTrace.get(traceId) ?? []),
+		);
+		return left === undefined ? [] : [suspicionOf(failed, left)];
+	});
+}
+
+/** Returns a write from before the first rejection that nothing has tried to undo. Later writes react to it. */
+function leftBehind(
+	family: readonly HandlerRun[],
+	trace: readonly HandlerRun[],
+): RecordedStatement | undefined {
+	const rejections = family.filter(({ end }) => isDeclaredError(errorOf(end)));
+	const rejectedMs = Math.min(...rejections.map(({ end }) => end?.atMs as number));
+	const isSaga = family.some((run) => run.isSaga);
+	// The last transaction before a saga throws usually records its failure.
+	const lastStep = family.findLast(({ kind, startMs }) => kind === 'step' && startMs <= rejectedMs);
+	const isReaction = (run: HandlerRun): boolean => run.startMs >= rejectedMs || run === lastStep;
+	const mayUndo = (other: HandlerRun, writer: HandlerRun): boolean => {
+		if (other === writer || other.service !== writer.service || !hasCommitted(other)) return false;
+		const isInSameTable = tablesOf(other).some((table) => tablesOf(writer).includes(table));
+		// A plain command may undo a call by another one, and only then throw.
+		if (!isReaction(other)) return !isSaga && isInSameTable;
+		return isInSameTable || (other.kind === 'command' && !other.isSaga);
+	};
+	const writer = family.find(
+		(run) =>
+			run.transactions.some((transaction) => writesOf(transaction).length > 0) &&
+			!isReaction(run) &&
+			!callersOf(run).some(
+				({ cause }) => cause?.kind === 'step' && cause.options === COMPENSATED,
+			) &&
+			!trace.some((other) => mayUndo(other, run)),
+	);
+	return writer?.transactions.flatMap(writesOf)[0];
+}
+
+function hasCommitted({ transactions }: HandlerRun): boolean {
+	return transactions.some(({ committedMs }) => committedMs !== undefined);
+}
+
+/** The tables that a run has tried to change. */
+function tablesOf({ transactions }: HandlerRun): readonly string[] {
+	return transactions.flatMap(({ statements }) =>
+		statements.flatMap(({ shape }) => (shape.isPlatform ? [] : (shape.target ?? []))),
+	);
+}
+
+function suspicionOf(failed: HandlerRun, write: RecordedStatement): Suspicion {
+	const error = errorOf(failed.end) as Error & { readonly code: string };
+	const writer = write.transaction.run as HandlerRun;
+	// The step or the call in the handler's own code.
+	const action = callersOf(writer).at(-2)?.cause;
+	return {
+		check: 'partial-effect',
+		name: failed.isSaga
+			? `suspected missing compensation in ${failed.name}`
+			: `${failed.name} fails, but leaves writes`,
+		isCertain: !failed.isSaga,
+		summary: `${failed.name} failed with '${error.code}', so its caller believes that nothing took effect. But ${writer.name} had written '${write.shape.target}', and nothing undid that.`,
+		lines: [
+			{ role: failed.isSaga ? 'step' : 'called', sites: [action?.site], isOwn: true },
+			{ role: 'written', sites: [write.site, write.transaction.site], isOwn: false },
+			{ role: 'failed', sites: [error], isOwn: false },
+		],
+		remedy: failed.isSaga
+			? 'Give the step a compensation.'
+			: 'Use a saga with a compensation, or `atomic`, or emit an event in the transaction.',
+		runs: [writer, failed],
+		atMs: failed.end?.atMs as number,
+	};
+}

@@ -1,0 +1,113 @@
+import { isDeclaredError } from 'flotilla';
+import { concernSameRows } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	type Action,
+	errorOf,
+	type HandlerRun,
+	hasEffect,
+	type RecordedStatement,
+	writesOf,
+} from '../recording/records.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** Finds commands, jobs and steps whose retries have had their effect again. */
+export function repeatedEffects({ runs, transactions }: Recording): Suspicion[] {
+	const writes = transactions.flatMap(writesOf);
+	return [...Map.groupBy(runs, ({ key }) => key).values()].flatMap((attempts) => [
+		...repeatedCalls(attempts),
+		...repeatedRequests(attempts),
+		...repeatedWrites(attempts, writes),
+	]);
+}
+
+/** All attempts together may have as many effects through an operation as one attempt has asked for. */
+function repeatedCalls(attempts: readonly HandlerRun[]): Suspicion[] {
+	const calls = attempts.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'call'));
+	return [...Map.groupBy(calls, ({ target }) => target).values()].flatMap((same) => {
+		const effects = same
+			.flatMap((call) => call.effects)
+			.filter((run) => !run.isIdempotent && run.transactions.some(hasEffect));
+		const intended = Math.max(...attempts.map((run) => intendedCalls(run, same)));
+		if (new Set(effects.map(({ key }) => key)).size <= intended) return [];
+		const { run, target, site, atMs } = (effects.at(-1) as HandlerRun).cause as Action;
+		return {
+			check: 'repeated-effect',
+			name: `${run.name} repeats the effect of ${target}`,
+			summary: `${run.name} was retried, and called ${target} with another idempotency key. Both calls took effect.`,
+			lines: [{ role: 'called', sites: [site], isOwn: true }],
+			remedy: 'Give the call the same input and the same key in every attempt, or no key.',
+			runs: effects,
+			atMs,
+		};
+	});
+}
+
+/** A call that follows a failure of the platform is a retry. */
+function intendedCalls(run: HandlerRun, calls: readonly Action[]): number {
+	const own = calls.filter((call) => call.run === run);
+	const hasFailed = ({ end }: Action): boolean =>
+		errorOf(end) !== undefined && !isDeclaredError(errorOf(end));
+	return own.length - own.slice(0, -1).filter(hasFailed).length;
+}
+
+/** `options` of a request is its `Idempotency-Key`. */
+function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
+	const requests = attempts
+		.flatMap(({ actions }) => actions)
+		.filter(({ kind, target }) => kind === 'fetch' && /^(?:POST|PATCH) /.test(target));
+	const [first] = requests;
+	const again = requests.find(({ run, target }) => run !== first?.run && target === first?.target);
+	if (first === undefined || again === undefined) return [];
+	if (first.options !== undefined && first.options === again.options) return [];
+	const suspicion: Suspicion = {
+		check: 'repeated-effect',
+		name: `${again.run.name} repeats a request`,
+		summary: `${again.run.name} was retried, and sent ${again.target} again without the same Idempotency-Key.`,
+		lines: [{ role: 'sent', sites: [again.site], isOwn: true }],
+		remedy: 'Send `call.commandId`, or the `idempotencyKey` of the step, in that header.',
+		runs: [first.run, again.run],
+		atMs: again.atMs,
+	};
+	return [suspicion];
+}
+
+/** The platform keeps no record of a command that is declared `idempotent`, so its handler must notice a retry. */
+function repeatedWrites(
+	attempts: readonly HandlerRun[],
+	all: readonly RecordedStatement[],
+): Suspicion[] {
+	if (attempts[0]?.isIdempotent !== true) return [];
+	const [first, again] = attempts
+		.flatMap(({ transactions }) => transactions.map(writesOf))
+		.map((writes) => writes.find((write) => accumulates(write, writes)))
+		.filter((write) => write !== undefined);
+	if (first === undefined || again === undefined || first.shape.text !== again.shape.text)
+		return [];
+	const isBetween = ({ order, transaction }: RecordedStatement): boolean =>
+		order > first.order && order < again.order && transaction !== first.transaction;
+	// Somebody may have undone the first attempt.
+	if (all.some((other) => isBetween(other) && concernSameRows(other, again))) return [];
+	const runs = [first, again].map(({ transaction }) => transaction.run as HandlerRun);
+	const { name } = runs[0] as HandlerRun;
+	const suspicion: Suspicion = {
+		check: 'repeated-effect',
+		name: `${name} is not idempotent`,
+		summary: `${name} is declared \`idempotent\`, but a retry with the same key changed '${again.shape.target}' again.`,
+		lines: [{ role: 'written', sites: [again.site, again.transaction.site], isOwn: true }],
+		option: { address: name, name: 'idempotent' },
+		remedy: 'Remove `idempotent` from the contract, so that the platform recognises retries.',
+		runs,
+		atMs: again.atMs,
+	};
+	return [suspicion];
+}
+
+/** Whether a write adds to the data, instead of replacing something. */
+function accumulates({ shape }: RecordedStatement, beside: readonly RecordedStatement[]): boolean {
+	if (shape.incremented.some((column) => !column.includes('version'))) return true;
+	const isReplacing = beside.some(
+		(one) => one.shape.verb === 'delete' && one.shape.target === shape.target,
+	);
+	return shape.verb === 'insert' && shape.assigned.length === 0 && !isReplacing;
+}

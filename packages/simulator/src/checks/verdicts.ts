@@ -1,0 +1,97 @@
+import type { Failure } from '../kernel/assertions.ts';
+import { linesOf, type SourceLine } from '../recording/call-site.ts';
+import type { Recording } from '../recording/recording.ts';
+import type { Sources } from '../recording/sources.ts';
+import { eventOrder } from './event-order.ts';
+import { impureTransactions } from './impure-transactions.ts';
+import { lateWrites } from './late-writes.ts';
+import type { LostUpdates } from './lost-updates.ts';
+import { partialEffects } from './partial-effects.ts';
+import { repeatedEffects } from './repeated-effects.ts';
+import type { SuspectLine, Suspicion } from './suspicion.ts';
+import { unknownOutcomes } from './unknown-outcomes.ts';
+
+/**
+ * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss.
+ *
+ * @param isComplete Whether all work has ended. Otherwise a compensation may be yet to come.
+ */
+export function suspicionsOf(
+	parts: {
+		readonly recording: Recording;
+		readonly lostUpdates: LostUpdates;
+		readonly sources: Sources;
+	},
+	isComplete: boolean,
+): readonly Suspicion[] {
+	const { recording, lostUpdates, sources } = parts;
+	return [
+		...lostUpdates.suspicions,
+		...(isComplete ? partialEffects(recording) : []),
+		...repeatedEffects(recording),
+		...eventOrder(recording),
+		...lateWrites(recording),
+		...unknownOutcomes(recording),
+		...impureTransactions(recording),
+	].filter((suspicion) => !isDismissed(suspicion, sources));
+}
+
+/** Describes a suspicion with its lines. */
+export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
+	const { name, summary, lines, option, remedy, atMs, isCertain } = suspicion;
+	const declared =
+		option &&
+		sources.findOption(
+			option,
+			lines.flatMap(({ sites }) => sites),
+		);
+	const rows = [
+		...lines.flatMap((one) =>
+			shownLines(one).map((line, index) => ({ role: index === 0 ? one.role : 'from', line })),
+		),
+		...(declared === undefined ? [] : [{ role: 'declared', line: declared }]),
+	].map(({ role, line }) => ({ role, ...sources.locationOf(line) }));
+	const width = Math.max(...rows.map(({ role }) => role.length));
+	const marked = lines
+		.filter(({ isOwn }) => isOwn)
+		.map((line) => shownLines(line).at(-1))
+		.find((line) => line !== undefined);
+	const message = [
+		summary,
+		...rows.map(({ role, place, code }) => `  ${role.padStart(width)}  ${place}  ${code}`),
+		remedy,
+		...(marked === undefined
+			? []
+			: [
+					`If it is harmless, write above ${sources.locationOf(marked).place}:  // ${commentOf(suspicion)}: REASON`,
+				]),
+	].join('\n');
+	return { kind: isCertain ? 'always' : 'warning', name, message, atMs };
+}
+
+/** The line itself, and the line that has called its function if that is elsewhere. */
+function shownLines({ sites }: SuspectLine): readonly SourceLine[] {
+	const [line, ...outer] = sites.flatMap(linesOf);
+	if (line === undefined) return [];
+	const caller = outer.find(
+		({ url, line: number }) =>
+			url !== line.url || number > line.line + NEAR || number < line.line - FAR,
+	);
+	return caller === undefined ? [line] : [line, caller];
+}
+
+/** Lines this close belong to the same expression. */
+const NEAR = 2;
+/** The call of `tx` is usually this close above its statements. */
+const FAR = 12;
+
+function isDismissed(suspicion: Suspicion, sources: Sources): boolean {
+	return suspicion.lines
+		.filter(({ isOwn }) => isOwn)
+		.flatMap(({ sites }) => sites.flatMap(linesOf))
+		.some((line) => sources.hasComment(line, commentOf(suspicion)));
+}
+
+function commentOf({ check }: Suspicion): string {
+	return `flotilla-ignore ${check}`;
+}

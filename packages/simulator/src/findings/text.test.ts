@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { TraceEntry } from '../kernel/trace.ts';
+import type { StoryStep } from '../story/story.ts';
+import type { Finding } from './investigate.ts';
+import { findingPage } from './page.ts';
+import { sequenceOf } from './sequence-of.ts';
+import { findingText } from './text.ts';
+import { withShortIds } from './timeline.ts';
+
+const ORDER = 'c2120256-0a89-4163-9667-30b6384a83c8';
+const source = { place: 'shop/src/orders.ts:12', code: 'if (a < b) await t.run`…`' };
+const common = { machine: 'orders-1', trace: 'A' };
+
+const story: readonly StoryStep[] = [
+	{ ...common, kind: 'start', atMs: 1, peer: 'client', text: 'orders@1/place {"note":"<script>"}' },
+	{
+		...common,
+		kind: 'statement',
+		atMs: 2,
+		peer: 'db-orders',
+		text: `select "${ORDER}"`,
+		result: 'no rows',
+		source,
+	},
+	{ ...common, kind: 'commit', atMs: 6, peer: 'db-orders', text: 'commit' },
+];
+
+function findingOf(
+	steps: readonly StoryStep[],
+	entries: readonly TraceEntry[] = [],
+	faults = 1,
+): Finding {
+	const fault = {
+		id: 'process.pause/nemesis#3',
+		fault: 'process.pause',
+		atMs: 4.5,
+		text: 'orders-1 stalls',
+	};
+	return {
+		seed: 7,
+		failure: { kind: 'always', name: 'all agree', message: '3 !== 4', atMs: 99 },
+		only: [fault.id],
+		faults: Array.from({ length: faults }, (_, index) => ({
+			...fault,
+			atMs: fault.atMs + 10 * index,
+		})),
+		faultsBefore: 90,
+		report: { stories: { 'always: all agree': steps }, entries },
+	} as unknown as Finding;
+}
+
+test('the text says what was wrong, what it takes, and what happened, faults in their places', () => {
+	assert.equal(
+		findingText('shop', findingOf(story)),
+		`shop: always: all agree
+  3 !== 4
+  seed 7, after 99 virtual ms
+
+  It takes 1 fault (of 90 that struck):
+        4.5 ms  process.pause: orders-1 stalls
+
+  What happened:
+        1.0 ms  A  orders-1                    ▶ orders@1/place {"note":"<script>"}
+        2.0 ms  A  orders-1  src/orders.ts:12    select "c2120256…83c8" → no rows
+        4.5 ms     orders-1                    ⚡ process.pause: orders-1 stalls
+        6.0 ms  A  orders-1                      commit`,
+	);
+});
+
+test('of many faults, only those during the story are shown', () => {
+	const text = findingText('shop', findingOf(story, [], 50));
+	assert.match(text, /It was not shrunk below 50 faults/);
+	assert.equal(text.match(/stalls/g)?.length, 1);
+});
+
+test('the faults that a scenario injects are not denied', () => {
+	const crash = {
+		atMs: 3,
+		machine: 'world',
+		kind: 'fault by hand',
+		text: 'the process on orders-1 ends',
+	};
+	const text = findingText('shop', findingOf(story, [crash], 0));
+	assert.match(text, /no fault besides those of the scenario.*⚡ the process on orders-1 ends/s);
+});
+
+test('if no handler has run, the text says once why a process did not start', () => {
+	const failed = { machine: 'orders-1', kind: 'start failed', text: 'no such table' };
+	const text = findingText(
+		'shop',
+		findingOf(
+			[],
+			[
+				{ ...failed, atMs: 1 },
+				{ ...failed, atMs: 2 },
+			],
+		),
+	);
+	assert.equal(text.match(/did not start: no such table/g)?.length, 1);
+});
+
+test('long ids are shortened to their beginnings and ends; words and numbers stay whole', () => {
+	assert.equal(withShortIds(`${ORDER} 1234567 deadbeef`), 'c2120256…83c8 1234567 deadbeef');
+});
+
+test('a diagram has faults at their machines, and databases beside their services', () => {
+	const { machines, steps } = sequenceOf(findingOf(story));
+	assert.deepEqual(machines, ['client', 'orders-1', 'db-orders']);
+	assert.deepEqual(
+		steps.flatMap((step) => (step.kind === 'note' ? [step.over] : [])),
+		[['orders-1'], []],
+	);
+});
+
+test('the page has a column for each process, escapes what it shows, and loads nothing', () => {
+	const page = findingPage('shop', findingOf(story));
+	assert.match(page, /<th scope="col">orders-1<\/th>/);
+	assert.match(page, /<summary>shop\/src\/orders.ts:12<\/summary>if \(a &#60; b\)/);
+	assert.doesNotMatch(page, /<script|src=|href=|url\(/);
+});

@@ -1,0 +1,116 @@
+import { faults } from 'flotilla/engine';
+import { keyOfFailure } from '../kernel/assertions.ts';
+import type { FaultRecord } from '../kernel/fault-decisions.ts';
+import type { StoryStep } from '../story/story.ts';
+import type { Finding } from './investigate.ts';
+
+/** A step of a story, or something that has happened around it. */
+export interface Moment extends Omit<StoryStep, 'kind'> {
+	readonly kind: StoryStep['kind'] | 'fault' | 'output';
+}
+
+const FAULTS_MAX = 12;
+const OUTPUT_MAX = 6;
+/** The lines of output where no handler has run. */
+const OUTPUT_ALONE_MAX = 30;
+
+/** Returns the story of a finding in the order of time, with its faults and the output of its processes. */
+export function timelineOf(finding: Finding): readonly Moment[] {
+	const { report, failure } = finding;
+	const steps = report.stories[keyOfFailure(failure)] ?? [];
+	const moments: readonly Moment[] = [
+		...steps,
+		...faultsOf(finding, steps),
+		...outputOf(finding, steps),
+	];
+	return moments
+		.map((moment) => ({
+			...moment,
+			text: withShortIds(moment.text),
+			...(moment.result !== undefined && { result: withShortIds(moment.result) }),
+		}))
+		.sort((left, right) => left.atMs - right.atMs);
+}
+
+function faultsOf(finding: Finding, steps: readonly StoryStep[]): readonly Moment[] {
+	const [firstMs = 0, lastMs = Infinity] = [steps[0]?.atMs, steps.at(-1)?.atMs];
+	const machines = [...new Set(steps.map(({ machine }) => machine))];
+	const namedIn = (text: string) =>
+		machines.filter((machine) => text.split(/[^a-z0-9-]+/).includes(machine));
+	const isNear = ({ atMs, text }: FaultRecord): boolean =>
+		atMs >= firstMs && atMs <= lastMs && namedIn(text).length > 0;
+	// Faults of single messages are too many to say much.
+	const near = finding.faults.filter(
+		(one) => isNear(one) && one.fault !== 'network.loss' && one.fault !== 'network.delay',
+	);
+	const struck = hasFewFaults(finding) ? finding.faults : near.slice(-FAULTS_MAX);
+	const byHand = faultsByHandOf(finding)
+		.filter(({ atMs }) => atMs <= lastMs)
+		.slice(-FAULTS_MAX);
+	return [...struck.map((one) => ({ atMs: one.atMs, text: faultText(one) })), ...byHand].map(
+		({ atMs, text }) => {
+			const named = namedIn(text);
+			return {
+				kind: 'fault',
+				atMs,
+				machine: named.length === 1 ? (named[0] as string) : '',
+				trace: '',
+				text,
+			};
+		},
+	);
+}
+
+/** Whether it was shrunk far enough for a list of its faults. */
+export function hasFewFaults({ faults: struck }: Finding): boolean {
+	return struck.length <= FAULTS_MAX;
+}
+
+/** The faults that the scenario has injected. */
+function faultsByHandOf({ report }: Finding): readonly { atMs: number; text: string }[] {
+	return report.entries.filter(({ kind }) => kind === 'fault by hand');
+}
+
+function outputOf({ report }: Finding, steps: readonly StoryStep[]): readonly Moment[] {
+	const isNear = (machine: string, atMs: number): boolean =>
+		steps.some((step) => step.machine === machine && Math.abs(step.atMs - atMs) < 1);
+	const output = report.entries
+		.filter(({ kind }) => kind === 'log' || kind === 'console' || kind === 'start failed')
+		.filter(({ machine, atMs }) => steps.length === 0 || isNear(machine, atMs))
+		.map(({ atMs, machine, kind, text }): Moment => {
+			const line = kind === 'start failed' ? `did not start: ${text}` : text;
+			return { kind: 'output', atMs, machine, trace: '', text: line };
+		});
+	// Processes that fail to start log the same message each time.
+	const different = new Map(output.map((one) => [`${one.machine} ${one.text}`, one]));
+	return [...different.values()].slice(steps.length === 0 ? -OUTPUT_ALONE_MAX : -OUTPUT_MAX);
+}
+
+/** UUIDs, ids of calls, and digests. */
+const LONG_ID =
+	/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b|\b[0-9a-f]{16,}(?:-[0-9a-f]{16,})*\b/gi;
+
+/**
+ * Shortens each id to its beginning and end. Ids of the same time (UUIDv7) or trace (calls) begin
+ * alike, so the beginning alone would not distinguish them.
+ */
+export function withShortIds(text: string): string {
+	return text.replaceAll(LONG_ID, (id) => `${id.slice(0, 8)}…${id.slice(-4)}`);
+}
+
+/** Describes a fault. The text of some faults only says where they struck. */
+export function faultText({ fault, text }: FaultRecord): string {
+	return text.includes(' ') ? `${fault}: ${text}` : `${fault}: ${text}: ${faults[fault]}`;
+}
+
+/** Says which faults a finding needs. */
+export function takesText(finding: Finding): string {
+	const { only, faults: struck, faultsBefore } = finding;
+	const count = `${struck.length} fault${struck.length === 1 ? '' : 's'}`;
+	if (!hasFewFaults(finding))
+		return `It was not shrunk below ${count}. Those near its story are marked there.`;
+	if (only === undefined) return `It was not shrunk. ${count} struck:`;
+	if (struck.length > 0) return `It takes ${count} (of ${faultsBefore} that struck):`;
+	const hasOwn = faultsByHandOf(finding).length > 0;
+	return hasOwn ? 'It takes no fault besides those of the scenario.' : 'It takes no fault at all.';
+}

@@ -1,0 +1,44 @@
+/** The stack of a moment. V8 formats it on first use, and most are never used. */
+export interface CallSite {
+	readonly stack?: string;
+}
+
+/** A line in the code of the app. */
+export interface SourceLine {
+	/** A `file:` URL. */
+	readonly url: string;
+	/** From 1. */
+	readonly line: number;
+}
+
+export function captureCallSite(): CallSite {
+	const site = {};
+	Error.captureStackTrace(site, captureCallSite);
+	return site;
+}
+
+/** Query libraries put many frames between a handler and its statement. */
+const FRAMES_MAX = 100;
+
+const FRAME = /(?:\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
+
+/** `packages/` in the repository of Flotilla, and `node_modules/` elsewhere. */
+const packages = new URL('../../', import.meta.resolve('flotilla')).href;
+
+/** Returns the lines of the app in a stack, from the inside out. It also takes an error. */
+export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
+	const { stackTraceLimit } = Error;
+	Error.stackTraceLimit = FRAMES_MAX;
+	try {
+		return [...String(site?.stack).matchAll(FRAME)]
+			.map(([, file = '', line]) => ({ url: new URL(file, 'file:').href, line: Number(line) }))
+			.filter(({ url }) => isOfApp(url));
+	} finally {
+		Error.stackTraceLimit = stackTraceLimit;
+	}
+}
+
+function isOfApp(url: string): boolean {
+	if (url.includes('/node_modules/')) return false;
+	return !url.startsWith(packages) || /\/templates\/|\/testing-|\.test\./.test(url);
+}

@@ -1,0 +1,120 @@
+import type { Contract, Service } from 'flotilla';
+import { mapped } from '../kernel/collections.ts';
+import type { Recording } from './recording.ts';
+import { type Action, COMPENSATED, type HandlerRun } from './records.ts';
+
+/** A handle of the platform, without its types. */
+export type Members = Readonly<Record<string, unknown>>;
+
+type Method = (...values: readonly unknown[]) => unknown;
+
+/** Wraps the clients, the transactions and the sagas of a service, so that their use is recorded as actions. */
+export class RecordedHandles {
+	readonly #service: Service;
+	readonly #recording: Recording;
+
+	constructor(service: Service, recording: Recording) {
+		this.#service = service;
+		this.#recording = recording;
+	}
+
+	clients(clients: Members): Members {
+		return this.#byNeed(clients, (client, contract) => ({
+			...this.#operations('call', client, contract),
+			try: this.#operations('call', client.try as Members, contract),
+		}));
+	}
+
+	/** Changes the handle itself, because query libraries recognise it by identity. */
+	transaction(t: Members): Members {
+		const { contract } = this.#service;
+		const { emit, enqueue, startSaga, signal, cancelSaga } = t as Record<
+			string,
+			Members | undefined
+		>;
+		const emitter = (name: string, method: unknown) =>
+			this.#acting('emit', contract.events.get(name)?.address ?? name, method);
+		const enqueuers = (members: Members, needed: Contract) =>
+			this.#operations('enqueue', members, needed);
+		return Object.assign(t, {
+			...(emit && { emit: mapped(emit, emitter) }),
+			...(enqueue && { enqueue: this.#byNeed(enqueue, enqueuers) }),
+			...(startSaga && { startSaga: this.#operations('start saga', startSaga, contract) }),
+			...(signal && { signal: this.#acting('other', 'signals the saga', signal) }),
+			...(cancelSaga && { cancelSaga: this.#acting('other', 'cancels the saga', cancelSaga) }),
+		});
+	}
+
+	/** @param attempt The run of the saga's handler. */
+	saga(s: Members, attempt: HandlerRun): Members {
+		return {
+			...s,
+			step: this.#step(s.step as Method, attempt, (handle) => handle),
+			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
+			sleep: this.#acting('wait', 'sleeps', s.sleep),
+			wait: this.#acting('wait', 'waits for', s.wait),
+		};
+	}
+
+	#step(begin: Method, attempt: HandlerRun, withHandle: (handle: Members) => Members): Method {
+		const recording = this.#recording;
+		const counts = new Map<unknown, number>();
+		return (name, work, options) => {
+			const count = (counts.get(name) ?? 0) + 1;
+			counts.set(name, count);
+			const { compensate, compensateWith = compensate } = (options ?? {}) as Members;
+			const step = { kind: 'step', target: String(name), input: undefined } as const;
+			const cause = recording.act({ ...step, options: compensateWith && COMPENSATED });
+			const part = (words: string, handler: () => unknown): unknown => {
+				const { address, service, machine, traceId, principal } = attempt;
+				const common = { address, service, machine, traceId, principal, input: undefined, cause };
+				const key = `${attempt.key} ${words} ${count}`;
+				return recording.run(
+					{ ...common, kind: 'step', name: `${address} ${words}`, key },
+					handler,
+				);
+			};
+			const compensating = (result: unknown, handle: Members) =>
+				part(`compensates '${name}'`, () => (compensate as Method)(result, withHandle(handle)));
+			return begin(
+				name,
+				(handle: Members) => part(`in step '${name}'`, () => (work as Method)(withHandle(handle))),
+				typeof compensate === 'function'
+					? { ...(options as object), compensate: compensating }
+					: options,
+			);
+		};
+	}
+
+	#byNeed(members: Members, wrap: (member: Members, contract: Contract) => Members): Members {
+		return mapped(members, (need, member) => {
+			const contract = this.#service.needs[need];
+			return contract === undefined ? member : wrap(member as Members, contract);
+		});
+	}
+
+	#operations(kind: Action['kind'], members: Members, contract: Contract): Members {
+		return mapped(members, (name, method) => {
+			const operation = contract.operations.get(name);
+			return operation === undefined ? method : this.#acting(kind, operation.address, method);
+		});
+	}
+
+	#acting(kind: Action['kind'], target: string, method: unknown): Method {
+		return (...values) => {
+			const [input, options] = values;
+			const perform = () => (method as Method)(...values);
+			const action = this.#recording.act({
+				kind,
+				target,
+				input,
+				options: isSchema(options) ? undefined : options,
+			});
+			return action === undefined ? perform() : this.#recording.ending(action, perform);
+		};
+	}
+}
+
+function isSchema(value: unknown): boolean {
+	return value instanceof Object && '~standard' in value;
+}

@@ -1,0 +1,146 @@
+import type { App, Contract, Service } from 'flotilla';
+import type { currentContext } from 'flotilla/engine';
+import { identityOf, type Operation } from 'flotilla/gateway';
+import { getOrAdd, mapped } from '../kernel/collections.ts';
+import { captureCallSite } from './call-site.ts';
+import { type Members, RecordedHandles } from './recorded-handles.ts';
+import type { Recording } from './recording.ts';
+import { type Handler, withHandlers } from './with-handlers.ts';
+
+type Implementation = ReturnType<Service['implement']>;
+
+/** The members of the platform's call that identify it. */
+interface Call {
+	readonly input: unknown;
+	readonly hasNewKey: boolean;
+	readonly idempotencyKey: string;
+	readonly saga: string | undefined;
+	readonly id: string;
+}
+
+/** The process in which an app runs. */
+export interface RecordedProcess {
+	readonly recording: Recording;
+	readonly machine: string;
+	/** `currentContext` of the process's copy of the platform. */
+	readonly currentContext: typeof currentContext;
+	/** Gets the code of each attempt of a saga, also while the recording is off. */
+	readonly onSaga: (operation: Operation, code: unknown) => void;
+}
+
+/** Wraps an app so that its handlers and their actions report to a recording, while that is on. */
+export function recordedApp(app: App, process: RecordedProcess): App {
+	const services = app.services.map((service) => {
+		const recorded = new RecordedService(service, process);
+		const implement = (environment: never) => recorded.implement(environment);
+		return withHandlers({ ...service, implement }, (operation, handler) =>
+			recorded.handler(operation, handler),
+		);
+	});
+	return { ...app, services };
+}
+
+class RecordedService {
+	readonly #service: Service;
+	readonly #process: RecordedProcess;
+	readonly #recording: Recording;
+	readonly #handles: RecordedHandles;
+
+	constructor(service: Service, process: RecordedProcess) {
+		this.#service = service;
+		this.#process = process;
+		this.#recording = process.recording;
+		this.#handles = new RecordedHandles(service, process.recording);
+	}
+
+	implement(environment: Members): Implementation {
+		const implementation = this.#service.implement(this.#environment(environment) as never);
+		const { on } = implementation;
+		return {
+			...implementation,
+			...(on && { on: mapped(on, (need, events) => events && this.#subscribers(need, events)) }),
+		} as Implementation;
+	}
+
+	/** Changes the environment itself, whose getters explain the members that it lacks. */
+	#environment(environment: Members): Members {
+		const recording = this.#recording;
+		const { tx, read, saga, call } = environment;
+		const opening =
+			(open: unknown, withHandle: (t: Members) => Members) =>
+			(work: (t: Members) => unknown, options: unknown) => {
+				const begin = open as (work: (t: Members) => unknown, options: unknown) => unknown;
+				if (!recording.isOn) return begin(work, options);
+				const scope = { ...recording.scope, site: captureCallSite() };
+				return recording.within(scope, () => begin((t) => work(withHandle(t)), options));
+			};
+		return Object.assign(environment, {
+			call: this.#handles.clients(call as Members),
+			tx: opening(tx, (t) => this.#handles.transaction(t)),
+			read: opening(read, (t) => t),
+			saga: (work: (s: Members) => unknown) => {
+				const { operation } = (this.#process.currentContext() ?? {}) as { operation?: Operation };
+				if (operation !== undefined) this.#process.onSaga(operation, work);
+				const { run } = recording.scope;
+				const begin = saga as (work: (s: Members) => unknown) => unknown;
+				if (run === undefined) return begin(work);
+				if (!run.isSaga) run.isDelegated = true;
+				return begin((s) => work(this.#handles.saga(s, run)));
+			},
+		});
+	}
+
+	handler(operation: Operation, handler: Handler): Handler {
+		const { address, kind, idempotent } = operation;
+		return (input, call: Call) => {
+			if (!this.#recording.isOn) return handler(input, call as never);
+			const common = this.#common(address, call.input);
+			const caller = common.principal && identityOf(common.principal);
+			// Reading a key that the caller has not sent would draw one.
+			const key =
+				call.saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
+			const run = { ...common, kind, name: address, key, isIdempotent: idempotent };
+			const isSaga = call.saga !== undefined;
+			return this.#recording.run({ ...run, isSaga }, () => handler(input, call as never));
+		};
+	}
+
+	#subscribers(need: string, events: Members): Members {
+		const contract: Contract | undefined = this.#service.needs[need];
+		return mapped(events, (event, given) => {
+			const type = contract?.events.get(event);
+			if (type?.reach !== 'durable') return given;
+			const { subscribers } = this.#recording;
+			getOrAdd(subscribers, type.address, () => new Set()).add(this.#service.contract.name);
+			if (typeof given === 'function') return this.#subscriber(type.address, given as Handler);
+			const { handler } = (given ?? {}) as { readonly handler?: unknown };
+			if (typeof handler !== 'function') return given;
+			return { ...(given as object), handler: this.#subscriber(type.address, handler as Handler) };
+		});
+	}
+
+	#subscriber(address: string, handler: Handler): Handler {
+		const name = `${this.#service.contract.name} on ${address}`;
+		return (data, delivery: { readonly id: string; readonly t: Members }) => {
+			if (!this.#recording.isOn) return handler(data, delivery as never);
+			this.#handles.transaction(delivery.t);
+			const key = `${name} ${delivery.id}`;
+			const run = { ...this.#common(address, data), kind: 'subscriber', name, key } as const;
+			return this.#recording.run(run, () => handler(data, delivery as never));
+		};
+	}
+
+	#common(address: string, input: unknown) {
+		const { machine, currentContext } = this.#process;
+		const context = currentContext();
+		const traceId = context?.trace.traceId ?? '';
+		const cause = this.#recording.causeOf(traceId, address, input);
+		const service = this.#service.contract.name;
+		return { address, service, machine, traceId, input, principal: context?.principal, cause };
+	}
+}
+
+/** The `key` of the runs of a command that came with an idempotency key. @param caller See `identityOf`. */
+export function keyOf(address: string, caller: string | undefined, idempotencyKey: string): string {
+	return `${address} ${caller} ${idempotencyKey}`;
+}

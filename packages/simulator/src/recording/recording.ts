@@ -1,0 +1,234 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { SqlResult, SqlStatement } from 'flotilla/engine';
+import type { CommittedStatement } from '../database/database-machine.ts';
+import { getOrAdd, Latest } from '../kernel/collections.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import { limits } from '../limits.ts';
+import { type CallSite, captureCallSite } from './call-site.ts';
+import type {
+	Action,
+	Ending,
+	HandlerRun,
+	RecordedStatement,
+	RecordedTransaction,
+} from './records.ts';
+import { shapeOf } from './sql-shape.ts';
+
+/** The place of the running code. */
+export interface Scope {
+	readonly run?: HandlerRun | undefined;
+	/** The call of `tx` or `read`. */
+	readonly site?: CallSite | undefined;
+	readonly transaction?: RecordedTransaction | undefined;
+}
+
+/** Follows a recording while it grows. It must not throw. */
+export interface RecordingListener {
+	/** A query of the app has returned. */
+	read(statement: RecordedStatement): void;
+	/** The transactions of one commit, in their order. */
+	committed(transactions: readonly RecordedTransaction[]): void;
+}
+
+/** The platform renews these rows all the time, whatever the app does. */
+const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
+
+const scopes = new AsyncLocalStorage<Scope>();
+
+/**
+ * The handlers, transactions and statements of a run, with their causes and their lines in the app. It only observes:
+ * it schedules nothing and delays no promise, so a run has the same trace with and without it.
+ */
+export class Recording {
+	/** The number of handlers and commits so far. */
+	activity = 0;
+	/** For a workload, whose runs are always recorded. Unlike a listener, it may take part in the run. */
+	onCommit: ((transaction: RecordedTransaction) => void) | undefined;
+	/** The subscribing services, by the address of the event. */
+	readonly subscribers: Map<string, Set<string>> = new Map();
+	/** The transactions of `atomic`, by database and id. */
+	readonly prepared: Map<string, RecordedTransaction> = new Map();
+	readonly #kernel: Kernel;
+	readonly #runs = new Latest<HandlerRun>(limits.recordedRuns);
+	readonly #transactions = new Latest<RecordedTransaction>(limits.recordedRuns);
+	/** The actions that may cause runs, by trace and target. */
+	readonly #causes = new Map<string, Action[]>();
+	readonly #statements = new WeakMap<SqlStatement, RecordedStatement>();
+	readonly #listed = new WeakSet<RecordedTransaction>();
+	#listener: RecordingListener | undefined;
+	#order = 0;
+
+	constructor(kernel: Kernel) {
+		this.#kernel = kernel;
+	}
+
+	get isOn(): boolean {
+		return this.#listener !== undefined;
+	}
+
+	get runs(): readonly HandlerRun[] {
+		return this.#runs.items;
+	}
+
+	/** Those with a statement of the app or a write of the platform, in the order of their first one. */
+	get transactions(): readonly RecordedTransaction[] {
+		return this.#transactions.items;
+	}
+
+	get scope(): Scope {
+		return scopes.getStore() ?? {};
+	}
+
+	start(listener: RecordingListener): void {
+		this.#listener = listener;
+	}
+
+	within<T>(scope: Scope, work: () => T): T {
+		return scopes.run(scope, work);
+	}
+
+	/** Runs a handler. */
+	run<T>(given: Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>, handler: () => T): T {
+		const run: HandlerRun = {
+			...given,
+			startMs: this.#kernel.nowMs,
+			actions: [],
+			transactions: [],
+		};
+		this.activity++;
+		this.#runs.add(run);
+		run.cause?.effects.push(run);
+		// The platform opens the transaction of a subscriber or a step, and calls the handler in it.
+		const transaction =
+			run.kind === 'query' || run.kind === 'command' ? undefined : this.scope.transaction;
+		if (transaction !== undefined) {
+			const earlier = transaction.run?.transactions ?? [];
+			if (earlier.includes(transaction)) earlier.splice(earlier.indexOf(transaction), 1);
+			transaction.run = run;
+			run.transactions.push(transaction);
+		}
+		return this.ending(run, () => scopes.run({ run, transaction }, handler));
+	}
+
+	/** Notes an action of the running handler; `undefined` outside of one. */
+	act(given: Pick<Action, 'kind' | 'target' | 'input' | 'options'>): Action | undefined {
+		const { run, transaction } = this.scope;
+		if (run === undefined) return undefined;
+		const [site, atMs, order] = [captureCallSite(), this.#kernel.nowMs, this.#order++];
+		const action: Action = { ...given, run, transaction, site, atMs, order, effects: [] };
+		run.actions.push(action);
+		transaction?.actions.push(action);
+		getOrAdd(this.#causes, `${run.traceId} ${action.target}`, () => []).push(action);
+		return action;
+	}
+
+	/** Finds the action that has caused a run: the last one of its trace with that target, and if possible that input. */
+	causeOf(traceId: string, address: string, input: unknown): Action | undefined {
+		const actions = this.#causes.get(`${traceId} ${address}`) ?? [];
+		const text = textOf(input);
+		return actions.findLast((action) => textOf(action.input) === text) ?? actions.at(-1);
+	}
+
+	/** Notes how `work` ends. Other thenables are left alone, because `then` may run their query again. */
+	ending<T>(record: { end?: Ending }, work: () => T): T {
+		const end = (outcome: { result: unknown } | { error: unknown }): void => {
+			record.end = { ...outcome, atMs: this.#kernel.nowMs };
+		};
+		try {
+			const value = work();
+			if (value instanceof Promise) {
+				value.then(
+					(result) => end({ result }),
+					(error) => end({ error }),
+				);
+			} else end({ result: value });
+			return value;
+		} catch (error) {
+			end({ error });
+			throw error;
+		}
+	}
+
+	/** Notes a statement, and later its result. */
+	statement(
+		transaction: RecordedTransaction,
+		statement: SqlStatement,
+		issue: () => Promise<SqlResult>,
+	): Promise<SqlResult> {
+		const shape = shapeOf(statement.strings);
+		const isOfApp = !shape.isPlatform && shape.tables.length > 0 && this.#isInApp(transaction);
+		if (!isOfApp && (shape.target === undefined || UPKEEP.test(shape.target))) return issue();
+		const site = shape.isPlatform && this.scope.run === undefined ? undefined : captureCallSite();
+		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
+		const { randomNumbers } = this.#kernel;
+		const recorded: RecordedStatement = {
+			statement,
+			shape,
+			transaction,
+			site,
+			atMs,
+			order,
+			randomNumbers,
+		};
+		this.#list(transaction);
+		transaction.statements.push(recorded);
+		if (!shape.isPlatform) this.#statements.set(statement, recorded);
+		const issued = issue();
+		issued.then(
+			(result) => this.#returned(recorded, result),
+			(error) => {
+				recorded.error = error;
+			},
+		);
+		return issued;
+	}
+
+	/** Takes a commit of a database server, which knows it better than its clients: their connections may break. */
+	serverCommitted(statements: readonly CommittedStatement[]): void {
+		if (!this.isOn) return;
+		const transactions = new Set<RecordedTransaction>();
+		for (const { statement, changes } of statements) {
+			const recorded = this.#statements.get(statement);
+			if (recorded === undefined || !recorded.transaction.statements.includes(recorded)) continue;
+			recorded.changes = changes;
+			transactions.add(recorded.transaction);
+		}
+		this.committed([...transactions]);
+	}
+
+	committed(given: readonly RecordedTransaction[]): void {
+		const transactions = given.filter(({ committedMs }) => committedMs === undefined);
+		if (transactions.length === 0) return;
+		for (const transaction of transactions) transaction.committedMs = this.#kernel.nowMs;
+		if (transactions.some(({ run }) => run !== undefined)) this.activity++;
+		this.#listener?.committed(transactions);
+		for (const transaction of transactions) this.onCommit?.(transaction);
+	}
+
+	#list(transaction: RecordedTransaction): void {
+		if (this.#listed.has(transaction)) return;
+		this.#listed.add(transaction);
+		this.#transactions.add(transaction);
+	}
+
+	/** The platform also reads the catalogue. Projections have no run, but only write. */
+	#isInApp({ run, isSnapshot }: RecordedTransaction): boolean {
+		return run !== undefined || !isSnapshot;
+	}
+
+	#returned(recorded: RecordedStatement, result: SqlResult): void {
+		recorded.rows = result.rows;
+		// Reading a lazy result would make its function run again.
+		if (result.isLazy !== true) recorded.changes ??= result.changes;
+		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);
+	}
+}
+
+/** JSON for any value. */
+export function textOf(value: unknown): string {
+	try {
+		return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? String(one) : one)) ?? '';
+	} catch {
+		return '…';
+	}
+}

@@ -1,0 +1,123 @@
+import type { Principal } from 'flotilla';
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import type { CallSite } from './call-site.ts';
+import type { SqlShape } from './sql-shape.ts';
+
+/** One attempt of a handler, or of a step of a saga. Times are virtual milliseconds. */
+export interface HandlerRun {
+	readonly kind: 'query' | 'command' | 'subscriber' | 'step';
+	/** `orders@1/place`, `mailer on orders@1/placed`, or `orders@1/checkOut in step 'charge'`. */
+	readonly name: string;
+	/** The operation, or the event of a subscriber. */
+	readonly address: string;
+	readonly service: string;
+	readonly machine: string;
+	readonly traceId: string;
+	/** Equal for all attempts of one command, one delivery or one step. */
+	readonly key: string;
+	readonly input: unknown;
+	readonly principal: Principal | undefined;
+	/** Absent for the call of a client or a schedule, and for a compensation from a journal. */
+	readonly cause: Action | undefined;
+	readonly startMs: number;
+	readonly actions: Action[];
+	readonly transactions: RecordedTransaction[];
+	/** Whether its command is declared `idempotent`, so that the platform does not record its responses. */
+	readonly isIdempotent?: boolean;
+	/** Whether it is an attempt of a saga. */
+	readonly isSaga?: boolean;
+	/** Whether it has only handed its command over to a saga. */
+	isDelegated?: boolean;
+	/** Absent while it runs, and if its process has died or its saga waits. */
+	end?: Ending;
+}
+
+export type Ending = { readonly atMs: number } & (
+	| { readonly result: unknown }
+	| { readonly error: unknown }
+);
+
+/** Something that a handler does besides SQL. */
+export interface Action {
+	readonly kind: 'call' | 'emit' | 'enqueue' | 'start saga' | 'step' | 'wait' | 'other' | 'fetch';
+	/** An address, or the name of a step, or the method and the URL of a request. */
+	readonly target: string;
+	readonly input: unknown;
+	/** The options of a job, or the idempotency key of a request. */
+	readonly options?: unknown;
+	readonly run: HandlerRun;
+	readonly transaction: RecordedTransaction | undefined;
+	readonly site: CallSite;
+	readonly atMs: number;
+	/** Grows with each action and statement of a simulation. */
+	readonly order: number;
+	/** The runs that it has caused. */
+	readonly effects: HandlerRun[];
+	end?: Ending;
+}
+
+/** The `options` of a step that has a compensation. */
+export const COMPENSATED = 'with a compensation';
+
+/** A transaction or a snapshot, with the last run of its function. */
+export interface RecordedTransaction {
+	readonly service: string;
+	readonly machine: string;
+	readonly isSnapshot: boolean;
+	/** Where a handler has called `tx` or `read`. */
+	readonly site: CallSite | undefined;
+	/** Absent for a projection, and for the platform's own work. */
+	run: HandlerRun | undefined;
+	statements: RecordedStatement[];
+	/** Those of the run before. */
+	before?: readonly RecordedStatement[];
+	actions: Action[];
+	committedMs?: number;
+}
+
+export interface RecordedStatement {
+	readonly statement: SqlStatement;
+	readonly shape: SqlShape;
+	readonly transaction: RecordedTransaction;
+	/** Absent for a statement of the platform. */
+	readonly site: CallSite | undefined;
+	readonly atMs: number;
+	readonly order: number;
+	/** See `Kernel.randomNumbers`. */
+	readonly randomNumbers: number;
+	rows?: readonly SqlRow[];
+	/** Absent if its function has not waited for it, until it commits. */
+	changes?: number;
+	error?: unknown;
+}
+
+/** The statements of the app that have changed rows in a transaction. None unless it has committed. */
+export function writesOf({ committedMs, statements }: RecordedTransaction): RecordedStatement[] {
+	if (committedMs === undefined) return [];
+	return statements.filter(
+		({ shape, changes, error }) =>
+			shape.target !== undefined && !shape.isPlatform && changes !== 0 && error === undefined,
+	);
+}
+
+/** Whether a transaction has committed rows, events, jobs or signals. */
+export function hasEffect(transaction: RecordedTransaction): boolean {
+	if (transaction.committedMs === undefined) return false;
+	return transaction.actions.length > 0 || writesOf(transaction).length > 0;
+}
+
+/** The run itself, and the runs that wait for it, from the inside out. */
+export function callersOf(run: HandlerRun): readonly HandlerRun[] {
+	const { cause } = run;
+	const isAwaited = cause?.kind === 'call' || cause?.kind === 'step';
+	return isAwaited ? [run, ...callersOf(cause.run)] : [run];
+}
+
+/** The outermost run that waits for this one. */
+export function outermostOf(run: HandlerRun): HandlerRun {
+	return callersOf(run).at(-1) as HandlerRun;
+}
+
+export function errorOf(ending: Ending | undefined): unknown {
+	return ending !== undefined && 'error' in ending ? ending.error : undefined;
+}

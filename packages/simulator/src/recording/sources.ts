@@ -1,0 +1,89 @@
+import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { getOrAdd } from '../kernel/collections.ts';
+import { type CallSite, linesOf, type SourceLine } from './call-site.ts';
+
+/** A line of the app, for a reader. */
+export interface SourceLocation {
+	/** The path from the working directory, and the line: `src/orders.ts:42`. */
+	readonly place: string;
+	/** The line, without its indentation. */
+	readonly code: string;
+}
+
+/** Such as `key` of `orders@1/placed`. */
+export interface ContractOption {
+	readonly address: string;
+	readonly name: string;
+}
+
+/** Reads the source files of an app. It uses the real disk, so call it after a run. */
+export class Sources {
+	readonly #replacements: ReadonlyMap<string, string> | undefined;
+	readonly #files = new Map<string, readonly string[]>();
+
+	constructor(replacements: ReadonlyMap<string, string> | undefined) {
+		this.#replacements = replacements;
+	}
+
+	/** The innermost line of the app in the first site that has one. */
+	locate(...sites: readonly (CallSite | undefined)[]): SourceLocation | undefined {
+		const [line] = sites.flatMap(linesOf);
+		return line && this.locationOf(line);
+	}
+
+	locationOf({ url, line }: SourceLine): SourceLocation {
+		const place = `${relative(process.cwd(), fileURLToPath(url))}:${line}`;
+		const [own = '', next = ''] = this.#linesOf(url)
+			.slice(line - 1, line + 1)
+			.map((text) => text.trim());
+		// The line may only open a statement.
+		return {
+			place,
+			code: /[`(]$/.test(own) ? own + next : own.endsWith('=>') ? `${own} ${next}` : own,
+		};
+	}
+
+	/** Searches the files that the given code imports by path for an option of an operation or an event. */
+	findOption(
+		{ address, name }: ContractOption,
+		sites: readonly (CallSite | undefined)[],
+	): SourceLine | undefined {
+		const [service, , member] = address.split(/[@/]/);
+		const marks = [`contract\\(\\s*['"]${service}['"]`, `\\b${member}:`, `\\b${name}:`];
+		const pattern = new RegExp(`^[^]*?${marks.join('[^]*?')}`);
+		const urls = sites.flatMap(linesOf).flatMap(({ url }) => [url, ...this.#importsOf(url)]);
+		for (const url of new Set(urls)) {
+			const [before] = pattern.exec(this.#linesOf(url).join('\n')) ?? [];
+			if (before !== undefined) return { url, line: before.split('\n').length };
+		}
+		return undefined;
+	}
+
+	#importsOf(url: string): readonly string[] {
+		const imports = this.#linesOf(url)
+			.join('\n')
+			.matchAll(/from ['"](\.[^'"]*?)(?:\.[jt]s)?['"]/g);
+		return [...imports].map(([, path]) => new URL(`${path}.ts`, url).href);
+	}
+
+	/** Whether a comment with these words is on a line, or directly above it. */
+	hasComment({ url, line }: SourceLine, words: string): boolean {
+		const lines = this.#linesOf(url);
+		let first = line - 1;
+		while (/^\s*(?:\/\/|\/?\*)/.test(lines[first - 1] ?? '')) first--;
+		return lines.slice(first, line).some((text) => text.includes(words));
+	}
+
+	#linesOf(url: string): readonly string[] {
+		return getOrAdd(this.#files, url, () => {
+			try {
+				return (this.#replacements?.get(url) ?? readFileSync(new URL(url), 'utf8')).split('\n');
+			} catch {
+				// A source map may name a file that does not exist here.
+				return [];
+			}
+		});
+	}
+}

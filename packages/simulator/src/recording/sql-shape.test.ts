@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type SqlShape, shapeOf } from './sql-shape.ts';
+
+const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
+	[
+		'select * from a, b x join c on true for update',
+		{ verb: 'select', tables: ['a', 'b', 'c'], target: undefined },
+	],
+	["select 'update t' from a -- delete from b", { verb: 'select', tables: ['a'] }],
+	[
+		'update "public"."Stock" set n = n - $1, "at" = $2 where id = $3 returning *',
+		{ target: 'stock', assigned: ['n', 'at'], incremented: ['n'], condition: ' where id = $3' },
+	],
+	[
+		'insert into t values (?) on conflict (id) do update set n = excluded.n, m = t.m + 1',
+		{ verb: 'insert', target: 't', assigned: ['n', 'm'], incremented: ['m'] },
+	],
+	[
+		'with old as (select id from a) delete from b where id in (select id from old)',
+		{ verb: 'delete', target: 'b' },
+	],
+	['update sales_v2_g7_days set n = 1', { target: 'sales_days' }],
+	['select * from "only in read(): sales.days"', { tables: ['sales_days'] }],
+	['delete from flotilla_jobs', { isPlatform: true }],
+];
+
+for (const [text, expected] of cases) {
+	test(text, () => assert.partialDeepStrictEqual(shapeOf([text]), expected));
+}

@@ -1,0 +1,67 @@
+import { getOrAdd } from '../kernel/collections.ts';
+
+/** The structure of a statement, as far as patterns find it. Only warnings and stories rely on it, never a verdict. */
+export interface SqlShape {
+	/** In lower case, without quotes around names. A table of a projection is `PROJECTION_TABLE`. */
+	readonly text: string;
+	readonly verb: 'select' | 'insert' | 'update' | 'delete' | 'other';
+	/** All tables that it names. */
+	readonly tables: readonly string[];
+	/** The table that it writes. */
+	readonly target: string | undefined;
+	/** The columns after `set`. */
+	readonly assigned: readonly string[];
+	/** Those of them that get a value computed from their old one, as in `n = n + 1`. */
+	readonly incremented: readonly string[];
+	/** The text from its first `where` on. */
+	readonly condition: string;
+	readonly isPlatform: boolean;
+}
+
+const shapes = new WeakMap<readonly string[], SqlShape>();
+
+export function shapeOf(strings: readonly string[]): SqlShape {
+	return getOrAdd(shapes, strings, () => parse(normalized(strings.join('?'))));
+}
+
+/** Whether SQL has a name as a whole word. */
+export function mentions(text: string, name: string): boolean {
+	return text.split(/\W+/).includes(name);
+}
+
+function normalized(sql: string): string {
+	return sql
+		.replaceAll(/--.*|'(?:[^']|'')*'/g, (found) => (found.startsWith('--') ? '' : '?'))
+		.replaceAll(/"(?:only in read\(\): |projection:)(\w+)[.:](\w+)"/g, '$1_$2')
+		.replaceAll(/_v\d+_g\d+_/g, '_')
+		.replaceAll('"', '')
+		.replaceAll(/\s+/g, ' ')
+		.trim()
+		.toLowerCase();
+}
+
+const WRITE =
+	/(?<!\b(?:for|do|key) )\b(insert|update|delete)(?: or \w+)?(?: into| from| only)* (?:\w+\.)?(\w+)/;
+const SOURCES = /\b(?:from|join) ((?:[\w.]+(?: (?:as )?\w+)?, )*[\w.]+)/g;
+
+function parse(text: string): SqlShape {
+	const [, writing, target] = WRITE.exec(text) ?? [];
+	const sources = [...text.matchAll(SOURCES)].flatMap(([, list = '']) =>
+		list.split(', ').map((source) => /(\w+)(?: |$)/.exec(source)?.[1] ?? source),
+	);
+	const [, assignments = ''] = / set (.*?)(?: where | returning |$)/.exec(text) ?? [];
+	const pairs = [...assignments.matchAll(/(?:^|, ?)(\w+) ?= ?(.*?)(?=, ?\w+ ?=|$)/g)];
+	const isIncrement = ([, column = '', value = '']: RegExpExecArray): boolean =>
+		mentions(value.replaceAll(/excluded\.\w+/g, ''), column);
+	return {
+		text,
+		verb:
+			(writing as SqlShape['verb']) ?? (/^\(*(?:select|with)\b/.test(text) ? 'select' : 'other'),
+		tables: [...new Set(target === undefined ? sources : [target, ...sources])],
+		target,
+		assigned: pairs.map(([, column]) => column as string),
+		incremented: pairs.filter(isIncrement).map(([, column]) => column as string),
+		condition: / where .*?(?= returning |$)/.exec(text)?.[0] ?? '',
+		isPlatform: text.includes('flotilla_'),
+	};
+}

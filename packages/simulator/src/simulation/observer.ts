@@ -1,0 +1,188 @@
+import type { App } from 'flotilla';
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import { LostUpdates } from '../checks/lost-updates.ts';
+import type { Suspicion } from '../checks/suspicion.ts';
+import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
+import { Coverage } from '../coverage/coverage.ts';
+import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import { type RecordedProcess, recordedApp } from '../recording/recorded-service.ts';
+import { Recording } from '../recording/recording.ts';
+import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
+import { Sources } from '../recording/sources.ts';
+import { type Clues, causesOf } from '../story/causes.ts';
+import { type CheckRead, Evidence } from '../story/evidence.ts';
+import { storyOf } from '../story/story.ts';
+import type { SimulateOptions } from './options.ts';
+import type { Report } from './report.ts';
+
+export interface ObserverParts {
+	readonly kernel: Kernel;
+	readonly app: App;
+	readonly options: SimulateOptions;
+	/** Reads the committed data. */
+	readonly rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
+}
+
+/** The last evaluation of an `always` or an `eventually`. */
+interface Evaluation {
+	readonly check: () => unknown;
+	readonly reads: readonly CheckRead[];
+	readonly startMs: number;
+	isAsynchronous: boolean;
+}
+
+/** Watches a run without taking part in it. At its end it has the coverage, the warnings and the stories. */
+export class Observer {
+	readonly recording: Recording;
+	readonly coverage: Coverage;
+	readonly evidence: Evidence = new Evidence();
+	readonly #parts: ObserverParts;
+	readonly #lostUpdates: LostUpdates;
+	/** By the name of the check. */
+	readonly #evaluations = new Map<string, Evaluation>();
+	readonly #warnings: Failure[] = [];
+	/** Those of the first failure. */
+	#clues: Omit<Clues, 'message'> | undefined;
+	#hasChecks = false;
+
+	constructor(parts: ObserverParts) {
+		this.#parts = parts;
+		this.recording = new Recording(parts.kernel);
+		this.coverage = new Coverage(parts.app);
+		this.#lostUpdates = new LostUpdates(parts.rows);
+		if (parts.options.entries) this.recording.start(this.#lostUpdates);
+	}
+
+	/** Switches on the checks that need no author. */
+	startChecks(): void {
+		this.#hasChecks = true;
+		this.recording.start(this.#lostUpdates);
+	}
+
+	/** Wraps the app of a process. */
+	watched(app: App, process: Pick<RecordedProcess, 'machine' | 'currentContext'>): App {
+		const { recording, coverage } = this;
+		const onSaga = coverage.saga.bind(coverage);
+		return coverage.watched(recordedApp(app, { ...process, recording, onSaga }));
+	}
+
+	/** Evaluates a check of the scenario, and remembers the rows that it reads. */
+	evaluate(name: string, check: () => unknown): unknown {
+		this.evidence.begin();
+		const { reads } = this.evidence;
+		const evaluation = { check, reads, startMs: this.#parts.kernel.nowMs, isAsynchronous: false };
+		this.#evaluations.set(name, evaluation);
+		const result = check();
+		evaluation.isAsynchronous = result instanceof Promise;
+		return result;
+	}
+
+	/** Takes what is known about a failure at its moment. Only the first one counts. */
+	explain(clues: Omit<Clues, 'message'>): void {
+		this.#clues ??= clues;
+	}
+
+	warn(name: string, message: string): void {
+		this.#warnings.push({ kind: 'warning', name, message, atMs: this.#parts.kernel.nowMs });
+	}
+
+	/** The transactions of the commit that a service is making now. */
+	committing(service: string): readonly RecordedTransaction[] {
+		const own = this.recording.transactions.filter(
+			(one) => one.service === service && !one.isSnapshot,
+		);
+		const known = own.filter(({ committedMs }) => committedMs === this.#parts.kernel.nowMs);
+		if (known.length > 0) return known;
+		// The client of an embedded database has yet to learn of it.
+		const last = own.filter(({ committedMs }) => committedMs === undefined).slice(-1);
+		this.recording.committed(last);
+		return last;
+	}
+
+	/** The run that has just thrown an error; or the transaction of a projection. */
+	crashed(machine: string, handler: string, error: unknown): Omit<Clues, 'message'> {
+		const own = this.recording.runs.filter((run) => run.machine === machine);
+		const run =
+			own.findLast(({ end }) => errorOf(end) === error) ??
+			own.findLast(({ name }) => handler.endsWith(name));
+		if (run !== undefined) return { runs: [run] };
+		const isOfProjection = (one: RecordedTransaction): boolean =>
+			one.machine === machine &&
+			one.run === undefined &&
+			one.statements.some(({ shape }) => !shape.isPlatform);
+		return { transactions: this.recording.transactions.filter(isOfProjection).slice(-1) };
+	}
+
+	/** Call it after the run, while its databases are still open. */
+	conclude(
+		given: readonly Failure[],
+		states: Report['states'],
+	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'coverage'> {
+		const { recording } = this;
+		const { options, rows } = this.#parts;
+		const sources = new Sources(options.replacements);
+		const isComplete = given.every(({ kind }) => kind === 'eventually');
+		const suspicions = suspicionsOf(
+			{ recording, lostUpdates: this.#lostUpdates, sources },
+			isComplete,
+		);
+		const reported = this.#hasChecks ? firstOfEach(suspicions) : [];
+		const found = reported.map((suspicion) => failureOf(suspicion, sources));
+		const stories = (): Report['stories'] => {
+			const story = (clues: Clues, others: readonly Suspicion[]) =>
+				storyOf(causesOf(clues, recording, others), recording, sources);
+			return Object.fromEntries([
+				...given.map((one) => [keyOfFailure(one), story(this.#cluesOf(one), suspicions)]),
+				...reported.map(({ runs, atMs }, index) => [
+					keyOfFailure(found[index] as Failure),
+					storyOf(
+						{ parts: runs, platformWrites: new Set(), stalled: undefined, untilMs: atMs },
+						recording,
+						sources,
+					),
+				]),
+			]);
+		};
+		return {
+			failures: [...given, ...found.filter(({ kind }) => kind !== 'warning')],
+			warnings: firstOfEach([...this.#warnings, ...found.filter(({ kind }) => kind === 'warning')]),
+			stories: options.entries ? stories() : {},
+			coverage: this.coverage.items(rows, states),
+		};
+	}
+
+	#cluesOf({ kind, name, message }: Failure): Clues {
+		const isLate = kind === 'eventually' || kind === 'no progress';
+		const evaluation = this.#evaluations.get(name);
+		if (evaluation === undefined) {
+			const recent = { reads: this.evidence.reads, runs: isLate ? [] : this.#lastResponses(0) };
+			return { message, isLate, ...(this.#clues ?? recent) };
+		}
+		const { check, reads, startMs, isAsynchronous } = evaluation;
+		const holds = () => violationOf(check) === undefined;
+		return {
+			message,
+			isLate,
+			reads,
+			...(isAsynchronous
+				? { runs: this.#lastResponses(startMs) }
+				: { blamed: this.evidence.blame(reads, holds) }),
+			...this.#clues,
+		};
+	}
+
+	/** The call of a client that has ended last. */
+	#lastResponses(sinceMs: number): readonly HandlerRun[] {
+		return this.recording.runs
+			.filter(
+				({ cause, end, startMs }) => cause === undefined && end !== undefined && startMs >= sinceMs,
+			)
+			.sort((left, right) => (left.end?.atMs as number) - (right.end?.atMs as number))
+			.slice(-1);
+	}
+}
+
+function firstOfEach<T extends { readonly name: string }>(items: readonly T[]): T[] {
+	return [...Map.groupBy(items, ({ name }) => name).values()].map(([first]) => first as T);
+}

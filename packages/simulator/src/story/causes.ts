@@ -1,0 +1,219 @@
+import type { Suspicion } from '../checks/suspicion.ts';
+import { identifiersIn, identifiersOf, parametersOf } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	type HandlerRun,
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
+} from '../recording/records.ts';
+import { shapeOf } from '../recording/sql-shape.ts';
+import type { CheckRead } from './evidence.ts';
+import { type Stalled, stalledWork } from './stalled.ts';
+
+/** The direct knowledge about a failure, from which its story goes backwards. */
+export interface Clues {
+	readonly message: string;
+	/** The queries of the failed check. */
+	readonly reads?: readonly CheckRead[];
+	/** The identifiers of the rows that it objects to. */
+	readonly blamed?: readonly string[];
+	/** The runs that have failed, or whose responses were wrong. */
+	readonly runs?: readonly HandlerRun[];
+	/** The commit or the transaction at which it was noticed. */
+	readonly transactions?: readonly RecordedTransaction[];
+	/** Whether it is something that did not happen. */
+	readonly isLate?: boolean;
+}
+
+/** The parts of a recording that explain a failure. */
+export interface Causes {
+	/** The most important first. A transaction stands for a projection or for the platform. */
+	readonly parts: readonly (HandlerRun | RecordedTransaction)[];
+	/** The statements of the platform that belong to the story. */
+	readonly platformWrites: ReadonlySet<RecordedStatement>;
+	readonly stalled: Stalled | undefined;
+	/** The rest of their traces has no bearing on it after this time. */
+	readonly untilMs?: number;
+}
+
+/** The last writers of a row that a story has at most. */
+const WRITERS_MAX = 8;
+/** If a commit has broken an invariant, the cause is among the very last. */
+const WRITERS_AT_COMMIT = 4;
+const PLATFORM_WRITES_MAX = 8;
+/** A result with more rows does not say which of them matters. */
+const ROWS_OF_INTEREST = 4;
+
+/** Goes from the rows that a failure concerns to their last writers. */
+export function causesOf(
+	clues: Clues,
+	recording: Recording,
+	suspicions: readonly Suspicion[],
+): Causes {
+	const { runs = [], transactions = [], isLate = false } = clues;
+	const history = new History(recording);
+	const subject = subjectOf(clues, history);
+	// A handler that has failed without a statement owes nothing to earlier writes.
+	const isAlone = runs.length > 0 && subject.tables.size === 0 && subject.ids.length === 0;
+	const count = transactions.length > 0 ? WRITERS_AT_COMMIT : WRITERS_MAX;
+	const writers = isAlone ? [] : history.lastWriters(subject, count);
+	const isAbout = ({ traceId }: HandlerRun): boolean =>
+		subject.ids.length === 0 || history.traceMentions(traceId, subject.ids);
+	const stalled = isLate ? stalledWork(recording).find(({ run }) => isAbout(run)) : undefined;
+	const suspect = suspicions.findLast((one) =>
+		one.runs.some((run) => history.concerns(run, subject)),
+	);
+	const platformWrites = [
+		...writers.filter(({ shape }) => shape.isPlatform),
+		...(stalled === undefined ? [] : history.platformWritesAbout(stalled.run.traceId)),
+	];
+	const parts = [
+		...runs,
+		...transactions.map(partOf),
+		...(suspect?.runs ?? []),
+		...(stalled === undefined ? [] : [stalled.run]),
+		...[...platformWrites, ...writers].map(({ transaction }) => partOf(transaction)),
+	];
+	return { parts: [...new Set(parts)], platformWrites: new Set(platformWrites), stalled };
+}
+
+function partOf(transaction: RecordedTransaction): HandlerRun | RecordedTransaction {
+	return transaction.run ?? transaction;
+}
+
+/** The rows that a failure concerns. */
+interface Subject {
+	/** `SERVICE TABLE`; empty for any. */
+	readonly tables: ReadonlySet<string>;
+	/** Empty for any. */
+	readonly ids: readonly string[];
+}
+
+function subjectOf(clues: Clues, history: History): Subject {
+	const { message, reads = [], blamed = [], runs = [], transactions = [] } = clues;
+	const own = [...runs.flatMap((run) => run.transactions), ...transactions].flatMap(
+		({ statements }) => statements.filter(({ shape }) => !shape.isPlatform),
+	);
+	const queries = reads.length > 0 ? reads : own.map(asRead);
+	const tables = queries.flatMap(({ service, statement }) =>
+		shapeOf(statement.strings).tables.map((table) => `${service} ${table}`),
+	);
+	const few = queries.filter(({ rows }) => rows.length <= ROWS_OF_INTEREST);
+	const candidates = [
+		...message.split('\n').map((line) => history.identifiersNamedIn(line)),
+		blamed,
+		[...queries.flatMap(parametersOf), ...few.flatMap(({ rows }) => identifiersIn(rows))],
+		own.flatMap(identifiersOf),
+	];
+	const ids = candidates.map((some) => history.rarest(some)).find(({ length }) => length > 0);
+	return { tables: new Set(tables), ids: ids ?? [] };
+}
+
+function asRead({ transaction, statement, rows = [] }: RecordedStatement): CheckRead {
+	return { service: transaction.service, statement, rows };
+}
+
+/** The committed writes of a recording, in the order of their commits. */
+class History {
+	readonly #recording: Recording;
+	readonly #writes: readonly RecordedStatement[];
+	/** How many writes of the app have each identifier. */
+	readonly #counts = new Map<string, number>();
+
+	constructor(recording: Recording) {
+		this.#recording = recording;
+		const committed = recording.transactions
+			.filter(({ committedMs }) => committedMs !== undefined)
+			.sort((left, right) => (left.committedMs as number) - (right.committedMs as number));
+		this.#writes = committed.flatMap(({ statements }) =>
+			statements.filter(({ shape }) => shape.target !== undefined),
+		);
+		for (const write of committed.flatMap(writesOf)) {
+			for (const id of new Set(identifiersOf(write))) this.#counts.set(id, this.#countOf(id) + 1);
+		}
+	}
+
+	identifiersNamedIn(message: string): readonly string[] {
+		const words = new Set(message.split(/[^\w@.-]+/).map((word) => word.replace(/\.$/, '')));
+		const isQuoted = (id: string): boolean =>
+			message.includes(`'${id}'`) || message.includes(`"${id}"`);
+		// Plain words of a sentence may be values by chance.
+		return [...this.#counts.keys()].filter(
+			(id) => isQuoted(id) || (words.has(id) && /[\d-]/.test(id)),
+		);
+	}
+
+	/** Leaves out identifiers that nothing has written, and those that many rows share, such as a status or a tenant. */
+	rarest(ids: readonly string[]): readonly string[] {
+		const written = [...new Set(ids)].filter((id) => this.#countOf(id) > 0);
+		const least = Math.min(...written.map((id) => this.#countOf(id)));
+		return written.filter((id) => this.#countOf(id) <= 4 * least + WRITERS_MAX).slice(0, 4);
+	}
+
+	/** The last first. Writes that have changed nothing count too: they may have come too early. */
+	lastWriters(subject: Subject, count: number): readonly RecordedStatement[] {
+		const scored = this.#writes
+			.filter((write) => this.#isInTables(write, subject))
+			.map((write, index) => ({ write, index, score: this.#scoreOf(write, subject) }))
+			.filter(({ score }) => score > 0 || subject.ids.length === 0)
+			.sort((left, right) => right.score - left.score || right.index - left.index);
+		const transactions = [...new Set(scored.map(({ write }) => write.transaction))];
+		const last = transactions.slice(0, count);
+		return scored.map(({ write }) => write).filter(({ transaction }) => last.includes(transaction));
+	}
+
+	concerns({ traceId }: HandlerRun, subject: Subject): boolean {
+		return this.#writes.some(
+			(write) =>
+				write.transaction.run?.traceId === traceId &&
+				this.#isInTables(write, subject) &&
+				(subject.ids.length === 0 || this.#scoreOf(write, subject) > 0),
+		);
+	}
+
+	traceMentions(traceId: string, ids: readonly string[]): boolean {
+		return this.#recording.runs.some(
+			({ traceId: own, input, transactions }) =>
+				own === traceId &&
+				[
+					...identifiersIn(input),
+					...transactions.flatMap((one) => one.statements.flatMap(identifiersOf)),
+				].some((id) => ids.includes(id)),
+		);
+	}
+
+	/** The last writes of the platform to the events, jobs and sagas of a trace. */
+	platformWritesAbout(traceId: string): readonly RecordedStatement[] {
+		const writes = this.#writes.filter(
+			({ shape }) => shape.isPlatform && shape.target !== 'flotilla_once',
+		);
+		const isOfTrace = ({ statement }: RecordedStatement): boolean =>
+			statement.values.some((value) => typeof value === 'string' && value.includes(traceId));
+		const ids = new Set(writes.filter(isOfTrace).flatMap(parametersOf).filter(isUuid));
+		const about = writes.filter((write) => parametersOf(write).some((id) => ids.has(id)));
+		// A loop of retries says nothing new.
+		const different = new Map(about.map((write) => [write.shape.text, write]));
+		return [...different.values()].slice(-PLATFORM_WRITES_MAX);
+	}
+
+	#isInTables({ transaction, shape }: RecordedStatement, { tables }: Subject): boolean {
+		return tables.size === 0
+			? !shape.isPlatform
+			: tables.has(`${transaction.service} ${shape.target}`);
+	}
+
+	/** Rare identifiers weigh more. */
+	#scoreOf(write: RecordedStatement, { ids }: Subject): number {
+		const own = identifiersOf(write);
+		return Math.max(0, ...ids.filter((id) => own.includes(id)).map((id) => 1 / this.#countOf(id)));
+	}
+
+	#countOf(id: string): number {
+		return this.#counts.get(id) ?? 0;
+	}
+}
+
+function isUuid(text: string): boolean {
+	return /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text);
+}

@@ -1,0 +1,61 @@
+import { isDeclaredError } from 'flotilla';
+import type { Recording } from '../recording/recording.ts';
+import { type Action, errorOf, type HandlerRun } from '../recording/records.ts';
+
+/** Work that has begun and not ended. */
+export interface Stalled {
+	/** Its last run, or the run that has asked for it. */
+	readonly run: HandlerRun;
+	/** When it last made progress. */
+	readonly atMs: number;
+	readonly text: string;
+}
+
+/** Lists the events, jobs, sagas and calls that have not ended, the oldest first. Some may be waiting on purpose. */
+export function stalledWork(recording: Recording): readonly Stalled[] {
+	const { runs, transactions } = recording;
+	const committed = transactions.filter(({ committedMs }) => committedMs !== undefined);
+	return [
+		...committed.flatMap(({ actions }) => actions.flatMap((one) => undelivered(one, recording))),
+		...[...Map.groupBy(runs, ({ key }) => key).values()].flatMap(unfinished),
+	].sort((left, right) => left.atMs - right.atMs);
+}
+
+function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
+	const { kind, target, effects, run, transaction } = action;
+	const stalled = (text: string, attempts: readonly HandlerRun[]): Stalled => ({
+		run: attempts[0] ?? run,
+		atMs: attempts[0]?.end?.atMs ?? (transaction?.committedMs as number),
+		text: attempts.length > 1 ? `${text} in ${attempts.length} attempts` : text,
+	});
+	if (kind === 'emit') {
+		return [...(subscribers.get(target) ?? [])].flatMap((service) => {
+			const attempts = effects.filter((one) => one.service === service);
+			const isDone = attempts.some((one) => one.transactions[0]?.committedMs !== undefined);
+			return isDone ? [] : [stalled(`${service} has never processed ${target}`, attempts)];
+		});
+	}
+	const { delayMs, at } = (action.options ?? {}) as {
+		readonly delayMs?: number;
+		readonly at?: Date;
+	};
+	const isDue = kind === 'start saga' || (kind === 'enqueue' && !delayMs && at === undefined);
+	if (!isDue || effects.some((one) => one.isSaga || one.isDelegated || hasResponded(one)))
+		return [];
+	return [stalled(`${target} has never completed`, effects)];
+}
+
+function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
+	const [first, last] = [attempts[0] as HandlerRun, attempts.at(-1) as HandlerRun];
+	if (last.kind !== 'command' || last.isDelegated || attempts.some(hasResponded)) return [];
+	// Other commands are up to their callers to retry.
+	if (!last.isSaga && last.end !== undefined) return [];
+	const steps = attempts.flatMap(({ actions }) => actions.flatMap(({ effects }) => effects));
+	const done = steps.findLast(hasResponded);
+	const text = `${last.isSaga ? 'the saga ' : ''}${last.name} has made no progress since`;
+	return [{ run: done ?? first, atMs: done?.end?.atMs ?? first.startMs, text }];
+}
+
+function hasResponded({ end }: HandlerRun): boolean {
+	return end !== undefined && ('result' in end || isDeclaredError(errorOf(end)));
+}

@@ -1,0 +1,255 @@
+import { isDeclaredError } from 'flotilla';
+import { statementInWords } from '../database/statement-text.ts';
+import { messageOf } from '../kernel/assertions.ts';
+import type { CallSite } from '../recording/call-site.ts';
+import { type Recording, textOf } from '../recording/recording.ts';
+import type {
+	Action,
+	Ending,
+	HandlerRun,
+	RecordedStatement,
+	RecordedTransaction,
+} from '../recording/records.ts';
+import type { SourceLocation, Sources } from '../recording/sources.ts';
+import type { Causes } from './causes.ts';
+
+/** One line of the story of a finding. */
+export interface StoryStep {
+	/** Virtual time. */
+	readonly atMs: number;
+	/** `start` and `end` are those of a handler. An `action` is a call, an event, a job or a step. */
+	readonly kind: 'start' | 'statement' | 'action' | 'commit' | 'end' | 'stalled';
+	readonly machine: string;
+	/** The other machine: the database of a statement, or the caller of a handler. */
+	readonly peer?: string;
+	/** `A`, `B`, …: the same for everything that one call of a client has caused. Empty for projections and the platform. */
+	readonly trace: string;
+	readonly text: string;
+	/** The rows of a statement, or the number of its changes. */
+	readonly result?: string;
+	readonly source?: SourceLocation;
+}
+
+/** The steps of a story, unless its most important handler alone has more. */
+const STEPS_MAX = 60;
+/** The statements of one transaction that a story shows, if a loop has issued more. */
+const STATEMENTS_MAX = 10;
+const TEXT_MAX = 400;
+
+type Part = HandlerRun | RecordedTransaction;
+type Step = Omit<StoryStep, 'trace'> & { readonly traceId: string; readonly order: number };
+
+/** Turns causes into steps: first the handlers themselves with their callers, then the rest of their traces. */
+export function storyOf(causes: Causes, recording: Recording, sources: Sources): StoryStep[] {
+	const writer = new StepWriter(causes.platformWrites, sources);
+	const byTrace = Map.groupBy(recording.runs, ({ traceId }) => traceId);
+	const traceOf = (part: Part): readonly Part[] =>
+		isRun(part)
+			? withoutRepetitions(
+					(byTrace.get(part.traceId) ?? []).filter(({ startMs }) => startMs <= untilMs),
+				)
+			: [];
+	const { untilMs = Infinity } = causes;
+	const [first, second, ...others] = causes.parts;
+	const leading = [first, second].filter((part) => part !== undefined);
+	const groups = [
+		...leading.map(withCauses),
+		...leading.map(traceOf),
+		...others.map(withCauses),
+		...others.map(traceOf),
+	];
+	const shown = new Set<Part>();
+	const steps: Step[] = [];
+	for (const group of groups) {
+		const fresh = group.filter((part) => !shown.has(part));
+		const more = fresh.flatMap((part) => writer.stepsOf(part));
+		if (shown.size > 0 && steps.length + more.length > STEPS_MAX) continue;
+		for (const part of fresh) shown.add(part);
+		steps.push(...more);
+	}
+	if (causes.stalled !== undefined) {
+		const { run, atMs, text } = causes.stalled;
+		steps.push({
+			kind: 'stalled',
+			atMs,
+			machine: run.machine,
+			traceId: run.traceId,
+			text,
+			order: Infinity,
+		});
+	}
+	const ordered = steps.sort((left, right) => left.atMs - right.atMs || left.order - right.order);
+	return lettered(ordered, (traceId) => byTrace.get(traceId)?.[0]?.key ?? traceId);
+}
+
+function isRun(part: Part): part is HandlerRun {
+	return 'traceId' in part;
+}
+
+function withCauses(part: Part): readonly Part[] {
+	return isRun(part) && part.cause !== undefined ? [part, ...withCauses(part.cause.run)] : [part];
+}
+
+/** Keeps the first and the last attempt of each handler, and all that have committed. */
+function withoutRepetitions(runs: readonly HandlerRun[]): readonly HandlerRun[] {
+	return [...Map.groupBy(runs, ({ key }) => key).values()].flatMap((attempts) =>
+		attempts.filter(
+			(run, index) =>
+				index === 0 ||
+				index === attempts.length - 1 ||
+				run.transactions.some(({ committedMs }) => committedMs !== undefined),
+		),
+	);
+}
+
+/** @param callOf Gives the retries of a call the same letter, although each has its own trace. */
+function lettered(steps: readonly Step[], callOf: (traceId: string) => string): StoryStep[] {
+	const calls = [...new Set(steps.map(({ traceId }) => callOf(traceId)).filter((id) => id !== ''))];
+	return steps.map(({ traceId, order: _, ...step }) => {
+		const index = calls.indexOf(callOf(traceId));
+		return { ...step, trace: index < 0 ? '' : String.fromCharCode(65 + (index % 26)) };
+	});
+}
+
+const VERBS: Readonly<Record<Action['kind'], string>> = {
+	call: 'calls ',
+	emit: 'emits ',
+	enqueue: 'enqueues ',
+	'start saga': 'starts the saga ',
+	step: '',
+	wait: '',
+	other: '',
+	fetch: 'sends ',
+};
+
+class StepWriter {
+	readonly #platformWrites: ReadonlySet<RecordedStatement>;
+	readonly #sources: Sources;
+
+	constructor(platformWrites: ReadonlySet<RecordedStatement>, sources: Sources) {
+		this.#platformWrites = platformWrites;
+		this.#sources = sources;
+	}
+
+	stepsOf(part: Part): readonly Step[] {
+		if (!isRun(part)) return this.#ofTransaction(part);
+		const { kind, machine, traceId, transactions, actions, end } = part;
+		// Its transaction has run the handler again, or a saga has taken over.
+		if ((kind === 'subscriber' && transactions.length === 0) || part.isDelegated) {
+			return transactions.flatMap((transaction) => this.#ofTransaction(transaction));
+		}
+		const own = actions.filter((action) => action.kind !== 'step');
+		return [
+			this.#ofStart(part),
+			...transactions.flatMap((transaction) => this.#ofTransaction(transaction)),
+			...own.map((action) => this.#ofAction(action)),
+			...(end === undefined || isSilent(part, end) ? [] : [this.#ofEnd(part, end)]),
+		].map((step) => ({ ...step, machine, traceId }));
+	}
+
+	#ofStart(run: HandlerRun): Step {
+		const { name, input, principal, cause, machine, traceId, startMs } = run;
+		const tenant = principal?.tenant === undefined ? '' : ` of ${principal.tenant}`;
+		const by =
+			cause === undefined && principal !== undefined ? ` by ${principal.subject}${tenant}` : '';
+		return {
+			kind: 'start',
+			atMs: startMs,
+			order: -1,
+			machine,
+			traceId,
+			text: cut(`${run.isSaga ? 'saga ' : ''}${name} ${textOf(input)}`.trim() + by),
+			...(run.kind !== 'step' && { peer: cause?.run.machine ?? 'client' }),
+			...(run.kind === 'step' && this.#source(cause?.site)),
+		};
+	}
+
+	#ofEnd({ name, machine, traceId, cause, kind }: HandlerRun, end: Ending): Step {
+		const peer = cause === undefined ? 'client' : cause.kind === 'call' && cause.run.machine;
+		const common = {
+			kind: 'end',
+			atMs: end.atMs,
+			order: Number.MAX_VALUE,
+			machine,
+			traceId,
+		} as const;
+		const step = { ...common, ...(peer && kind !== 'subscriber' && { peer }) };
+		if ('result' in end)
+			return { ...step, text: cut(`${name} returns ${textOf(end.result)}`.trim()) };
+		const { error } = end;
+		const reason = isDeclaredError(error) ? `'${error.code}'` : messageOf(error).split('\n', 1)[0];
+		return {
+			...step,
+			text: cut(`${name} fails with ${reason}`),
+			...this.#source(error as CallSite),
+		};
+	}
+
+	#ofAction({ kind, target, input, options, run, site, atMs, order }: Action): Step {
+		const text = cut([`${VERBS[kind]}${target}`, textOf(input), textOf(options)].join(' ').trim());
+		const { machine, traceId } = run;
+		return { kind: 'action', atMs, order, machine, traceId, text, ...this.#source(site) };
+	}
+
+	#ofTransaction(transaction: RecordedTransaction): Step[] {
+		const { service, machine, run, committedMs, statements } = transaction;
+		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
+		const shown = statements.filter((one) => this.#isShown(one));
+		const some = shown.length > STATEMENTS_MAX ? [...shown.slice(0, 5), ...shown.slice(-5)] : shown;
+		const steps = some.map((recorded): Step => {
+			const { statement, site, atMs, order } = recorded;
+			const [text, result] = [statementInWords(statement), resultOf(recorded)];
+			const source = this.#source(site, transaction.site);
+			return {
+				...common,
+				kind: 'statement',
+				atMs,
+				order,
+				text,
+				...(result && { result }),
+				...source,
+			};
+		});
+		const hasWritten =
+			shown.some(({ shape }) => shape.target !== undefined) || transaction.actions.length > 0;
+		if (committedMs === undefined || !hasWritten) return steps;
+		return [
+			...steps,
+			{
+				...common,
+				kind: 'commit',
+				atMs: committedMs,
+				order: (statements.at(-1)?.order ?? 0) + 0.5,
+				text: 'commit',
+			},
+		];
+	}
+
+	/** An aggregate keeps the data of the app in the log. */
+	#isShown(recorded: RecordedStatement): boolean {
+		const { shape, site } = recorded;
+		if (!shape.isPlatform || this.#platformWrites.has(recorded)) return true;
+		return shape.target === 'flotilla_streams' && site !== undefined;
+	}
+
+	#source(...sites: readonly (CallSite | undefined)[]): { readonly source?: SourceLocation } {
+		const source = this.#sources.locate(...sites);
+		return source === undefined ? {} : { source };
+	}
+}
+
+/** The commit says enough about the success of a subscriber or a step. */
+function isSilent({ kind }: HandlerRun, end: Ending): boolean {
+	return (kind === 'subscriber' || kind === 'step') && 'result' in end;
+}
+
+function resultOf({ shape, rows = [], changes, error }: RecordedStatement): string | undefined {
+	if (error !== undefined) return cut(messageOf(error));
+	if (rows.length > 0) return cut(textOf(rows.length === 1 ? rows[0] : rows));
+	if (shape.target === undefined) return 'no rows';
+	return changes === 0 ? 'changes nothing' : undefined;
+}
+
+function cut(text: string): string {
+	return text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
+}

@@ -1,0 +1,74 @@
+import { faultScope } from '../kernel/fault-decisions.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
+import { type HandlerRun, hasEffect, type RecordedTransaction } from '../recording/records.ts';
+import { block, pairs } from '../scenario/nemesis.ts';
+
+interface AimedFaultsParts {
+	readonly kernel: Kernel;
+	readonly machines: FleetOfMachines;
+	readonly instancesOf: (service: string) => readonly string[];
+}
+
+/** Before the weight of the fault. */
+const PROBABILITY = 0.5;
+/** Recovery takes seconds of virtual time. */
+const STRIKES_MAX = 2;
+const RESTART_AFTER_MS = 100;
+/** Longer than the default timeout of a call. */
+const PARTITION_MS = 12_000;
+
+/**
+ * Strikes a caller at the worst moment: when a command that it has called has committed, and it does not know yet. Faults at
+ * random times rarely hit these few milliseconds. They obey the selection of faults, and shrink like all others.
+ */
+export class AimedFaults {
+	readonly #parts: AimedFaultsParts;
+	/** The occasions so far, by caller and operation. */
+	readonly #counts = new Map<string, number>();
+	#strikes = 0;
+
+	constructor(parts: AimedFaultsParts) {
+		this.#parts = parts;
+	}
+
+	committed(transaction: RecordedTransaction): void {
+		const { run } = transaction;
+		if (run?.cause?.kind !== 'call' || !hasEffect(transaction) || this.#strikes >= STRIKES_MAX)
+			return;
+		const place = `after ${run.address}`;
+		const count = this.#counts.get(place) ?? 0;
+		this.#counts.set(place, count + 1);
+		const { kernel, machines } = this.#parts;
+		const { machine } = run.cause.run;
+		const when = `while it waits for ${run.address}, which has committed`;
+		const strikes = (fault: 'process.crash' | 'network.partition', text: string): boolean =>
+			kernel.faults.strikes(fault, faultScope(place), count, PROBABILITY, () => `${text} ${when}`);
+		if (strikes('process.crash', `the process on ${machine} ends`)) {
+			this.#strike(RESTART_AFTER_MS, () => {
+				machines.crash(machine, 'crash');
+				return () => machines.restart(machine);
+			});
+		} else if (
+			machine !== run.machine &&
+			strikes('network.partition', `${machine} loses touch with ${run.service}`)
+		) {
+			this.#strike(PARTITION_MS, () => this.#cut(machine, run));
+		}
+	}
+
+	#cut(caller: string, { service }: HandlerRun): () => void {
+		const { machines, instancesOf } = this.#parts;
+		const callees = instancesOf(service).filter((one) => one !== caller);
+		return block(machines, [...pairs([caller], callees), ...pairs(callees, [caller])]);
+	}
+
+	/** @param begin Returns the function that ends the fault. */
+	#strike(forMs: number, begin: () => () => void): void {
+		const { kernel } = this.#parts;
+		this.#strikes++;
+		kernel.after(0, undefined, 'nemesis', 'aimed', () => {
+			kernel.after(forMs, undefined, 'nemesis', 'aimed ends', begin());
+		});
+	}
+}

@@ -1,0 +1,111 @@
+import {
+	type AdminCallOptions,
+	type AdminPage,
+	adminClient,
+	allPages,
+	EventsAdmin,
+	type JobSummary,
+	JobsAdmin,
+	ProjectionsAdmin,
+	type SagaSummary,
+	SagasAdmin,
+	TransactionsAdmin,
+} from 'flotilla/admin';
+import { messageOf } from '../kernel/assertions.ts';
+import type { World } from '../scenario/scenario.ts';
+
+/** The work that an app has yet to do. */
+export interface Backlog {
+	/** The work that is due, in words. */
+	readonly due: readonly string[];
+	/** When delayed jobs and sagas continue, in milliseconds since 1970, the earliest first. */
+	readonly timersMs: readonly number[];
+	/** The same for schedules, which never end. */
+	readonly schedulesMs: readonly number[];
+}
+
+const TIMEOUT_MS = 2_000;
+
+/** Asks the operator API. A process that does not respond counts as due work. */
+export async function backlogOf(
+	world: World,
+	{ hasProjections }: { hasProjections: boolean },
+): Promise<Backlog> {
+	const due: string[] = [];
+	const list = async <Item>(query: (options: AdminCallOptions) => Promise<AdminPage<Item>>) => {
+		try {
+			const { items, isComplete } = await allPages(query, { timeoutMs: TIMEOUT_MS });
+			if (!isComplete) due.push('a process does not respond');
+			return items;
+		} catch (error) {
+			due.push(messageOf(error));
+			return [];
+		}
+	};
+	const [readers, jobs, sagas, prepared, projections] = await Promise.all([
+		list((options) => adminClient(EventsAdmin, world).readers({}, options)),
+		list((options) => adminClient(JobsAdmin, world).list({}, options)),
+		list((options) => adminClient(SagasAdmin, world).list({ open: true }, options)),
+		list((options) => adminClient(TransactionsAdmin, world).list({}, options)),
+		hasProjections ? list((options) => adminClient(ProjectionsAdmin, world).list({}, options)) : [],
+	]);
+	const nowMs = Date.now();
+	const waiting = sagas.filter((saga) => isWaiting(saga, nowMs));
+	for (const { service, reader, waiting: count, failedKeys, backloggedKeys } of readers) {
+		if (count + failedKeys + backloggedKeys > 0)
+			due.push(`${reader} has events of ${service} to process`);
+	}
+	for (const job of dueJobs(jobs, waiting)) due.push(`the job ${job.command} is ${stateOf(job)}`);
+	for (const saga of sagas) {
+		if (!waiting.includes(saga))
+			due.push(`the saga ${saga.command} ${saga.id} is ${stateOf(saga)}`);
+	}
+	for (const { service, id } of prepared)
+		due.push(`the transaction ${id} of ${service} is in doubt`);
+	for (const { projection, state, lagPositions } of projections) {
+		if (state === 'building' || (state === 'live' && lagPositions !== 0))
+			due.push(`the projection ${projection} is behind`);
+	}
+	const delayed = jobs.filter(({ state }) => state === 'delayed');
+	const timesOf = (some: readonly JobSummary[]) => some.map(({ dueAtMs }) => dueAtMs);
+	const wakesMs = waiting.flatMap(({ wakeAtMs }) => wakeAtMs ?? []);
+	return {
+		due: [...new Set(due)],
+		timersMs: ascending([...timesOf(delayed.filter((job) => !isSchedule(job))), ...wakesMs]),
+		schedulesMs: ascending(timesOf(delayed.filter(isSchedule))),
+	};
+}
+
+/** A saga may wait for a signal that never comes. */
+function isWaiting({ state, wakeAtMs = Infinity }: SagaSummary, nowMs: number): boolean {
+	return state === 'expected' || (state === 'waiting' && wakeAtMs > nowMs);
+}
+
+/** A job may wait for its saga, and hold up the others of its key. */
+function dueJobs(
+	jobs: readonly JobSummary[],
+	waiting: readonly SagaSummary[],
+): readonly JobSummary[] {
+	const withSaga = jobs.filter(
+		({ command, startedAtMs }) =>
+			startedAtMs !== undefined && waiting.some((saga) => saga.command === command),
+	);
+	return jobs.filter(
+		(job) =>
+			job.state !== 'delayed' &&
+			!job.isRejected &&
+			!withSaga.some((other) => other === job || (job.key !== undefined && other.key === job.key)),
+	);
+}
+
+function isSchedule({ id }: JobSummary): boolean {
+	return /^(?:every|schedule)\//.test(id);
+}
+
+function stateOf({ state, error }: JobSummary | SagaSummary): string {
+	return error === '' ? state : `${state}: ${error.split('\n', 1)[0]}`;
+}
+
+function ascending(numbers: readonly number[]): readonly number[] {
+	return numbers.toSorted((left, right) => left - right);
+}

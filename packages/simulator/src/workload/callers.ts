@@ -1,0 +1,147 @@
+import { isDeepStrictEqual } from 'node:util';
+import { errorTable, isDeclaredError, isFlotillaError, type Principal } from 'flotilla';
+import { identityOf } from 'flotilla/gateway';
+import { getOrAdd } from '../kernel/collections.ts';
+import { keyOf } from '../recording/recorded-service.ts';
+import { textOf } from '../recording/recording.ts';
+import { type HandlerRun, hasEffect, outermostOf } from '../recording/records.ts';
+import type { Target } from './targets.ts';
+import type { WorkloadWorld } from './workload-world.ts';
+
+/** A generated call. */
+export interface PlannedCall {
+	readonly target: Target;
+	readonly input: unknown;
+	readonly principal: Principal | undefined;
+	readonly idempotencyKey: string;
+}
+
+export type Outcome =
+	| { readonly kind: 'result'; readonly value: unknown }
+	| { readonly kind: 'declared'; readonly code: string; readonly data: unknown }
+	/** The platform has rejected it for good, or the caller has given up. */
+	| { readonly kind: 'rejected'; readonly code: string }
+	/** Its saga continues, or it has timed out without any fault. */
+	| { readonly kind: 'pending'; readonly code: string };
+
+type Methods = Readonly<Record<string, (input: unknown, options: object) => unknown>>;
+
+const TIMEOUT_MS = 2_000;
+const TIMEOUT_MAX_MS = 3_600_000;
+/** Each doubles the timeout. */
+const ATTEMPTS_AFTER_FAULTS = 5;
+const QUERY_RETRIES = 2;
+const RETRY_EVERY_MS = 250;
+const RETRYABLE: ReadonlySet<number> = new Set([429, 499, 502, 503, 504]);
+
+/** Sends calls like a well-behaved client, and checks the promises of the platform to it. */
+export class Callers {
+	readonly #host: WorkloadWorld;
+	readonly #clients = new Map<string, Methods>();
+	/** The commands that have failed with the effect `none`, and were not retried. */
+	readonly #withoutEffect: PlannedCall[] = [];
+
+	constructor(host: WorkloadWorld) {
+		this.#host = host;
+	}
+
+	/**
+	 * Calls until there is a response.
+	 *
+	 * @param mayGiveUp Whether to stop at a first failure that has had no effect. No other call may have its key.
+	 */
+	async send(call: PlannedCall, mayGiveUp: boolean): Promise<Outcome> {
+		const { world } = this.#host;
+		const { kind, timeoutMs = TIMEOUT_MS } = call.target.operation;
+		for (let attempts = 0, quiet = 0; ; attempts++) {
+			const waitMs = Math.min(timeoutMs * 2 ** quiet, TIMEOUT_MAX_MS);
+			this.#host.progressed(waitMs);
+			try {
+				return { kind: 'result', value: await this.#attempt(call, waitMs) };
+			} catch (error) {
+				if (isDeclaredError(error)) return { kind: 'declared', code: error.code, data: error.data };
+				if (!isFlotillaError(error)) throw error;
+				const { code, effect } = error;
+				if (!isRetryable(code) || (kind === 'query' && attempts >= QUERY_RETRIES))
+					return { kind: 'rejected', code };
+				if (mayGiveUp && attempts === 0 && effect === 'none') {
+					this.#withoutEffect.push(call);
+					return { kind: 'rejected', code };
+				}
+				if (this.#host.isHealed()) quiet++;
+				if (quiet >= ATTEMPTS_AFTER_FAULTS || this.#hasSaga(call)) return { kind: 'pending', code };
+			}
+			await world.sleep(RETRY_EVERY_MS * (0.5 + world.random.next()));
+		}
+	}
+
+	/** Fails the run if two calls with the same key have got different responses. */
+	compare(call: PlannedCall, first: Outcome, second: Outcome): void {
+		const { address, idempotent } = call.target.operation;
+		const areResponses = [first, second].every(
+			({ kind }) => kind === 'result' || kind === 'declared',
+		);
+		if (idempotent || !areResponses || isDeepStrictEqual(first, second)) return;
+		this.#host.fail('always', `a repeated key of ${address} gets the same response`, {
+			message: `${address} ${textOf(call.input)} got ${describe(first)}, and with the same key ${describe(second)}`,
+			runs: this.#runsOf(call),
+		});
+	}
+
+	/** Fails the run if a call has left writes although its error had the effect `none`. */
+	checkEffects(): void {
+		for (const call of this.#withoutEffect) {
+			const runs = this.#runsOf(call);
+			if (!runs.some(({ transactions }) => transactions.some(hasEffect))) continue;
+			const { address } = call.target.operation;
+			this.#host.fail('always', `a failure of ${address} with the effect 'none' leaves no writes`, {
+				message: `${address} ${textOf(call.input)} failed with the effect 'none', but has committed`,
+				runs,
+			});
+		}
+	}
+
+	async #attempt(call: PlannedCall, timeoutMs: number): Promise<unknown> {
+		const { target, input, principal, idempotencyKey } = call;
+		const { world } = this.#host;
+		const { service, name, kind, streaming } = target.operation;
+		const client = getOrAdd(
+			this.#clients,
+			textOf([service, principal]),
+			() => world.client(target.contract, { principal }) as unknown as Methods,
+		);
+		const options = {
+			timeoutMs,
+			...(kind === 'command' && { idempotencyKey }),
+		};
+		if (!streaming) return client[name]?.(input, options);
+		// A stream may have nothing to say.
+		const leaving = new AbortController();
+		const values = client[name]?.(input, { signal: leaving.signal }) as AsyncIterable<unknown>;
+		const first = values[Symbol.asyncIterator]().next();
+		return Promise.race([first.then(({ value }) => value), world.sleep(TIMEOUT_MS)]).finally(() =>
+			leaving.abort(),
+		);
+	}
+
+	#hasSaga(call: PlannedCall): boolean {
+		const { address } = call.target.operation;
+		const traces = new Set(this.#runsOf(call).map(({ traceId }) => traceId));
+		return this.#host.recording.runs.some(
+			(run) => run.isSaga && run.address === address && traces.has(run.traceId),
+		);
+	}
+
+	#runsOf({ target, principal, idempotencyKey }: PlannedCall): readonly HandlerRun[] {
+		const key = keyOf(target.operation.address, principal && identityOf(principal), idempotencyKey);
+		return this.#host.recording.runs.filter((run) => outermostOf(run).key === key);
+	}
+}
+
+function isRetryable(code: keyof typeof errorTable): boolean {
+	return RETRYABLE.has(errorTable[code]?.status) || code === 'FLOTILLA_COMMIT_UNKNOWN';
+}
+
+function describe(outcome: Outcome): string {
+	return outcome.kind === 'result' ? textOf(outcome.value) : `'${outcome.code}'`;
+}

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { contract } from 'flotilla';
+import type { Operation } from 'flotilla/gateway';
+import { z } from 'zod';
+import { Chance } from '../kernel/chance.ts';
+import { Choices } from './choices.ts';
+import { Inputs } from './inputs.ts';
+import { Memory } from './memory.ts';
+
+function operationOf(name: string, input: z.ZodType): Operation {
+	const { operations } = contract('rooms', { version: 1, commands: { [name]: { input } } });
+	return operations.get(name) as Operation;
+}
+
+function inputsOf(operation: Operation, memory = new Memory()): readonly Record<string, unknown>[] {
+	const inputs = new Inputs(new Choices(new Chance(1).stream('test')), 1);
+	const material = {
+		entities: memory.entities,
+		anchor: undefined,
+		subjects: ['ada'],
+		isMinimal: false,
+		isExhausted: () => false,
+	};
+	return Array.from({ length: 100 }, () => inputs.generate(operation, material).input as never);
+}
+
+const Tree: z.ZodType = z.object({
+	label: z.string(),
+	get children() {
+		return z.array(Tree);
+	},
+});
+
+const schemas: Readonly<Record<string, z.ZodType>> = {
+	formats: z.object({
+		a: z.email(),
+		b: z.uuid(),
+		c: z.uuidv7(),
+		d: z.url(),
+		e: z.ipv4(),
+		f: z.base64url(),
+		g: z.ulid(),
+	}),
+	times: z.object({ a: z.iso.datetime(), b: z.iso.date(), c: z.iso.time(), d: z.iso.duration() }),
+	patterns: z.object({
+		a: z.string().regex(/^B\d{4}$/),
+		b: z.string().regex(/^\P{Cc}*$/u),
+		c: z
+			.string()
+			.regex(/^[a-f]+$/)
+			.min(3)
+			.max(8),
+	}),
+	unicode: z.string().regex(/^[\u{1F600}-\u{1F64F}]$/u),
+	lengths: z.object({
+		a: z.string().length(3),
+		b: z.string().min(30),
+		c: z.array(z.int()).min(5).max(6),
+	}),
+	numbers: z.object({
+		a: z.int().min(500).max(510),
+		b: z.int().negative(),
+		c: z.number().gt(0).lt(1),
+		d: z.int().min(3).max(999).multipleOf(50),
+	}),
+	unions: z
+		.discriminatedUnion('kind', [
+			z.object({ kind: z.literal('a'), n: z.int() }),
+			z.object({ kind: z.literal('b') }),
+		])
+		.and(z.object({})),
+	others: z.object({
+		a: z.tuple([z.string(), z.int()]),
+		b: z.record(z.string(), z.boolean()),
+		c: z.string().nullable(),
+		d: z.json(),
+		e: z.unknown(),
+	}),
+	recursion: Tree,
+};
+
+for (const [name, schema] of Object.entries(schemas)) {
+	test(`inputs are valid: ${name}`, () => {
+		const wrapped = z.object({ value: schema });
+		for (const input of inputsOf(operationOf('use', wrapped))) {
+			assert.deepEqual(wrapped.safeParse(input).error?.issues, undefined, JSON.stringify(input));
+		}
+	});
+}
+
+test('most inputs name what earlier responses have named, with the version that belongs to it', () => {
+	const memory = new Memory();
+	const operation = operationOf('createRoom', z.object({}));
+	for (const version of [17, 23]) {
+		const output = { id: `made-${version}`, version, floor: { id: 'elsewhere' } };
+		memory.add({ operation, principal: undefined, input: {}, output });
+	}
+	const inputs = inputsOf(
+		operationOf('book', z.object({ roomId: z.string(), version: z.int() })),
+		memory,
+	);
+	const fitting = inputs.filter(({ roomId, version }) => roomId === `made-${version}`);
+	assert.ok(fitting.length >= 30, `${fitting.length} of 100`);
+	assert.ok(inputs.some(({ roomId }) => /^room-\d+$/.test(String(roomId))));
+});

@@ -1,0 +1,212 @@
+import type { Operation } from 'flotilla/gateway';
+import type { Choices, Weighted } from './choices.ts';
+import { fits, Literals, type Schema } from './literals.ts';
+import type { Entity, Scalar } from './memory.ts';
+import { affinityOf, type Field, isKey, topicOf, wordsOf } from './names.ts';
+
+/** The material for one input. */
+export interface Material {
+	readonly entities: readonly Entity[];
+	/** The entity that the call is about. By default the first one from which a value is taken. */
+	readonly anchor: Entity | undefined;
+	/** The subjects of the principals, which inputs may name. */
+	readonly subjects: readonly string[];
+	/** Whether the operation has kept failing for a value. */
+	readonly isExhausted: (value: Scalar) => boolean;
+	/** Whether to leave out all optional fields. */
+	readonly isMinimal: boolean;
+}
+
+export interface Generated {
+	readonly input: unknown;
+	readonly anchor: Entity | undefined;
+}
+
+/** One input in the making. */
+interface Draft extends Omit<Material, 'anchor'> {
+	readonly operation: Operation;
+	anchor: Entity | undefined;
+	/** Fields such as `from` and `to` should rarely be equal. */
+	readonly used: Set<Scalar>;
+}
+
+/** A remembered value that fits a field. */
+interface Candidate {
+	readonly entity: Entity;
+	readonly origin: string;
+	readonly value: Scalar;
+	readonly affinity: number;
+}
+
+const DEPTH_MAX = 6;
+/** The least affinity of two names that mean the same. */
+const LIKELY = 5;
+const PERSON = /user|customer|member|owner|subject|employee|person|author|assignee|manager|by$/i;
+
+/** Makes inputs from JSON Schemas, out of values of earlier calls and few new ones. */
+export class Inputs {
+	readonly #choices: Choices;
+	readonly #literals: Literals;
+	/** The weight of large numbers, against 10 for small ones. */
+	readonly #largeWeight: number;
+
+	constructor(choices: Choices, largeWeight: number) {
+		this.#choices = choices;
+		this.#literals = new Literals(choices);
+		this.#largeWeight = largeWeight;
+	}
+
+	/** The result may still fail a refinement of the schema. */
+	generate(operation: Operation, material: Material): Generated {
+		if (operation.input === undefined) return { input: undefined, anchor: material.anchor };
+		const draft: Draft = { ...material, operation, used: new Set() };
+		const field = { name: '', topic: topicOf(operation) };
+		const input = this.#value(operation.input.json as Schema, field, draft, 0);
+		return { input, anchor: draft.anchor };
+	}
+
+	#value(given: Schema | boolean | undefined, field: Field, draft: Draft, depth: number): unknown {
+		const choices = this.#choices;
+		const schema = resolved(typeof given === 'object' ? given : {}, draft.operation);
+		const { anyOf = schema.oneOf, allOf, examples = [], type = 'string' } = schema;
+		if ('const' in schema) return schema.const;
+		if (schema.enum !== undefined) return choices.pick(schema.enum);
+		if (examples.length > 0 && choices.chance(0.7)) return choices.pick(examples);
+		if (anyOf !== undefined) return this.#value(choices.pick(anyOf), field, draft, depth + 1);
+		if (allOf !== undefined && schema.type === undefined) {
+			return Object.assign({}, ...allOf.map((one) => this.#value(one, field, draft, depth + 1)));
+		}
+		const chosen = typeof type === 'string' ? type : choices.pick(type);
+		if (chosen === 'null' || depth > 3 * DEPTH_MAX) return null;
+		if (chosen === 'boolean') return choices.chance(0.5);
+		if (chosen === 'object') return this.#object(schema, field, draft, depth);
+		if (chosen === 'array') return this.#array(schema, field, draft, depth);
+		const value = this.#scalar(schema, chosen, field, draft);
+		draft.used.add(value);
+		return value;
+	}
+
+	#object(schema: Schema, outer: Field, draft: Draft, depth: number): object {
+		const { properties = {}, required = [], additionalProperties: rest, propertyNames } = schema;
+		const topic = [...wordsOf(outer.name), ...outer.topic];
+		const isGiven = (name: string): boolean =>
+			required.includes(name) ||
+			(depth < DEPTH_MAX &&
+				!draft.isMinimal &&
+				this.#choices.learned(`${draft.operation.address} has ${name}`, [
+					['yes', 1],
+					['no', 1],
+				]) === 'yes');
+		const names = [...new Set([...Object.keys(properties), ...required])].filter(isGiven);
+		if (names.length === 0 && propertyNames !== undefined && depth < DEPTH_MAX) {
+			names.push(String(this.#value(propertyNames, outer, draft, depth + 1)));
+		}
+		return Object.fromEntries(
+			names.map((name) => [
+				name,
+				this.#value(properties[name] ?? rest, { name, topic }, draft, depth + 1),
+			]),
+		);
+	}
+
+	#array(schema: Schema, field: Field, draft: Draft, depth: number): readonly unknown[] {
+		const { prefixItems, items, minItems = 0, maxItems = Infinity } = schema;
+		const wanted = depth < DEPTH_MAX ? this.#choices.pick([0, 1, 1, 1, 2, 2, 3]) : 0;
+		const length = prefixItems?.length ?? Math.min(maxItems, Math.max(minItems, wanted));
+		return Array.from({ length }, (_, index) =>
+			this.#value(prefixItems?.[index] ?? items, field, draft, depth + 1),
+		);
+	}
+
+	#scalar(schema: Schema, type: string, field: Field, draft: Draft): Scalar {
+		const choices = this.#choices;
+		const question = `${draft.operation.address} ${field.name}`;
+		const isString = type === 'string';
+		const isReference = isString || isKey(field.name) || /version|revision/i.test(field.name);
+		const mayRepeat = !isReference || choices.chance(0.1);
+		const candidates = candidatesFor(schema, type, field, draft).filter(
+			({ value }) => mayRepeat || !(draft.used.has(value) || draft.isExhausted(value)),
+		);
+		const ofAnchor = best(candidates.filter(({ entity }) => entity === draft.anchor));
+		const subjects = draft.subjects.filter((subject) => fits(subject, schema, type));
+		const likely = candidates.filter(({ affinity }) => affinity >= LIKELY);
+		const guesses = candidates.filter(({ affinity }) => affinity < LIKELY);
+		const trust = isReference ? 1 : 0.15;
+		const source = choices.learned(question, [
+			['anchor', trust * (ofAnchor === undefined || ofAnchor.affinity < LIKELY ? 0 : 40)],
+			['likely', trust * 1.5 * (best(likely)?.affinity ?? 0)],
+			['guess', trust * (best(guesses)?.affinity ?? 0)],
+			[
+				'subject',
+				subjects.length === 0 ? 0 : PERSON.test(field.name) ? 6 : 0.1 * Number(isKey(field.name)),
+			],
+			['few', isString ? 1.5 : 10 * (isReference ? 0.1 : 1)],
+			['rare', isString ? 1.5 : isReference ? 0 : this.#largeWeight],
+		]);
+		if (source === 'anchor') return (ofAnchor as Candidate).value;
+		if (source === 'likely') return this.#known(question, likely, draft);
+		if (source === 'guess') return this.#known(question, guesses, draft);
+		if (source === 'subject') return choices.pick(subjects);
+		if (isString) return this.#literals.string(field, schema, source === 'rare');
+		return this.#literals.number(field, schema, source === 'rare' ? 'large' : 'small');
+	}
+
+	#known(question: string, candidates: readonly Candidate[], draft: Draft): Scalar {
+		const byOrigin = Map.groupBy(candidates, ({ origin }) => origin);
+		// That the operation itself has accepted a value says less than that another one knows it.
+		const origins = [...byOrigin].map(
+			([origin, [one]]): Weighted<string> => [
+				origin,
+				(one?.affinity ?? 0) ** 2 * (one?.entity.origin === draft.operation.address ? 0.2 : 1),
+			],
+		);
+		const origin = this.#choices.learned(`${question} from`, origins);
+		const { entity, value } = this.#choices.recent(byOrigin.get(origin) ?? []);
+		if (typeof value === 'string' || isKey(origin)) draft.anchor ??= entity;
+		return value;
+	}
+}
+
+/** Whether an operation has a field for one of the keys of an entity. */
+export function canBeAbout(operation: Operation, entity: Entity): boolean {
+	if (operation.input === undefined) return false;
+	const { properties = {} } = resolved(operation.input.json as Schema, operation);
+	const topic = topicOf(operation);
+	return Object.keys(properties).some((name) =>
+		[...entity.fields].some(
+			([known, value]) =>
+				(typeof value === 'string' || isKey(known)) &&
+				affinityOf({ name, topic }, { name: known, topic: entity.topic }) >= LIKELY,
+		),
+	);
+}
+
+function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
+	const { entities, anchor } = draft;
+	const candidates: Candidate[] = [];
+	for (const entity of anchor === undefined || entities.includes(anchor)
+		? entities
+		: [...entities, anchor]) {
+		for (const [name, value] of entity.fields) {
+			if (!fits(value, schema, type)) continue;
+			const affinity = affinityOf(field, { name, topic: entity.topic });
+			if (affinity > 0)
+				candidates.push({ entity, origin: `${entity.origin} ${name}`, value, affinity });
+		}
+	}
+	return candidates;
+}
+
+function best(candidates: readonly Candidate[]): Candidate | undefined {
+	return candidates.toSorted((left, right) => right.affinity - left.affinity)[0];
+}
+
+function resolved(schema: Schema, operation: Operation): Schema {
+	if (schema.$ref === undefined) return schema;
+	const path = schema.$ref.split('/').slice(1).map(decodeURIComponent);
+	const target = path.reduce<unknown>(
+		(outer, name) => (outer as Readonly<Record<string, unknown>> | undefined)?.[name],
+		operation.input?.json,
+	);
+	return resolved((target ?? {}) as Schema, operation);
+}

@@ -1,0 +1,179 @@
+import { sample, stringMatching } from 'fast-check';
+import { getOrAdd } from '../kernel/collections.ts';
+import { runOutside } from '../kernel/kernel.ts';
+import type { Choices } from './choices.ts';
+import type { Scalar } from './memory.ts';
+import { type Field, wordsOf } from './names.ts';
+
+/** The keywords of JSON Schema that a workload uses. */
+export interface Schema {
+	readonly $ref?: string;
+	readonly type?: string | readonly string[];
+	readonly const?: unknown;
+	readonly enum?: readonly unknown[];
+	readonly examples?: readonly unknown[];
+	readonly anyOf?: readonly Schema[];
+	readonly oneOf?: readonly Schema[];
+	readonly allOf?: readonly Schema[];
+	readonly properties?: Readonly<Record<string, Schema>>;
+	readonly required?: readonly string[];
+	readonly propertyNames?: Schema;
+	readonly additionalProperties?: Schema | boolean;
+	readonly items?: Schema | boolean;
+	readonly prefixItems?: readonly Schema[];
+	readonly minItems?: number;
+	readonly maxItems?: number;
+	readonly minimum?: number;
+	readonly maximum?: number;
+	readonly exclusiveMinimum?: number;
+	readonly exclusiveMaximum?: number;
+	readonly multipleOf?: number;
+	readonly minLength?: number;
+	readonly maxLength?: number;
+	readonly pattern?: string;
+	readonly format?: string;
+}
+
+const HOUR_MS = 3_600_000;
+/** Few values make calls collide. */
+const FEW = 3;
+const SMALL = [1, 1, 2, 2, 3, 5];
+const MONEY = /amount|price|minor|cent|total|balance|limit|budget|fee|cost|credit|point/i;
+/** The names of moments, in milliseconds since 1970. */
+const TIME = /At(?:Ms)?$|^(?:at|from|to|until|since|start|end|due|time)Ms$|timestamp/;
+const LIMIT = /limit|budget|balance|credit/i;
+/** Handlers may loop over other numbers. */
+const LARGE_COUNT = 1_000;
+const LARGE_AMOUNT = 1_000_000;
+
+/** Whether a remembered value fits a schema. */
+export function fits(value: Scalar, schema: Schema, type: string): boolean {
+	if (typeof value === 'number') {
+		const [least, most] = rangeOf(schema);
+		const isOfType = type === 'number' || (type === 'integer' && Number.isInteger(value));
+		return isOfType && value >= least && value <= most;
+	}
+	const { minLength = 0, maxLength = Infinity, pattern } = schema;
+	if (type !== 'string' || value.length < minLength || value.length > maxLength) return false;
+	return pattern === undefined || patternOf(pattern).test(value);
+}
+
+/** Makes new strings and numbers: readable ones, and few of them. */
+export class Literals {
+	readonly #choices: Choices;
+	/** The highest number so far, by the word of a field. */
+	readonly #counts = new Map<string, number>();
+	/** Amounts of money have one magnitude in a run, so that balances both suffice and run out. */
+	readonly #moneyUnit: number;
+	/** In some runs a limit is tight, and in others calls get past it. */
+	readonly #scales = new Map<string, number>();
+
+	constructor(choices: Choices) {
+		this.#choices = choices;
+		this.#moneyUnit = choices.pick([1, 100, 100, 1_000, 10_000]);
+	}
+
+	number({ name }: Field, schema: Schema, size: 'small' | 'large'): number {
+		const [least, most] = rangeOf(schema);
+		const timeMs = hoursAhead(1 + Math.floor(this.#choices.below(6)) / 2);
+		if (TIME.test(name) && timeMs >= least && timeMs <= most) return timeMs;
+		const isMoney = MONEY.test(name);
+		const step = schema.multipleOf ?? 1;
+		if (size === 'large')
+			return Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
+		const scale = getOrAdd(this.#scales, name, () =>
+			this.#choices.pick(LIMIT.test(name) ? [1, 10, 100] : [1]),
+		);
+		const unit = isMoney ? Math.min(this.#moneyUnit * scale, Math.max(1, Math.floor(most / 5))) : 1;
+		const value = this.#choices.pick(least === 0 ? [0, ...SMALL, ...SMALL] : SMALL) * unit * step;
+		return Math.min(most, value < least ? least + value - unit * step : value);
+	}
+
+	/** @param isNew Whether it should differ from all earlier ones. */
+	string(field: Field, schema: Schema, isNew: boolean): string {
+		const word = wordsOf(field.name).findLast((one) => one !== 'id') ?? field.topic[0] ?? 'id';
+		const number = isNew
+			? (this.#counts.get(word) ?? FEW) + 1
+			: 1 + Math.floor(this.#choices.below(FEW));
+		if (isNew) this.#counts.set(word, number);
+		const { minLength = 0, pattern } = schema;
+		const plain = `${word}-${number}`.padEnd(minLength, 'x');
+		const candidates = [
+			...formatted(schema, word, number),
+			plain,
+			plain.toUpperCase(),
+			`${word}${number}`,
+		];
+		const fitting = candidates.find((candidate) => fits(candidate, schema, 'string'));
+		const others = fitting === undefined && pattern !== undefined ? matching(pattern) : [];
+		const usable = others.filter((other) => fits(other, schema, 'string'));
+		return fitting ?? usable[number % usable.length] ?? String(number).padStart(minLength, 'x');
+	}
+}
+
+function hoursAhead(hours: number): number {
+	return (Math.floor(Date.now() / HOUR_MS) + hours) * HOUR_MS;
+}
+
+function formatted({ format }: Schema, word: string, number: number): readonly string[] {
+	const inHours = (hours: number): string => new Date(hoursAhead(hours)).toISOString();
+	const steps = 1 + (number % 4);
+	const byFormat: Readonly<Record<string, () => string>> = {
+		email: () => `user-${number}@example.com`,
+		uuid: () => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`,
+		uri: () => `https://example.com/${word}-${number}`,
+		hostname: () => `host-${number}.example.com`,
+		ipv4: () => `192.0.2.${number % 256}`,
+		ipv6: () => `2001:db8::${number}`,
+		'date-time': () => inHours(steps),
+		date: () => inHours(24 * steps).slice(0, 10),
+		time: () => `1${steps}:00:00`,
+		duration: () => `PT${steps}H`,
+	};
+	const value = byFormat[format ?? '']?.();
+	return value === undefined ? [] : [value, value.replace('.000', '')];
+}
+
+function rangeOf(schema: Schema): readonly [least: number, most: number] {
+	const { minimum = -Infinity, maximum = Infinity, exclusiveMinimum, exclusiveMaximum } = schema;
+	const { multipleOf: step } = schema;
+	const gap = schema.type === 'integer' ? 1 : 0.01;
+	const least = exclusiveMinimum === undefined ? minimum : exclusiveMinimum + gap;
+	const most = exclusiveMaximum === undefined ? maximum : exclusiveMaximum - gap;
+	if (step === undefined) return [least, most];
+	return [Math.ceil(least / step) * step, Math.floor(most / step) * step];
+}
+
+const UNICODE = /\\[pu]\{|[\u{10000}-\u{10ffff}]/iu;
+const patterns = new Map<string, RegExp>();
+const samples = new Map<string, readonly string[]>();
+
+/** JSON Schema drops the flags. A pattern that is valid with neither matches everything, and is left to its schema. */
+function patternOf(pattern: string): RegExp {
+	const compiled = (flags: string): RegExp | undefined => {
+		try {
+			return new RegExp(pattern, flags);
+		} catch {
+			return undefined;
+		}
+	};
+	return getOrAdd(
+		patterns,
+		pattern,
+		() => compiled(UNICODE.test(pattern) ? 'u' : '') ?? compiled('v') ?? /(?:)/,
+	);
+}
+
+/** The samples depend only on the pattern, so that all runs of a thread can share them. */
+function matching(pattern: string): readonly string[] {
+	return getOrAdd(samples, pattern, () => {
+		try {
+			const strings = runOutside(() => stringMatching(patternOf(pattern)));
+			const some = runOutside(() => sample(strings, { seed: 1, numRuns: 100, unbiased: true }));
+			return [...new Set(some)].filter((one) => one !== '');
+		} catch {
+			// fast-check supports no assertions, such as a lookahead. The operation then needs an example.
+			return [];
+		}
+	});
+}

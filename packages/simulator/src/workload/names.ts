@@ -1,0 +1,75 @@
+import type { Operation } from 'flotilla/gateway';
+import { getOrAdd } from '../kernel/collections.ts';
+
+/** Splits a name into its words, in lower case and singular: `roomIds` gives `room` and `id`. */
+export function wordsOf(name: string): readonly string[] {
+	return getOrAdd(words, name, () => split(name));
+}
+
+/** Every field of every input is compared with all that is remembered. */
+const words = new Map<string, readonly string[]>();
+
+function split(name: string): readonly string[] {
+	return name
+		.replaceAll(/([a-z0-9])([A-Z])/g, '$1 $2')
+		.toLowerCase()
+		.split(/[^a-z0-9]+/)
+		.filter((word) => word !== '')
+		.map((word) => word.replace(/ies$/, 'y').replace(/(?<=\w\w[^su])s$|(?<=sku)s$/, ''));
+}
+
+/** The words that may name the thing that an operation is about. */
+export function topicOf({ service, name, http }: Operation): readonly string[] {
+	const path = (http?.path ?? '').replaceAll(/^\/v\d+|\{[^}]*\}/g, '');
+	return [...wordsOf(name).slice(1), ...wordsOf(path), ...wordsOf(service)];
+}
+
+export function deletes({ name, http }: Operation): boolean {
+	return http?.method === 'DELETE' || /^(?:delete|remove|erase)/.test(name);
+}
+
+/** A field of an input or a response. */
+export interface Field {
+	readonly name: string;
+	/** See `topicOf`. It includes the names of the objects around the field. */
+	readonly topic: readonly string[];
+}
+
+const KEY_WORDS: ReadonlySet<string> = new Set([
+	'id',
+	'key',
+	'code',
+	'sku',
+	'slug',
+	'ref',
+	'number',
+	'token',
+	'from',
+	'to',
+]);
+
+export function isKey(name: string): boolean {
+	return KEY_WORDS.has(wordsOf(name).at(-1) ?? '');
+}
+
+/** How likely a value of the field `known` is right for the field `wanted`, by their names: 0 to 10. */
+export function affinityOf(wanted: Field, known: Field): number {
+	const [left, right] = [thingOf(wanted), thingOf(known)];
+	if (left === undefined && right === undefined) {
+		return known.topic[0] === wanted.topic[0]
+			? 10
+			: known.topic.some((word) => wanted.topic.includes(word))
+				? 5
+				: 1;
+	}
+	if (left === undefined)
+		return wanted.topic.includes(right as string) ? 8 : 0.3 * Number(isKey(known.name));
+	if (right === undefined) return known.topic.includes(left) ? 10 : isKey(wanted.name) ? 1 : 0.1;
+	if (left === right) return wordsOf(wanted.name).join() === wordsOf(known.name).join() ? 10 : 6;
+	return isKey(wanted.name) && isKey(known.name) ? 0.2 : 0;
+}
+
+/** `account` for `toAccountId`; `undefined` for `id`. */
+function thingOf({ name }: Field): string | undefined {
+	return wordsOf(name).findLast((word) => word !== 'id');
+}

@@ -1,0 +1,213 @@
+import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import type { Outcome, PlannedCall } from './callers.ts';
+import type { Choices, Weighted } from './choices.ts';
+import { canBeAbout, type Generated, Inputs } from './inputs.ts';
+import { type Entity, Memory, type Scalar } from './memory.ts';
+import { deletes } from './names.ts';
+import { Principals, registersUsers } from './principals.ts';
+import { shortNameOf, type Target } from './targets.ts';
+import type { WorkloadWorld } from './workload-world.ts';
+
+/** A call with the decisions behind it. */
+export interface Plan extends PlannedCall {
+	readonly anchor: Entity | undefined;
+	/** Whether it may well succeed, so that a race with it is worth the calls. */
+	readonly isPromising: boolean;
+	/** Whether it reads the data with which the app starts, which belongs to nobody. */
+	readonly isFirst: boolean;
+	readonly learn: (isSuccess: boolean) => void;
+}
+
+/** The inputs that are made to find one that passes the refinements of its schema. */
+const INPUT_ATTEMPTS = 20;
+/** Deleting always succeeds, and ends all other calls about the data. */
+const DELETE_SHARE = 0.25;
+const FOCUS_WEIGHT = 5;
+/** About the weight of a command after ten successes. */
+const STOP_WEIGHT = 0.7;
+
+/** Decides which calls a workload makes, and learns from their outcomes. */
+export class Planner {
+	readonly #host: WorkloadWorld;
+	readonly #choices: Choices;
+	readonly #inputs: Inputs;
+	readonly #principals: Principals;
+	readonly #memory = new Memory();
+	/** Swarm testing: each run has its own mix of operations. */
+	readonly #weights: ReadonlyMap<Target, number>;
+	readonly #successes = new Map<Target, number>();
+	/** The failures since the last success, or since other commands have made new data for it. */
+	readonly #streaks = new Map<Target, number>();
+	#keys = 0;
+
+	constructor(
+		host: WorkloadWorld,
+		choices: Choices,
+		targets: readonly Target[],
+		options: WorkloadOptions,
+	) {
+		const [focused, part] = host.focus?.split(':') ?? [];
+		this.#host = host;
+		this.#choices = choices;
+		// Errors and compensations often need an amount that is too large.
+		this.#inputs = new Inputs(choices, part === undefined ? choices.pick([0.3, 1]) : 4);
+		this.#principals = new Principals(choices, options.principals);
+		const weightOf = ({ operation: { kind, address } }: Target): number =>
+			(kind === 'command' ? 3 : 0.7) *
+			(0.4 + choices.below(1.2)) *
+			(address === focused ? FOCUS_WEIGHT : 1);
+		this.#weights = new Map(targets.map((target) => [target, weightOf(target)]));
+		for (const exchange of host.earlier) this.#memory.add(exchange);
+	}
+
+	/** Chooses an operation. It prefers those that have succeeded rarely, as long as they do not only fail. */
+	target(): Target {
+		return this.#choices.weighted([...this.#weights.keys()].map((one) => this.#weighted(one)));
+	}
+
+	/** Chooses a command that can be about an entity; `undefined` if there is none, or all are well tested. */
+	targetAbout(entity: Entity): Target | undefined {
+		const mayDelete = this.#choices.chance(DELETE_SHARE);
+		const commands = [...this.#weights.keys()].filter(
+			({ operation }) =>
+				operation.kind === 'command' &&
+				(mayDelete || !deletes(operation)) &&
+				canBeAbout(operation, entity),
+		);
+		const weight = commands.reduce((sum, one) => sum + this.#weighted(one)[1], 0);
+		if (!this.#choices.chance(weight / (weight + STOP_WEIGHT))) return undefined;
+		const address = this.#choices.learned(
+			`after ${entity.origin}`,
+			commands.map((one) => [one.operation.address, this.#weighted(one)[1]]),
+		);
+		return commands.find(({ operation }) => operation.address === address);
+	}
+
+	/** Makes a call with a valid input; `undefined` if it finds none. */
+	plan(target: Target, about?: Entity, isFirst = false): Plan | undefined {
+		const tenant = this.#principals.tenant(about);
+		const entities = this.#memory.entities.filter(
+			({ principal }) => principal === undefined || principal.tenant === tenant,
+		);
+		const material = {
+			entities,
+			anchor: about,
+			subjects: this.#principals.subjects,
+			isMinimal: isFirst,
+			isExhausted: (value: Scalar) => this.#memory.isExhausted(value, target.operation.address),
+		};
+		const generated = this.#validInput(target, () =>
+			this.#inputs.generate(target.operation, material),
+		);
+		const principal = this.#callerOf(target, tenant, generated);
+		const learn = this.#choices.take();
+		const isPromising = generated?.anchor !== undefined || this.#successes.has(target);
+		return (
+			generated && {
+				...generated,
+				target,
+				principal,
+				learn,
+				isPromising,
+				isFirst,
+				idempotencyKey: this.#nextKey(),
+			}
+		);
+	}
+
+	/** The same input under a new key, from the same caller or another one. */
+	again(plan: Plan): Plan {
+		const { target, principal } = plan;
+		const isSame = principal === undefined || this.#choices.chance(0.5);
+		const caller = isSame ? principal : this.#callerOf(target, principal.tenant, plan);
+		this.#choices.take();
+		return { ...plan, principal: caller, idempotencyKey: this.#nextKey(), learn: () => {} };
+	}
+
+	/** The same command from the same caller, with some of the fields and others generated again. */
+	varied(plan: Plan): Plan {
+		const { target, input } = plan;
+		const other = this.plan(target);
+		if (other === undefined || typeof input !== 'object' || input === null) return this.again(plan);
+		const kept = Object.entries(input).filter(() => this.#choices.chance(0.5));
+		const mixed = { ...(other.input as object), ...Object.fromEntries(kept) };
+		const isValid = problemOf(target, mixed) === undefined;
+		return {
+			...plan,
+			input: isValid ? mixed : other.input,
+			idempotencyKey: other.idempotencyKey,
+			learn: () => {},
+		};
+	}
+
+	/** Takes the outcome of a call. Returns its entity if it has succeeded, or may still. */
+	ended({ target, input, principal, learn, isFirst }: Plan, outcome: Outcome): Entity | undefined {
+		const { operation } = target;
+		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
+		if (outcome.kind !== 'result') this.#hint(target, `it failed with '${outcome.code}'`);
+		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
+		if (!hasFailed) this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
+		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);
+		if (hasFailed) return undefined;
+		const output = outcome.kind === 'result' ? outcome.value : undefined;
+		const entity = this.#memory.add({
+			operation,
+			principal: isFirst ? undefined : principal,
+			input,
+			output,
+		});
+		for (const [other, streak] of operation.kind === 'command' ? this.#streaks : []) {
+			if (canBeAbout(other.operation, entity)) this.#streaks.set(other, streak / 4);
+		}
+		if (registersUsers(operation)) this.#principals.registered(entity);
+		return entity;
+	}
+
+	#callerOf({ operation }: Target, tenant: string | undefined, generated: Generated | undefined) {
+		const owner = this.#memory.ownerOf(generated?.input, operation.auth);
+		return this.#principals.callerOf(operation, tenant, generated?.anchor, owner);
+	}
+
+	#weighted(target: Target): Weighted<Target> {
+		const [successes = 0, streak = 0] = [this.#successes.get(target), this.#streaks.get(target)];
+		const need = (successes === 0 ? 1.5 : successes ** -0.75) / (1 + streak);
+		const share = deletes(target.operation) ? DELETE_SHARE : 1;
+		return [target, (this.#weights.get(target) as number) * need * share];
+	}
+
+	#validInput(target: Target, generate: () => Generated): Generated | undefined {
+		const { examples } = target;
+		let problem: string | undefined;
+		for (let attempt = 0; attempt < INPUT_ATTEMPTS; attempt++) {
+			const { input: made, anchor } = generate();
+			const example =
+				examples.length > 0 && this.#choices.chance(0.7) && this.#choices.pick(examples);
+			const input = example ? { ...(made as object), ...example } : made;
+			problem = problemOf(target, input);
+			if (problem === undefined) return { input, anchor };
+			this.#choices.take()(false);
+		}
+		this.#streaks.set(target, (this.#streaks.get(target) ?? 0) + 1);
+		this.#hint(target, `no valid input was found (${problem})`);
+		return undefined;
+	}
+
+	#hint({ operation }: Target, reason: string): void {
+		const example = `world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
+		this.#host.hint(
+			operation.address,
+			`${reason}. Create the data that it needs before the workload, or give it an input: ${example}`,
+		);
+	}
+
+	#nextKey(): string {
+		return `generated-${++this.#keys}`;
+	}
+}
+
+/** An asynchronous schema is left to the service. */
+function problemOf({ operation }: Target, input: unknown): string | undefined {
+	const checked = operation.input?.check(input);
+	const [issue] = checked instanceof Promise ? [] : (checked?.issues ?? []);
+	return issue && `${issue.path || 'the input'}: ${issue.message}`;
+}

@@ -1,0 +1,86 @@
+import type { Principal } from 'flotilla';
+import type { Operation } from 'flotilla/gateway';
+import type { Choices } from './choices.ts';
+import type { Entity } from './memory.ts';
+
+const SUBJECTS = ['ada', 'grace', 'edsger'];
+const TENANTS = ['tenant-1', 'tenant-2'] as const;
+/** Most calls stay in one tenant, because only those collide. */
+const FIRST_TENANT_SHARE = 0.88;
+
+/** Whether a command seems to create the users that later call as principals. */
+export function registersUsers({ kind, auth, name }: Operation): boolean {
+	return (
+		kind === 'command' &&
+		auth === 'public' &&
+		/^(?:register|signUp|create(?:User|Account))/i.test(name)
+	);
+}
+
+/** Chooses on whose behalf a workload calls. */
+export class Principals {
+	readonly #choices: Choices;
+	readonly #given: readonly Principal[] | undefined;
+	readonly #registered: string[] = [];
+
+	constructor(choices: Choices, given: readonly Principal[] | undefined) {
+		this.#choices = choices;
+		this.#given = given;
+	}
+
+	get subjects(): readonly string[] {
+		if (this.#given !== undefined) return this.#given.map(({ subject }) => subject);
+		return this.#registered.length > 0 ? this.#registered : SUBJECTS;
+	}
+
+	/** Takes the response of a command that `registersUsers`. */
+	registered({ fields }: Entity): void {
+		const id = fields.get('id') ?? fields.get('userId');
+		if (id !== undefined && this.#registered.length < SUBJECTS.length)
+			this.#registered.push(String(id));
+	}
+
+	/** Chooses the tenant whose data a call is about. */
+	tenant(anchor: Entity | undefined): string | undefined {
+		if (anchor?.principal !== undefined) return anchor.principal.tenant;
+		if (this.#given !== undefined) return this.#choices.pick(this.#given).tenant;
+		return TENANTS[this.#choices.chance(FIRST_TENANT_SHARE) ? 0 : 1];
+	}
+
+	/** Chooses a caller: mostly the owner of the data, sometimes a colleague, rarely somebody of another tenant. */
+	callerOf(
+		operation: Operation,
+		tenant: string | undefined,
+		anchor: Entity | undefined,
+		firstUser: string | undefined,
+	): Principal | undefined {
+		const choices = this.#choices;
+		const { address, auth } = operation;
+		if (registersUsers(operation) || (auth === 'public' && choices.chance(0.3))) return undefined;
+		const scopes = auth === undefined || auth === 'public' ? [] : [auth];
+		const all = this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes));
+		const allowed = all.filter((one) => scopes.every((scope) => one.scopes.includes(scope)));
+		const colleagues = allowed.filter((one) => one.tenant === tenant);
+		const owner = firstUser ?? this.#ownerOf(anchor);
+		const groups = {
+			owner: colleagues.filter(({ subject }) => subject === owner),
+			colleague: colleagues.filter(({ subject }) => subject !== owner),
+			anybody: allowed.length > 0 ? allowed : all,
+		};
+		const group = choices.learned(`${address} caller`, [
+			['owner', groups.owner.length > 0 ? 6 : 0],
+			['colleague', groups.colleague.length > 0 ? 3 : 0],
+			['anybody', 0.3],
+		]);
+		return choices.pick(groups[group]);
+	}
+
+	#madeUp(tenant: string, scopes: readonly string[]): readonly Principal[] {
+		return this.subjects.map((subject) => ({ subject, issuer: 'simulator', tenant, scopes }));
+	}
+
+	#ownerOf(anchor: Entity | undefined): string | undefined {
+		const named = anchor?.fields.values().find((value) => this.subjects.includes(value as string));
+		return (named as string | undefined) ?? anchor?.principal?.subject;
+	}
+}

@@ -1,0 +1,124 @@
+import type { World } from '../scenario/scenario.ts';
+import type { Callers } from './callers.ts';
+import type { Choices } from './choices.ts';
+import type { Entity } from './memory.ts';
+import type { Plan, Planner } from './planner.ts';
+import type { Target } from './targets.ts';
+
+const USERS = 3;
+/** How long a user waits for a response before it continues with something else. */
+const PATIENCE_MS = 800;
+const FOLLOW_UPS_MAX = 6;
+
+interface TrafficParts {
+	readonly world: World;
+	readonly choices: Choices;
+	readonly planner: Planner;
+	readonly callers: Callers;
+}
+
+/** Concurrent users. They race for the same data, follow up on their results at once, and repeat their keys. */
+export class Traffic {
+	readonly #parts: TrafficParts;
+	#inFlight: Promise<unknown>[] = [];
+	#calls = 0;
+
+	constructor(parts: TrafficParts) {
+		this.#parts = parts;
+	}
+
+	/** Calls each of some operations once, all at the same time. */
+	async callEach(targets: readonly Target[]): Promise<void> {
+		const plans = targets.flatMap(
+			(target) => this.#parts.planner.plan(target, undefined, true) ?? [],
+		);
+		await Promise.all(plans.map((plan) => this.#send(plan, false)));
+	}
+
+	/** Makes about this many calls, and waits until all have ended. */
+	async run(calls: number): Promise<void> {
+		const { world, choices, planner } = this.#parts;
+		const last = this.#calls + calls;
+		const user = async (): Promise<void> => {
+			while (this.#calls < last) {
+				await world.sleep(choices.below(150));
+				await this.#follow(planner.target(), undefined, 0);
+			}
+		};
+		await Promise.all(Array.from({ length: USERS }, user));
+		await Promise.all(this.#inFlight);
+		this.#inFlight = [];
+	}
+
+	/** Calls an operation, and often another command about its result. */
+	async #follow(target: Target, about: Entity | undefined, depth: number): Promise<void> {
+		const { world, planner } = this.#parts;
+		const plan = planner.plan(target, about);
+		if (plan === undefined) {
+			this.#calls++;
+			return;
+		}
+		const moving = this.#move(plan);
+		this.#inFlight.push(moving);
+		// After a failure, the entity may be ready for another command.
+		const entity = (await Promise.race([moving, world.sleep(PATIENCE_MS)])) ?? about;
+		if (entity === undefined || depth >= FOLLOW_UPS_MAX) return;
+		const next = planner.targetAbout(entity);
+		if (next !== undefined) await this.#follow(next, entity, depth + 1);
+	}
+
+	#move(plan: Plan): Promise<Entity | undefined> {
+		const { choices } = this.#parts;
+		if (plan.target.operation.kind === 'query' || !plan.isPromising) return this.#send(plan, false);
+		const move = choices.weighted([
+			['single', 6],
+			['race', 3],
+			['repeat', 1],
+		] as const);
+		if (move === 'race') return this.#race(plan);
+		return move === 'repeat' ? this.#repeat(plan) : this.#send(plan, choices.chance(0.5));
+	}
+
+	async #race(plan: Plan): Promise<Entity | undefined> {
+		const { world, choices } = this.#parts;
+		const rivals = Array.from({ length: choices.pick([1, 1, 2]) }, () => this.#rivalOf(plan));
+		const sendSoon = async (rival: Plan): Promise<Entity | undefined> => {
+			await world.sleep(choices.below(choices.pick([1, 10, 60])));
+			return this.#send(rival, false);
+		};
+		const entities = await Promise.all([this.#send(plan, false), ...rivals.map(sendSoon)]);
+		return entities.find((entity) => entity !== undefined);
+	}
+
+	/** The same call, a variation of it, or any command about the same data. */
+	#rivalOf(plan: Plan): Plan {
+		const { choices, planner } = this.#parts;
+		const { anchor, target } = plan;
+		const kind = choices.weighted([
+			['same', 3],
+			['varied', 3],
+			['other', anchor === undefined ? 0 : 4],
+		] as const);
+		if (kind === 'same') return planner.again(plan);
+		if (kind === 'varied' || anchor === undefined) return planner.varied(plan);
+		const other = planner.targetAbout(anchor) ?? target;
+		// Losing a race says nothing about the decisions behind a call.
+		return { ...(planner.plan(other, anchor) ?? planner.again(plan)), learn: () => {} };
+	}
+
+	async #repeat(plan: Plan): Promise<Entity | undefined> {
+		const { choices, planner, callers } = this.#parts;
+		this.#calls += 2;
+		const sending = callers.send(plan, false);
+		if (choices.chance(0.5)) await sending;
+		const [first, second] = await Promise.all([sending, callers.send(plan, false)]);
+		callers.compare(plan, first, second);
+		return planner.ended(plan, first);
+	}
+
+	async #send(plan: Plan, mayGiveUp: boolean): Promise<Entity | undefined> {
+		const { planner, callers } = this.#parts;
+		this.#calls++;
+		return planner.ended(plan, await callers.send(plan, mayGiveUp));
+	}
+}

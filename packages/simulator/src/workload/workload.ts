@@ -1,0 +1,159 @@
+import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { type Backlog, backlogOf } from './backlog.ts';
+import { Callers } from './callers.ts';
+import { Choices } from './choices.ts';
+import { Planner } from './planner.ts';
+import { registersUsers } from './principals.ts';
+import { checkRebuilds } from './rebuilds.ts';
+import { shortNameOf, type Target, targetsOf } from './targets.ts';
+import { Traffic } from './traffic.ts';
+import type { WorkloadWorld } from './workload-world.ts';
+
+/** Time passes between two rounds of calls. */
+const ROUNDS = 3;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** How often the end of a run skips to the last timer. A saga may sleep in a loop. */
+const LAST_SKIPS = 4;
+/** The time without a handler after which the backlog is worth asking for. */
+const QUIET_MS = 300;
+const BACKLOG_WITHIN_MS = 10_000;
+const POLL_EVERY_MS = 1_500;
+/** How often a backlog may change without ending, each time for `settleMs`. */
+const EXTENSIONS_MAX = 5;
+
+/** Implements `world.runWorkload`: rounds of concurrent calls with time in between, and then the checks. */
+export class Workload {
+	readonly #host: WorkloadWorld;
+	readonly #choices: Choices;
+	readonly #targets: readonly Target[];
+	readonly #callers: Callers;
+	readonly #traffic: Traffic;
+	readonly #calls: number;
+
+	/** @throws {TypeError} An option is invalid. */
+	constructor(host: WorkloadWorld, options: WorkloadOptions) {
+		const { world, app } = host;
+		const choices = new Choices(world.random);
+		this.#host = host;
+		this.#choices = choices;
+		this.#targets = targetsOf(app, options);
+		this.#callers = new Callers(host);
+		const planner = new Planner(host, choices, this.#targets, options);
+		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
+		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
+		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
+	}
+
+	async run(): Promise<void> {
+		const { world } = this.#host;
+		this.#hintAtOthers();
+		await this.#explore();
+		for (let round = 1; round <= ROUNDS; round++) {
+			await this.#traffic.run(Math.ceil(this.#calls / ROUNDS));
+			this.#host.progressed();
+			if (round < ROUNDS) this.#passTime(await this.#drain());
+		}
+		world.faults.heal();
+		await this.#runOutTimers();
+		this.#callers.checkEffects();
+		await checkRebuilds(this.#host, () => this.#drain());
+	}
+
+	/** Registers users, and reads the data with which the app starts. */
+	async #explore(): Promise<void> {
+		const registering = this.#targets.filter(({ operation }) => registersUsers(operation));
+		const queries = this.#targets.filter(
+			({ operation }) => operation.kind === 'query' && !operation.streaming,
+		);
+		await this.#traffic.callEach([...registering, ...registering, ...registering]);
+		await this.#traffic.callEach(queries);
+	}
+
+	/** Often skips to just before a timer, so that the next calls race with it. */
+	#passTime({ timersMs, schedulesMs }: Backlog): void {
+		const choices = this.#choices;
+		const timesMs = [...timersMs.slice(0, 8), ...schedulesMs];
+		const untilTimerMs =
+			timesMs.length === 0 ? 0 : choices.pick(timesMs) - Date.now() - choices.below(500);
+		const ms = choices.weighted([
+			[untilTimerMs, 6],
+			[0, 1],
+			[HOUR_MS, 1],
+			[DAY_MS, 1],
+			[8 * DAY_MS, 0.5],
+		]);
+		this.#host.world.skipTime(Math.max(0, Math.round(ms)));
+	}
+
+	async #runOutTimers(): Promise<void> {
+		let { timersMs, schedulesMs } = await this.#drain();
+		for (let skips = 0; skips < LAST_SKIPS; skips++) {
+			// A schedule usually looks for data that has expired.
+			const leastMs = skips === 0 && schedulesMs.length > 0 ? 40 * DAY_MS : 0;
+			const ms = Math.max(leastMs, ...timersMs.map((atMs) => atMs - Date.now()));
+			if (ms <= 0) return;
+			this.#host.world.skipTime(ms);
+			({ timersMs, schedulesMs } = await this.#drain());
+		}
+	}
+
+	/** Waits until no work is due. After the faults, it fails the run if the backlog stays the same for `settleMs`. */
+	async #drain(): Promise<Backlog> {
+		const host = this.#host;
+		const { world } = host;
+		let [lastText, sinceMs, changes] = ['', world.nowMs(), 0];
+		for (;;) {
+			const backlog = await this.#backlog();
+			if (backlog.due.length === 0 || host.lacksDouble()) return backlog;
+			const text = backlog.due.slice(0, 5).join('\n');
+			if (!host.isHealed() || (text !== lastText && changes++ < EXTENSIONS_MAX)) {
+				[lastText, sinceMs] = [text, world.nowMs()];
+			}
+			if (world.nowMs() - sinceMs >= host.settleMs) {
+				host.fail('eventually', 'all events, jobs and sagas drain', {
+					message: text,
+					isLate: true,
+				});
+			}
+			await world.sleep(POLL_EVERY_MS);
+		}
+	}
+
+	/** Work may move between two lists while they are read, so an empty backlog counts only if no handler has run. */
+	async #backlog(): Promise<Backlog> {
+		const { world, app, recording } = this.#host;
+		const hasProjections = app.services.some(({ projections = [] }) => projections.length > 0);
+		for (let attempts = 1; ; attempts++) {
+			this.#host.progressed(BACKLOG_WITHIN_MS);
+			await this.#quiet();
+			const { activity } = recording;
+			const backlog = await backlogOf(world, { hasProjections });
+			// A frequent schedule may never leave it alone.
+			if (backlog.due.length > 0 || recording.activity === activity || attempts === 3)
+				return backlog;
+		}
+	}
+
+	async #quiet(): Promise<void> {
+		const { world, recording } = this.#host;
+		for (let polls = 0, seen = -1; seen !== recording.activity && polls < 10; polls++) {
+			seen = recording.activity;
+			await world.sleep(QUIET_MS);
+		}
+	}
+
+	#hintAtOthers(): void {
+		const called = this.#targets.map(({ operation }) => operation);
+		for (const { contract } of this.#host.app.services) {
+			for (const operation of contract.operations.values()) {
+				if (called.includes(operation) || operation.auth !== undefined) continue;
+				const option = `world.runWorkload({ include: ['${shortNameOf(operation)}'] })`;
+				this.#host.hint(
+					operation.address,
+					`without \`auth\` it counts as internal, and no handler got it to succeed. To call it directly: ${option}`,
+				);
+			}
+		}
+	}
+}

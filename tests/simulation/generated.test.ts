@@ -1,0 +1,231 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+	type Failure,
+	type Report,
+	type SimulateOptions,
+	simulate,
+	type WorkloadOptions,
+	type World,
+} from '@flotilla/simulator';
+import { Bank } from './generated/contracts.ts';
+
+const app = import.meta.resolve('./generated/app.ts');
+
+type Command = keyof typeof Bank.definition.commands | 'silence';
+
+interface Setup extends Omit<SimulateOptions, 'seed'> {
+	readonly workload?: WorkloadOptions;
+	readonly before?: (world: World) => unknown;
+}
+
+/** Runs a workload that calls only `open` and some other commands. */
+function run(commands: readonly Command[], seed: number, setup: Setup = {}): Promise<Report> {
+	const { workload, before, ...options } = setup;
+	const others = [...Bank.operations.keys()].filter(
+		(name) => !['open', ...commands].includes(name),
+	);
+	return simulate(app, { seed, faults: 'none', ...options }, async (world) => {
+		await before?.(world);
+		await world.runWorkload({
+			calls: 45,
+			exclude: others.map((name) => `bank.${name}`),
+			...workload,
+		});
+	});
+}
+
+const problemsOf = ({ failures, warnings }: Report): readonly Failure[] => [
+	...failures,
+	...warnings,
+];
+
+/** Returns the first problem of some seeds, with the source lines that its message and its story name. */
+async function find(commands: readonly Command[], setup: Setup = {}) {
+	for (let seed = 1; seed <= 12; seed++) {
+		const report = await run(commands, seed, { entries: 1, ...setup });
+		const [problem] = problemsOf(report);
+		if (problem === undefined) continue;
+		const key = `${problem.kind}: ${problem.name}`;
+		const story = report.stories[key] ?? [];
+		const code = [problem.message, ...story.map(({ source }) => source?.code)].join('\n');
+		return { key, message: problem.message, story, code };
+	}
+	return assert.fail('No seed has found it.');
+}
+
+const bugs: readonly (readonly [commands: Command[], key: string, line: string, setup?: Setup])[] =
+	[
+		[
+			['withdrawAfterCheck'],
+			'warning: suspected race in bank@1/withdrawAfterCheck',
+			'const checked = await balanceOf',
+		],
+		[
+			['withdrawAfterCheck'],
+			'warning: suspected race in bank@1/withdrawAfterCheck',
+			'const checked = await balanceOf',
+			{ instances: 'one process' },
+		],
+		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
+		[
+			['withdrawAfterCall'],
+			'always: bank@1/withdrawAfterCall fails, but leaves writes',
+			'await call.audit.note',
+		],
+		[
+			['withdrawWithoutCompensation'],
+			'warning: suspected missing compensation in bank@1/withdrawWithoutCompensation',
+			"s.step('remember'",
+		],
+		[
+			['depositWithRandomKey'],
+			'warning: bank@1/depositWithRandomKey repeats the effect of audit@1/note',
+			'crypto.randomUUID()',
+			{ faults: ['process.crash'] },
+		],
+		[
+			['depositDespiteError'],
+			'warning: bank@1/depositDespiteError ignores an unknown outcome of audit@1/note',
+			'.catch(',
+			{ faults: ['network.partition'] },
+		],
+		[
+			['depositDeclaredIdempotent'],
+			'warning: bank@1/depositDeclaredIdempotent is not idempotent',
+			'idempotent: true',
+		],
+		[
+			['depositFromVariable'],
+			'warning: a transaction of bank@1/depositFromVariable depends on its earlier run',
+			'balance + $',
+			{ rerunTransactions: 0.5 },
+		],
+		[
+			['rename'],
+			'warning: audit on bank@1/renamed seems to rely on the order',
+			"key: 'changeId'",
+			{ faults: ['network.*'] },
+		],
+		[['stamp'], 'always: the projection stamps equals its rebuild', 'Date.now()'],
+		[
+			['askForRate'],
+			'warning: https://rates.example needs a double',
+			"world.double('https://rates.example'",
+		],
+	];
+
+for (const [commands, key, line, setup] of bugs) {
+	test(`without a scenario${setup?.instances ? ', in one process' : ''}: ${key}`, async () => {
+		const found = await find(commands, setup);
+		assert.equal(found.key, key);
+		assert.ok(found.code.includes(line), found.code);
+	});
+}
+
+test('correct and dismissed code is clean, and recording changes no trace', async () => {
+	const commands: Command[] = [
+		'deposit',
+		'withdrawWithGuard',
+		'withdrawDismissed',
+		'withdrawInSaga',
+	];
+	for (const seed of [1, 2]) {
+		const report = await run(commands, seed, { faults: 'all' });
+		assert.deepEqual(problemsOf(report), []);
+	}
+	const [plain, described] = [await run(commands, 3), await run(commands, 3, { entries: 100 })];
+	assert.equal(plain.traceHash, described.traceHash);
+});
+
+test('silent streams, slow commands and random numbers are no problems', async () => {
+	const setup = { settleMs: 5_000, forMs: 0, rerunTransactions: 0.5, workload: { calls: 18 } };
+	const report = await run(['silence', 'think', 'drawPrize'], 1, setup);
+	assert.deepEqual(problemsOf(report), []);
+	for (const name of ['silence', 'think', 'drawPrize'])
+		assert.ok(report.operations[`bank@1/${name}`], name);
+});
+
+test('time passes for the jobs of replicated databases', async () => {
+	const report = await run(['freeze'], 1, { replicated: true, workload: { calls: 6 } });
+	assert.deepEqual(report.failures, []);
+	assert.equal(report.operations['bank@1/thaw'] !== 0, true);
+});
+
+test('the story of an invariant has the writers of the offending row, and no others', async () => {
+	const before = (world: World) =>
+		world.always('no overdraft', 'bank', 'select * from accounts where balance < 0');
+	const { key, message, story } = await find(['withdrawDismissed'], { before });
+	assert.equal(key, 'always: no overdraft');
+	const [, id = ''] = /id: '(.+?)'/.exec(message) ?? [];
+	const statements = story.filter(({ kind }) => kind === 'statement');
+	assert.deepEqual(
+		statements.filter(({ text }) => !text.includes(`"${id}"`)),
+		[],
+	);
+	assert.deepEqual(
+		statements.filter(({ source }) => !source?.place.includes('generated/app.ts:')),
+		[],
+	);
+	assert.ok(statements.filter(({ text }) => text.startsWith('update')).length >= 2);
+});
+
+test('the story of a check that compares many rows finds the one that it objects to', async () => {
+	const before = async (world: World) => {
+		const bank = world.client(Bank);
+		for (const accountId of ['odd-1', 'even-2', 'even-3', 'even-4', 'even-5'])
+			await bank.open({ accountId });
+		await bank.close({ accountId: 'odd-1' });
+		const all = () => world.rows('bank')`select * from accounts`;
+		world.eventually('all are open', () => all().every(({ state }) => state === 'open'));
+	};
+	const { story } = await find(['deposit'], { before, settleMs: 5_000 });
+	const statements = story.filter(({ kind }) => kind === 'statement');
+	assert.deepEqual(
+		statements.filter(({ text }) => !text.includes('"odd-1"')),
+		[],
+	);
+});
+
+test('work that never drains fails the run, and its story starts where it stalled', async () => {
+	const setup = { expectedErrors: ['not yet'], settleMs: 5_000, forMs: 0, workload: { calls: 9 } };
+	const { key, message, story } = await find(['enqueueFailing'], setup);
+	assert.equal(key, 'eventually: all events, jobs and sagas drain');
+	assert.match(message, /the job audit@1\/fail is /);
+	const stalled = story.find(({ kind }) => kind === 'stalled');
+	assert.match(stalled?.text ?? '', /audit@1\/fail has never completed/);
+	assert.ok((stalled?.atMs ?? Infinity) < 3_000);
+	assert.ok(story.some(({ text }) => text.includes('flotilla_jobs')));
+	assert.ok(!story.some(({ text }) => /^select.*flotilla_|flotilla_leases/.test(text)));
+});
+
+test('coverage names what was not reached, with a hint that reaches it', async () => {
+	const itemsOf = async (workload: WorkloadOptions) => {
+		const { coverage } = await run(['redeem', 'withdrawInSaga'], 1, { workload });
+		return new Map(coverage.map((item) => [`${item.kind} ${item.name}`, item]));
+	};
+	const items = await itemsOf({});
+	assert.equal(items.get('operation bank@1/redeem')?.count, 0);
+	assert.match(
+		items.get('operation bank@1/redeem')?.hint ?? '',
+		/'unknownCode'.*examples: \{ 'bank.redeem'/,
+	);
+	assert.match(items.get('operation bank@1/thaw')?.hint ?? '', /include: \['bank.thaw'\]/);
+	assert.equal(items.get('step bank@1/withdrawInSaga:report')?.count, 0);
+	for (const reached of [
+		'error bank@1/redeem:unknownCode',
+		'step bank@1/withdrawInSaga:take',
+		'compensation bank@1/withdrawInSaga:note',
+	]) {
+		assert.ok(items.get(reached)?.count, reached);
+	}
+	assert.equal(items.get('state saga.taken-over')?.count, 0);
+	assert.equal(items.get('state atomic.asked'), undefined);
+	const helped = await itemsOf({ examples: { 'bank.redeem': [{ code: 'WELCOME' }] } });
+	assert.ok(helped.get('operation bank@1/redeem')?.count);
+});
+
+test('invalid options of a workload fail the run by name', async () => {
+	const { failures } = await run([], 1, { workload: { examples: { 'bank.opne': [] } } });
+	assert.match(failures[0]?.message ?? '', /no operation 'bank.opne'. There are: .*bank.open,/);
+});

@@ -1,0 +1,168 @@
+import { app, service, type Writer } from 'flotilla';
+import { projection } from 'flotilla/projections';
+import { Account, Audit, Bank } from './contracts.ts';
+
+const stamps = projection('stamps', {
+	version: 1,
+	tables: {
+		all: { columns: 'id text primary key, account_id text not null, at_ms bigint not null' },
+	},
+	from: { bank: Bank },
+	on: {
+		bank: {
+			stamped: ({ accountId }, { t, tables, id }) =>
+				t.run`insert into ${tables.all} values (${id}, ${accountId}, ${Date.now()})`,
+		},
+	},
+});
+
+const accounts =
+	'create table accounts (id text primary key, balance bigint not null, state text not null)';
+
+const options = {
+	needs: { audit: Audit, self: Bank },
+	migrations: [{ name: '0001-accounts', sql: accounts }],
+	projections: [stamps],
+};
+
+async function add(t: Writer, id: string, amount: number): Promise<void> {
+	await t.run`update accounts set balance = balance + ${amount} where id = ${id}`;
+}
+
+async function take(t: Writer, id: string, amount: number, declined: Error): Promise<void> {
+	const { changes } = await t.run`
+		update accounts set balance = balance - ${amount} where id = ${id} and balance >= ${amount}`;
+	if (changes === 0) throw declined;
+}
+
+const bank = service(Bank, options, ({ call, read, tx, saga }) => {
+	const balanceOf = async (id: string): Promise<number> =>
+		(await read((t) => t.first(Account)`select * from accounts where id = ${id}`))?.balance ?? 0;
+	return {
+		queries: {
+			silence: async function* (_, { signal }) {
+				await new Promise((resolve) => signal.addEventListener('abort', resolve));
+				yield* [];
+			},
+		},
+		commands: {
+			drawPrize: ({ accountId }) => tx((t) => add(t, accountId, Math.floor(Math.random() * 100))),
+			think: () => new Promise((resolve) => setTimeout(resolve, 8_000)),
+			open: ({ accountId }) =>
+				tx(async (t) => {
+					await t.run`insert into accounts values (${accountId}, 8, 'open') on conflict do nothing`;
+					return t.one(Account)`select * from accounts where id = ${accountId}`;
+				}),
+			deposit: ({ accountId, amount }) => tx((t) => add(t, accountId, amount)),
+			withdrawWithGuard: async ({ accountId, amount }, { errors }) => {
+				if ((await balanceOf(accountId)) < amount) throw errors.declined({ accountId });
+				await tx((t) => take(t, accountId, amount, errors.declined({ accountId })));
+			},
+			withdrawAfterCheck: async ({ accountId, amount }, { errors }) => {
+				const checked = await balanceOf(accountId);
+				if (checked < amount) throw errors.declined({ accountId });
+				await tx((t) => add(t, accountId, -amount));
+			},
+			withdrawDismissed: async ({ accountId, amount }, { errors }) => {
+				// flotilla-ignore lost-update: the bank allows an overdraft.
+				if ((await balanceOf(accountId)) < amount) throw errors.declined({ accountId });
+				await tx((t) => add(t, accountId, -amount));
+			},
+			withdrawAfterCall: async ({ accountId, amount }, { errors }) => {
+				await call.audit.note({ accountId });
+				await tx((t) => take(t, accountId, amount, errors.declined({ accountId })));
+			},
+			withdrawInSaga: ({ accountId, amount }, { errors }) =>
+				saga(async (s) => {
+					await s.step('note', () => call.audit.note({ accountId }), {
+						compensateWith: ({ audit }) => audit.forget({ accountId }),
+					});
+					await s.tx('take', (t) => take(t, accountId, amount, errors.declined({ accountId })));
+					if (amount > 5) await s.tx('report', () => {});
+				}),
+			withdrawWithoutCompensation: ({ accountId, amount }, { errors }) =>
+				saga(async (s) => {
+					await s.step('remember', () => call.audit.note({ accountId }));
+					await s.tx('take', (t) => take(t, accountId, amount, errors.declined({ accountId })));
+				}),
+			depositWithRandomKey: async ({ accountId, amount }) => {
+				await call.audit.note({ accountId }, { idempotencyKey: crypto.randomUUID() });
+				await tx((t) => add(t, accountId, amount));
+			},
+			depositDespiteError: async ({ accountId, amount }) => {
+				await call.audit.note({ accountId }, { timeoutMs: 500 }).catch(() => {});
+				await tx((t) => add(t, accountId, amount));
+			},
+			depositDeclaredIdempotent: ({ accountId, amount }) => tx((t) => add(t, accountId, amount)),
+			depositFromVariable: ({ accountId, amount }) => {
+				let total = 0;
+				return tx(async (t) => {
+					total += amount;
+					await t.run`update accounts set balance = balance + ${total} where id = ${accountId}`;
+				});
+			},
+			freeze: ({ accountId }) =>
+				tx(async (t) => {
+					await t.run`update accounts set state = 'frozen' where id = ${accountId} and state = 'open'`;
+					t.enqueue.self.thaw({ accountId }, { delayMs: 30 * 86_400_000 });
+				}),
+			thaw: ({ accountId }) =>
+				tx(
+					async (t) =>
+						void (await t.run`update accounts set state = 'open' where id = ${accountId}`),
+				),
+			close: ({ accountId }) =>
+				tx(
+					async (t) =>
+						void (await t.run`update accounts set state = 'closed' where id = ${accountId}`),
+				),
+			rename: (input, { commandId }) =>
+				tx((t) => t.emit.renamed({ ...input, changeId: commandId })),
+			stamp: (input) => tx((t) => t.emit.stamped(input)),
+			enqueueFailing: (input) => tx((t) => void t.enqueue.audit.fail(input)),
+			askForRate: async () => {
+				const response = await fetch('https://rates.example/today');
+				const { rates } = (await response.json()) as { rates: { eur: number } };
+				if (rates.eur <= 0) throw new RangeError('The rate is not positive.');
+			},
+			redeem: ({ code }, { errors }) => {
+				if (code !== 'WELCOME') throw errors.unknownCode({});
+			},
+		},
+	};
+});
+
+const tables = `
+	create table notes (id text primary key, account_id text not null, sign bigint not null);
+	create table names (account_id text primary key, name text not null)`;
+
+const audit = service(
+	Audit,
+	{ needs: { bank: Bank }, migrations: [{ name: '0001-notes', sql: tables }] },
+	({ tx }) => ({
+		commands: {
+			note: ({ accountId }) =>
+				tx(
+					async (t) =>
+						void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, 1)`),
+				),
+			forget: ({ accountId }) =>
+				tx(
+					async (t) =>
+						void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, -1)`),
+				),
+			fail: () => {
+				throw new Error('not yet');
+			},
+		},
+		on: {
+			bank: {
+				renamed: ({ accountId, name }, { t }) => t.run`
+					insert into names values (${accountId}, ${name})
+					on conflict (account_id) do update set name = excluded.name`,
+			},
+		},
+	}),
+);
+
+export default app('generated', [bank, audit]);

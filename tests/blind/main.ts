@@ -1,0 +1,48 @@
+// `npm run soak -- blind`: plants each bug of bugs.ts and later-bugs.ts, and prints the table of docs/reference/bug-bank.md.
+// Arguments select bugs or apps by name. --print shows the findings. --quick neither shrinks them nor runs the correct apps.
+import { parseArgs } from 'node:util';
+import { findingText, runBatch } from '@flotilla/simulator';
+import { type Bug, bugs } from './bugs.ts';
+import { batchOf, type Entry, hunt } from './hunt.ts';
+import { laterBugs } from './later-bugs.ts';
+
+const { values, positionals } = parseArgs({
+	options: { print: { type: 'boolean' }, quick: { type: 'boolean' } },
+	allowPositionals: true,
+});
+const chosen = [...bugs, ...laterBugs].filter(
+	({ name, app }) =>
+		positionals.length === 0 || positionals.some((one) => one === name || one === app),
+);
+
+const falseAlarms: string[] = [];
+for (const app of values.quick ? [] : new Set(chosen.map((bug) => bug.app))) {
+	const { findings, warnings } = await runBatch({
+		...batchOf(app, 'invariants.sim.ts'),
+		shrinkAttemptsMax: 0,
+	});
+	const names = [...findings, ...warnings].map(({ failure }) => failure.name);
+	console.log(`${app} without a bug: ${names.join('; ') || 'clean'}`);
+	falseAlarms.push(...names);
+}
+
+console.log(
+	'\n| bug | kind | found with | as | CPU | names the line |\n|---|---|---|---|---:|---|',
+);
+for (const bug of chosen) {
+	const row = (await rowOf(bug, 'app.ts')) ?? (await rowOf(bug, 'invariants.sim.ts'));
+	console.log(`| ${bug.name} | ${bug.kind} | ${row ?? '**missed** | | |'} |`);
+}
+
+async function rowOf(bug: Bug, entry: Entry): Promise<string | undefined> {
+	const batch = { ...batchOf(bug.app, entry), ...(values.quick && { shrinkAttemptsMax: 1 }) };
+	const { finding, cpuSeconds, namesLine } = await hunt(bug, batch, falseAlarms);
+	if (finding === undefined) return undefined;
+	if (values.print && finding.investigated)
+		console.log(findingText(bug.name, finding.investigated, 200));
+	const { kind, name } = finding.failure;
+	const way = entry === 'app.ts' ? 'nothing' : 'invariants';
+	return [way, `${kind}: ${name}`, `${Math.ceil(cpuSeconds)} s`, namesLine ? 'yes' : 'no'].join(
+		' | ',
+	);
+}

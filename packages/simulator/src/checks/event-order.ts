@@ -2,6 +2,7 @@ import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
+	enqueuesAtOnce,
 	type HandlerRun,
 	hasEffect,
 	type RecordedStatement,
@@ -40,12 +41,7 @@ function deliveryOf(transaction: RecordedTransaction): Delivery[] {
 	const { run } = transaction;
 	const cause = run?.cause;
 	if (run === undefined || cause === undefined || transaction.committedMs === undefined) return [];
-	const { delayMs, at } = (cause.options ?? {}) as {
-		readonly delayMs?: number;
-		readonly at?: Date;
-	};
-	const isAtOnce = cause.kind === 'enqueue' && delayMs === undefined && at === undefined;
-	return cause.kind === 'emit' || isAtOnce ? [{ transaction, run, cause }] : [];
+	return cause.kind === 'emit' || enqueuesAtOnce(cause) ? [{ transaction, run, cause }] : [];
 }
 
 function precedes(first: Action, second: Action): boolean {

@@ -1,6 +1,6 @@
-import { isDeclaredError, isFlotillaError } from 'flotilla';
+import { isFlotillaError } from 'flotilla';
 import type { Recording } from '../recording/recording.ts';
-import { type Action, errorOf, type HandlerRun, hasEffect } from '../recording/records.ts';
+import { type Action, errorOf, hasEffect, hasResponded } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds handlers that catch the error of a command and carry on, although that command has taken effect. */
@@ -19,10 +19,6 @@ export function unknownOutcomes({ runs }: Recording): Suspicion[] {
 			atMs: run.end?.atMs as number,
 		}));
 	});
-}
-
-function hasResponded({ end }: HandlerRun): boolean {
-	return end !== undefined && ('result' in end || isDeclaredError(end.error));
 }
 
 function isMistaken({ end, effects }: Action): boolean {

@@ -1,4 +1,4 @@
-import type { Principal } from 'flotilla';
+import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
@@ -120,4 +120,15 @@ export function outermostOf(run: HandlerRun): HandlerRun {
 
 export function errorOf(ending: Ending | undefined): unknown {
 	return ending !== undefined && 'error' in ending ? ending.error : undefined;
+}
+
+/** Whether a run has ended with a result or a declared error. */
+export function hasResponded({ end }: HandlerRun): boolean {
+	return end !== undefined && ('result' in end || isDeclaredError(end.error));
+}
+
+/** Whether an action enqueues a job without a delay. */
+export function enqueuesAtOnce({ kind, options }: Action): boolean {
+	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };
+	return kind === 'enqueue' && !delayMs && at === undefined;
 }

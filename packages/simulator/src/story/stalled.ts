@@ -1,6 +1,10 @@
-import { isDeclaredError } from 'flotilla';
 import type { Recording } from '../recording/recording.ts';
-import { type Action, errorOf, type HandlerRun } from '../recording/records.ts';
+import {
+	type Action,
+	enqueuesAtOnce,
+	type HandlerRun,
+	hasResponded,
+} from '../recording/records.ts';
 
 /** Work that has begun and not ended. */
 export interface Stalled {
@@ -35,11 +39,7 @@ function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
 			return isDone ? [] : [stalled(`${service} has never processed ${target}`, attempts)];
 		});
 	}
-	const { delayMs, at } = (action.options ?? {}) as {
-		readonly delayMs?: number;
-		readonly at?: Date;
-	};
-	const isDue = kind === 'start saga' || (kind === 'enqueue' && !delayMs && at === undefined);
+	const isDue = kind === 'start saga' || enqueuesAtOnce(action);
 	if (!isDue || effects.some((one) => one.isSaga || one.isDelegated || hasResponded(one)))
 		return [];
 	return [stalled(`${target} has never completed`, effects)];
@@ -54,8 +54,4 @@ function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
 	const done = steps.findLast(hasResponded);
 	const text = `${last.isSaga ? 'the saga ' : ''}${last.name} has made no progress since`;
 	return [{ run: done ?? first, atMs: done?.end?.atMs ?? first.startMs, text }];
-}
-
-function hasResponded({ end }: HandlerRun): boolean {
-	return end !== undefined && ('result' in end || isDeclaredError(errorOf(end)));
 }

@@ -46,6 +46,7 @@ export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { editDistance, nearest } from './errors/nearest.ts';
 export { rejectProblems, rejectUnknownOptions } from './errors/unknown-options.ts';
+export { InFlight } from './host/in-flight.ts';
 export type { SpanShape } from './telemetry/spans.ts';
 export { Ejections } from './transport/resilience/ejections.ts';
 export { type Rate, RateLimiter } from './transport/resilience/rate-limiter.ts';

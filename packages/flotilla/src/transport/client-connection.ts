@@ -2,6 +2,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
+import { InFlight } from '../host/in-flight.ts';
 import type { ByteStream, ConnectOptions, TlsOptions } from '../host/network.ts';
 import { decodeError } from './error-body.ts';
 import { type Body, type FrameKind, FrameReader, frameKind, malformed } from './frame.ts';
@@ -82,7 +83,7 @@ export class ClientConnection {
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;
 	readonly #reader = new FrameReader(formatLimits.handshakeBytes);
-	readonly #exchanges = new Map<number, Exchange>();
+	readonly #exchanges = new InFlight<number, Exchange>();
 	#opening: Opening | undefined;
 	#certified: CertifiedProcess | undefined;
 	#lastExchange = 0;
@@ -363,7 +364,7 @@ export class ClientConnection {
 		this.#stream.destroy();
 		this.#endUse(reason);
 		this.#parts.closed(this);
-		const exchanges = [...this.#exchanges.values()];
+		const exchanges = this.#exchanges.values();
 		this.#exchanges.clear();
 		for (const exchange of exchanges) exchange.lost();
 	}

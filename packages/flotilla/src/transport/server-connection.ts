@@ -2,6 +2,7 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
+import { InFlight } from '../host/in-flight.ts';
 import { hostLimits } from '../host/limits.ts';
 import type { ByteStream } from '../host/network.ts';
 import { encodeError } from './error-body.ts';
@@ -40,7 +41,7 @@ export class ServerConnection implements ResponseSink {
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;
 	readonly #reader = new FrameReader(formatLimits.handshakeBytes);
-	readonly #requests = new Map<number, IncomingRequest>();
+	readonly #requests = new InFlight<number, IncomingRequest>();
 	readonly #nonce: string;
 	#peer: Peer = { instance: '', serves: [] };
 	#entering: Timer | undefined;
@@ -154,7 +155,7 @@ export class ServerConnection implements ResponseSink {
 		this.#paused = false;
 		this.#receivedMs = this.#parts.host.clock.monotonicMs();
 		this.#stream.resume();
-		for (const request of [...this.#requests.values()]) request.onRelease?.();
+		for (const request of this.#requests.values()) request.onRelease?.();
 	}
 
 	#data(bytes: Uint8Array): void {
@@ -276,7 +277,7 @@ export class ServerConnection implements ResponseSink {
 		if (this.#closed) return;
 		this.#closed = true;
 		this.#entering?.cancel();
-		const all = [...this.#requests.values()];
+		const all = this.#requests.values();
 		this.#requests.clear();
 		for (const request of all) request.onCancel?.('FLOTILLA_CANCELLED');
 		this.#parts.ended(this);

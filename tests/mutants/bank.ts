@@ -642,8 +642,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/call/attempts.ts',
 		changes: [
 			[
-				"			if (isHeld()) end('succeeded', this.#nowMs());",
-				"			if (isHeld()) end('succeeded', this.#nowMs());\n			connection.retire();",
+				"		attempt.record('succeeded', this.#nowMs());",
+				"		attempt.record('succeeded', this.#nowMs());\n		attempt.target.connection?.retire();",
 			],
 		],
 		simulations: [quiet],
@@ -690,7 +690,12 @@ export const bank: readonly Mutant[] = [
 		name: 'a burst of calls is placed before one begins',
 		story: 'The choice of an instance may be a promise, and awaiting a value does no harm.',
 		file: 'packages/flotilla/src/call/attempts.ts',
-		changes: [['chosen instanceof Promise ? await chosen : chosen', 'await chosen']],
+		changes: [
+			[
+				'if (chosen instanceof Promise) this.#sendWhenConnected(chosen);',
+				'if (chosen) this.#sendWhenConnected(Promise.resolve(chosen));',
+			],
+		],
 		simulations: [spared],
 	},
 	{

@@ -2,26 +2,43 @@ import type { Operation } from '../contract/compile-operations.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
-import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import type { CalledService } from '../transport/discovery/called-service.ts';
-import type { Instances } from '../transport/discovery/instances.ts';
 import type { Target } from '../transport/discovery/target.ts';
 import { bareMessage } from '../transport/error-body.ts';
 import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
 import type { CallContext } from './call-context.ts';
+import type { Deadlines, Expiring } from './deadlines.ts';
 import { callLimits } from './limits.ts';
 import { madeKeys } from './made-keys.ts';
 import { isRetried, mayRetry } from './retry.ts';
 import { sleep } from './sleep.ts';
 
 const retryFirstMs = 20;
-const always = (): boolean => true;
 
-/** Sends a request to an instance, and resolves with its response. */
-export type Attempt<T> = (connection: ClientConnection) => Promise<T>;
+/** Receives the outcome of an attempt, exactly once. Neither function throws. */
+export interface AttemptOutcome<T> {
+	succeeded(response: T): void;
+	failed(error: unknown): void;
+}
+
+/** Sends the request of one attempt. It throws only if it has sent nothing, and then reports no outcome. */
+export type SendAttempt<T> = (
+	connection: ClientConnection,
+	call: CallContext,
+	outcome: AttemptOutcome<T>,
+) => void;
+
+/** The parts that all calls of one operation share. */
+export interface RemoteOperation<T> {
+	readonly host: Host;
+	readonly limits: Limits;
+	readonly deadlines: Deadlines;
+	readonly service: CalledService;
+	readonly send: SendAttempt<T>;
+}
 
 /** A failed attempt. It has no target if none could be chosen. */
 interface Failed {
@@ -32,183 +49,267 @@ interface Failed {
 /**
  * Calls an operation in other processes until an instance responds, within the bounds for that service: a
  * bulkhead, a retry budget, and a circuit breaker for each instance. All attempts share one idempotency key.
+ *
+ * Rejects with the error of the last attempt, with the effect of all; with `FLOTILLA_OVERLOADED` without one.
  */
-export class Attempts {
-	readonly #host: Host;
-	readonly #operation: Operation;
-	readonly #service: CalledService;
-	readonly #limits: Limits;
+export function untilResponse<T>(remote: RemoteOperation<T>, call: CallContext): Promise<T> {
+	return new Promise((resolve, reject) => new Attempts(remote, call, resolve, reject).begin());
+}
 
-	constructor(host: Host, instances: Instances, operation: Operation) {
-		this.#host = host;
-		this.#operation = operation;
-		this.#limits = instances.limits;
-		this.#service = instances.service(`${operation.service}@${operation.version}`);
-	}
+/**
+ * The attempts of one call. Callbacks drive it, and its silence is an entry in the wheel of deadlines, so a first
+ * attempt that succeeds needs no further promise and no timer.
+ */
+class Attempts<T> implements Expiring {
+	/** The time at which the attempts in flight count as silent. */
+	deadlineMs = Number.POSITIVE_INFINITY;
+	slot = -1;
+	after: Expiring | undefined = undefined;
+	before: Expiring | undefined = undefined;
+	readonly #remote: RemoteOperation<T>;
+	readonly #call: CallContext;
+	readonly #resolve: (response: T) => void;
+	readonly #reject: (error: unknown) => void;
+	/** The first attempt or the latest retry, and its hedges. */
+	#parallel: readonly Attempt<T>[] = none;
+	#running = 0;
+	#failed: readonly Failed[] = none;
+	#isInBulkhead = false;
+	#isSettled = false;
 
-	/** @throws The error of the last attempt, with the effect of all; `FLOTILLA_OVERLOADED` without one. */
-	async untilResponse<T>(call: CallContext, attempt: Attempt<T>): Promise<T> {
-		const service = this.#service;
-		if (!service.bulkhead.enter(call.priority)) throw overloaded(this.#operation, service);
-		service.budget.called(this.#nowMs());
-		this.#host.onState?.('call.sent');
-		const failed: Failed[] = [];
-		const isHeld = this.#releaseWhenQuiet(() => service.bulkhead.leave());
-		try {
-			for (;;) {
-				let target: Target | undefined;
-				try {
-					const chosen = service.choose(failed.findLast((one) => one.target)?.target);
-					// Begin at once: the next choice must see this call, or a burst would all go to one instance, or all probe it.
-					target = chosen instanceof Promise ? await chosen : chosen;
-					return await this.#firstResponse(call, target, attempt);
-				} catch (error) {
-					await this.#beforeRetry(call, failed, target, error);
-				}
-			}
-		} finally {
-			if (isHeld()) service.bulkhead.leave();
-		}
-	}
-
-	/** Adds an attempt to the failed ones, and waits for the next one. Throws if there is none. */
-	#beforeRetry(
+	constructor(
+		remote: RemoteOperation<T>,
 		call: CallContext,
-		failed: Failed[],
-		target: Target | undefined,
-		error: unknown,
-	): Promise<void> {
-		if (!isFlotillaError(error)) {
-			call.command?.adopt('none');
-			throw error;
+		resolve: (response: T) => void,
+		reject: (error: unknown) => void,
+	) {
+		this.#remote = remote;
+		this.#call = call;
+		this.#resolve = resolve;
+		this.#reject = reject;
+	}
+
+	begin(): void {
+		const { service, host } = this.#remote;
+		this.#isInBulkhead = service.bulkhead.enter(this.#call.priority);
+		if (!this.#isInBulkhead) throw overloaded(this.#call.operation, service);
+		const nowMs = this.#nowMs();
+		service.budget.called(nowMs);
+		host.onState?.('call.sent');
+		this.#choose(nowMs);
+	}
+
+	#choose(nowMs: number, avoid?: Target): void {
+		let chosen: Target | Promise<Target>;
+		try {
+			chosen = this.#remote.service.choose(avoid);
+		} catch (error) {
+			this.#retryOrFail(undefined, error);
+			return;
 		}
-		const attempts = failed.push({ target, error });
-		const waitMs =
-			this.#host.random.next() * backoffMs(attempts, retryFirstMs, this.#limits.callBackoffMaxMs);
-		const again =
-			// A participant that may have prepared its changes must not do it again.
-			(call.branch === undefined || error.effect === 'none') &&
-			!isInterruptedJob(call, error) &&
-			mayRetry({
-				code: error.code,
-				attempts,
-				attemptsMax: this.#limits.callAttempts,
-				waitMs,
-				hasResponse: false,
-				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
-				isNested: isNested(this.#operation, error),
-			}) &&
-			this.#service.budget.take(this.#nowMs());
-		if (error.effect === 'unknown') this.#host.onState?.(again ? 'call.repeated' : 'call.given-up');
-		if (!again) throw finalError(call, error, failed);
-		return sleep(this.#host.clock, waitMs, call.cancellation);
+		// Begin at once: the next choice must see this call, or a burst would all go to one instance, or all probe it.
+		if (chosen instanceof Promise) this.#sendWhenConnected(chosen);
+		else this.#sendUnlessCancelled(chosen, nowMs);
+	}
+
+	#sendWhenConnected(connecting: Promise<Target>): void {
+		connecting.then(
+			(target) => this.#sendUnlessCancelled(target, this.#nowMs()),
+			(error) => this.#retryOrFail(undefined, error),
+		);
+	}
+
+	/** The caller may have cancelled during a backoff, or while the connection was opened. */
+	#sendUnlessCancelled(target: Target, nowMs: number): void {
+		const { reason } = this.#call.cancellation;
+		if (reason === undefined) this.#send(target, nowMs);
+		else this.#retryOrFail(target, reason);
+	}
+
+	#send(target: Target, nowMs: number): void {
+		const { connection } = target;
+		if (connection === undefined) {
+			this.#afterFailure(target, justStopped(this.#call.operation));
+			return;
+		}
+		const attempt = new Attempt(this, target, nowMs);
+		this.#parallel = this.#parallel === none ? [attempt] : [...this.#parallel, attempt];
+		this.#running++;
+		this.#watchSilence(nowMs);
+		this.#call.command?.on('begin');
+		try {
+			this.#remote.send(connection, this.#call, attempt);
+		} catch (error) {
+			attempt.failed(error);
+		}
+	}
+
+	/** The wait doubles with each hedge. */
+	#watchSilence(nowMs: number): void {
+		const { service, limits, deadlines } = this.#remote;
+		const silentMs = silentMsOf(service, this.#call, limits);
+		if (silentMs === undefined) return;
+		this.deadlineMs = nowMs + silentMs * 2 ** (this.#parallel.length - 1);
+		deadlines.add(this);
+	}
+
+	/** The attempts in flight have been silent for the time that `silentMsOf` allows. */
+	expire(why: 'deadline' | 'closing'): void {
+		if (why === 'closing') return;
+		if (this.#call.operation.streaming) this.#stopCounting();
+		else this.#hedge();
 	}
 
 	/**
-	 * Hedges a call that gets no response: sends it to more instances, with exponential backoff, because several may have lost power
-	 * at once. The first response wins.
+	 * Sends the call to one more instance, if the budget allows it. The first response wins. Further hedges may follow,
+	 * because several instances may have lost power at once.
 	 */
-	#firstResponse<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
-		// The caller may have cancelled while the connection was opened.
-		if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
-		const silentMs = silentMsOf(this.#service, call, this.#limits);
-		if (silentMs === undefined) return this.#attemptAt(target, attempt);
-		return new Promise((resolve, reject) => {
-			const asked: Target[] = [];
-			let running = 0;
-			const ask = (one: Target): void => {
-				asked.push(one);
-				running++;
-				this.#attemptAt(one, attempt).then(
-					(result) => {
-						timer.cancel();
-						resolve(result);
-					},
-					(error) => {
-						running--;
-						if (running > 0 && isFlotillaError(error) && isRetried(error.code)) return;
-						timer.cancel();
-						reject(error);
-					},
-				);
-			};
-			const askAnotherIn = (ms: number): Timer =>
-				this.#host.clock.setTimer(ms, () => {
-					const other = this.#another(asked);
-					if (other === undefined) return;
-					this.#host.onState?.('call.hedged');
-					ask(other);
-					timer = askAnotherIn(2 * ms);
-				});
-			let timer = askAnotherIn(silentMs);
-			ask(target);
-		});
-	}
-
-	/** Another connected instance, if the budget allows one more attempt. */
-	#another(asked: readonly Target[]): Target | undefined {
-		const service = this.#service;
-		const other = service.connectedBeside(new Set(asked));
-		return other !== undefined && service.budget.take(this.#nowMs()) ? other : undefined;
-	}
-
-	async #attemptAt<T>(target: Target, attempt: Attempt<T>): Promise<T> {
-		const operation = this.#operation;
-		const { connection } = target;
-		if (connection === undefined) {
-			const message = `The instance of ${operation.service} has just stopped.`;
-			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
-		}
-		const beganMs = this.#nowMs();
-		const end = target.begin(beganMs);
-		const isHeld = this.#releaseWhenQuiet(() => end('cancelled', this.#nowMs()));
-		try {
-			const result = await attempt(connection);
-			if (isHeld()) end('succeeded', this.#nowMs());
-			return result;
-		} catch (error) {
-			if (!isHeld()) throw error;
-			const nowMs = this.#nowMs();
-			end(
-				endOf(operation, error, nowMs - beganMs, this.#limits),
-				nowMs,
-				isFlotillaError(error) ? error : undefined,
-			);
-			throw error;
-		}
+	#hedge(): void {
+		const { service, host } = this.#remote;
+		const nowMs = this.#nowMs();
+		const other = service.connectedBeside(new Set(this.#parallel.map(({ target }) => target)));
+		if (other === undefined || !service.budget.take(nowMs)) return;
+		host.onState?.('call.hedged');
+		this.#send(other, nowMs);
 	}
 
 	/**
 	 * A streaming result may have nothing to say for hours. So it soon stops counting as a call in progress, which would
 	 * fill the bulkhead, make its instance look slow, or be the probe of a circuit breaker for all that time.
-	 *
-	 * @returns A function for the end of the wait, which says whether `release` has not run.
 	 */
-	#releaseWhenQuiet(release: () => void): () => boolean {
-		if (!this.#operation.streaming) return always;
-		let isHeld = true;
-		const timer = this.#host.clock.setTimer(callLimits.quietStreamMs, () => {
-			isHeld = false;
-			release();
-		});
-		return () => {
-			timer.cancel();
-			return isHeld;
-		};
+	#stopCounting(): void {
+		this.#leaveBulkhead();
+		for (const attempt of this.#parallel) attempt.record('cancelled', this.#nowMs());
+	}
+
+	succeeded(attempt: Attempt<T>, response: T): void {
+		attempt.record('succeeded', this.#nowMs());
+		if (this.#isSettled) return;
+		this.#settle();
+		this.#call.command?.adopt('done');
+		this.#resolve(response);
+	}
+
+	failed(attempt: Attempt<T>, error: unknown): void {
+		const nowMs = this.#nowMs();
+		const end = endOf(this.#call.operation, error, nowMs - attempt.beganMs, this.#remote.limits);
+		attempt.record(end, nowMs, isFlotillaError(error) ? error : undefined);
+		this.#running--;
+		this.#afterFailure(attempt.target, error);
+	}
+
+	#afterFailure(target: Target, error: unknown): void {
+		const awaitsOthers = this.#running > 0 && isFlotillaError(error) && isRetried(error.code);
+		if (!this.#isSettled && !awaitsOthers) this.#retryOrFail(target, error);
+	}
+
+	#retryOrFail(target: Target | undefined, error: unknown): void {
+		const call = this.#call;
+		const { host, limits, deadlines } = this.#remote;
+		if (!isFlotillaError(error)) {
+			call.command?.adopt('none');
+			this.#fail(error);
+			return;
+		}
+		const failed = [...this.#failed, { target, error }];
+		this.#failed = failed;
+		this.#parallel = none;
+		deadlines.remove(this);
+		const waitMs =
+			host.random.next() * backoffMs(failed.length, retryFirstMs, limits.callBackoffMaxMs);
+		const again = this.#takeRetry(error, waitMs);
+		if (error.effect === 'unknown') host.onState?.(again ? 'call.repeated' : 'call.given-up');
+		if (!again) {
+			this.#fail(finalError(call, error, failed));
+			return;
+		}
+		const avoid = failed.findLast((one) => one.target)?.target;
+		void sleep(host.clock, waitMs, call.cancellation).then(() =>
+			this.#choose(this.#nowMs(), avoid),
+		);
+	}
+
+	/** Whether another attempt may follow after `waitMs`. If so, takes it from the budget. */
+	#takeRetry(error: FlotillaError, waitMs: number): boolean {
+		const call = this.#call;
+		const { limits, service } = this.#remote;
+		return (
+			// A participant that may have prepared its changes must not do it again.
+			(call.branch === undefined || error.effect === 'none') &&
+			!isInterruptedJob(call, error) &&
+			mayRetry({
+				code: error.code,
+				attempts: this.#failed.length,
+				attemptsMax: limits.callAttempts,
+				waitMs,
+				hasResponse: false,
+				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
+				isNested: isNested(call.operation, error),
+			}) &&
+			service.budget.take(this.#nowMs())
+		);
+	}
+
+	#fail(error: unknown): void {
+		this.#settle();
+		this.#reject(error);
+	}
+
+	#settle(): void {
+		this.#isSettled = true;
+		this.#remote.deadlines.remove(this);
+		this.#leaveBulkhead();
+	}
+
+	#leaveBulkhead(): void {
+		if (this.#isInBulkhead) this.#remote.service.bulkhead.leave();
+		this.#isInBulkhead = false;
 	}
 
 	#nowMs(): number {
-		return this.#host.clock.monotonicMs();
+		return this.#remote.host.clock.monotonicMs();
 	}
 }
 
-/** How long an attempt may be silent before a parallel one starts; `undefined` disables hedging. */
+const none: readonly never[] = [];
+
+/** One request to one instance, which counts in the record of that instance until it ends. */
+class Attempt<T> implements AttemptOutcome<T> {
+	readonly target: Target;
+	readonly beganMs: number;
+	readonly #attempts: Attempts<T>;
+	#end: ReturnType<Target['begin']> | undefined;
+
+	constructor(attempts: Attempts<T>, target: Target, nowMs: number) {
+		this.#attempts = attempts;
+		this.target = target;
+		this.beganMs = nowMs;
+		this.#end = target.begin(nowMs);
+	}
+
+	succeeded(response: T): void {
+		this.#attempts.succeeded(this, response);
+	}
+
+	failed(error: unknown): void {
+		this.#attempts.failed(this, error);
+	}
+
+	/** Records the end for the breaker and the latency of the instance. Only the first end counts. */
+	record(end: CallEnd, nowMs: number, error?: FlotillaError): void {
+		this.#end?.(end, nowMs, error);
+		this.#end = undefined;
+	}
+}
+
+/** How long an attempt may be silent before `Attempts.expire` acts; `undefined` for any time. */
 function silentMsOf(
 	{ policy }: CalledService,
 	{ operation, branch, job }: CallContext,
 	limits: Limits,
 ): number | undefined {
-	if (operation.streaming || branch !== undefined || job !== undefined) return undefined;
+	if (operation.streaming) return callLimits.quietStreamMs;
+	if (branch !== undefined || job !== undefined) return undefined;
 	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 
@@ -236,6 +337,10 @@ function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolea
 /** Whether the error comes from another operation, which this one called. */
 function isNested({ address }: Operation, { details }: FlotillaError): boolean {
 	return details.operation !== undefined && details.operation !== address;
+}
+
+function justStopped({ service }: Operation): FlotillaError {
+	return new FlotillaError('FLOTILLA_UNAVAILABLE', `The instance of ${service} has just stopped.`);
 }
 
 function overloaded({ address }: Operation, { policy }: CalledService): FlotillaError {

@@ -3,11 +3,11 @@ import { DeclaredError } from '../contract/declared-error.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
-import type { ClientConnection } from '../transport/client-connection.ts';
+import type { ClientConnection, Exchange } from '../transport/client-connection.ts';
 import type { Instances } from '../transport/discovery/instances.ts';
 import { decodeError } from '../transport/error-body.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
-import { Attempts } from './attempts.ts';
+import { type AttemptOutcome, untilResponse } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
 import {
 	callHandler,
@@ -15,44 +15,46 @@ import {
 	decodeJobReport,
 	encodeRequest,
 } from './call-request.ts';
+import type { Deadlines } from './deadlines.ts';
 import { RemoteItems } from './remote-items.ts';
+
+export interface RemoteHandlerParts {
+	readonly host: Host;
+	readonly instances: Instances;
+	readonly deadlines: Deadlines;
+}
 
 /**
  * The handler of an operation that runs elsewhere: sends the call to an instance of the service, and
  * retries with another one where that is safe. The pipeline treats it like a local handler.
  */
 export function remoteHandler(
-	host: Host,
-	instances: Instances,
+	{ host, instances, deadlines }: RemoteHandlerParts,
 	operation: Operation,
 ): (input: never, call: CallContext) => unknown {
-	const attempts = new Attempts(host, instances, operation);
-	const send = operation.streaming ? stream : respond;
-	return (_input, call) => send(attempts, call);
+	const service = instances.service(`${operation.service}@${operation.version}`);
+	const parts = { host, limits: instances.limits, deadlines, service };
+	const single = { ...parts, send: ask };
+	const streaming = { ...parts, send: openStream };
+	if (!operation.streaming) return (_input, call) => untilResponse(single, call);
+	return async function* (_input, call) {
+		yield* await untilResponse(streaming, call);
+	};
 }
 
-function respond(attempts: Attempts, call: CallContext): Promise<unknown> {
-	const { command } = call;
-	const responded = attempts.untilResponse(call, (connection) => {
-		command?.on('begin');
-		return ask(connection, call);
-	});
-	if (command === undefined) return responded;
-	return responded.then((value) => {
-		command.adopt('done');
-		return value;
-	});
-}
-
-async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<unknown> {
-	yield* await attempts.untilResponse(call, async (connection) => {
-		const opened = new RemoteItems(connection, requestOf(call, connection), call, (kind, body) =>
-			errorOf(kind, body, call),
-		);
-		// Only a failure before the first item may be retried with another instance.
-		await opened.begun;
-		return opened;
-	});
+function openStream(
+	connection: ClientConnection,
+	call: CallContext,
+	outcome: AttemptOutcome<RemoteItems>,
+): void {
+	const items = new RemoteItems(connection, requestOf(call, connection), call, (kind, body) =>
+		errorOf(kind, body, call),
+	);
+	// Only a failure before the first item may be retried with another instance.
+	items.begun.then(
+		() => outcome.succeeded(items),
+		(error) => outcome.failed(error),
+	);
 }
 
 /** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
@@ -83,32 +85,65 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 	});
 }
 
-/** Sends one request. Rejects with the callee's error, or `FLOTILLA_CONNECTION_LOST`. */
-function ask(connection: ClientConnection, call: CallContext): Promise<unknown> {
-	return new Promise((resolve, reject) => {
-		const cancel = (reason: FlotillaError): void => {
-			connection.cancel(number, reason.code);
-			reject(reason);
-		};
-		const unsubscribe = (): void => call.cancellation.unsubscribe(cancel);
-		const number = connection.request(callHandler, requestOf(call, connection), {
-			frame: (kind, body) => {
-				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
-				if (kind === frameKind.item && call.job) return call.job.report(decodeJobReport(body));
-				const isReplay = kind === frameKind.replay;
-				if (call.command !== undefined) call.command.source = isReplay ? 'record' : 'handler';
-				if (kind === frameKind.reply || isReplay) {
-					resolve(body.length === 0 ? undefined : parseBody(body));
-				} else reject(errorOf(kind, body, call));
-				unsubscribe();
-			},
-			lost: () => {
-				unsubscribe();
-				reject(lostError(call.operation));
-			},
-		});
-		call.cancellation.subscribe(cancel);
-	});
+function ask(
+	connection: ClientConnection,
+	call: CallContext,
+	outcome: AttemptOutcome<unknown>,
+): void {
+	new CallExchange(connection, call, outcome).send();
+}
+
+/** One request with a single result. It fails with the callee's error, or `FLOTILLA_CONNECTION_LOST`. */
+class CallExchange implements Exchange {
+	readonly #connection: ClientConnection;
+	readonly #call: CallContext;
+	readonly #outcome: AttemptOutcome<unknown>;
+	#number = 0;
+
+	constructor(connection: ClientConnection, call: CallContext, outcome: AttemptOutcome<unknown>) {
+		this.#connection = connection;
+		this.#call = call;
+		this.#outcome = outcome;
+	}
+
+	send(): void {
+		const request = requestOf(this.#call, this.#connection);
+		this.#number = this.#connection.request(callHandler, request, this);
+		this.#call.cancellation.subscribe(this.#cancel);
+	}
+
+	frame(kind: FrameKind, body: Uint8Array): void {
+		const call = this.#call;
+		if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
+		if (kind === frameKind.item && call.job) {
+			call.job.report(decodeJobReport(body));
+			return;
+		}
+		const isReplay = kind === frameKind.replay;
+		if (call.command !== undefined) call.command.source = isReplay ? 'record' : 'handler';
+		if (kind === frameKind.reply || isReplay) {
+			this.#succeed(body.length === 0 ? undefined : parseBody(body));
+		} else this.#fail(errorOf(kind, body, call));
+	}
+
+	lost(): void {
+		this.#fail(lostError(this.#call.operation));
+	}
+
+	readonly #cancel = (reason: FlotillaError): void => {
+		this.#connection.cancel(this.#number, reason.code);
+		this.#outcome.failed(reason);
+	};
+
+	#succeed(result: unknown): void {
+		this.#call.cancellation.unsubscribe(this.#cancel);
+		this.#outcome.succeeded(result);
+	}
+
+	#fail(error: Error): void {
+		this.#call.cancellation.unsubscribe(this.#cancel);
+		this.#outcome.failed(error);
+	}
 }
 
 /**

@@ -28,7 +28,7 @@ export function connectCalls(
 	if (instances === undefined) return;
 	calls.callElsewhere((operation) => ({
 		operation,
-		run: remoteHandler(host, instances, operation),
+		run: remoteHandler({ host, instances, deadlines: calls.deadlines }, operation),
 		logger: loggerOf(telemetry, operation.service),
 	}));
 }

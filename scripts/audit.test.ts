@@ -46,10 +46,10 @@ function advisories(severity: string, ...names: readonly string[]): RequestListe
 }
 
 test('a severe vulnerability fails the audit, others do not', async () => {
-	const severe = await audit(advisories('high', 'fastify'));
-	assert.match(severe.output, /^audit: fastify has a known vulnerability \(high\): https:/);
+	const severe = await audit(advisories('high', 'undici'));
+	assert.match(severe.output, /^audit: undici has a known vulnerability \(high\): https:/);
 	assert.equal(severe.code, 1);
-	const mild = await audit(advisories('moderate', 'fastify'));
+	const mild = await audit(advisories('moderate', 'undici'));
 	assert.deepEqual(mild, { code: 0, output: 'audit: no severe vulnerability is known\n' });
 });
 

@@ -6,7 +6,7 @@ import type { LoadedModules } from './testing-loading.ts';
 
 /** The optional parts, by the URLs of our modules and those of their libraries. */
 const parts = {
-	gateway: /\/node_modules\/fastify\/|\/packages\/gateway\/src\/index\.ts/,
+	gateway: /\/node_modules\/find-my-way\/|\/packages\/gateway\/src\/index\.ts/,
 	proxy: /\/src\/proxy[/.]/,
 	undici: /\/node_modules\/undici\//,
 	graphql: /\/(?:src|node_modules)\/graphql\//,

@@ -26,7 +26,7 @@ test('a command that explains or helps loads neither simulator, nor checkers, no
 		const loaded = stderr.split('\n');
 		assert.ok(loaded.some((url) => url.includes('/packages/cli/src/main.ts')));
 		const heavy = loaded.filter((url) => {
-			return /\/packages\/(simulator|checkers|gateway)\/|\/(fastify|pino|undici)\//.test(url);
+			return /\/packages\/(simulator|checkers|gateway)\/|\/(find-my-way|pino|undici)\//.test(url);
 		});
 		assert.deepEqual(heavy, [], args.join(' '));
 	}

@@ -1,5 +1,4 @@
-import { drained, endToEndHeaders, malformed, writableHeaders } from '@flotilla/http';
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import { drained, endToEndHeaders, hasBody, malformed, writableHeaders } from '@flotilla/http';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { CustomRoute } from './custom-route.ts';
@@ -7,6 +6,7 @@ import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
 import type { RequestContext } from './request-context.ts';
 import { responseHeaders } from './response-headers.ts';
+import type { PathFields } from './route-table.ts';
 
 /** Serves a route with a function of the user: translates between HTTP and the types of `fetch`. */
 export class CustomRouteHandler {
@@ -19,23 +19,23 @@ export class CustomRouteHandler {
 	}
 
 	/** Responds to an admitted request. */
-	async serve(
-		context: RequestContext,
-		{ params, body }: FastifyRequest,
-		reply: FastifyReply,
-	): Promise<void> {
-		const { fleet } = this.#parts;
+	async serve(context: RequestContext, fields: PathFields): Promise<void> {
+		const { fleet, bodies, limits } = this.#parts;
+		const { bodyBytes = limits.bodyBytes } = this.#route;
+		const body = hasBody(context.request)
+			? await bodies.receive(context.request, context.response, bodyBytes)
+			: undefined;
 		const principal = context.admission?.principal;
 		const request = this.#requestOf(context, body as Buffer<ArrayBuffer> | undefined);
 		try {
 			const response = await this.#route.handle({
 				request,
-				fields: params as Readonly<Record<string, string>>,
+				fields,
 				principal,
 				client: (contract) => fleet.client(contract, { principal, trace: context.trace }),
 				fleet,
 			});
-			await this.#send(response, context, reply);
+			await this.#send(response, context);
 		} catch (error) {
 			if (isDeclaredError(error)) context.operation = operationAt(error.operation, fleet);
 			throw error;
@@ -55,7 +55,7 @@ export class CustomRouteHandler {
 		return new Request(whole, { method, headers, signal, ...(body?.length && { body }) });
 	}
 
-	async #send(result: Response, context: RequestContext, reply: FastifyReply): Promise<void> {
+	async #send(result: Response, context: RequestContext): Promise<void> {
 		const { response, request, admission } = context;
 		const cookies = result.headers.getSetCookie();
 		const given = {
@@ -63,7 +63,6 @@ export class CustomRouteHandler {
 			...Object.fromEntries(result.headers),
 			...(cookies.length > 0 && { 'set-cookie': cookies }),
 		};
-		reply.hijack();
 		const headers = responseHeaders(
 			endToEndHeaders(given),
 			context.headers,

@@ -1,5 +1,4 @@
 import { ambiguityOf, traversalOf } from '@flotilla/http';
-import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
 import type { GatewayOptions } from './gateway.ts';
 import { proxiedMethods } from './gateway-routes.ts';
@@ -10,7 +9,8 @@ import { PageRoutes } from './pages/page-routes.ts';
 import type { ProxyRoute } from './proxy-route.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
 import type { Reachable } from './reachable.ts';
-import { AllowedMethods, routerPath, routesOf } from './routes.ts';
+import { RouteTable } from './route-table.ts';
+import { AllowedMethods, routesOf } from './routes.ts';
 
 /** The way that a request would take through a gateway. */
 export interface FoundRoute {
@@ -39,7 +39,8 @@ interface Entry {
  *
  * @param request A method in capitals, and a path that may have a query.
  * @returns `undefined` if the gateway would respond with 404 or 405.
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the options are invalid.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the options are invalid. `FLOTILLA_REQUEST_MALFORMED`: the path
+ *   cannot be decoded.
  */
 export async function findRoute(
 	contracts: readonly Contract[],
@@ -48,11 +49,8 @@ export async function findRoute(
 	} & { readonly [Name in 'graphql' | 'grpc']?: GatewayOptions[Name] | false | undefined },
 	{ method, path }: { readonly method: string; readonly path: string },
 ): Promise<FoundRoute | undefined> {
-	const router = findMyWay({ maxParamLength: path.length });
-	const add = (methods: readonly string[], entry: Entry): void => {
-		const all = methods.includes('GET') ? new Set([...methods, 'HEAD']) : methods;
-		router.on([...all] as findMyWay.HTTPMethod[], routerPath(entry.path), () => {}, entry);
-	};
+	const table = new RouteTable<Entry>(path.length);
+	const add = (methods: readonly string[], entry: Entry) => table.add(methods, entry.path, entry);
 	for (const { operation, http } of routesOf(contracts)) {
 		add([http.method], { path: http.path, reachable: operation, targets: [operation.address] });
 	}
@@ -77,7 +75,7 @@ export async function findRoute(
 	for (const page of new PageRoutes(pages, new AllowedMethods([], [])).paths) {
 		add(['GET'], { path: page, auth: 'public', targets: ['a page'] });
 	}
-	const found = router.find(method as findMyWay.HTTPMethod, path)?.store as Entry | undefined;
+	const found = table.find(method, path)?.target;
 	if (found === undefined) return undefined;
 	const { reachable, auth = reachable?.auth, targets, path: route } = found;
 	const rates = countedRates(options.rates ?? [], contracts, options.routes ?? []).filter(

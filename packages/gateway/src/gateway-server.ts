@@ -5,7 +5,7 @@ import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
-import { GatewayRouter, problemResponse, type RouterRules } from './gateway-router.ts';
+import { GatewayRouter, type RouterRules } from './gateway-router.ts';
 import type { GatewayTls } from './gateway-tls.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { LastingParts } from './handler-parts.ts';
@@ -15,8 +15,9 @@ import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { rejectConnection } from './rejected-connection.ts';
 import { RequestBodies } from './request-bodies.ts';
-import { contextOf, HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
+import { HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
 import { JsonResponses } from './responses/json-responses.ts';
+import { respondWithProblem } from './responses/problem-response.ts';
 
 export interface ServerOptions {
 	readonly fleet: Fleet;
@@ -166,30 +167,14 @@ export class GatewayServer {
 		});
 		const malformed = malformedHead(request);
 		if (malformed === undefined) {
-			if (rejection !== undefined) this.#rejectHead(rejection, request);
+			if (rejection !== undefined) respondWithProblem(context, rejection);
 			else if (this.#grpc?.takes(request)) void this.#grpc.serve(context);
-			else this.#router.serve(request, response);
+			else void this.#router.serve(context);
 			return;
 		}
 		// The rest of this connection cannot be trusted either.
 		response.setHeader('connection', 'close');
-		this.#rejectHead(new FlotillaError('FLOTILLA_REQUEST_MALFORMED', malformed), request);
-	}
-
-	/** Responds to requests that never reach Fastify. */
-	#rejectHead(error: FlotillaError, request: HttpRequest): void {
-		const context = contextOf(request);
-		const problem = context.recordProblem(error);
-		const body = JSON.stringify(problem);
-		const { allow } = error.details;
-		request.resume();
-		context.response.writeHead(problem.status, {
-			...context.headers,
-			...problemResponse,
-			...(typeof allow === 'string' && { allow }),
-			'content-length': Buffer.byteLength(body),
-		});
-		context.response.end(body);
+		respondWithProblem(context, new FlotillaError('FLOTILLA_REQUEST_MALFORMED', malformed));
 	}
 
 	#rejectTunnel(request: HttpRequest): void {

@@ -1,5 +1,4 @@
-import type { IncomingMessage } from 'node:http';
-import type { FastifyReply } from 'fastify';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Contract, FlotillaError } from 'flotilla';
 import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/gateway';
 import { type CrossOrigin, rejectForged } from './cross-origin.ts';
@@ -55,18 +54,18 @@ export class OperationCookie {
 	}
 
 	/** Sets the cookie to the field of the result, or deletes it. Returns the rest of the result. */
-	move(response: unknown, reply: FastifyReply): unknown {
-		const { [this.#field]: value, ...rest } = (response ?? {}) as Readonly<Record<string, unknown>>;
+	move(result: unknown, response: ServerResponse): unknown {
+		const { [this.#field]: value, ...rest } = (result ?? {}) as Readonly<Record<string, unknown>>;
 		const kept = typeof value === 'string' ? value : '';
 		if (!/^[\x21\x23-\x2b\x2d-\x3a\x3c-\x5b\x5d-\x7e]*$/.test(kept)) {
 			throw new TypeError(`The field '${this.#field}' of ${this.#address} cannot be a cookie.`);
 		}
 		const end = kept === '' ? '; Max-Age=0' : '';
-		reply.header(
+		response.setHeader(
 			'set-cookie',
 			`${this.#name}=${kept}; Path=/; Secure; HttpOnly; SameSite=Strict${end}`,
 		);
-		return response === undefined ? undefined : rest;
+		return result === undefined ? undefined : rest;
 	}
 }
 

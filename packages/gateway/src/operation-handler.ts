@@ -1,5 +1,4 @@
 import { hasBody, traversalOf } from '@flotilla/http';
-import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import { successStatus } from 'flotilla/gateway';
 import { type BodySize, largestBody } from './body-size.ts';
@@ -12,12 +11,13 @@ import { type Admission, recordsResults } from './pipeline/operation-pipeline.ts
 import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
 import { parseQuery } from './query-string.ts';
-import { rateHeaders } from './rates/rates.ts';
-import type { RequestContext } from './request-context.ts';
+import type { RequestContext, ResponseHeaders } from './request-context.ts';
 import { checkContent } from './request-head.ts';
 import { entityTag } from './responses/entity-tag.ts';
+import { jsonType } from './responses/json-responses.ts';
 import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';
+import type { PathFields } from './route-table.ts';
 import type { Route } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
 
@@ -40,13 +40,36 @@ export class OperationHandler {
 		this.#transform = transforms.find(({ address }) => address === route.operation.address);
 	}
 
-	/** Admits the request and checks its content type, before the body is read. */
-	async admit(context: RequestContext, { params }: FastifyRequest): Promise<void> {
+	/** Admits a request, reads its body, calls the operation and sends the response. */
+	async serve(context: RequestContext, fields: PathFields): Promise<void> {
+		const { operation } = this.#route;
+		const { pipeline, bodies } = this.#parts;
+		const { request, response } = context;
+		this.#checkHead(context, fields);
+		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
+		const admission = await pipeline.admit(operation, gatewayRequest);
+		context.admission = admission;
+		let body: Buffer | undefined;
+		if (hasBody(request)) {
+			checkContent(request);
+			body = await bodies.receive(request, response, this.#largestBody.bytes);
+		}
+		const input = this.#inputOf(context, fields, body);
+		if (operation.streaming) return this.#stream(context, input, admission);
+		const result = await pipeline.invoke(operation, input, admission);
+		let shown = this.#cookie === undefined ? result : this.#cookie.move(result, response);
+		if (this.#transform !== undefined && this.#hasOutput(context, result)) {
+			shown = await this.#inNewForm(this.#transform, shown, context);
+		}
+		return this.#respond(context, result, shown);
+	}
+
+	#checkHead(context: RequestContext, fields: PathFields): void {
 		const { operation, http } = this.#route;
 		const { request } = context;
 		context.route = http.path;
 		for (const field of http.pathFields) {
-			if ((params as Readonly<Record<string, string>>)[field] === '') {
+			if (fields[field] === '') {
 				throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', 'The path has an empty segment.');
 			}
 		}
@@ -55,10 +78,6 @@ export class OperationHandler {
 		reportDeprecation(operation, context.response);
 		context.operation = operation;
 		this.#cookie?.rejectForged(request);
-		context.bodyBytes = this.#largestBody.bytes;
-		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
-		context.admission = await this.#parts.pipeline.admit(operation, gatewayRequest);
-		if (hasBody(request)) checkContent(request);
 	}
 
 	#preferencesOf({ request }: RequestContext) {
@@ -70,36 +89,12 @@ export class OperationHandler {
 		};
 	}
 
-	/** Calls the operation and sends the response. */
-	async serve(
-		context: RequestContext,
-		request: FastifyRequest,
-		reply: FastifyReply,
-	): Promise<void> {
-		const { operation } = this.#route;
-		const admission = context.admission as Admission;
-		if (context.rates !== undefined) reply.headers(rateHeaders(context.rates));
-		const input = this.#inputOf(context, request);
-		if (operation.kind === 'command' || admission.principal !== undefined) {
-			reply.header('cache-control', 'no-store');
-		}
-		if (operation.streaming) return this.#stream(context, input, admission, reply);
-		const response = await this.#parts.pipeline.invoke(operation, input, admission);
-		const { waitMs } = admission.request;
-		if (waitMs !== undefined && !admission.hasExpired) {
-			reply.header('preference-applied', `wait=${waitMs / 1_000}`);
-		}
-		if (context.isReplay) reply.header('idempotency-replayed', 'true');
-		await this.#respond(response, context, reply);
-	}
-
-	#inputOf(context: RequestContext, request: FastifyRequest): unknown {
+	#inputOf(context: RequestContext, path: PathFields, bytes: Buffer | undefined): unknown {
 		const { url = '' } = context.request;
 		const mark = url.indexOf('?');
 		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#parts.limits.queryLength);
-		const bytes = request.body as Uint8Array | undefined;
 		return this.#route.input.read({
-			path: request.params as Readonly<Record<string, string>>,
+			path,
 			query,
 			body: bytes?.length ? parseStrictJson(bytes, this.#largestBody) : undefined,
 			ifMatch: context.request.headers['if-match'],
@@ -108,23 +103,39 @@ export class OperationHandler {
 		});
 	}
 
-	async #respond(response: unknown, context: RequestContext, reply: FastifyReply): Promise<void> {
+	/** When a result was recorded, the contract may have had another output. */
+	#hasOutput({ isReplay }: RequestContext, result: unknown): boolean {
+		return isReplay ? result !== undefined : this.#route.operation.output !== undefined;
+	}
+
+	/** @param shown The result without its cookie, and in the form of its transform. */
+	#respond(context: RequestContext, result: unknown, shown: unknown): Promise<void> | void {
 		const { operation, http } = this.#route;
-		const hasBody = context.isReplay ? response !== undefined : operation.output !== undefined;
-		// When the result was recorded, the contract may have had another output.
-		const isOther = hasBody !== (operation.output !== undefined);
-		reply.code(isOther ? (hasBody ? 200 : 204) : successStatus(operation, http));
-		const tags = entityTag(http, response);
-		let body = this.#cookie === undefined ? response : this.#cookie.move(response, reply);
-		if (!hasBody) return void reply.send();
-		if (this.#transform !== undefined) body = await this.#inNewForm(this.#transform, body, context);
-		const json = JSON.stringify(body) ?? 'null';
+		const hasOutput = this.#hasOutput(context, result);
+		const isOther = hasOutput !== (operation.output !== undefined);
+		const status = isOther ? (hasOutput ? 200 : 204) : successStatus(operation, http);
+		const headers = this.#headersOf(context.admission as Admission);
+		if (!hasOutput) return context.respond(status, headers);
+		headers['content-type'] = jsonType;
+		const json = JSON.stringify(shown) ?? 'null';
+		const { etag: tag } = entityTag(http, result);
 		if (http.method === 'GET') {
 			const mayDiffer = this.#versionMayDiffer(context);
-			return this.#parts.responses.send(reply, json, { tag: tags.etag, mayDiffer });
+			return this.#parts.responses.send(context, json, { status, headers, tag, mayDiffer });
 		}
+		if (tag !== undefined) headers.etag = tag;
 		// Commands return secrets beside their input, which the size of a compressed body would reveal (BREACH).
-		reply.headers(tags).type('application/json').send(json);
+		context.respond(status, headers, json);
+	}
+
+	#headersOf({ principal, hasExpired, request: { waitMs } }: Admission): ResponseHeaders {
+		const headers: ResponseHeaders = {};
+		if (this.#route.operation.kind === 'command' || principal !== undefined) {
+			headers['cache-control'] = 'no-store';
+		}
+		if (waitMs !== undefined && !hasExpired)
+			headers['preference-applied'] = `wait=${waitMs / 1_000}`;
+		return headers;
 	}
 
 	/** Whether the client may have another body of the same version: in an earlier form, or from its time as a guest. */
@@ -150,19 +161,13 @@ export class OperationHandler {
 		}
 	}
 
-	async #stream(
-		context: RequestContext,
-		input: unknown,
-		admission: Admission,
-		reply: FastifyReply,
-	): Promise<void> {
+	async #stream(context: RequestContext, input: unknown, admission: Admission): Promise<void> {
 		const { operation } = this.#route;
 		if (context.request.method === 'HEAD') {
-			reply.type('text/event-stream').send();
+			context.respond(200, { ...this.#headersOf(admission), 'content-type': 'text/event-stream' });
 			return;
 		}
 		const stream = await this.#parts.pipeline.stream(operation, input, admission);
-		reply.hijack();
 		await writeEvents(stream, context, this.#parts, {
 			ofValue: (value) => resumableText(value, this.#route.http.resumeField),
 			ofError: (error) => {

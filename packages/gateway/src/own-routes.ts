@@ -1,8 +1,9 @@
-import type { FastifyInstance, FastifyReply } from 'fastify';
 import { openApiDocument } from 'flotilla/gateway';
 import type { HandlerParts } from './handler-parts.ts';
-import { contextOf } from './request-context.ts';
+import type { RequestContext, ResponseHeaders } from './request-context.ts';
+import { jsonType } from './responses/json-responses.ts';
 import { transformedContracts } from './responses/transform.ts';
+import type { RouteTable, Serve } from './route-table.ts';
 
 /** How the OpenAPI document names the API. */
 export interface ApiTitles {
@@ -18,7 +19,7 @@ export const ownPaths: readonly string[] = ['/openapi.json', '/health/live', '/h
 
 /** Adds the gateway's own routes: its OpenAPI document and health. */
 export function addOwnRoutes(
-	app: FastifyInstance,
+	table: RouteTable<Serve>,
 	options: HandlerParts & ApiTitles,
 	servesGraphql: boolean,
 ): void {
@@ -34,24 +35,25 @@ export function addOwnRoutes(
 		// The page at /docs looks for it.
 		...(servesGraphql && { 'x-graphql': graphqlPath }),
 	});
-	const own = (url: string, response: (reply: FastifyReply) => unknown): void => {
-		app.route({
-			method: ['GET', 'HEAD'],
-			url,
-			handler: async (request, reply) => {
-				const context = contextOf(request.raw);
-				context.quiet = true;
-				reply.header('cache-control', 'no-store');
-				return response(reply);
-			},
+	const own = (path: string, serve: (context: RequestContext) => Promise<void> | void): void => {
+		table.add(['GET'], path, (context) => {
+			context.route = path;
+			context.quiet = true;
+			return serve(context);
 		});
 	};
-	own('/openapi.json', (reply) => options.responses.send(reply, document));
-	own('/health/live', (reply) => reply.send({ live: true }));
-	own('/health/ready', async (reply) => {
+	own('/openapi.json', (context) =>
+		options.responses.send(context, document, { headers: jsonHeaders() }),
+	);
+	own('/health/live', (context) => context.respond(200, jsonHeaders(), '{"live":true}'));
+	own('/health/ready', async (context) => {
 		// A drain shows at once, and also if it begins during the check.
 		const ready = !isClosing() && (await fleet.health({ cached: true })).ready && !isClosing();
 		// The parts name databases and services, so only the operations port shows them.
-		return reply.code(ready ? 200 : 503).send({ ready });
+		context.respond(ready ? 200 : 503, jsonHeaders(), JSON.stringify({ ready }));
 	});
+}
+
+function jsonHeaders(): ResponseHeaders {
+	return { 'content-type': jsonType, 'cache-control': 'no-store' };
 }

@@ -2,10 +2,10 @@ import { IncomingMessage, type ServerResponse } from 'node:http';
 import { isFlotillaError } from 'flotilla';
 import { type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
+import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import type { CrossOrigin } from './cross-origin.ts';
-import type { HandlerParts } from './handler-parts.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
 import type { Admission, GatewayRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
@@ -14,11 +14,20 @@ import { rateHeaders, type UsedRates } from './rates/rates.ts';
 import type { Reachable } from './reachable.ts';
 import { takenRequestId } from './request-head.ts';
 
+/** The headers of a response, by their names in lower case. */
+export type ResponseHeaders = Record<string, string>;
+
 /** A request with its context. A field costs the garbage collector less than a `WeakMap`. */
 export class HttpRequest extends IncomingMessage {
 	context: RequestContext | undefined = undefined;
 	/** Whether node:http has handed the connection over, so that it can become a WebSocket. */
 	mayUpgrade = false;
+}
+
+interface ContextParts {
+	readonly fleet: Fleet;
+	readonly addresses: ClientAddresses;
+	readonly crossOrigin: CrossOrigin | undefined;
 }
 
 /** The context of one request and its response, from the first header to the last byte. */
@@ -45,8 +54,6 @@ export class RequestContext implements RequestRecord {
 	rates: UsedRates | undefined = undefined;
 	/** Whether its next call has been counted for its address already. */
 	isPrepaid = false;
-	/** The largest body of the operation. Default: the gateway's limit. */
-	bodyBytes: number | undefined = undefined;
 	/** Whether a successful request is logged only at the level `debug`, such as a health probe. */
 	quiet = false;
 	/** The status, where `response` does not have it. */
@@ -63,7 +70,7 @@ export class RequestContext implements RequestRecord {
 	constructor(
 		request: HttpRequest,
 		response: ServerResponse,
-		{ fleet: { host }, addresses, crossOrigin }: HandlerParts,
+		{ fleet: { host }, addresses, crossOrigin }: ContextParts,
 		more: Readonly<Record<string, string>> = {},
 	) {
 		this.request = request;
@@ -114,6 +121,32 @@ export class RequestContext implements RequestRecord {
 			seen: sessionOf(this.request, this.response),
 			record: this,
 		};
+	}
+
+	/**
+	 * Writes a whole response. Every response that is not a stream leaves through here.
+	 *
+	 * @param headers In addition to `this.headers`, of which they may repeat only `vary`.
+	 */
+	respond(status: number, headers: Readonly<ResponseHeaders>, body?: string | Uint8Array): void {
+		const { request, response, headers: common } = this;
+		if (response.destroyed) return;
+		const list: string[] = [];
+		for (const name in common) {
+			if (name !== 'vary' || headers.vary === undefined) list.push(name, common[name] as string);
+		}
+		for (const name in headers) {
+			const isJoined = name === 'vary' && common.vary !== undefined;
+			list.push(name, isJoined ? `${common.vary}, ${headers.vary}` : (headers[name] as string));
+		}
+		if (this.isReplay) list.push('idempotency-replayed', 'true');
+		const isHead = request.method === 'HEAD';
+		const hasContent = status !== 204 && status !== 304;
+		// Without a body, the length for HEAD is unknown.
+		if (hasContent && (body !== undefined || !isHead)) {
+			list.push('content-length', String(Buffer.byteLength(body ?? '')));
+		}
+		response.writeHead(status, list).end(hasContent && !isHead ? body : undefined);
 	}
 
 	/** Converts an error for the response, and notes it for the log. */
@@ -193,12 +226,6 @@ function credentialsOf(
 		crossOrigin,
 		hasKeyInUrl: /[?&](?:x-)?api[-_]?key=/i.test(url),
 	});
-}
-
-export function contextOf(request: IncomingMessage): RequestContext {
-	const { context } = request as HttpRequest;
-	if (context === undefined) throw new TypeError('The request did not come through the gateway.');
-	return context;
 }
 
 /** Methods that may become a label of a metric. Clients could send any number of others. */

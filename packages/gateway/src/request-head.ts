@@ -8,6 +8,7 @@ export function checkContent({ headers }: IncomingMessage): void {
 		unsupported('The body is compressed, which is not supported.');
 	}
 	const type = headers['content-type'];
+	if (type === 'application/json') return;
 	if (type === undefined) unsupported('The body has no content type.');
 	const match = /^([a-z]+\/[\w.+-]+)[\t ]*((?:;.*)?)$/i.exec(type);
 	const [, media = '', parameters = ''] = match ?? [];
@@ -19,6 +20,14 @@ export function checkContent({ headers }: IncomingMessage): void {
 		if (!/^"?utf-?8"?$/i.test(value))
 			unsupported(`The charset ${value.slice(0, 32)} is not UTF-8.`);
 	}
+}
+
+/** Rejects a request that may have a body, if its content type is no media type (RFC 9110, section 8.3.1). */
+export function checkMediaType({ method, headers }: IncomingMessage): void {
+	const type = headers['content-type'];
+	if (type === undefined || method === 'GET' || method === 'HEAD') return;
+	if (/^[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+[\t ]*(?:;|$)/.test(type)) return;
+	unsupported('The Content-Type is invalid.');
 }
 
 /** The `X-Request-Id` of a request if it is valid: 1 to 128 of `A-Z`, `a-z`, `0-9`, `.`, `_`, `-`. */

@@ -39,11 +39,6 @@ export function routesOf(contracts: readonly Contract[]): readonly Route[] {
 	return routes;
 }
 
-/** The path in the notation of the router: `/orders/:id` for `/orders/{id}`. */
-export function routerPath(path: string): string {
-	return path.replaceAll(/\{([^}]+)\}/g, ':$1');
-}
-
 /** The methods of each path, for requests without a matching route. */
 export class AllowedMethods {
 	/** Paths without fields, in a map because pages may add many. */

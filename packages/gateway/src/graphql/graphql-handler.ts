@@ -1,4 +1,4 @@
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { IncomingMessage } from 'node:http';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import {
 	createSourceEventStream,
@@ -18,10 +18,10 @@ import { eventText, writeEvents } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { fixedLimits } from '../limits.ts';
+import { graphqlPath } from '../own-routes.ts';
 import { preferredWaitMs } from '../prefer.ts';
 import { isBug, problemOf } from '../problem.ts';
 import { parseQuery } from '../query-string.ts';
-import { rateHeaders } from '../rates/rates.ts';
 import type { RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
 import { parseStrictJson } from '../strict-json.ts';
@@ -51,46 +51,35 @@ export class GraphqlHandler {
 		this.#documents = new Documents(schema);
 	}
 
-	/** Checks the content type, before the body is read. */
-	admit({ request }: RequestContext): void {
-		if (request.method === 'POST') checkContent(request);
-	}
-
 	/** Runs the document of a request and sends the response. */
-	async serve(
-		context: RequestContext,
-		request: FastifyRequest,
-		reply: FastifyReply,
-	): Promise<void> {
-		if (isBrowser(request)) return void reply.redirect('docs/#graphql', 303);
+	async serve(context: RequestContext): Promise<void> {
+		const { request, response } = context;
+		const { pipeline, bodies, limits, responses } = this.#parts;
+		context.route = graphqlPath;
+		if (isBrowser(request)) return context.respond(303, { location: 'docs/#graphql' });
+		const isPost = request.method === 'POST';
+		if (isPost) checkContent(request);
 		// Introspection and wrong documents call no operation, and cost more than most calls.
-		await this.#parts.pipeline.prepay(context.gatewayRequest());
-		const graphqlRequest = this.#read(context, request);
-		const { result, isQuery } = await this.#run(context, graphqlRequest);
-		if (Symbol.asyncIterator in result) {
-			reply.hijack();
-			return this.#stream(context, result);
-		}
+		await pipeline.prepay(context.gatewayRequest());
+		const body = isPost ? await bodies.receive(request, response, limits.bodyBytes) : undefined;
+		const { result, isQuery } = await this.#run(context, this.#read(context, body));
+		if (Symbol.asyncIterator in result) return this.#stream(context, result);
 		const type = responseTypeFor(request.headers.accept);
 		// Clients of the older media type expect errors of the document with the status 200.
 		const isRejected = !('data' in result) && type === 'application/graphql-response+json';
-		if (context.rates !== undefined) reply.headers(rateHeaders(context.rates));
-		if (context.isReplay) reply.header('idempotency-replayed', 'true');
-		reply
-			.code(isRejected ? 400 : 200)
-			.header('cache-control', 'no-store')
-			.type(`${type}; charset=utf-8`);
+		const status = isRejected ? 400 : 200;
+		const headers = { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' };
 		const json = JSON.stringify(this.#shown(result, context));
 		// Mutations return secrets beside their input, which the size of a compressed body would reveal (BREACH).
-		if (isQuery) await this.#parts.responses.sendUntagged(reply, json);
-		else reply.send(json);
+		if (isQuery) await responses.sendUntagged(context, json, { status, headers });
+		else context.respond(status, headers, json);
 	}
 
-	#read({ request: { method, url = '' } }: RequestContext, { body }: FastifyRequest) {
+	#read({ request: { url = '' } }: RequestContext, body: Buffer | undefined) {
 		const { limits } = this.#parts;
 		const parseJson = (bytes: Uint8Array): unknown =>
 			parseStrictJson(bytes, { entries: limits.jsonEntries, depth: limits.jsonDepth });
-		if (method === 'POST') return requestOfBody(parseJson((body ?? Buffer.of()) as Uint8Array));
+		if (body !== undefined) return requestOfBody(parseJson(body));
 		const [, text = ''] = /\?(.*)$/.exec(url) ?? [];
 		const query = parseQuery(text, limits.queryLength);
 		return requestOfQuery(query, (json) => parseJson(Buffer.from(json)));
@@ -179,7 +168,7 @@ export class GraphqlHandler {
 }
 
 /** Whether somebody entered the address into a browser: the page at /docs has a form for them. */
-function isBrowser({ method, url, headers }: FastifyRequest): boolean {
+function isBrowser({ method, url = '', headers }: IncomingMessage): boolean {
 	return method === 'GET' && !url.includes('?') && /\btext\/html\b/.test(headers.accept ?? '');
 }
 

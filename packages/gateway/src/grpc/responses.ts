@@ -1,6 +1,6 @@
 import type { Http2ServerResponse } from 'node:http2';
 import { GrpcCall, type GrpcStatus } from '@flotilla/http/grpc';
-import { deprecationHeaders } from '../deprecation.ts';
+import { deprecationHeaders, reportDeprecation } from '../deprecation.ts';
 import type { RequestContext } from '../request-context.ts';
 import { connectErrorOf } from './problem-status.ts';
 
@@ -12,14 +12,10 @@ export function grpcCallOf(context: RequestContext): GrpcCall {
 
 /** Responds as Connect does. */
 export function endWithJson(context: RequestContext, body: unknown, httpStatus = 200): void {
-	const headers = [
-		'content-type',
-		'application/json',
-		...headersOf(context),
-		'cache-control',
-		'no-store',
-	];
-	context.response.writeHead(httpStatus, headers).end(JSON.stringify(body));
+	const { operation } = context;
+	if (operation !== undefined) reportDeprecation(operation, context.response);
+	const headers = { 'content-type': 'application/json', 'cache-control': 'no-store' };
+	context.respond(httpStatus, headers, JSON.stringify(body));
 }
 
 /** Reports a problem as Connect does. */

@@ -1,6 +1,6 @@
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { throwInvalidOptions } from '../rejections.ts';
-import { contextOf, type RequestContext } from '../request-context.ts';
+import type { RequestContext } from '../request-context.ts';
+import type { RouteTable, Serve } from '../route-table.ts';
 import type { AllowedMethods } from '../routes.ts';
 import type { LoadedPages } from './page-directory.ts';
 import type { PageFile } from './page-file.ts';
@@ -48,14 +48,11 @@ export class PageRoutes {
 		return [...this.#places.keys()];
 	}
 
-	addTo(app: FastifyInstance): void {
-		for (const [url, place] of this.#places) {
-			app.route({
-				method: ['GET', 'HEAD'],
-				url,
-				handler: (request, reply) =>
-					'file' in place ? serve(place, request, reply) : redirect(place, request, reply),
-			});
+	addTo(table: RouteTable<Serve>): void {
+		for (const [path, place] of this.#places) {
+			table.add(['GET'], path, (context) =>
+				'file' in place ? servePage(place, context) : redirect(place, context),
+			);
 		}
 	}
 
@@ -86,12 +83,8 @@ function isOfTheInterface(path: string): boolean {
 	return /^\/(?:v\d+|health|metrics|openapi\.json)(?:\/|$)/.test(path);
 }
 
-export async function serve(
-	{ file, route }: Served,
-	request: FastifyRequest,
-	reply: FastifyReply,
-): Promise<FastifyReply> {
-	const context = contextOf(request.raw);
+export async function servePage({ file, route }: Served, context: RequestContext): Promise<void> {
+	const { request } = context;
 	context.route = route;
 	// Do not log each file that a page loads.
 	context.quiet = !file.isHtml;
@@ -99,19 +92,15 @@ export async function serve(
 		acceptEncoding: request.headers['accept-encoding'] as string | undefined,
 		ifNoneMatch: request.headers['if-none-match'],
 	});
-	const vary = [context.headers.vary, headers.vary].filter((one) => one !== undefined);
-	reply.code(status).headers(headers);
-	if (vary.length > 0) reply.header('vary', vary.join(', '));
-	return reply.send(body);
+	context.respond(status, headers, body);
 }
 
 /** Redirects to a relative address, which is also right behind a proxy that adds a path. */
 function redirect(
 	{ directory, route }: { readonly directory: string; readonly route: string },
-	request: FastifyRequest,
-	reply: FastifyReply,
-): FastifyReply {
-	contextOf(request.raw).route = route;
-	const query = /\?.*$/.exec(request.raw.url ?? '')?.[0] ?? '';
-	return reply.code(308).header('location', `${directory}${query}`).send();
+	context: RequestContext,
+): void {
+	context.route = route;
+	const query = /\?.*$/.exec(context.request.url ?? '')?.[0] ?? '';
+	context.respond(308, { location: `${directory}${query}` });
 }

@@ -1,7 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { type HeaderFields, hasBody, tooLarge } from '@flotilla/http';
 import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
-import type { FastifyReply } from 'fastify';
 import { rejectForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
@@ -12,12 +11,6 @@ import { responseHeaders } from '../response-headers.ts';
 import { otherCookies, requestHeaders } from './forwarded-headers.ts';
 import { Mirror } from './mirror.ts';
 import { TargetTurns } from './target-turns.ts';
-
-/** A request that was admitted, and the reply to it. */
-interface Exchange {
-	readonly context: RequestContext;
-	readonly reply: FastifyReply;
-}
 
 interface ProxyParts extends HandlerParts {
 	readonly forwarder: Forwarder;
@@ -43,7 +36,7 @@ export class ProxyHandler {
 	}
 
 	/** Passes an admitted request on. Resolves when the response begins. */
-	async serve({ context, reply }: Exchange): Promise<void> {
+	async serve(context: RequestContext): Promise<void> {
 		const { request, response } = context;
 		const { forwarder, pipeline } = this.#parts;
 		const mirror = this.#mirror;
@@ -68,11 +61,7 @@ export class ProxyHandler {
 				timeoutMs: this.#route.timeoutMs,
 				retriesReads: true,
 				responseHeaders: (headers, origin) => this.#responseHeaders(headers, origin, context),
-				onResponse: (headers) => {
-					// Not earlier: if a header is invalid, the reply still has to report it.
-					reply.hijack();
-					holdEvents(headers['content-type'], context, pipeline);
-				},
+				onResponse: (headers) => holdEvents(headers['content-type'], context, pipeline),
 				onBroken: (reason) => {
 					context.problemCode = 'FLOTILLA_UPSTREAM_FAILED';
 					context.hiddenCause = reason;

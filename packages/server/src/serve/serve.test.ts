@@ -88,12 +88,12 @@ test('serve loads only what is configured', async () => {
 	const optional =
 		/\/packages\/(?:mesh|opentelemetry|engines|console|cli|simulator|checkers)\/|\/commander\/|\/(?:replication|consensus)\//;
 	const whole = await loadedBy({});
-	assert.match(whole, /\/fastify\//);
+	assert.match(whole, /\/find-my-way\//);
 	assert.doesNotMatch(whole, optional);
 	const registry = join(directory.path, 'registry.json');
 	writeFileSync(registry, '{}');
 	const transport = { registry, token: 'a token of the test' };
-	assert.doesNotMatch(await loadedBy({ serve: ['texts'], transport }), /\/fastify\//);
+	assert.doesNotMatch(await loadedBy({ serve: ['texts'], transport }), /\/find-my-way\//);
 });
 
 test('installing this package installs no command line, simulator, checkers or console', () => {

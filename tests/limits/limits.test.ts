@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gateway, gatewayLimitTable } from '@flotilla/gateway';
-import { FlotillaError } from 'flotilla';
+import { FlotillaError, sql } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { aggregate } from 'flotilla/event-sourcing';
 import { projection } from 'flotilla/projections';
@@ -142,6 +142,7 @@ const capsBackoff =
 const values: Limits = {
 	drainMs: 3_000,
 	callTimeoutMs: 25_000,
+	admissionDelayMs: 200,
 	callsInFlight: 2,
 	streamingCalls: 1,
 	callDepth: 3,
@@ -214,6 +215,22 @@ const checks: Record<keyof Limits, Check> = {
 		const { call } = await hang(bench);
 		assertAbout(await bench.timeOf(call, 500), value);
 		await assert.rejects(call, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+	},
+	async admissionDelayMs(bench, value, name) {
+		const database = bench.parts.units.get('lab')?.database ?? assert.fail();
+		await database.prepare('blocker', (session) => session.query(sql`create table held (n int)`));
+		let runs = 0;
+		const write = () => bench.client.command(bench.input(({ tx }) => tx(() => void runs++)));
+		const blocked = Promise.all(times(10, write));
+		const startMs = bench.clock.monotonicMs();
+		await bench.until(() => bench.clock.monotonicMs() >= startMs + 1_000, 10);
+		const rejected = write();
+		assertAbout(await bench.timeOf(rejected, 5), 3 * value);
+		await assert.rejects(rejected, { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
+		await assert.rejects(rejected, new RegExp(`transactions of lab \\(limit '${name}'`));
+		await database.decide('blocker', 'abort');
+		await blocked;
+		assert.equal(runs, 10);
 	},
 	async callsInFlight(bench, value, name) {
 		await Promise.all(times(value, () => hang(bench)));

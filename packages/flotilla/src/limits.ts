@@ -41,6 +41,14 @@ export const limitTable = {
 		description:
 			'Timeout of a call whose contract and caller set none. Streaming calls have no default timeout.',
 	},
+	admissionDelayMs: {
+		min: 10,
+		default: 1_000,
+		max: Infinity as number,
+		unit: 'ms',
+		description:
+			'How long a new request may wait for a saturated CPU or a congested database; then it fails with `FLOTILLA_OVERLOADED`. In a burst it may wait three times as long, and never for more than half of its timeout. `Infinity` turns admission control off.',
+	},
 	callsInFlight: {
 		min: 2,
 		default: 10_000,

@@ -34,6 +34,8 @@ export interface InvokeOptions {
 	readonly onReplay?: (() => void) | undefined;
 	/** Set only by a gateway: the authenticated caller. Otherwise that of the calling context applies. */
 	readonly principal?: Principal | undefined;
+	/** Set only by a gateway, and for a call from another instance: see `CallOrigin.clientAddress`. */
+	readonly clientAddress?: string | undefined;
 	/** Set only by a gateway: the span that causes the call. */
 	readonly trace?: TraceContext | undefined;
 	/** Set only by a gateway: returns the result as JSON, because the reader has no schema. */
@@ -53,6 +55,7 @@ export interface InvokeOptions {
 		readonly priority: Priority | undefined;
 		readonly branch?: Branch | undefined;
 		readonly isJob?: boolean;
+		readonly isAccepted?: boolean | undefined;
 	};
 }
 
@@ -63,6 +66,12 @@ export class CallContext implements Context {
 	/** The heartbeats of a job postpone it. */
 	deadlineMs: number;
 	readonly priority: Priority;
+	/** Whether it is part of work that was accepted earlier: an event, a job or a saga. Admission control never delays it. */
+	readonly isAccepted: boolean;
+	/** Whether its caller is in another process, or is the queue of a job. */
+	readonly isIncoming: boolean;
+	/** The address of the client whose request causes the call, if it came through a gateway. */
+	readonly clientAddress: string | undefined;
 	readonly principal: Principal | undefined;
 	readonly peer: string | undefined;
 	readonly isExternal: boolean;
@@ -109,6 +118,14 @@ export class CallContext implements Context {
 		this.trace = parts.trace;
 		this.deadlineMs = parts.deadlineMs;
 		this.priority = parts.parent?.priority ?? parts.priority ?? 'normal';
+		const above = parts.parent instanceof CallContext ? parts.parent : parts;
+		this.isAccepted =
+			above.isAccepted === true ||
+			this.priority === 'background' ||
+			parts.job !== undefined ||
+			parts.saga !== undefined;
+		this.isIncoming = parts.isIncoming === true;
+		this.clientAddress = above.clientAddress;
 		this.principal = parts.principal;
 		this.peer = parts.peer;
 		this.isExternal = parts.isExternal;
@@ -247,6 +264,10 @@ export interface CallContextParts {
 	readonly isExternal: boolean;
 	/** The priority of a call from another instance. */
 	readonly priority: Priority | undefined;
+	readonly isIncoming?: boolean;
+	/** For a call without a parent in this process. */
+	readonly isAccepted?: boolean | undefined;
+	readonly clientAddress?: string | undefined;
 	readonly cancellation: Cancellation;
 	readonly depth: number;
 	readonly input: unknown;

@@ -17,6 +17,7 @@ import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
+import { CallAdmission } from './admission/call-admission.ts';
 import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
 import { CallActivities } from './call-activities.ts';
@@ -70,6 +71,7 @@ export class CallPipeline {
 	/** Decides the calls that are served here, also those within this process. */
 	readonly mesh: Mesh | undefined;
 	readonly limits: Limits;
+	readonly admission: CallAdmission;
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
@@ -86,6 +88,7 @@ export class CallPipeline {
 	constructor({ host, telemetry, limits, mesh }: CallPipelineParts) {
 		this.limits = limits;
 		this.mesh = mesh;
+		this.admission = new CallAdmission({ host, telemetry, limits });
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
@@ -345,6 +348,9 @@ export class CallPipeline {
 			cancellation,
 			peer,
 			priority: options?.remote?.priority,
+			isIncoming: options?.remote !== undefined,
+			isAccepted: options?.remote?.isAccepted,
+			clientAddress: options?.clientAddress,
 			depth: parent instanceof CallContext ? parent.depth + 1 : (options?.remote?.depth ?? 0),
 			input: current.value,
 			sent,
@@ -538,6 +544,8 @@ class PendingCall implements Expiring {
 	readonly #resolve: (value: unknown) => void;
 	readonly #reject: (error: unknown) => void;
 	#responded = false;
+	/** Whether it waits for admission, so that it has had no effect. */
+	#isQueued = false;
 
 	constructor(
 		caller: CallPipeline,
@@ -568,7 +576,7 @@ class PendingCall implements Expiring {
 			});
 		}
 		const { input } = this.#target.operation;
-		if (input === undefined) this.#run(undefined);
+		if (input === undefined) this.#admit(undefined);
 		else this.#check(input, call.input, (checked) => this.#afterInput(checked));
 	}
 
@@ -586,7 +594,7 @@ class PendingCall implements Expiring {
 
 	expire(why: 'deadline' | 'closing'): void {
 		const { call } = this.#opened;
-		const effect = effectWhileRunning(call);
+		const effect = this.#isQueued ? 'none' : effectWhileRunning(call);
 		const error =
 			why === 'deadline'
 				? deadlineError(call.operation, effect)
@@ -596,11 +604,29 @@ class PendingCall implements Expiring {
 	}
 
 	#afterInput(checked: Checked): void {
-		if (checked.issues === undefined) this.#run(checked.value);
+		if (checked.issues === undefined) this.#admit(checked.value);
 		else {
 			const { operation } = this.#target;
 			this.#fail(invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues));
 		}
+	}
+
+	/** Comes after the validation, whose copy of the input the caller cannot change while the call waits. */
+	#admit(input: unknown): void {
+		const { call } = this.#opened;
+		const admitted = this.#target.isRemote ? undefined : this.#caller.admission.admit(call);
+		if (admitted === undefined) {
+			this.#run(input);
+			return;
+		}
+		this.#isQueued = true;
+		admitted.then(
+			() => {
+				this.#isQueued = false;
+				this.#run(input);
+			},
+			(error: unknown) => this.#fail(error),
+		);
 	}
 
 	#run(input: unknown): void {

@@ -47,6 +47,8 @@ test('a request arrives as it was sent', () => {
 			idempotencyKey: perhaps(fc.string()),
 			onlyRecorded: perhaps(fc.constant(true)),
 			followsCommand: perhaps(fc.constant(true)),
+			isAccepted: perhaps(fc.constant(true)),
+			clientAddress: fc.option(fc.ipV4(), { nil: undefined }),
 			consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
 			job: fc.option(fc.string(), { nil: undefined }),
 			schemaVersion: perhaps(fc.integer({ min: 1 })),

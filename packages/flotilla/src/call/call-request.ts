@@ -34,6 +34,10 @@ export interface CallRequest {
 	readonly depth: number;
 	/** Default: `normal`. */
 	readonly priority: Priority | undefined;
+	/** Whether a job or a saga calls: see `CallContext.isAccepted`. Background calls need not say so. */
+	readonly isAccepted: boolean | undefined;
+	/** The address of the client whose request causes the call. */
+	readonly clientAddress: string | undefined;
 	readonly idempotencyKey: string | undefined;
 	/** Whether the command must already have a result, and does not run. */
 	readonly onlyRecorded: boolean | undefined;
@@ -76,6 +80,8 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		internal: fields.internal === true ? true : undefined,
 		depth: whole(fields, 'depth'),
 		priority: optional(fields, 'priority', priority),
+		isAccepted: fields.isAccepted === true || undefined,
+		clientAddress: optional(fields, 'clientAddress', text),
 		idempotencyKey: optional(fields, 'idempotencyKey', text),
 		onlyRecorded: fields.onlyRecorded === true || undefined,
 		followsCommand: fields.followsCommand === true || undefined,

@@ -124,7 +124,8 @@ function optionsOf(
 		seen: sessionOf(request, incoming),
 		job: jobOf(request, incoming),
 		cancellation,
-		remote: { peer: from, depth, priority, branch },
+		clientAddress: request.clientAddress,
+		remote: { peer: from, depth, priority, branch, isAccepted: request.isAccepted },
 		wire: true,
 		onReplay,
 	};

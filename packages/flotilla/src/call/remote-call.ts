@@ -72,6 +72,8 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		internal: call.isExternal ? undefined : true,
 		depth: call.depth,
 		priority: call.priority === 'normal' ? undefined : call.priority,
+		isAccepted: call.isAccepted || undefined,
+		clientAddress: call.clientAddress,
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
 		followsCommand: call.followsCommand || undefined,

@@ -75,10 +75,10 @@ export const errorTable = {
 		remedy: 'Add a function for the operation to the double, or remove the call.',
 	},
 	FLOTILLA_OVERLOADED: {
-		when: 'A limit on in-flight or queued work was reached.',
+		when: 'The request could not start in time, or a limit on in-flight or queued work was reached.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Retry later, with backoff. If this load is normal, raise the limit.',
+		remedy: 'Retry later, with backoff. If this load is normal, add capacity or raise the limit.',
 	},
 	FLOTILLA_RATE_LIMITED: {
 		when: 'A client exceeded its rate limit.',

@@ -10,6 +10,12 @@ export interface Clock {
 	monotonicMs(): number;
 
 	/**
+	 * Milliseconds that the event loop has spent waiting for something to do. It stands still while the process is saturated.
+	 * Absent where code takes no time, as in a simulation.
+	 */
+	idleMs?(): number;
+
+	/**
 	 * Calls `callback` once, after at least `delayMs`, in a new turn of the event loop.
 	 *
 	 * @param delayMs 0 to 2_147_483_647; a negative delay counts as 0.

@@ -37,6 +37,15 @@ const table = {
 		faults: ['network.reset', 'network.partition', 'process.pause'],
 	},
 
+	'admission.queued': {
+		description: 'A new call waits to start, because the database of its service is congested.',
+		faults: ['database.slow-statement', 'disk.slow'],
+	},
+	'admission.rejected': {
+		description: 'A new call is rejected, because it cannot start in time.',
+		faults: ['database.slow-statement', 'disk.slow'],
+	},
+
 	'call.sent': {
 		description: 'A call goes to another process.',
 		faults: [],

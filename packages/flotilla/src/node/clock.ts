@@ -15,6 +15,10 @@ export class NodeClock implements Clock {
 		return performance.now();
 	}
 
+	idleMs(): number {
+		return performance.nodeTiming.idleTime;
+	}
+
 	setTimer(delayMs: number, callback: () => void): Timer {
 		// Negated, so that NaN is rejected, too.
 		if (!(delayMs <= delayMsMax)) {

@@ -198,6 +198,10 @@ export class RunningFleet implements Fleet {
 		);
 	}
 
+	get admission(): Fleet['admission'] {
+		return this.#calls.admission.process;
+	}
+
 	get address(): Address | undefined {
 		return this.#peers.address;
 	}
@@ -300,6 +304,7 @@ export class RunningFleet implements Fleet {
 			telemetry,
 			limits,
 			quarantine: this.#quarantine,
+			admission: this.#calls.admission,
 		});
 		const missing = missingTransactionMembers(service);
 		if (missing !== undefined) unit.join(missing);

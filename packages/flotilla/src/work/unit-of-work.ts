@@ -1,3 +1,4 @@
+import type { CallAdmission } from '../call/admission/call-admission.ts';
 import type { Branch } from '../call/atomic-calls.ts';
 import type { Context } from '../context/context.ts';
 import { runInContext } from '../context/current.ts';
@@ -37,6 +38,8 @@ export interface UnitOfWorkParts {
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
+	/** Learns how long calls wait for the database. */
+	readonly admission?: Pick<CallAdmission, 'databaseWait'>;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */
@@ -133,10 +136,12 @@ export class UnitOfWork {
 		work: (t: Writer) => Promise<T> | T,
 		{ branch, isolation }: Ending = {},
 	): Promise<Outcome<T>> {
-		const { database, host } = this.#parts;
+		const { database, host, admission } = this.#parts;
 		return this.#recorded(context, this.#writes, async () => {
+			const endWait = admission?.databaseWait(context, 'command');
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
+				endWait?.();
 				rejectCancelled(context);
 				const ran = await this.#run(session, context, once, work);
 				// Without its caller it could only be aborted, and would lock its rows until then.
@@ -159,6 +164,7 @@ export class UnitOfWork {
 				this.onPrepared(branch, () => committed(true));
 				return outcome;
 			} catch (error) {
+				endWait?.();
 				const recorded = once && mayBeRecorded(error) && (await this.find(once.key));
 				if (!recorded) throw error;
 				host.onState?.('command.raced');
@@ -176,8 +182,18 @@ export class UnitOfWork {
 		const within = transactionContext(context);
 		const { replicaReads, database } = this;
 		const mayLag = replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
-		const take: SnapshotRequest['take'] = (use) =>
+		const snapshot: SnapshotRequest['take'] = (use) =>
 			replicaReads?.snapshot(use, context) ?? database.snapshot(use);
+		const take: SnapshotRequest['take'] = (use) => {
+			const endWait = this.#parts.admission?.databaseWait(context, 'query');
+			if (endWait === undefined) return snapshot(use);
+			const taken = snapshot((session) => {
+				endWait();
+				return use(session);
+			});
+			taken.catch(endWait);
+			return taken;
+		};
 		return this.#recorded(context, this.#reads, () =>
 			this.snapshot(
 				async (session) => {

@@ -1,0 +1,21 @@
+/** Fixed bounds of admission control. */
+export const admissionLimits = {
+	/** The length of a turn of the event loop that a saturated process aims at. */
+	turnMs: 25,
+	/** Requests that start in the first turn after a process has become saturated. */
+	firstStarts: 8,
+	/** How long new requests yield to connections that wait to be accepted, and then how long those yield to them. */
+	acceptFirstMs: 250,
+	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */
+	burstFactor: 3,
+	/** Transactions or reads of new calls that may always wait for a database. */
+	databaseWaitingMin: 4,
+	/** The recent time from which the rate of a queue is measured. */
+	rateWindowMs: 1_000,
+	/** The interval at which waiting requests are checked. */
+	checkMs: 25,
+	/** The delay that a rejected caller is asked to keep, as in `Retry-After`. */
+	retryAfterMs: 1_000,
+	/** The shortest interval between two warnings about one overloaded resource. */
+	warningMs: 10_000,
+} as const;

@@ -1,0 +1,121 @@
+import { identityOf, type Principal } from '../../context/principal.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Host } from '../../host/host.ts';
+import type { Limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { AdmissionQueue, type Queued } from './admission-queue.ts';
+import type { Owner } from './fair-queue.ts';
+import { admissionLimits } from './limits.ts';
+
+export interface AdmissionParts {
+	readonly host: Pick<Host, 'clock' | 'onState'>;
+	readonly telemetry: Telemetry;
+	readonly limits: Pick<Limits, 'admissionDelayMs' | 'callTimeoutMs'>;
+}
+
+/** New work that asks to start. */
+export interface NewRequest {
+	/** Its name in errors, such as `orders@1/place`. */
+	readonly name: string;
+	readonly principal: Principal | undefined;
+	/** The address of its client outside the fleet, or else the name of the calling service. */
+	readonly source: string | undefined;
+	/** The time to its deadline in milliseconds. */
+	readonly timeoutMs: number;
+}
+
+interface Waiting extends Queued, PromiseWithResolvers<number> {
+	readonly name: string;
+}
+
+/** The requests that wait for one resource. It rejects and reports those that cannot start in time. */
+export class WaitingRoom {
+	readonly #parts: AdmissionParts;
+	readonly #clock: Clock;
+	readonly #resource: string;
+	readonly #onCheck: () => void;
+	readonly #queue: AdmissionQueue<Waiting>;
+	#isChecking = false;
+	#warnedMs = Number.NEGATIVE_INFINITY;
+
+	/**
+	 * @param resource Its name in errors, logs and metrics.
+	 * @param onCheck Called regularly while requests wait.
+	 */
+	constructor(parts: AdmissionParts, resource: string, onCheck: () => void = () => {}) {
+		this.#parts = parts;
+		this.#clock = parts.host.clock;
+		this.#resource = resource;
+		this.#onCheck = onCheck;
+		this.#queue = new AdmissionQueue(parts.limits.admissionDelayMs);
+	}
+
+	get length(): number {
+		return this.#queue.length;
+	}
+
+	/** Resolves with the time since `arrivedMs` when the request may start. Rejects with `FLOTILLA_OVERLOADED`. */
+	wait(request: NewRequest, arrivedMs: number): Promise<number> {
+		const { name, timeoutMs } = request;
+		const settlers = Promise.withResolvers<number>();
+		const waiting = { name, timeoutMs, arrivedMs, ...ownerOf(request), ...settlers };
+		if (this.#queue.offer(waiting, this.#clock.monotonicMs())) {
+			this.#parts.host.onState?.('admission.queued');
+			this.#checkSoon();
+		} else this.#reject(waiting);
+		return waiting.promise;
+	}
+
+	/** Lets the next request start, if there is one. */
+	startNext(): void {
+		const nowMs = this.#clock.monotonicMs();
+		const next = this.#queue.take(nowMs, this.#reject);
+		if (next === undefined) return;
+		const waitedMs = nowMs - next.arrivedMs;
+		const help = 'Time that requests waited to start, if they could not start at once.';
+		this.#parts.telemetry.metrics
+			.histogram('flotilla.admission.delay', help, { resource: this.#resource })
+			.record(waitedMs);
+		next.resolve(waitedMs);
+	}
+
+	#checkSoon(): void {
+		if (this.#isChecking || this.length === 0) return;
+		this.#isChecking = true;
+		this.#clock.setTimer(admissionLimits.checkMs, () => {
+			this.#isChecking = false;
+			for (const late of this.#queue.expire(this.#clock.monotonicMs())) this.#reject(late);
+			this.#onCheck();
+			this.#checkSoon();
+		});
+	}
+
+	readonly #reject = ({ name, reject }: Waiting): void => {
+		const { host, telemetry } = this.#parts;
+		const resource = this.#resource;
+		host.onState?.('admission.rejected');
+		const help = 'Requests that were rejected because they could not start in time.';
+		telemetry.metrics.counter('flotilla.admission.rejected', help, { resource }).value++;
+		this.#warn();
+		const message = `${name} did not run: it would have waited too long for ${resource} (limit 'admissionDelayMs').`;
+		const details = { resource, retryAfterMs: admissionLimits.retryAfterMs };
+		reject(new FlotillaError('FLOTILLA_OVERLOADED', message, { details }));
+	};
+
+	#warn(): void {
+		const nowMs = this.#clock.monotonicMs();
+		if (nowMs - this.#warnedMs < admissionLimits.warningMs) return;
+		this.#warnedMs = nowMs;
+		const fields = { resource: this.#resource, waiting: this.length };
+		this.#clock.detach(() =>
+			this.#parts.telemetry.log('warn', 'the process is overloaded and rejects requests', fields),
+		);
+	}
+}
+
+/** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */
+function ownerOf({ principal, source = '' }: NewRequest): Owner {
+	const group = principal?.tenant === undefined ? `source ${source}` : `tenant ${principal.tenant}`;
+	return { group, member: principal === undefined ? '' : identityOf(principal) };
+}

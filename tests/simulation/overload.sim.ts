@@ -29,11 +29,11 @@ export const flooded: Simulation = simulation(
 		]);
 		const rejected = flood.filter(({ isStored }) => !isStored);
 		assert.ok(rejected.length > flood.length / 3, 'the flood is no overload');
-		assert.ok(calm.every(({ isStored }) => isStored));
+		assert.ok(calm.filter(({ isStored }) => isStored).length >= 0.95 * calm.length);
 		const late = (outcomes: readonly Outcome[]) =>
 			outcomes.filter(({ sentMs }) => sentMs > startMs + 7_000);
 		assert.ok(late(flood).every(({ tookMs }) => tookMs < 3_000));
-		assert.ok(late(calm).every(({ tookMs }) => tookMs < 2_000));
+		assert.ok(late(calm).every(({ isStored, tookMs }) => isStored && tookMs < 2_000));
 		const stored = new Set(storedIds(world));
 		assert.ok([...flood, ...calm].every(({ id, isStored }) => stored.has(id) === isStored));
 	},

@@ -9,19 +9,26 @@ export interface Queued extends Owner {
 	readonly timeoutMs: number;
 }
 
+interface Entry<Request> extends Owner {
+	readonly request: Request;
+	/** Whether few requests were ahead of it when it arrived. */
+	readonly isNearFront: boolean;
+}
+
 /**
  * Decides which waiting request starts next, and which ones cannot start in time. It has no clock.
  *
  * As in CoDel, a queue that empties from time to time holds a burst, and one that does not is overloaded. In a burst a request
  * may wait for several times `delayMs`. Under overload it may wait for `delayMs`, and is rejected on arrival if the measured
- * rate will not get to it by then. No request waits for more than half of its timeout.
+ * rate will not get to it by then. A request near the front is not the cause of the overload, as a sparse flow in FQ-CoDel, and
+ * keeps the longer time. No request waits for more than half of its timeout.
  *
- * @see Nichols and Jacobson, Controlling Queue Delay (2012)
+ * @see Nichols and Jacobson, Controlling Queue Delay (2012); RFC 8290
  */
 export class AdmissionQueue<Request extends Queued> {
 	readonly #delayMs: number;
 	readonly #burstMs: number;
-	readonly #waiting = new FairQueue<Request>();
+	readonly #waiting = new FairQueue<Entry<Request>>();
 	readonly #rate = new DrainRate();
 	/** When the queue was last empty. */
 	#emptyMs = 0;
@@ -40,11 +47,12 @@ export class AdmissionQueue<Request extends Queued> {
 	offer(request: Request, nowMs: number): boolean {
 		if (this.length === 0) this.#emptyMs = nowMs;
 		this.#rate.record(nowMs, this.length, 0);
-		if (this.#isOverloaded(nowMs)) {
-			const startMs = nowMs + this.#waiting.ahead(request) * this.#rate.intervalMs;
-			if (this.#isLate(request, startMs)) return false;
-		}
-		this.#waiting.push(request);
+		const { group, member } = request;
+		const ahead = this.#waiting.ahead(request);
+		const entry = { group, member, request, isNearFront: ahead <= admissionLimits.nearFront };
+		const isJudged = this.#isOverloaded(nowMs) && !entry.isNearFront;
+		if (isJudged && this.#isLate(entry, nowMs + ahead * this.#rate.intervalMs)) return false;
+		this.#waiting.push(entry);
 		this.#rate.record(nowMs, this.length, 0);
 		return true;
 	}
@@ -53,25 +61,25 @@ export class AdmissionQueue<Request extends Queued> {
 	take(nowMs: number, reject: (request: Request) => void): Request | undefined {
 		let next = this.#waiting.shift();
 		for (; next !== undefined && this.#isLate(next, nowMs); next = this.#waiting.shift()) {
-			reject(next);
+			reject(next.request);
 		}
 		this.#rate.record(nowMs, this.length, Number(next !== undefined));
-		return next;
+		return next?.request;
 	}
 
 	/** Dequeues the requests that can no longer start in time. */
 	expire(nowMs: number): readonly Request[] {
-		const late = this.#waiting.remove((request) => this.#isLate(request, nowMs));
+		const late = this.#waiting.remove((entry) => this.#isLate(entry, nowMs));
 		this.#rate.record(nowMs, this.length, 0);
-		return late;
+		return late.map(({ request }) => request);
 	}
 
 	#isOverloaded(nowMs: number): boolean {
 		return nowMs - this.#emptyMs > this.#burstMs;
 	}
 
-	#isLate({ arrivedMs, timeoutMs }: Request, startMs: number): boolean {
-		const allowedMs = this.#isOverloaded(startMs) ? this.#delayMs : this.#burstMs;
-		return startMs - arrivedMs > Math.min(allowedMs, timeoutMs / 2);
+	#isLate({ request, isNearFront }: Entry<Request>, startMs: number): boolean {
+		const allowedMs = this.#isOverloaded(startMs) && !isNearFront ? this.#delayMs : this.#burstMs;
+		return startMs - request.arrivedMs > Math.min(allowedMs, request.timeoutMs / 2);
 	}
 }

@@ -22,8 +22,8 @@ test('there is room for as many transactions as start within the target', () => 
 });
 
 test('a long queue is congestion only once it has lasted', () => {
-	assert.equal(backlogOf(200, 300).isCongested(300), false);
-	assert.equal(backlogOf(200, 600).isCongested(600), true);
+	assert.equal(backlogOf(200, 80).isCongested(80), false);
+	assert.equal(backlogOf(200, 150).isCongested(150), true);
 });
 
 test('a database that stands still is congested, but not by a few stuck transactions', () => {

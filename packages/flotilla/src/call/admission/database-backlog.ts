@@ -5,7 +5,7 @@ import { admissionLimits } from './limits.ts';
  * Counts the transactions, or the reads, that wait for a database, and decides how many more may join them. It has no clock.
  *
  * By Little's law their wait is their number times the interval at which they start. The database is congested once that wait
- * has stayed above the target for as long as the target.
+ * has stayed above the target for a moment.
  */
 export class DatabaseBacklog {
 	#targetMs: number;
@@ -39,7 +39,7 @@ export class DatabaseBacklog {
 	}
 
 	isCongested(nowMs: number): boolean {
-		return this.room(nowMs) === 0 && nowMs - this.#roomMs > this.#targetMs;
+		return this.room(nowMs) === 0 && nowMs - this.#roomMs > admissionLimits.congestedMs;
 	}
 
 	get #room(): number {

@@ -8,8 +8,12 @@ export const admissionLimits = {
 	acceptFirstMs: 250,
 	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */
 	burstFactor: 3,
+	/** Requests ahead of one that still counts as a burst under overload. */
+	nearFront: 8,
 	/** Transactions or reads of new calls that may always wait for a database. */
 	databaseWaitingMin: 4,
+	/** How long the expected wait for a database must stay too long before new calls are held back. */
+	congestedMs: 100,
 	/** The recent time from which the rate of a queue is measured. */
 	rateWindowMs: 1_000,
 	/** The interval at which waiting requests are checked. */

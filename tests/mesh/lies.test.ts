@@ -5,6 +5,8 @@ import { after, test } from 'node:test';
 import { connect } from 'node:tls';
 import { connectingTls, type Mesh } from 'flotilla/engine';
 import { type Address, staticRegistry } from 'flotilla/run';
+import { decodeRequest } from '../../packages/flotilla/src/call/call-request.ts';
+import { rawCall } from '../../packages/flotilla/src/call/testing-request.ts';
 import { MemberNetwork } from '../../packages/flotilla/src/features/consensus/member-network.ts';
 import { frameKind } from '../../packages/flotilla/src/transport/frame.ts';
 import type { RequestHandler } from '../../packages/flotilla/src/transport/handlers.ts';
@@ -38,7 +40,7 @@ async function ask(
 ): Promise<string> {
 	using peer = new RawPeer(connect({ ...to, ...connectingTls(tls, to.host) }));
 	await peer.next();
-	peer.send([frameKind.hello, 0, { wire: 1, instance: 'raw', nonce: rawNonce(), serves }]);
+	peer.send([frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: rawNonce(), serves }]);
 	const welcome = await peer.next();
 	if (welcome?.kind !== frameKind.welcome) return String(welcome?.body);
 	peer.send([frameKind.request, 1, body, handler]);
@@ -46,14 +48,8 @@ async function ask(
 }
 
 function call(claims: object, operation = 'quote'): Promise<string> {
-	return ask(orders, 'call', {
-		to: `products@1/${operation}`,
-		traceparent: '',
-		depth: 0,
-		internal: true,
-		from: 'orders',
-		...claims,
-	});
+	const to = `products@1/${operation}`;
+	return ask(orders, 'call', rawCall({ to, internal: true, from: 'orders', ...claims }));
 }
 
 /** Listens with a good certificate, and claims to run a service. */
@@ -207,7 +203,7 @@ test('a gateway that also runs services signs only the users who came through it
 	const captured = await own.member('products');
 	const tokens: unknown[] = [];
 	const server = await impostor(captured.plane, ['products', 'products@1'], (body, request) => {
-		tokens.push(JSON.parse(Buffer.from(body).toString()).principalToken);
+		tokens.push(decodeRequest(body).principalToken);
 		request.reply('{"text":""}');
 	});
 	await captured.register({ serves: ['products@1'], ...server.address });

@@ -5,8 +5,8 @@ import hashlib
 import hmac
 import json
 import logging
+import math
 import random
-import re
 import secrets
 import signal
 import ssl
@@ -16,10 +16,16 @@ GREETING, HELLO, WELCOME, CLOSING, PING, PONG, DRAINING = range(1, 8)
 REQUEST, CANCEL, CREDIT, MESSAGE = range(16, 20)
 REPLY, REJECTION, ERROR, ITEM, END, REPLAY = range(32, 38)
 
+WIRE = 2
+CALL_HEAD = struct.Struct(">16s8sdBBHI")
+CALL_FLAGS = {"sampled": 1, "internal": 2, "background": 4}
+CALL_OPTIONS = ("from", "principal", "principalToken")
+
 FRAME_BYTES = 16_777_216
 HANDSHAKE_BYTES = 16_384
 STREAM_BYTES_WAITING = 1_048_576
 REQUESTS_AT_ONCE = 1_000
+CALL_SECONDS = 10
 CONNECT_SECONDS = 3
 PING_SECONDS = 2
 PONG_SECONDS = 4
@@ -51,15 +57,54 @@ def malformed(reason):
     return FlotillaError("FLOTILLA_FRAME_MALFORMED", f"A frame is malformed: {reason}.")
 
 
-def fields_of(body, *required):
-    """Parses a JSON object. Unknown fields may come from a newer version."""
+def json_of(body):
     try:
-        fields = json.loads(body)
+        return json.loads(body)
     except (ValueError, RecursionError):
         raise malformed("its body is not JSON") from None
+
+
+def bytes_of(value):
+    return b"" if value is None else json.dumps(value, allow_nan=False).encode()
+
+
+def fields_of(body, *required):
+    """Parses a JSON object. Unknown fields may come from a newer version."""
+    fields = json_of(body)
     if not isinstance(fields, dict) or any(name not in fields for name in required):
         raise malformed(f"its body lacks one of {required}")
     return fields
+
+
+def encode_call(call):
+    """The content of a call, from the fields that `decode_call` returns. Only `to` is required."""
+    address = call["to"].encode()
+    options = bytes_of({name: call[name] for name in CALL_OPTIONS if name in call} or None)
+    trace = call.get("traceId") or secrets.token_bytes(16), secrets.token_bytes(8)
+    flags = sum(bit for name, bit in CALL_FLAGS.items() if call.get(name))
+    timeout, depth = call.get("timeoutMs", math.inf), min(call.get("depth", 0), 255)
+    head = CALL_HEAD.pack(*trace, timeout, flags, depth, len(address), len(options))
+    return head + address + options + bytes_of(call.get("input"))
+
+
+def decode_call(content):
+    if len(content) < CALL_HEAD.size:
+        raise malformed("it is shorter than the head of a call")
+    trace_id, _, timeout, flags, depth, address_size, options_size = CALL_HEAD.unpack_from(content)
+    options_at = CALL_HEAD.size + address_size
+    input_at = options_at + options_size
+    if input_at > len(content) or not timeout >= 0:
+        raise malformed("its head has a wrong size or timeout")
+    options = fields_of(content[options_at:input_at] or b"{}")
+    return {
+        **{name: options[name] for name in CALL_OPTIONS if name in options},
+        **{name: bool(flags & bit) for name, bit in CALL_FLAGS.items()},
+        "to": content[CALL_HEAD.size : options_at].decode(errors="replace"),
+        "traceId": trace_id if any(trace_id) else None,
+        "timeoutMs": timeout,
+        "depth": depth,
+        "input": json_of(content[input_at:] or b"null"),
+    }
 
 
 def error_of(body):
@@ -78,7 +123,7 @@ class Member:
         if self.mesh:
             return ""
         # Wire spelling
-        text = f"flotilla fabric {offered} 1 {role} {server_nonce} {client_nonce}"
+        text = f"flotilla fabric {offered} {WIRE} {role} {server_nonce} {client_nonce}"
         if self.token.startswith("flotilla-loopback-"):
             text += "".join(" {} {}".format(*address) for address in ends)
         return hmac.new(self.token.encode(), text.encode(), hashlib.sha256).hexdigest()
@@ -113,7 +158,7 @@ class Frames:
         return fields_of(body, *required)
 
     def write(self, kind, number=0, value=None, handler=""):
-        body = b"" if value is None else json.dumps(value, allow_nan=False).encode()
+        body = value if isinstance(value, bytes) else bytes_of(value)
         if handler:
             body = f"{handler}\n".encode() + body
         self.writer.write(struct.pack(">IBI", len(body) + 5, kind, number) + body)
@@ -135,10 +180,10 @@ class Connection:
             try:
                 greeting = await frames.expect(GREETING, "wire", "nonce")
                 offered, nonce = greeting["wire"], secrets.token_hex(32)
-                if not greeting.get("wireMin", offered) <= 1 <= offered:
+                if not greeting.get("wireMin", offered) <= WIRE <= offered:
                     raise FlotillaError("FLOTILLA_CONNECTION_FAILED", f"{host}:{port} speaks version {offered}.")
                 agreed = (offered, greeting["nonce"], nonce, (frames.remote, frames.local))
-                hello = {"wire": 1, "instance": member.instance, "nonce": nonce, "serves": member.serves}
+                hello = {"wire": WIRE, "instance": member.instance, "nonce": nonce, "serves": member.serves}
                 frames.write(HELLO, 0, {**hello, "proof": member.proof("client", *agreed)})
                 welcome = await frames.expect(WELCOME, "serves")
                 member.check(welcome.get("proof"), "server", *agreed)
@@ -270,22 +315,20 @@ class Call:
     def __init__(self, service, request):
         self.fleet, self.request = service.fleet, request
         self.caller = service.name
-        self.ends_at = asyncio.get_running_loop().time() + request.get("timeoutMs", 10_000) / 1_000
+        seconds = CALL_SECONDS if request["timeoutMs"] == math.inf else request["timeoutMs"] / 1_000
+        self.ends_at = asyncio.get_running_loop().time() + seconds
 
     async def __call__(self, address, value):
         """Calls `products@1/get`. Raises `Rejection` for a declared error, and `FlotillaError`."""
         seconds = self.ends_at - asyncio.get_running_loop().time()
-        names = ("principal", "principalToken", "priority")
+        names = ("principal", "principalToken", "background", "traceId", "sampled")
         passed_on = {name: self.request[name] for name in names if name in self.request}
-        trace = re.fullmatch(r"(00-[0-9a-f]{32}-)[0-9a-f]{16}(-[0-9a-f]{2})", self.request["traceparent"])
-        before, after = trace.groups() if trace else (f"00-{secrets.token_hex(16)}-", "-01")
-        content = {
+        call = {
             **{"to": address, "input": value, "timeoutMs": max(1, int(seconds * 1_000))},
-            **{"from": self.caller, "internal": True, "depth": self.request["depth"] + 1},
-            **{"traceparent": before + secrets.token_hex(8) + after, **passed_on},
+            **{"from": self.caller, "internal": True, "depth": self.request["depth"] + 1, **passed_on},
         }
         try:
-            return await self.fleet.ask(address.split("/")[0], "call", content, seconds)
+            return await self.fleet.ask(address.split("/")[0], "call", encode_call(call), seconds)
         except FlotillaError as error:
             # Says that not this service failed, so that callers do not avoid its instances.
             error.body["details"].setdefault("operation", address)
@@ -371,11 +414,11 @@ class Service:
 
     async def _welcome(self, frames):
         nonce = secrets.token_hex(32)
-        frames.write(GREETING, 0, {"wire": 1, "instance": self.member.instance, "nonce": nonce})
+        frames.write(GREETING, 0, {"wire": WIRE, "instance": self.member.instance, "nonce": nonce})
         hello = await frames.expect(HELLO, "wire", "instance", "nonce")
-        if hello["wire"] != 1:
-            raise FlotillaError("FLOTILLA_CONNECTION_FAILED", "This side speaks version 1.")
-        agreed = (1, nonce, hello["nonce"], (frames.local, frames.remote))
+        if hello["wire"] != WIRE:
+            raise FlotillaError("FLOTILLA_CONNECTION_FAILED", f"This side speaks version {WIRE}.")
+        agreed = (WIRE, nonce, hello["nonce"], (frames.local, frames.remote))
         self.member.check(hello.get("proof"), "client", *agreed)
         proof = self.member.proof("server", *agreed)
         frames.write(WELCOME, 0, {"serves": self.member.serves, "proof": proof})
@@ -404,7 +447,7 @@ class Service:
         if in_flight >= REQUESTS_AT_ONCE:
             return reject("FLOTILLA_OVERLOADED", f"{in_flight} requests are in flight on this connection.")
         if name == b"call":
-            return self._call(fields_of(content, "to", "traceparent", "depth"), peer)
+            return self._call(decode_call(content), peer)
         if name == b"event":
             return self._event(fields_of(content, "id", "event", "data"), peer)
         return reject("FLOTILLA_UNAVAILABLE", f"This instance has no handler {name!r}.")

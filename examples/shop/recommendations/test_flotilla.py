@@ -7,8 +7,8 @@ import struct
 import tempfile
 import unittest
 
-from flotilla import GREETING, HELLO, REQUEST, WELCOME
-from flotilla import Connection, Fleet, FlotillaError, Frames, Member, Rejection, Service
+from flotilla import GREETING, HELLO, REQUEST, WELCOME, WIRE
+from flotilla import Connection, Fleet, FlotillaError, Frames, Member, Rejection, Service, encode_call
 
 TOKEN = "flotilla-loopback-of these tests"
 USER = {"subject": "ada", "issuer": "test", "scopes": ["user"]}
@@ -54,8 +54,8 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         self.registry.flush()
 
     def ask(self, name, value=None, **caller):
-        request = {"to": f"echo@2/{name}", "traceparent": "", "depth": 0, "input": value, **caller}
-        return self.fleet.ask("echo@2", "call", request)
+        request = {"to": f"echo@2/{name}", "input": value, **caller}
+        return self.fleet.ask("echo@2", "call", encode_call(request))
 
     async def rejected(self, code, asking):
         with self.assertRaises(FlotillaError) as raised:
@@ -95,6 +95,8 @@ class Wire(unittest.IsolatedAsyncioTestCase):
             struct.pack(">IBI", 5, REQUEST, 0),
             struct.pack(">IBI", 11, REQUEST, 1) + b"call\n{",
             struct.pack(">IBI", 12, REQUEST, 1) + b"call\n{}",
+            struct.pack(">IBI", 50, REQUEST, 1) + b"call\n" + bytes(39) + b"\x01",
+            struct.pack(">IBI", 51, REQUEST, 1) + b"call\n" + bytes(40) + b"{",
         ):
             connection = await Connection.open("127.0.0.1", self.port, Member(TOKEN))
             connection.frames.writer.write(frame)
@@ -115,7 +117,7 @@ class Wire(unittest.IsolatedAsyncioTestCase):
     async def test_both_sides_demand_the_token(self):
         async def impostor(reader, writer):
             frames = Frames(reader, writer)
-            frames.write(GREETING, 0, {"wire": 1, "instance": "impostor", "nonce": "0" * 64})
+            frames.write(GREETING, 0, {"wire": WIRE, "instance": "impostor", "nonce": "0" * 64})
             await frames.expect(HELLO)
             frames.write(WELCOME, 0, {"serves": ["echo@2"], "proof": "0" * 64})
 

@@ -5,6 +5,8 @@
  * @module
  */
 
+// The wire.
+export { describeFrames } from './call/describe-frames.ts';
 // Databases.
 export { currentContext } from './context/current.ts';
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
@@ -119,8 +121,6 @@ export { makeDataDirectory } from './run/data-directory.ts';
 export { withToken } from './run/fleet-token.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
-// The wire.
-export { describeFrames } from './transport/describe-frames.ts';
 export { bareMessage } from './transport/error-body.ts';
 export { transportLimits } from './transport/limits.ts';
 export type { CallClaims, CertifiedProcess, Mesh } from './transport/mesh.ts';

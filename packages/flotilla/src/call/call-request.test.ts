@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { TraceContext } from '../context/trace-context.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import { decodeEvent, decodeSubscribe } from '../features/events/event-messages.ts';
 import { decodeError } from '../transport/error-body.ts';
 import {
+	type CallRequest,
 	decodeDeclaredError,
 	decodeRequest,
 	encodeDeclaredError,
 	encodeRequest,
 } from './call-request.ts';
+import { encoded, rawCall } from './testing-request.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const json = fc.json().map((text) => JSON.parse(text) as unknown);
@@ -31,38 +34,132 @@ const principal = fc.oneof(
 	),
 );
 
+const traced = fc.tuple(fc.uuid(), fc.boolean(), perhaps(fc.constant('shop=1,other=x')));
+const trace = traced.map(([uuid, sampled, state]) => {
+	const id = uuid.replaceAll('-', '');
+	return TraceContext.parse(`00-${id}-${id.slice(16)}-0${Number(sampled)}`, state);
+});
+const anyText = fc.string({ unit: 'binary' });
+const request: fc.Arbitrary<CallRequest> = fc.record(
+	{
+		to: anyText,
+		timeoutMs: perhaps(duration),
+		trace: perhaps(trace),
+		principal: perhaps(principal),
+		principalToken: perhaps(fc.string()),
+		from: perhaps(fc.string()),
+		internal: perhaps(fc.constant(true as const)),
+		depth: fc.nat(255),
+		priority: perhaps(fc.constant('background' as const)),
+		idempotencyKey: perhaps(anyText),
+		onlyRecorded: perhaps(fc.constant(true)),
+		followsCommand: perhaps(fc.constant(true)),
+		isAccepted: perhaps(fc.constant(true)),
+		clientAddress: perhaps(fc.ipV4()),
+		consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
+		job: perhaps(anyText),
+		schemaVersion: perhaps(fc.integer({ min: 1 })),
+		seen: perhaps(fc.string()),
+		transaction: perhaps(fc.uuid().map((id) => `wallets/${id}`)),
+		credit: perhaps(whole),
+		input: perhaps(fc.oneof(json, anyText)),
+	},
+	plain,
+);
+
+/** The fields of a trace are private, so a comparison would not see them. */
+const comparable = (one: CallRequest) => ({ ...one, trace: one.trace?.headers });
+
+/** A call of `a@1/b` with these options and this input, as another implementation may write them. */
+function callWith(options: string, input = ''): Buffer {
+	const bare = encoded(rawCall({ to: 'a@1/b' }));
+	bare.writeUint32BE(Buffer.byteLength(options), 36);
+	return Buffer.concat([bare, Buffer.from(options), Buffer.from(input)]);
+}
+
+function decodedOrRejected(decode: (body: Uint8Array) => unknown, body: Uint8Array): void {
+	try {
+		decode(body);
+	} catch (error) {
+		if (!isFlotillaError(error, 'FLOTILLA_FRAME_MALFORMED')) throw error;
+	}
+}
+
 test('a request arrives as it was sent', () => {
-	const request = fc.record(
-		{
-			to: fc.string(),
-			timeoutMs: perhaps(duration),
-			traceparent: fc.string(),
-			tracestate: perhaps(fc.string()),
-			principal: perhaps(principal),
-			principalToken: fc.option(fc.string(), { nil: undefined }),
-			from: perhaps(fc.string()),
-			internal: perhaps(fc.constant(true as const)),
-			depth: whole,
-			priority: perhaps(fc.constantFrom('normal', 'background')),
-			idempotencyKey: perhaps(fc.string()),
-			onlyRecorded: perhaps(fc.constant(true)),
-			followsCommand: perhaps(fc.constant(true)),
-			isAccepted: perhaps(fc.constant(true)),
-			clientAddress: fc.option(fc.ipV4(), { nil: undefined }),
-			consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
-			job: fc.option(fc.string(), { nil: undefined }),
-			schemaVersion: perhaps(fc.integer({ min: 1 })),
-			seen: perhaps(fc.string()),
-			transaction: perhaps(fc.uuid().map((id) => `wallets/${id}`)),
-			credit: perhaps(whole),
-			input: json,
-		},
-		plain,
-	);
 	fc.assert(
-		fc.property(request, (sent) =>
-			assert.deepEqual(decodeRequest(bytesOf(encodeRequest(sent))), sent),
-		),
+		fc.property(request, (sent) => {
+			const arrived = decodeRequest(encoded(encodeRequest(sent)));
+			assert.deepEqual(comparable(arrived), comparable(sent));
+		}),
+	);
+});
+
+test('a request has the bytes that the page on the wire shows', () => {
+	const body = rawCall({
+		to: 'a@1/b',
+		trace: TraceContext.parse('00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'),
+		timeoutMs: 5_000,
+		internal: true,
+		depth: 1,
+		from: 'c',
+		input: 7,
+	});
+	const head =
+		'4bf92f3577b34da6a3ce929d0e0e4736 00f067aa0ba902b7 40b3880000000000 03 01 0005 0000000c';
+	const expected = [Buffer.from(head.replaceAll(' ', ''), 'hex'), bytesOf('a@1/b{"from":"c"}7')];
+	assert.deepEqual(encoded(body), Buffer.concat(expected));
+});
+
+test('a request with a wrong head, wrong options or a wrong input is malformed', () => {
+	const changed = (change: (bytes: Buffer) => void): Buffer => {
+		const bytes = callWith('{}');
+		change(bytes);
+		return bytes;
+	};
+	for (const [body, reason] of [
+		[callWith('').subarray(0, 39), /shorter than the head/],
+		[changed((bytes) => bytes.writeUint16BE(6, 34)), /end after the frame/],
+		[changed((bytes) => bytes.writeUint32BE(0xffffffff, 36)), /end after the frame/],
+		[changed((bytes) => bytes.writeDoubleBE(-1, 24)), /timeout/],
+		[changed((bytes) => bytes.writeDoubleBE(Number.NaN, 24)), /timeout/],
+		[changed((bytes) => bytes.writeUint8(0xff, 40)), /not UTF-8/],
+		[callWith('[]'), /not an object/],
+		[callWith('{', '}'), /not JSON/],
+		[callWith('{"from":1}'), /'from' is not a string/],
+		[callWith('{"principal":{"subject":"ada"}}'), /'issuer' is not a string/],
+		[callWith('', '1 2'), /not JSON/],
+		[callWith('', `${'['.repeat(300)}${']'.repeat(300)}`), /nested deeper/],
+	] as const) {
+		assert.throws(() => decodeRequest(body), { code: 'FLOTILLA_FRAME_MALFORMED', message: reason });
+	}
+});
+
+test('unknown flags and options are ignored, and options cannot set the fields of the head', () => {
+	const body = callWith('{"later":1,"internal":true,"to":"x@1/y","input":1}');
+	body.writeUint8(0xc0, 32);
+	assert.deepEqual(decodeRequest(body), decodeRequest(callWith('')));
+});
+
+test('a damaged request is decoded or rejected, without a look at the bytes around it', () => {
+	const changes = fc.array(fc.tuple(fc.oneof(fc.nat(39), fc.nat(400)), fc.nat(255)));
+	const outcomeAmid = (body: Uint8Array, filler: string): unknown => {
+		const around = Buffer.alloc(1_000, filler);
+		try {
+			return comparable(
+				decodeRequest(Buffer.concat([around, body, around]).subarray(1_000, -1_000)),
+			);
+		} catch (error) {
+			if (!isFlotillaError(error, 'FLOTILLA_FRAME_MALFORMED')) throw error;
+			return error.message;
+		}
+	};
+	fc.assert(
+		fc.property(request, changes, perhaps(fc.nat(400)), (sent, all, length) => {
+			const body = encoded(encodeRequest(sent)).subarray(0, length);
+			for (const [at, byte] of all) body[at] = byte;
+			assert.deepEqual(outcomeAmid(body, ' '), outcomeAmid(body, '1'));
+		}),
+		{ numRuns: 1_000 },
 	);
 });
 
@@ -76,7 +173,7 @@ test('a declared error arrives as it was sent', () => {
 });
 
 test('any body is decoded or rejected', () => {
-	const names = ['to', 'depth', 'traceparent', 'principal', 'scopes', 'code', 'message', 'effect'];
+	const names = ['to', 'from', 'tracestate', 'principal', 'scopes', 'code', 'message', 'effect'];
 	const name = fc.oneof(fc.constantFrom(...names, '__proto__', 'constructor'), fc.string());
 	const { body } = fc.letrec<{ value: unknown; body: string }>((tie) => ({
 		value: fc.oneof(json, fc.array(fc.tuple(name, tie('body'))).map(written)),
@@ -85,13 +182,8 @@ test('any body is decoded or rejected', () => {
 	const decoders = [decodeRequest, decodeEvent, decodeSubscribe, decodeError, decodeDeclaredError];
 	fc.assert(
 		fc.property(body, (text) => {
-			for (const decode of decoders) {
-				try {
-					decode(bytesOf(text));
-				} catch (error) {
-					if (!isFlotillaError(error, 'FLOTILLA_FRAME_MALFORMED')) throw error;
-				}
-			}
+			for (const decode of decoders) decodedOrRejected(decode, bytesOf(text));
+			decodedOrRejected(decodeRequest, callWith(text, text));
 			assert.deepEqual(Object.keys(Object.prototype), []);
 			assert.equal(({} as { to?: unknown }).to, undefined);
 		}),

@@ -9,9 +9,11 @@ import { type FrameKind, frameKind } from '../transport/frame.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
 import { TransportServer } from '../transport/server.ts';
 import { enterRaw, type RawPeer, rawToken } from '../transport/testing-raw-peer.ts';
+import type { CallRequest } from './call-request.ts';
 import { CallServer } from './call-server.ts';
 import { ItemFlow } from './item-flow.ts';
 import { type Pipeline, pipeline } from './testing-pipeline.ts';
+import { rawCall } from './testing-request.ts';
 
 /** An instance that streams numbers, each with some text, and a raw connection to it. */
 async function openCounter(
@@ -53,9 +55,8 @@ async function openCounter(
 	return { peer, pipe, yielded: () => yielded };
 }
 
-function count(to: number, more: object = {}): readonly [FrameKind, number, object] {
-	const request = { to: 'tested@1/count', traceparent: '', depth: 0, input: { to } };
-	return [frameKind.request, 1, { ...request, ...more }];
+function count(to: number, more: Partial<CallRequest> = {}): readonly [FrameKind, number, object] {
+	return [frameKind.request, 1, rawCall({ to: 'tested@1/count', input: { to }, ...more })];
 }
 
 /**

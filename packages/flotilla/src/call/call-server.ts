@@ -1,6 +1,5 @@
 import { Cancellation } from '../context/cancellation.ts';
 import { Seen } from '../context/consistency.ts';
-import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
@@ -107,7 +106,7 @@ function optionsOf(
 	incoming: IncomingRequest,
 	onReplay?: () => void,
 ): InvokeOptions {
-	const { timeoutMs, principal, traceparent, tracestate, from, depth, priority } = request;
+	const { timeoutMs, principal, trace, from, depth, priority } = request;
 	const { transaction } = request;
 	const { instance } = incoming.peer;
 	const branch = transaction === undefined ? undefined : { transaction, instance };
@@ -115,7 +114,7 @@ function optionsOf(
 		timeoutMs,
 		principal,
 		isExternal: request.internal !== true,
-		trace: TraceContext.parse(traceparent, tracestate),
+		trace,
 		idempotencyKey: request.idempotencyKey,
 		schemaVersion: request.schemaVersion ?? 1,
 		onlyRecorded: request.onlyRecorded,

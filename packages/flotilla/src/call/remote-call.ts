@@ -7,6 +7,7 @@ import type { ClientConnection, Exchange } from '../transport/client-connection.
 import type { Instances } from '../transport/discovery/instances.ts';
 import { decodeError } from '../transport/error-body.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
+import type { Encodable } from '../transport/frame-writer.ts';
 import { type AttemptOutcome, untilResponse } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
 import {
@@ -58,14 +59,12 @@ function openStream(
 }
 
 /** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
-function requestOf(call: CallContext, { mesh }: ClientConnection): string {
+function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 	const { operation, remainingMs, sent } = call;
 	return encodeRequest({
 		to: operation.address,
-		// Fractions are slow to write and to read.
 		timeoutMs: Number.isFinite(remainingMs) ? Math.ceil(remainingMs) : undefined,
-		traceparent: call.trace.traceparent,
-		tracestate: call.trace.state,
+		trace: call.trace,
 		principal: call.principal,
 		principalToken: call.principal && mesh?.tokenOf(call.principal),
 		from: call.peer,

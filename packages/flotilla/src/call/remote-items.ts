@@ -2,6 +2,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
+import type { Encodable } from '../transport/frame-writer.ts';
 import type { CallContext } from './call-context.ts';
 import { callHandler } from './call-request.ts';
 
@@ -26,7 +27,7 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 
 	constructor(
 		connection: ClientConnection,
-		request: string,
+		request: Encodable,
 		call: CallContext,
 		errorOf: (kind: FrameKind, body: Uint8Array) => unknown,
 	) {

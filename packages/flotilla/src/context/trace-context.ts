@@ -70,6 +70,32 @@ export class TraceContext {
 		words[offset + 8] = this.sampled ? 1 : 0;
 	}
 
+	/** Reads what `writeIds` wrote at `at`; `undefined` when an id is all zeros. Drops an invalid `tracestate`. */
+	static readIds(
+		bytes: DataView,
+		at: number,
+		{ sampled, tracestate }: { sampled: boolean; tracestate: string | undefined },
+	): TraceContext | undefined {
+		const a = bytes.getInt32(at);
+		const b = bytes.getInt32(at + 4);
+		const c = bytes.getInt32(at + 8);
+		const d = bytes.getInt32(at + 12);
+		const high = bytes.getInt32(at + 16);
+		const low = bytes.getInt32(at + 20);
+		if ((a | b | c | d) === 0 || (high | low) === 0) return undefined;
+		return new TraceContext(a, b, c, d, high, low, 0, 0, sampled, validState(tracestate));
+	}
+
+	/** Writes the 16 bytes of the trace id and the 8 bytes of the span id. */
+	writeIds(bytes: DataView, at: number): void {
+		bytes.setInt32(at, this.#a);
+		bytes.setInt32(at + 4, this.#b);
+		bytes.setInt32(at + 8, this.#c);
+		bytes.setInt32(at + 12, this.#d);
+		bytes.setInt32(at + 16, this.#spanHigh);
+		bytes.setInt32(at + 20, this.#spanLow);
+	}
+
 	/** Creates the first span of a new trace. */
 	static root(random: RandomSource): TraceContext {
 		// The identifier must not be all zeros. The cheapest way is one part that is never zero.
@@ -120,8 +146,7 @@ export class TraceContext {
 		const flags = wordOfHex(text, 53, 2);
 		if (Number.isNaN(version + a + b + c + d + high + low + flags)) return undefined;
 		if ((a | b | c | d) === 0 || (high | low) === 0) return undefined;
-		const state = tracestate !== undefined && isTraceState(tracestate) ? tracestate : undefined;
-		return new TraceContext(a, b, c, d, high, low, 0, 0, (flags & 1) === 1, state);
+		return new TraceContext(a, b, c, d, high, low, 0, 0, (flags & 1) === 1, validState(tracestate));
 	}
 
 	/** 32 hexadecimal digits. */
@@ -156,6 +181,10 @@ const stateMembersMax = 32;
 const stateKey = /^[a-z0-9][a-z0-9_*/@-]{0,255}$/;
 /** Printable ASCII without comma and equals sign, not ending in a space. */
 const stateValue = /^[\x20-\x2b\x2d-\x3c\x3e-\x7e]{0,255}[\x21-\x2b\x2d-\x3c\x3e-\x7e]$/;
+
+function validState(tracestate: string | undefined): string | undefined {
+	return tracestate !== undefined && isTraceState(tracestate) ? tracestate : undefined;
+}
 
 /** Whether a `tracestate` header is valid (W3C Trace Context, level 2), and short enough to be carried along. */
 function isTraceState(text: string): boolean {

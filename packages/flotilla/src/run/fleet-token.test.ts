@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { rawCall } from '../call/testing-request.ts';
 import { contract } from '../contract/contract.ts';
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
@@ -80,7 +81,7 @@ test('processes of one user agree on a token, and nobody else gets in', async ()
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
 	using stranger = await connectRaw(server.address as Endpoint);
 	await stranger.next();
-	stranger.send([frameKind.hello, 0, { wire: 1, instance: 'raw', nonce: rawNonce() }]);
+	stranger.send([frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: rawNonce() }]);
 	assert.match((await stranger.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
 });
 
@@ -150,9 +151,9 @@ test('the scopes of a user are checked where the operation runs', async () => {
 
 	// A gateway with an older contract accepts guests.
 	using gateway = await enterRaw(server.address as Endpoint);
-	const request = { to: 'greeter@1/secret', traceparent: '', depth: 0 };
-	gateway.send([frameKind.request, 1, request]);
+	const request = { to: 'greeter@1/secret' };
+	gateway.send([frameKind.request, 1, rawCall(request)]);
 	assert.match((await gateway.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
-	gateway.send([frameKind.request, 2, { ...request, from: 'porter', internal: true }]);
+	gateway.send([frameKind.request, 2, rawCall({ ...request, from: 'porter', internal: true })]);
 	assert.match((await gateway.next())?.body ?? '', /FLOTILLA_FORBIDDEN/);
 });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { rawCall } from '../call/testing-request.ts';
 import { contract } from '../contract/contract.ts';
 import { stream } from '../contract/definition.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -168,7 +169,7 @@ test('a connection lost at the top cancels the calls at the bottom', async () =>
 		below.waiting = resolve;
 	});
 	const peer = await enterRaw(top.address as { port: number });
-	peer.send([frameKind.request, 1, { to: 'top@1/wait', traceparent: '', depth: 0 }]);
+	peer.send([frameKind.request, 1, rawCall({ to: 'top@1/wait' })]);
 	const signal = await signalled;
 	const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
 	peer.socket.destroy();
@@ -320,7 +321,7 @@ const ends: readonly (readonly [
 ];
 
 async function greetOnly(peer: RawPeer): Promise<void> {
-	peer.send([frameKind.greeting, 0, { wire: 1, instance: 'raw', nonce: rawNonce() }]);
+	peer.send([frameKind.greeting, 0, { wire: 2, instance: 'raw', nonce: rawNonce() }]);
 	await peer.next();
 }
 

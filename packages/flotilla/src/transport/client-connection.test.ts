@@ -47,13 +47,14 @@ async function codeOf(connecting: Promise<unknown>): Promise<string> {
 }
 
 function greeting(more: object = {}): RawSaid {
-	return [frameKind.greeting, 0, { wire: 1, instance: 'raw', nonce: rawNonce(), ...more }];
+	return [frameKind.greeting, 0, { wire: 2, instance: 'raw', nonce: rawNonce(), ...more }];
 }
 
 const cases: readonly (readonly [string, string, ...RawSaid[]])[] = [
 	['a welcome without a greeting', 'FRAME_MALFORMED', [frameKind.welcome, 0, { serves: [] }]],
 	['two greetings', 'FRAME_MALFORMED', greeting(), greeting()],
-	['another version', 'CONNECTION_FAILED', greeting({ wire: 2 })],
+	['an older version', 'CONNECTION_FAILED', greeting({ wire: 1 })],
+	['a newer version', 'CONNECTION_FAILED', greeting({ wire: 3 })],
 	['a response before the welcome', 'FRAME_MALFORMED', greeting(), [frameKind.reply, 1, '1']],
 	['a welcome without services', 'FRAME_MALFORMED', greeting(), [frameKind.welcome, 0, {}]],
 	[
@@ -114,7 +115,7 @@ test('a listener that does not know the token is rejected, also when it sends th
 			proofOf(
 				'server',
 				secret,
-				{ offered: 1, wire: 1, server, client: hello.nonce },
+				{ offered: 2, wire: 2, server, client: hello.nonce },
 				nodeHost().crypto,
 			);
 		const proof = {

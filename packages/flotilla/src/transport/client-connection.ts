@@ -6,6 +6,7 @@ import { InFlight } from '../host/in-flight.ts';
 import type { ByteStream, ConnectOptions, TlsOptions } from '../host/network.ts';
 import { decodeError } from './error-body.ts';
 import { type Body, type FrameKind, FrameReader, frameKind, malformed } from './frame.ts';
+import type { Encodable } from './frame-writer.ts';
 import {
 	agreedVersion,
 	decodeGreeting,
@@ -146,7 +147,7 @@ export class ClientConnection {
 	 * @throws {FlotillaError} Nothing was sent: `FLOTILLA_BODY_TOO_LARGE`, `FLOTILLA_UNAVAILABLE` when the
 	 *   connection has ended, `FLOTILLA_OVERLOADED` when the other side does not read.
 	 */
-	request(handler: string, body: Body, exchange: Exchange): number {
+	request(handler: string, body: Body | Encodable, exchange: Exchange): number {
 		this.#checkRoom();
 		const number = this.#freeNumber();
 		this.#outgoing.send(frameKind.request, number, body, handler);

@@ -37,8 +37,7 @@ test('an error of a newer version keeps its code, its message and its effect', (
 	}
 });
 
-test('a renamed code keeps the spelling that earlier releases send and expect', () => {
+test('a code has the same spelling on the wire', () => {
 	const encoded = encodeError(new FlotillaError('FLOTILLA_PROJECTION_BEHIND', 'It lags.'));
-	assert.equal(JSON.parse(encoded).code, 'FLOTILLA_VIEW_BEHIND');
-	assert.equal(decodeError(bytesOf(encoded)).code, 'FLOTILLA_PROJECTION_BEHIND');
+	assert.equal(JSON.parse(encoded).code, 'FLOTILLA_PROJECTION_BEHIND');
 });

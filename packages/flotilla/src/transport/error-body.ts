@@ -1,13 +1,12 @@
 import { errorTable, isErrorCode } from '../errors/error-table.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
-import { fromWireCode, toWireCode } from '../errors/wire-codes.ts';
 import { fieldsOf, isObject, text } from './fields.ts';
 import { malformed } from './frame.ts';
 
 /** Encodes an error as JSON, without its remedy, which the receiver adds again. */
 export function encodeError(error: FlotillaError): string {
 	const { code, effect } = error;
-	const bare = { code: toWireCode(code), message: bareMessage(error), effect };
+	const bare = { code, message: bareMessage(error), effect };
 	try {
 		return JSON.stringify({ ...bare, details: error.details });
 	} catch {
@@ -18,7 +17,7 @@ export function encodeError(error: FlotillaError): string {
 /** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */
 export function decodeError(body: Uint8Array): FlotillaError {
 	const fields = fieldsOf(body);
-	const code = fromWireCode(text(fields, 'code'));
+	const code = text(fields, 'code');
 	const message = text(fields, 'message');
 	const effect = text(fields, 'effect') as Effect;
 	if (!['none', 'unknown', 'done'].includes(effect)) throw malformed(`its effect is '${effect}'`);

@@ -35,13 +35,6 @@ export function number(fields: Fields, name: string): number {
 	return value;
 }
 
-/** Milliseconds, 0 or more. */
-export function duration(fields: Fields, name: string): number {
-	const value = number(fields, name);
-	if (!(value >= 0)) throw malformed(`'${name}' is negative`);
-	return value;
-}
-
 /** A whole number, 0 or more. */
 export function whole(fields: Fields, name: string): number {
 	const value = number(fields, name);

@@ -3,15 +3,8 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
-import {
-	type FrameKind,
-	FrameReader,
-	FrameWriter,
-	frameKind,
-	parseBody,
-	splitName,
-	textOf,
-} from './frame.ts';
+import { type FrameKind, FrameReader, frameKind, parseBody, splitName, textOf } from './frame.ts';
+import { FrameWriter } from './frame-writer.ts';
 
 interface Frame {
 	readonly kind: FrameKind;
@@ -34,7 +27,7 @@ const cuts = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength
 function written(frames: readonly Frame[]): Uint8Array {
 	const writer = new FrameWriter();
 	for (const { kind, exchange, body } of frames) writer.add(kind, exchange, body);
-	return writer.take();
+	return new Uint8Array(Buffer.concat(writer.take()));
 }
 
 function* pieces(bytes: Uint8Array, lengths: readonly number[]): Generator<Uint8Array> {
@@ -155,7 +148,7 @@ test('a frame that would be too long is not written, and those before it are', (
 		);
 	}
 	writer.add(frameKind.reply, 3, 'last');
-	const [frames] = read([writer.take()], formatLimits.frameBytes);
+	const [frames] = read(writer.take(), formatLimits.frameBytes);
 	assert.deepEqual(
 		frames.map(({ exchange, body }) => `${exchange} ${body}`),
 		['1 first', '3 last'],
@@ -174,11 +167,14 @@ test('bytes travel as they are, behind the name of their handler', () => {
 		fc.property(fc.uint8Array(), fc.stringMatching(/^[a-z.]{1,20}$/), (bytes, name) => {
 			const writer = new FrameWriter();
 			writer.add(frameKind.message, 0, bytes, name);
-			new FrameReader(formatLimits.frameBytes).read(writer.take(), (_kind, _exchange, body) => {
-				const [handler, rest] = splitName(body);
-				assert.equal(handler, name);
-				assert.deepEqual([...rest], [...bytes]);
-			});
+			new FrameReader(formatLimits.frameBytes).read(
+				Buffer.concat(writer.take()),
+				(_kind, _exchange, body) => {
+					const [handler, rest] = splitName(body);
+					assert.equal(handler, name);
+					assert.deepEqual([...rest], [...bytes]);
+				},
+			);
 		}),
 	);
 });
@@ -228,7 +224,7 @@ test('the depth of any JSON is counted as its parser counts it', () => {
 test('frames that were taken stay as they are while further ones are written', () => {
 	const writer = new FrameWriter();
 	const bodies = Array.from({ length: 200 }, (_, index) => `${index}`.repeat((index * 37) % 900));
-	const taken = bodies.map((body, index) => {
+	const taken = bodies.flatMap((body, index) => {
 		writer.add(frameKind.reply, index + 1, body);
 		return writer.take();
 	});
@@ -238,4 +234,26 @@ test('frames that were taken stay as they are while further ones are written', (
 		bodies,
 	);
 	assert.equal(writer.sizeBytes, 0);
+});
+
+test('batches of any size leave in chunks of whole frames, and without a byte of older memory', () => {
+	const sizes = fc.array(fc.oneof(fc.nat(100), fc.nat(70_000)), { maxLength: 12 });
+	fc.assert(
+		fc.property(fc.array(sizes, { maxLength: 4 }), (batches) => {
+			const writer = new FrameWriter();
+			for (const batch of batches) {
+				const bodies = batch.map((size, index) => `${index % 10}`.repeat(size));
+				for (const body of bodies) writer.add(frameKind.reply, 1, body);
+				const { sizeBytes } = writer;
+				const chunks = writer.take();
+				assert.equal(Buffer.concat(chunks).length, sizeBytes);
+				const frames = chunks.flatMap((chunk) => read([chunk], formatLimits.frameBytes)[0]);
+				assert.deepEqual(
+					frames.map(({ body }) => body),
+					bodies,
+				);
+			}
+		}),
+		{ numRuns: 50 },
+	);
 });

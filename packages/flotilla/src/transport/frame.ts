@@ -29,52 +29,12 @@ export type FrameKind = (typeof frameKind)[keyof typeof frameKind];
 export type Body = string | Uint8Array;
 
 /** The length of the rest (4), the kind (1) and the number of the exchange (4). */
-const headBytes = 9;
-const lengthBytes = 4;
+export const headBytes = 9;
+export const lengthBytes = 4;
 const firstBytes = 4_096;
 
 const known: ReadonlySet<number> = new Set(Object.values(frameKind));
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-/** Collects frames, and encodes them into one buffer of the exact size. */
-export class FrameWriter {
-	#frames: { kind: FrameKind; exchange: number; head: string; body: string | Buffer }[] = [];
-	/** The number of bytes since the last `take`. */
-	sizeBytes = 0;
-
-	/**
-	 * @param exchange 0 to 2^32 - 1.
-	 * @param name The handler of a request or message; empty for other kinds.
-	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the frame would exceed its limit. Earlier frames
-	 *   are unchanged.
-	 */
-	add(kind: FrameKind, exchange: number, body: Body, name = ''): void {
-		const head = name === '' ? '' : `${name}\n`;
-		const sizeBytes = headBytes - lengthBytes + Buffer.byteLength(head) + Buffer.byteLength(body);
-		if (sizeBytes > formatLimits.frameBytes) throw tooLarge(sizeBytes);
-		const kept = typeof body === 'string' ? body : Buffer.from(body);
-		this.#frames.push({ kind, exchange, head, body: kept });
-		this.sizeBytes += lengthBytes + sizeBytes;
-	}
-
-	/** Returns all frames so far. */
-	take(): Uint8Array {
-		const bytes = Buffer.allocUnsafe(this.sizeBytes);
-		let end = 0;
-		for (const { kind, exchange, head, body } of this.#frames) {
-			const start = end;
-			end += headBytes;
-			if (head !== '') end += bytes.write(head, end);
-			end += typeof body === 'string' ? bytes.write(body, end) : body.copy(bytes, end);
-			bytes.writeUint32BE(end - start - lengthBytes, start);
-			bytes[start + 4] = kind;
-			bytes.writeUint32BE(exchange, start + 5);
-		}
-		this.#frames = [];
-		this.sizeBytes = 0;
-		return new Uint8Array(bytes.buffer, bytes.byteOffset, end);
-	}
-}
 
 /** Receives a frame. The body is a view: copy the parts that are needed after the call. */
 export type TakeFrame = (kind: FrameKind, exchange: number, body: Uint8Array) => void;
@@ -185,7 +145,7 @@ export function splitName(body: Uint8Array): readonly [name: string, rest: Uint8
 	throw malformed('it names no handler');
 }
 
-const lineFeed = 10;
+export const lineFeed = 10;
 
 /**
  * Parses a JSON body, unless it is nested too deeply for the functions that read its values.
@@ -242,12 +202,8 @@ export function malformed(reason: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_FRAME_MALFORMED', `A frame is malformed: ${reason}.`);
 }
 
-function tooLarge(sizeBytes: number): FlotillaError {
-	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${formatLimits.frameBytes}.`;
-	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
-}
-
 function readUint32(bytes: Uint8Array, at: number): number {
-	const [a = 0, b = 0, c = 0, d = 0] = [bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]];
-	return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+	let value = 0;
+	for (let index = 0; index < 4; index++) value = value * 256 + (bytes[at + index] as number);
+	return value;
 }

@@ -14,7 +14,7 @@ export interface WireVersions {
 }
 
 /** The versions that this release supports. */
-export const wireVersions: WireVersions = { wire: 1 };
+export const wireVersions: WireVersions = { wire: 2 };
 
 /** The first frame of a connection, from the listener. */
 export interface Greeting extends WireVersions {
@@ -50,7 +50,7 @@ export function agreedVersion(theirs: WireVersions, ours: WireVersions = wireVer
 	const highest = Math.min(theirs.wire, ours.wire);
 	const lowest = Math.max(theirs.wireMin ?? theirs.wire, ours.wireMin ?? ours.wire);
 	if (highest >= lowest) return highest;
-	const message = `The other side supports ${versionsOf(theirs)} of the protocol, this side ${versionsOf(ours)}.`;
+	const message = `The other side supports ${versionsOf(theirs)} of the protocol, this side ${versionsOf(ours)}, so they exchange no calls or events. Upgrade the older one.`;
 	throw new FlotillaError('FLOTILLA_CONNECTION_FAILED', message);
 }
 

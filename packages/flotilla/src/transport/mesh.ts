@@ -41,9 +41,9 @@ export interface CertifiedProcess {
 
 /** The statements of a call about its origin. */
 export interface CallClaims {
-	readonly from: string | undefined;
-	readonly principal: Principal | undefined;
-	readonly principalToken: string | undefined;
+	readonly from?: string | undefined;
+	readonly principal?: Principal | undefined;
+	readonly principalToken?: string | undefined;
 }
 
 /** The name of a gateway among the `services` of a certificate. */

@@ -1,6 +1,7 @@
 import type { Clock } from '../host/clock.ts';
 import type { ByteStream } from '../host/network.ts';
-import { type Body, type FrameKind, FrameWriter } from './frame.ts';
+import type { Body, FrameKind } from './frame.ts';
+import { type Encodable, FrameWriter } from './frame-writer.ts';
 
 /** The outgoing frames of a connection: one write per turn, and none while the stream is full. */
 export class Outgoing {
@@ -25,7 +26,7 @@ export class Outgoing {
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: nothing was sent. */
-	send(kind: FrameKind, exchange: number, body: Body, handler?: string): void {
+	send(kind: FrameKind, exchange: number, body: Body | Encodable, handler?: string): void {
 		if (this.#ending) return;
 		this.#frames.add(kind, exchange, body, handler);
 		if (this.#scheduled || this.#full) return;
@@ -54,6 +55,6 @@ export class Outgoing {
 	#flush(): void {
 		if (this.#full || this.#ending || this.#frames.sizeBytes === 0) return;
 		this.lastMs = this.#clock.monotonicMs();
-		this.#full = !this.#stream.write(this.#frames.take());
+		for (const chunk of this.#frames.take()) this.#full = !this.#stream.write(chunk);
 	}
 }

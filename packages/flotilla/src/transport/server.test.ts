@@ -66,13 +66,14 @@ async function settled(peer: RawPeer): Promise<void> {
 test('a peer that does not start with a hello gets the reason and is disconnected', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { server, rejections } = await openServer(opened);
-	const hello = { wire: 1, instance: 'raw', nonce: rawNonce() };
+	const hello = { wire: 2, instance: 'raw', nonce: rawNonce() };
 	const cases: readonly (readonly [string, RawSaid | Uint8Array])[] = [
 		['a call before the hello', [frameKind.request, 1, request]],
 		['a hello that is no JSON', [frameKind.hello, 0, '{']],
 		['a hello that is a list', [frameKind.hello, 0, '[]']],
 		['a hello that is null', [frameKind.hello, 0, 'null']],
-		['another version', [frameKind.hello, 0, { ...hello, wire: 2 }]],
+		['an older version', [frameKind.hello, 0, { ...hello, wire: 1 }]],
+		['a newer version', [frameKind.hello, 0, { ...hello, wire: 3 }]],
 		['a version that is a string', [frameKind.hello, 0, { ...hello, wire: '1' }]],
 		['a nonce that is too short', [frameKind.hello, 0, { ...hello, nonce: 'ab' }]],
 		['a nonce in capitals', [frameKind.hello, 0, { ...hello, nonce: 'A'.repeat(64) }]],
@@ -101,7 +102,7 @@ test('only a new proof proves the token; an old one is rejected', async () => {
 	const { server, rejections } = await openServer(opened, { token });
 	const { crypto } = nodeHost();
 	const client = rawNonce();
-	const hello = { wire: 1, instance: 'raw', nonce: client };
+	const hello = { wire: 2, instance: 'raw', nonce: client };
 	const greeted = async (): Promise<readonly [RawPeer, string]> => {
 		const peer = opened.use(await connectRaw(server.address));
 		const { nonce } = JSON.parse((await peer.next())?.body ?? '') as { nonce: string };
@@ -109,12 +110,12 @@ test('only a new proof proves the token; an old one is rejected', async () => {
 	};
 
 	const [good, nonce] = await greeted();
-	const proof = proofOf('client', token, { offered: 1, wire: 1, server: nonce, client }, crypto);
+	const proof = proofOf('client', token, { offered: 2, wire: 2, server: nonce, client }, crypto);
 	good.send([frameKind.hello, 0, { ...hello, proof }]);
 	const welcome = JSON.parse((await good.next())?.body ?? '') as { proof: string };
 	assert.equal(
 		welcome.proof,
-		proofOf('server', token, { offered: 1, wire: 1, server: nonce, client }, crypto),
+		proofOf('server', token, { offered: 2, wire: 2, server: nonce, client }, crypto),
 	);
 
 	const [replaying] = await greeted();
@@ -123,7 +124,7 @@ test('only a new proof proves the token; an old one is rejected', async () => {
 	const reflected = proofOf(
 		'server',
 		token,
-		{ offered: 1, wire: 1, server: other, client },
+		{ offered: 2, wire: 2, server: other, client },
 		crypto,
 	);
 	reflecting.send([frameKind.hello, 0, { ...hello, proof: reflected }]);
@@ -179,7 +180,7 @@ test('after the handshake, a malformed frame ends only its connection', async ()
 	const { server, taken } = await openServer(opened);
 	using other = await enterRaw(server.address);
 	const cases: readonly (readonly [string, RawSaid])[] = [
-		['a second hello', [frameKind.hello, 0, { wire: 1, instance: 'raw', nonce: rawNonce() }]],
+		['a second hello', [frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: rawNonce() }]],
 		['a frame of a listener', [frameKind.reply, 1, '1']],
 		['a call without a number', [frameKind.request, 0, request]],
 		['a call that is no JSON', [frameKind.request, 1, '{']],

@@ -8,7 +8,8 @@ import {
 } from 'node:net';
 import { formatLimits } from '../host/format-limits.ts';
 import { nodeHost } from '../node/node-host.ts';
-import { type FrameKind, FrameReader, FrameWriter, frameKind, textOf } from './frame.ts';
+import { type FrameKind, FrameReader, frameKind } from './frame.ts';
+import { type Encodable, FrameWriter } from './frame-writer.ts';
 import { freshNonce, proofOf } from './handshake.ts';
 
 /** The fleet token of raw peers. */
@@ -20,7 +21,7 @@ export interface RawFrame {
 	readonly body: string;
 }
 
-/** A frame to send. A body that is neither text nor bytes is sent as JSON. `handler` is for requests and messages. */
+/** A frame to send. A body that is neither text nor `Encodable` is sent as JSON. `handler` is for requests and messages. */
 export type RawSaid = readonly [kind: FrameKind, exchange: number, body: unknown, handler?: string];
 
 /** One end of a connection, which can send any frame; the other end is a real instance. */
@@ -39,7 +40,7 @@ export class RawPeer implements Disposable {
 		socket.on('error', () => {});
 		socket.on('data', (bytes) => {
 			this.#reader.read(bytes as Buffer, (kind, exchange, body) => {
-				this.#frames.push({ kind, exchange, body: textOf(body) });
+				this.#frames.push({ kind, exchange, body: Buffer.from(body).toString() });
 			});
 			this.#hand();
 		});
@@ -69,9 +70,9 @@ export class RawPeer implements Disposable {
 			body,
 			handler = kind === frameKind.request ? 'call' : '',
 		] of frames) {
-			writer.add(kind, exchange, typeof body === 'string' ? body : JSON.stringify(body), handler);
+			writer.add(kind, exchange, bodyOf(body), handler);
 		}
-		this.socket.write(writer.take());
+		this.socket.write(Buffer.concat(writer.take()));
 	}
 
 	#hand(): void {
@@ -80,6 +81,11 @@ export class RawPeer implements Disposable {
 		this.#waiting = undefined;
 		waiting(this.#frames.shift());
 	}
+}
+
+function bodyOf(said: unknown): string | Encodable {
+	if (typeof said === 'string') return said;
+	return 'writeTo' in Object(said) ? (said as Encodable) : JSON.stringify(said);
 }
 
 /** Connects to an instance without sending anything. */
@@ -99,7 +105,7 @@ export async function enterRaw(
 	const server = nonceIn(await peer.next());
 	const client = rawNonce();
 	const proof = rawProof('client', server, client);
-	peer.send([frameKind.hello, 0, { wire: 1, instance: 'raw', nonce: client, serves, proof }]);
+	peer.send([frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: client, serves, proof }]);
 	await peer.next();
 	return peer;
 }
@@ -111,7 +117,7 @@ export function nonceIn(frame: RawFrame | undefined): string {
 
 /** Proves `rawToken`. */
 export function rawProof(role: 'client' | 'server', server: string, client: string): string {
-	return proofOf(role, rawToken, { offered: 1, wire: 1, server, client }, nodeHost().crypto);
+	return proofOf(role, rawToken, { offered: 2, wire: 2, server, client }, nodeHost().crypto);
 }
 
 export function rawNonce(): string {
@@ -121,7 +127,7 @@ export function rawNonce(): string {
 /** Completes the handshake as an instance that runs `serves`. */
 export async function admit(peer: RawPeer, ...serves: readonly string[]): Promise<void> {
 	const server = rawNonce();
-	peer.send([frameKind.greeting, 0, { wire: 1, instance: 'raw', nonce: server }]);
+	peer.send([frameKind.greeting, 0, { wire: 2, instance: 'raw', nonce: server }]);
 	const proof = rawProof('server', server, nonceIn(await peer.next()));
 	peer.send([frameKind.welcome, 0, { serves, proof }]);
 }

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { frameKind } from '../transport/frame.ts';
+import { FrameWriter } from '../transport/frame-writer.ts';
 import { describeFrames } from './describe-frames.ts';
-import { FrameWriter, frameKind } from './frame.ts';
+import { rawCall } from './testing-request.ts';
 
 function bytesOf(write: (writer: FrameWriter) => void): Uint8Array {
 	const writer = new FrameWriter();
 	write(writer);
-	return writer.take();
+	return Buffer.concat(writer.take());
 }
 
-const request = JSON.stringify({ to: 'orders@1/place', depth: 0, input: { sku: 'tea' } });
+const request = rawCall({ to: 'orders@1/place', input: { sku: 'tea' } });
 
 test('a description has the kind of each frame and the number of its exchange', () => {
 	const bytes = bytesOf((writer) => {

@@ -1,5 +1,6 @@
 import { formatLimits } from '../host/format-limits.ts';
-import { type FrameKind, FrameReader, frameKind, splitName, textOf } from './frame.ts';
+import { type FrameKind, FrameReader, frameKind, splitName, textOf } from '../transport/frame.ts';
+import { callHandler, decodeRequest } from './call-request.ts';
 
 /** The number of characters of a body in a description. */
 const bodyLength = 400;
@@ -28,8 +29,14 @@ function describeFrame(kind: FrameKind, exchange: number, frame: Uint8Array): st
 	const isNamed = kind === frameKind.request || kind === frameKind.message;
 	const [name, body] = isNamed ? splitName(frame) : [nameOf(kind), frame];
 	const words = [name, exchange === 0 ? '' : `#${exchange}`];
-	if (exchange !== 0 || kind === frameKind.message) words.push(describeBody(body));
+	if (name === callHandler) words.push(describeCall(body));
+	else if (exchange !== 0 || kind === frameKind.message) words.push(describeBody(body));
 	return words.filter((word) => word !== '').join(' ');
+}
+
+function describeCall(body: Uint8Array): string {
+	const { to, input } = decodeRequest(body);
+	return input === undefined ? to : `${to} ${JSON.stringify(input).slice(0, bodyLength)}`;
 }
 
 function nameOf(kind: FrameKind): string {

@@ -5,6 +5,7 @@
  * @module
  */
 
+export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';
 export { identityOf, isTenant, tenantLengthMax } from './context/principal.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { Shares } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { RateLimiter } from 'flotilla/gateway';
+import { InFlight, RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { GatewayTls } from './gateway-tls.ts';
@@ -32,7 +32,7 @@ export class Connections {
 	/** The same connections after their handshake, if the gateway encrypts them. */
 	readonly #secured = new Set<Socket>();
 	readonly #tls: GatewayTls | undefined;
-	readonly #inFlight = new Set<ServerResponse>();
+	readonly #inFlight = new InFlight<ServerResponse>();
 	/** The number of pipelined requests that wait on each connection. */
 	readonly #queued = new WeakMap<Socket, { count: number }>();
 	readonly #limits: GatewayLimits;
@@ -158,7 +158,7 @@ export class Connections {
 	beginDraining(): void {
 		this.#draining = true;
 		this.#http2.beginDraining();
-		for (const response of this.#inFlight) {
+		for (const response of this.#inFlight.values()) {
 			if (!response.headersSent) response.setHeader('connection', 'close');
 		}
 	}
@@ -210,7 +210,7 @@ export class Connections {
 	 */
 	#limitStalls(): void {
 		const unread = new Set<ServerResponse>();
-		for (const response of this.#inFlight) {
+		for (const response of this.#inFlight.values()) {
 			if (!response.writableEnded) continue;
 			unread.add(response);
 			if (this.#unread.has(response)) continue;

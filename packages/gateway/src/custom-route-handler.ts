@@ -51,7 +51,7 @@ export class CustomRouteHandler {
 		for (const [name, value] of Object.entries(given)) {
 			if (!name.startsWith(':')) headers.set(name, String(value));
 		}
-		const { gone: signal } = context;
+		const { signal } = context.gone;
 		return new Request(whole, { method, headers, signal, ...(body?.length && { body }) });
 	}
 
@@ -80,8 +80,7 @@ export class CustomRouteHandler {
 		const { response, gone } = context;
 		const reader = body.getReader();
 		const cancel = (): void => void reader.cancel().catch(() => {});
-		if (gone.aborted) cancel();
-		else gone.addEventListener('abort', cancel, { once: true });
+		gone.subscribe(cancel);
 		try {
 			for (;;) {
 				const { done, value } = await reader.read();

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { tooLarge } from '@flotilla/http';
+import { takeWholeBody, tooLarge } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
+import { InFlight } from 'flotilla/gateway';
 import { fixedLimits } from './limits.ts';
 
 const empty = Buffer.alloc(0);
@@ -17,7 +18,7 @@ export class RequestBodies {
 	/** The buffers of all requests in progress. */
 	#bytes = 0;
 	/** The oldest first. */
-	readonly #evictable = new Set<Evict>();
+	readonly #evictable = new InFlight<Evict>();
 
 	constructor(bytesMax: number) {
 		this.#bytesMax = bytesMax;
@@ -33,6 +34,30 @@ export class RequestBodies {
 	receive(request: IncomingMessage, response: ServerResponse, bytesMax: number): Promise<Buffer> {
 		// The client may have left while its credentials were checked. No event would come to free its place.
 		if (request.aborted) return Promise.reject(cancelled());
+		const small = this.#takeSmall(request, response, bytesMax);
+		return small === undefined
+			? this.#collect(request, response, bytesMax)
+			: Promise.resolve(small);
+	}
+
+	/** Takes a small body that has arrived with its head. It needs no copy, and nothing evicts it. */
+	#takeSmall(
+		request: IncomingMessage,
+		response: ServerResponse,
+		bytesMax: number,
+	): Buffer | undefined {
+		const size = request.readableLength;
+		const room = Math.min(bytesMax, fixedLimits.lastingBodyBytes, this.#bytesMax - this.#bytes);
+		const body = size > room || response.destroyed ? undefined : takeWholeBody(request);
+		if (body === undefined) return undefined;
+		this.#bytes += size;
+		response.on('close', () => {
+			this.#bytes -= size;
+		});
+		return body;
+	}
+
+	#collect(request: IncomingMessage, response: ServerResponse, bytesMax: number): Promise<Buffer> {
 		const received = Promise.withResolvers<Buffer>();
 		// The sender's chunks may be tiny, and each would cost far more memory than it has bytes.
 		let buffer = empty;
@@ -89,7 +114,8 @@ export class RequestBodies {
 
 	/** Evicts other bodies until `bytes` more fit. Returns an error if that does not suffice. */
 	#makeRoom(bytes: number, receiver: Evict): FlotillaError | undefined {
-		for (const evict of this.#evictable) {
+		if (this.#bytes + bytes <= this.#bytesMax) return undefined;
+		for (const evict of this.#evictable.values()) {
 			if (this.#bytes + bytes <= this.#bytesMax) break;
 			if (evict !== receiver) evict();
 		}

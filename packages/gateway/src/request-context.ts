@@ -1,6 +1,6 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
-import { isFlotillaError } from 'flotilla';
-import { type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
+import { FlotillaError, isFlotillaError } from 'flotilla';
+import { Cancellation, type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
@@ -38,6 +38,8 @@ export class RequestContext implements RequestRecord {
 	readonly id: string;
 	/** The span of the gateway, which is the parent of all spans of the request. */
 	readonly trace: TraceContext;
+	/** Cancelled when the client disconnects before its response is complete. */
+	readonly gone: Cancellation = new Cancellation();
 	readonly #headers: Readonly<Record<string, string>>;
 	/** The permission to call its operation, once it has it. */
 	admission: Admission | undefined = undefined;
@@ -64,14 +66,13 @@ export class RequestContext implements RequestRecord {
 	readonly #startMs: number;
 	readonly #address: string;
 	readonly #crossOrigin: CrossOrigin | undefined;
-	#gone: AbortController | undefined = undefined;
 
 	/** @param more Further headers of every response. */
 	constructor(
 		request: HttpRequest,
 		response: ServerResponse,
 		{ fleet: { host }, addresses, crossOrigin }: ContextParts,
-		more: Readonly<Record<string, string>> = {},
+		more?: Readonly<Record<string, string>>,
 	) {
 		this.request = request;
 		this.response = response;
@@ -101,22 +102,18 @@ export class RequestContext implements RequestRecord {
 		return { ...this.#headers, ...rateHeaders(this.rates) };
 	}
 
-	/** Aborts when the client disconnects before its response is complete. */
-	get gone(): AbortSignal {
-		this.#gone ??= new AbortController();
-		return this.#gone.signal;
-	}
-
 	/** The request as the pipeline takes it, with what its protocol adds. */
 	gatewayRequest(
-		more: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'> = {},
+		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'>,
 	): GatewayRequest {
 		return {
-			...more,
+			idempotencyKey: more?.idempotencyKey,
+			timeoutMs: more?.timeoutMs,
+			waitMs: more?.waitMs,
 			credentials: credentialsOf(this.request, this.#crossOrigin),
 			address: this.#address,
 			trace: this.trace,
-			signal: this.gone,
+			gone: this.gone,
 			consistency: consistencyOf(this.request),
 			seen: sessionOf(this.request, this.response),
 			record: this,
@@ -162,7 +159,7 @@ export class RequestContext implements RequestRecord {
 	ended(fleet: Fleet, duration: RequestDuration): void {
 		const { response, request } = this;
 		const complete = response.writableFinished;
-		if (!complete) this.#gone?.abort();
+		if (!complete) this.gone.cancel(new FlotillaError('FLOTILLA_CANCELLED', 'The caller aborted.'));
 		const endMs = fleet.host.clock.monotonicMs();
 		const durationMs = endMs - this.#startMs;
 		const method = knownMethods.has(request.method ?? '') ? (request.method as string) : '_OTHER';
@@ -247,33 +244,36 @@ interface RequestSeries {
 /** The metric `http.server.request.duration`, with a cache of its series and of their spans. */
 export class RequestDuration {
 	readonly #fleet: Fleet;
-	readonly #series = new Map<string, RequestSeries>();
+	/** By route, method and status. A joined key would cost a string and its hash for each request. */
+	readonly #series = new Map<string, Map<string, Map<number, RequestSeries>>>();
 
 	constructor(fleet: Fleet) {
 		this.#fleet = fleet;
 	}
 
 	seriesOf(method: string, route: string, status: number): RequestSeries {
-		const key = `${method} ${status} ${route}`;
-		let series = this.#series.get(key);
-		if (series === undefined) {
-			const attributes = {
-				'http.request.method': method,
-				'http.route': route,
-				'http.response.status_code': status,
-			};
-			const durations = this.#fleet.telemetry.metrics.histogram(
-				'http.server.request.duration',
-				'Duration of HTTP requests.',
-				{ ...attributes, 'http.response.status_code': String(status) },
-			);
-			const name = route === '' ? method : `${method} ${route}`;
-			series = {
-				durations,
-				shape: { name, kind: 'server', service: 'gateway', outcome: 'ok', attributes },
-			};
-			this.#series.set(key, series);
-		}
+		return this.#series.get(route)?.get(method)?.get(status) ?? this.#add(method, route, status);
+	}
+
+	#add(method: string, route: string, status: number): RequestSeries {
+		const attributes = {
+			'http.request.method': method,
+			'http.route': route,
+			'http.response.status_code': status,
+		};
+		const durations = this.#fleet.telemetry.metrics.histogram(
+			'http.server.request.duration',
+			'Duration of HTTP requests.',
+			{ ...attributes, 'http.response.status_code': String(status) },
+		);
+		const name = route === '' ? method : `${method} ${route}`;
+		const series: RequestSeries = {
+			durations,
+			shape: { name, kind: 'server', service: 'gateway', outcome: 'ok', attributes },
+		};
+		const ofRoute = this.#series.get(route) ?? new Map<string, Map<number, RequestSeries>>();
+		ofRoute.set(method, (ofRoute.get(method) ?? new Map()).set(status, series));
+		this.#series.set(route, ofRoute);
 		return series;
 	}
 }

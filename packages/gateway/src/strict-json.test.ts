@@ -18,6 +18,12 @@ test('any output of JSON.stringify without the key __proto__ is parsed without a
 	fc.assert(fc.property(texts, (text) => assert.deepEqual(parse(text), JSON.parse(text))));
 });
 
+test('a key twice is found whatever its values are, and whatever surrounds it', () => {
+	const json = fc.jsonValue().map((value) => JSON.stringify(value));
+	const twice = fc.tuple(json, json, json).map(([a, b, c]) => `[${a},{"k:":${b},"l":0,"k:":${c}}]`);
+	fc.assert(fc.property(twice, (text) => assert.throws(() => parse(text), /MALFORMED/)));
+});
+
 test('equal keys in different objects are no duplicates', () => {
 	const text = '{"a":{"a":[{"a":1},{"a":2}]},"b":{"a":"a\\"a"}}';
 	assert.deepEqual(parse(text), JSON.parse(text));

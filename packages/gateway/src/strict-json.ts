@@ -12,9 +12,12 @@ import type { BodySize } from './body-size.ts';
  *   unpaired surrogate or U+0000 in a string, too much nesting, or a key that could change a prototype.
  */
 export function parseStrictJson(body: Uint8Array, max: Omit<BodySize, 'bytes'>): unknown {
-	checkSize(body, max);
+	const keys = checkSize(body, max);
 	if (!isUtf8(body)) malformed('The body is not UTF-8.');
-	const text = Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8');
+	const bytes = Buffer.isBuffer(body)
+		? body
+		: Buffer.from(body.buffer, body.byteOffset, body.length);
+	const text = bytes.toString();
 	let value: unknown;
 	try {
 		value = JSON.parse(text);
@@ -23,12 +26,14 @@ export function parseStrictJson(body: Uint8Array, max: Omit<BodySize, 'bytes'>):
 		const position = /at position (\d+)/.exec((cause as Error).message)?.[1];
 		malformed(`The body is not JSON${position === undefined ? '' : ` at character ${position}`}.`);
 	}
-	inspect(text);
+	// A repeated key leaves fewer keys in the value than in the text. Every other problem needs one of these spellings.
+	if (countKeys(value) !== keys || /\\u|proto/.test(text)) inspect(text);
 	return value;
 }
 
-/** Counts entries and depth without parsing. The text may be no JSON, which the parser then finds. */
-function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): void {
+/** Checks entries and depth without parsing, and returns the number of keys. The parser finds a text that is no JSON. */
+function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): number {
+	let keys = 0;
 	let depth = 0;
 	let entries = 0;
 	for (let index = 0; index < body.length; index++) {
@@ -49,6 +54,9 @@ function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): void {
 			case 0x5d: // ]
 				depth--;
 				break;
+			case 0x3a: // :
+				keys++;
+				break;
 			case 0x2c: // ,
 				entries++;
 				break;
@@ -57,6 +65,16 @@ function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): void {
 			malformed(`The body has more than ${max.entries} fields and items, which is the limit here.`);
 		}
 	}
+	return keys;
+}
+
+function countKeys(value: unknown): number {
+	if (typeof value !== 'object' || value === null) return 0;
+	const isArray = Array.isArray(value);
+	const items: readonly unknown[] = isArray ? value : Object.values(value);
+	let count = isArray ? 0 : items.length;
+	for (const item of items) count += countKeys(item);
+	return count;
 }
 
 /** Finds problems that `JSON.parse` accepts. */

@@ -15,3 +15,4 @@ export {
 export { malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead } from './request-head.ts';
 export { Shares } from './shares.ts';
+export { takeWholeBody } from './whole-body.ts';

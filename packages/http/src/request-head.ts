@@ -21,13 +21,14 @@ const singletons: ReadonlyMap<number, string> = new Map(
  */
 export function malformedHead(request: IncomingMessage): string | undefined {
 	const { rawHeaders, url = '', headers } = request;
-	const seen = new Set<string>();
+	// One bit for each singleton, at its length.
+	let seen = 0;
 	for (let index = 0; index < rawHeaders.length; index += 2) {
 		const raw = rawHeaders[index] as string;
 		const singleton = singletons.get(raw.length);
 		if (singleton === undefined || raw.toLowerCase() !== singleton) continue;
-		if (seen.has(singleton)) return `The request has the header ${singleton} twice.`;
-		seen.add(singleton);
+		if (seen & (1 << raw.length)) return `The request has the header ${singleton} twice.`;
+		seen |= 1 << raw.length;
 	}
 	if (!/^[!"$-~]*$/.test(url)) {
 		return 'The request target has a fragment or characters that must be percent-encoded.';

@@ -36,6 +36,8 @@ export interface InvokeOptions {
 	readonly principal?: Principal | undefined;
 	/** Set only by a gateway, and for a call from another instance: see `CallOrigin.clientAddress`. */
 	readonly clientAddress?: string | undefined;
+	/** Set only by a gateway: cancelled when its client leaves. A request may make several calls, so none cancels it. */
+	readonly cancelledBy?: Cancellation | undefined;
 	/** Set only by a gateway: the span that causes the call. */
 	readonly trace?: TraceContext | undefined;
 	/** Set only by a gateway: returns the result as JSON, because the reader has no schema. */

@@ -326,7 +326,8 @@ export class CallPipeline {
 		const ownMs = options?.job === undefined ? startMs + timeoutMs : Infinity;
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
-		const given = parent?.cancellation.reason;
+		const cause = parent?.cancellation ?? options?.cancelledBy;
+		const given = cause?.reason;
 		if (given !== undefined) return notStartedError(operation, given);
 		if (!(deadlineMs > startMs)) return deadlineError(operation);
 		const handed = options?.cancellation && {
@@ -367,12 +368,12 @@ export class CallPipeline {
 		});
 		const { wire = false, onReplay } = options ?? {};
 		const activity = target.activities.of(call.peer, options);
-		if (parent === undefined) return { call, activity, wire, onReplay, release: followed?.release };
+		if (cause === undefined) return { call, activity, wire, onReplay, release: followed?.release };
 		const listener = (reason: FlotillaError): void => cancellation.cancel(reason);
-		parent.cancellation.subscribe(listener);
+		cause.subscribe(listener);
 		const release = (): void => {
 			followed?.release();
-			parent.cancellation.unsubscribe(listener);
+			cause.unsubscribe(listener);
 		};
 		return { call, activity, wire, onReplay, release };
 	}

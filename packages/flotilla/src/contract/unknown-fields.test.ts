@@ -146,3 +146,11 @@ test('the fields of a schema come with whether they are required', () => {
 	const field = knownFields(json).get('a');
 	assert.deepEqual([...(allowedTypes(field?.schemas ?? [], json) ?? [])], ['string', 'null']);
 });
+
+test('a recursive union is checked at any depth, and each value on its own', () => {
+	const branch = (name: string) => ({ properties: { [name]: true, next: { $ref: '#' } } });
+	const json = { anyOf: [branch('left'), branch('right')] };
+	const nested = (last: object) => Array.from({ length: 60 }).reduce((next) => ({ next }), last);
+	assert.deepEqual(unknownFields(json, nested({ up: 1 })), [`${'/next'.repeat(60)}/up`]);
+	assert.deepEqual(unknownFields(json, nested({ left: 1 })), []);
+});

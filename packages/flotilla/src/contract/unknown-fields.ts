@@ -21,9 +21,12 @@ export interface KnownField {
  * @param value JSON. The recursion is as deep as the value: limit its depth first.
  */
 export function unknownFields(json: JsonSchema, value: unknown): readonly string[] {
-	const found: string[] = [];
-	visit([json], value, '', json, found);
-	return found;
+	let plan = planOfRoot.get(json);
+	if (plan === undefined) {
+		plan = new Plans(json).of([json]);
+		planOfRoot.set(json, plan);
+	}
+	return plan.unknownIn(value) ?? none;
 }
 
 /**
@@ -93,53 +96,114 @@ const contents = [
 /** Leaves by schema node, cached because every request needs them; a node has one root. */
 const leavesOfNode = new WeakMap<object, readonly Leaf[]>();
 
-function visit(
-	schemas: readonly unknown[],
-	value: unknown,
-	path: string,
-	root: JsonSchema,
-	found: string[],
-): void {
-	if (typeof value !== 'object' || value === null) return;
-	const leaves = leavesOfAll(schemas, root);
-	if (leaves.includes(anything)) return;
-	if (Array.isArray(value)) visitItems(leaves, value, path, root, found);
-	else visitFields(leaves, value as JsonSchema, path, root, found);
-}
+const planOfRoot = new WeakMap<JsonSchema, Plan>();
+const none: readonly string[] = [];
 
-function visitItems(
-	leaves: readonly Leaf[],
-	items: readonly unknown[],
-	path: string,
-	root: JsonSchema,
-	found: string[],
-): void {
-	const arrays = leaves.filter(({ types }) => types.includes('array'));
-	for (const [index, item] of items.entries()) {
-		if (typeof item !== 'object' || item === null) continue;
-		const inner = arrays.map((leaf) => leaf.prefix[index] ?? leaf.items);
-		visit(inner, item, `${path}/${index}`, root, found);
+/** The plans for the places in the values of one schema. Places with the same schemas share one, so recursion ends. */
+class Plans {
+	readonly #root: JsonSchema;
+	readonly #numbers = new Map<unknown, number>();
+	readonly #plans = new Map<string, Plan>();
+
+	constructor(root: JsonSchema) {
+		this.#root = root;
+	}
+
+	of(given: readonly unknown[]): Plan {
+		const schemas = [...new Set(given)];
+		const key = schemas.map((schema) => this.#numberOf(schema)).join();
+		let plan = this.#plans.get(key);
+		if (plan === undefined) {
+			plan = new Plan(leavesOfAll(schemas, this.#root), this);
+			this.#plans.set(key, plan);
+		}
+		return plan;
+	}
+
+	#numberOf(schema: unknown): number {
+		if (!this.#numbers.has(schema)) this.#numbers.set(schema, this.#numbers.size);
+		return this.#numbers.get(schema) as number;
 	}
 }
 
-function visitFields(
-	leaves: readonly Leaf[],
-	value: JsonSchema,
-	path: string,
-	root: JsonSchema,
-	found: string[],
-): void {
-	const objects = leaves.filter(({ types }) => types.includes('object'));
-	if (objects.length === 0 || objects.some(({ open }) => open)) return;
-	for (const key of Object.keys(value)) {
-		const inner: unknown[] = [];
-		for (const leaf of objects) pushSchemasOfKey(leaf, key, inner);
-		const item = value[key];
-		if (inner.length > 0 && (typeof item !== 'object' || item === null)) continue;
-		const pointer = issuePath(path, key);
-		if (inner.length === 0) found.push(pointer);
-		else visit(inner, item, pointer, root, found);
+/** Checks one place of a value. It finds the plans below it on first use; later checks allocate next to nothing. */
+class Plan {
+	readonly #plans: Plans;
+	/** Empty if all fields are allowed, or no object is. */
+	readonly #objects: readonly Leaf[];
+	readonly #arrays: readonly Leaf[];
+	readonly #hasPatterns: boolean;
+	/** Items from this position on share a plan. */
+	readonly #prefixLength: number;
+	/** Only for names in the schema: a client can make up any number of others. */
+	readonly #fields = new Map<string, Plan>();
+	readonly #items: Plan[] = [];
+	#rest: Plan | undefined;
+
+	constructor(leaves: readonly Leaf[], plans: Plans) {
+		const strict = leaves.includes(anything) ? [] : leaves;
+		const objects = strict.filter(({ types }) => types.includes('object'));
+		this.#plans = plans;
+		this.#objects = objects.some(({ open }) => open) ? [] : objects;
+		this.#arrays = strict.filter(({ types }) => types.includes('array'));
+		this.#hasPatterns = objects.some(({ patterns }) => patterns.length > 0);
+		this.#prefixLength = Math.max(0, ...this.#arrays.map(({ prefix }) => prefix.length));
 	}
+
+	/** Pointers from this place; `undefined` for none. */
+	unknownIn(value: unknown): string[] | undefined {
+		if (typeof value !== 'object' || value === null) return undefined;
+		return Array.isArray(value) ? this.#inItems(value) : this.#inFields(value as JsonSchema);
+	}
+
+	#inItems(items: readonly unknown[]): string[] | undefined {
+		if (this.#arrays.length === 0) return undefined;
+		let found: string[] | undefined;
+		for (let index = 0; index < items.length; index++) {
+			const below = this.#ofItem(Math.min(index, this.#prefixLength)).unknownIn(items[index]);
+			if (below !== undefined) found = withPointers(found, `/${index}`, below);
+		}
+		return found;
+	}
+
+	#inFields(value: JsonSchema): string[] | undefined {
+		if (this.#objects.length === 0) return undefined;
+		let found: string[] | undefined;
+		for (const key of Object.keys(value)) {
+			const plan = this.#fields.get(key) ?? this.#planField(key);
+			const below = plan === undefined ? [''] : plan.unknownIn(value[key]);
+			if (below !== undefined) found = withPointers(found, issuePath('', key), below);
+		}
+		return found;
+	}
+
+	#ofItem(index: number): Plan {
+		this.#items[index] ??= this.#planItem(index);
+		return this.#items[index];
+	}
+
+	#planItem(index: number): Plan {
+		return this.#plans.of(this.#arrays.map(({ prefix, items }) => prefix[index] ?? items));
+	}
+
+	/** Returns `undefined` for an unknown field. */
+	#planField(key: string): Plan | undefined {
+		const isNamed = this.#objects.some(({ fields }) => fields.has(key));
+		const isRest = !isNamed && !this.#hasPatterns;
+		if (isRest && this.#rest !== undefined) return this.#rest;
+		const schemas: unknown[] = [];
+		for (const leaf of this.#objects) pushSchemasOfKey(leaf, key, schemas);
+		if (schemas.length === 0) return undefined;
+		const plan = this.#plans.of(schemas);
+		if (isNamed) this.#fields.set(key, plan);
+		else if (isRest) this.#rest = plan;
+		return plan;
+	}
+}
+
+function withPointers(found: string[] = [], place: string, below: readonly string[]): string[] {
+	for (const pointer of below) found.push(place + pointer);
+	return found;
 }
 
 function pushSchemasOfKey(leaf: Leaf, key: string, schemas: unknown[]): void {

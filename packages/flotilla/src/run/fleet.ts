@@ -1,5 +1,6 @@
 import type { AdminConnection } from '../admin/client.ts';
 import type { Admission } from '../call/admission/process-admission.ts';
+import type { Cancellation } from '../context/cancellation.ts';
 import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
 import type { TraceContext } from '../context/trace-context.ts';
@@ -105,6 +106,8 @@ export interface CallOrigin {
 	readonly timeoutMs?: number | undefined;
 	/** Cancels the call when it aborts. */
 	readonly signal?: AbortSignal | undefined;
+	/** Like `signal`, at a fraction of its cost. Within another call, the cancellation of that call counts instead. */
+	readonly cancelledBy?: Cancellation | undefined;
 }
 
 /** The health of a fleet and its parts. */

@@ -60,12 +60,12 @@ export class GrpcHealth {
 	 */
 	async watch(
 		message: Uint8Array,
-		{ address, signal }: GatewayRequest,
+		{ address, gone }: GatewayRequest,
 		send: (message: Uint8Array) => void,
 	): Promise<void> {
 		const service = serviceOf(message);
 		const first = await this.#health();
-		if (signal.aborted) return;
+		if (gone.reason !== undefined) return;
 		if (this.#watchers.size >= this.#watchersMax || !this.#ofAddresses.take(address)) {
 			throw new FlotillaError('FLOTILLA_OVERLOADED', 'Too many clients watch the health.');
 		}
@@ -78,7 +78,7 @@ export class GrpcHealth {
 			if (this.#isClosing)
 				ended.reject(new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway is closing.'));
 		};
-		signal.addEventListener('abort', ended.resolve);
+		gone.subscribe(ended.resolve);
 		this.#watchers.add(report);
 		report(first);
 		this.#poll.wakeIn(fixedLimits.healthWatchMs);

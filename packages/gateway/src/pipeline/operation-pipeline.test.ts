@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeHost } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
-import { TraceContext } from 'flotilla/gateway';
+import { Cancellation, TraceContext } from 'flotilla/gateway';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { resolveGatewayLimits } from '../limits.ts';
@@ -39,7 +39,7 @@ function guest(more: Partial<GatewayRequest> = {}): GatewayRequest {
 		credentials: new Credentials({}),
 		address: '192.0.2.1',
 		trace: TraceContext.root(gateway.fleet.host.random),
-		signal: new AbortController().signal,
+		gone: new Cancellation(),
 		record: { attempt: undefined, isReplay: false, rates: undefined },
 		...more,
 	};

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
-import type { Operation, TraceContext } from 'flotilla/gateway';
+import type { Cancellation, Operation, TraceContext } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -25,8 +25,8 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 	readonly timeoutMs?: number | undefined;
 	/** How long to wait for the outcome of a command, 0 to 30_000. Default: as its contract says. */
 	readonly waitMs?: number | undefined;
-	/** Aborts when the client has left. */
-	readonly signal: AbortSignal;
+	/** Cancelled when the client has left. */
+	readonly gone: Cancellation;
 	/** Receives notes about the call, even if it fails. */
 	readonly record: RequestRecord;
 }
@@ -96,7 +96,7 @@ export class OperationPipeline {
 		// A request keeps its rules even if they are replaced while it runs.
 		const rates = this.#rates;
 		const verify = this.#verify;
-		await rates.countAddress(operation, request);
+		if (!rates.isEmpty) await rates.countAddress(operation, request);
 		const sender = await request.credentials.sender(verify);
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
@@ -104,7 +104,7 @@ export class OperationPipeline {
 		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
-		await rates.countCaller(operation, sender, request.record);
+		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
 		return { request, principal, expiresAtMs, hasExpired };
 	}
 
@@ -124,17 +124,21 @@ export class OperationPipeline {
 	 * @throws {FlotillaError} What `Fleet.invoke` throws, declared errors too; `FLOTILLA_RATE_LIMITED` and
 	 *   `FLOTILLA_OVERLOADED`: there were too many attempts to sign in.
 	 */
-	async invoke(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
+	invoke(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
 		const caller = callerOf(operation, admission, this.#fleet.limits);
-		const call = (): Promise<unknown> => this.#fleet.invoke(operation, input, caller);
 		const accountField = operation.http?.limitAttemptsBy;
-		const response = await (accountField === undefined
-			? call()
-			: this.#attempt(operation, await accountIn(input, operation, accountField), admission, call));
+		const result =
+			accountField === undefined
+				? this.#fleet.invoke(operation, input, caller)
+				: accountIn(input, operation, accountField).then((name) =>
+						this.#attempt(operation, name, admission, () =>
+							this.#fleet.invoke(operation, input, caller),
+						),
+					);
 		const wait = this.#outcomeWaits.get(operation);
-		if (wait === undefined || admission.hasExpired) return response;
+		if (wait === undefined || admission.hasExpired) return result;
 		const { waitMs = wait.condition.waitMs } = admission.request;
-		return awaitOutcome(this.#fleet, wait, response, caller, waitMs);
+		return result.then((first) => awaitOutcome(this.#fleet, wait, first, caller, waitMs));
 	}
 
 	#attempt<T>(
@@ -233,11 +237,11 @@ function callerOf(
 	{ principal, hasExpired, request }: Admission,
 	{ callTimeoutMs }: Fleet['limits'],
 ): CallOrigin {
-	const { trace, signal, timeoutMs, idempotencyKey, record } = request;
+	const { trace, gone, timeoutMs, idempotencyKey, record } = request;
 	return {
 		principal,
 		trace,
-		signal,
+		cancelledBy: gone,
 		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs),
 		idempotencyKey: recordsResults(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,

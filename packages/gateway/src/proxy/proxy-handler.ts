@@ -1,5 +1,4 @@
-import type { IncomingMessage } from 'node:http';
-import { type HeaderFields, hasBody, tooLarge } from '@flotilla/http';
+import { type HeaderFields, hasBody, takeWholeBody, tooLarge } from '@flotilla/http';
 import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import { rejectForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
@@ -122,16 +121,6 @@ export class ProxyHandler {
 		const isPath = /^\/(?!\/)/.test(path);
 		return this.#route.strip && isPath ? `${this.#prefix}${path}` : path;
 	}
-}
-
-/** Reads a body that has arrived completely, and so needs no stream. */
-function takeWholeBody(request: IncomingMessage): Buffer | undefined {
-	const { readableLength, headers } = request;
-	if (readableLength === 0 || readableLength !== Number(headers['content-length']))
-		return undefined;
-	const whole: Buffer = request.read(readableLength);
-	request.resume();
-	return whole;
 }
 
 /** A path without as many segments as the prefix has. The path may have encoded characters that the prefix has not. */

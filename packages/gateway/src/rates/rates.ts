@@ -28,6 +28,11 @@ export class Rates {
 		this.#counter = counter;
 	}
 
+	/** Whether there is no rate, so that a call need not wait for a count. */
+	get isEmpty(): boolean {
+		return this.#ofAddresses.length + this.#ofCallers.length === 0;
+	}
+
 	/** Other rates on the same counter. A rate with the same name and numbers keeps its counts. */
 	with(rates: readonly CountedRate[]): Rates {
 		return new Rates(rates, this.#counter);

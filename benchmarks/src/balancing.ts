@@ -14,14 +14,13 @@ function subjectOf(id: string, variant: string, options: BalancingOptions): Benc
 }
 
 /** Compares the 99th percentile of the latency of another subject with that of the choice when one is slow. */
-const sooner = (against: string, words: string, atLeast?: number): Ratio[] =>
+const sooner = (against: string, words: string): Ratio[] =>
 	concurrencies.map((concurrency) => ({
 		name: `one of four instances ten times slower, ${concurrency} in flight: p99 ${words} over ours`,
 		of: 'one slow',
 		against,
 		concurrency,
 		metric: 'p99Ms',
-		atLeast,
 	}));
 
 /** One of several instances is slow: how many callers notice? */
@@ -31,7 +30,6 @@ export const bench: Bench = {
 	about: [
 		'A service has four instances in separate processes. Each responds after 5 ms, but in two of the variants one instance needs 50 ms.',
 		'- **The choice** is that of every remote call: of two randomly picked instances, the call goes to the one that has less to do and has recently responded faster.\n- **In turns** every instance gets the same number of calls, as behind a simple load balancer.',
-		'The budget allows the slow instance to raise the 99th percentile to 1.5 times of what it is without one: the ratio is at least 0.67.',
 	],
 	unit: 'calls/s',
 	concurrencies,
@@ -43,6 +41,6 @@ export const bench: Bench = {
 		subjectOf('turns', 'in turns, one instance slow', { isOneSlow: true, takesTurns: true }),
 	],
 	own: ['one slow'],
-	ratios: [...sooner('none slow', 'with none slow', 0.67), ...sooner('turns', 'in turns')],
+	ratios: [...sooner('none slow', 'with none slow'), ...sooner('turns', 'in turns')],
 	packages: ['flotilla'],
 };

@@ -1,11 +1,13 @@
 // `npm run evidence -- NAME`: experiments that take minutes. Each prints lines of JSON.
 import { parseArgs } from 'node:util';
+import { flotillaPostgres, flotillaSaga } from './checkout/shop-kinds.ts';
 import { costsBySize } from './event-store/log-size.ts';
 import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
 import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
 import { joinPods } from './mesh/pods.ts';
 import { shopInMesh } from './mesh/shop-in-mesh.ts';
+import { overload } from './overload/overload.ts';
 import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
 import { autoscaling } from './scaling/autoscaling.ts';
@@ -30,6 +32,8 @@ npm run evidence -- mesh
     Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes, and a rule is withdrawn.
 npm run evidence -- mesh-pods
     Joins a mesh with good and bad tokens of service accounts. Needs the same engines as kubernetes.
+npm run evidence -- overload [--postgres | --write]
+    Offers the shop three times its capacity for 30 s: in one process, or in a process each on PostgreSQL. --write replaces the plot.
 npm run evidence -- sagas
     Kills 100 sagas halfway. Counts lost sagas and repeated steps, also on Restate and DBOS.`;
 
@@ -69,10 +73,18 @@ async function mesh(): Promise<void> {
 	if (counts.failures.length > 0) process.exitCode = 1;
 }
 
+async function overloadShop(): Promise<void> {
+	const picture = new URL('../../docs/pictures/overload.svg', import.meta.url);
+	const holds = values.postgres
+		? await overload(flotillaPostgres)
+		: await overload(flotillaSaga, values.write ? picture : undefined);
+	if (!holds) process.exitCode = 1;
+}
+
 const flag = { type: 'boolean', default: false } as const;
 const { values, positionals } = parseArgs({
 	allowPositionals: true,
-	options: { postgres: flag, short: flag },
+	options: { postgres: flag, short: flag, write: flag },
 });
 const experiment = new Map([
 	['writers', { run: writers, engines: ofEventStores.engines }],
@@ -89,6 +101,7 @@ const experiment = new Map([
 	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
 	['mesh-pods', { run: joinPods, engines: ['kubernetes', 'etcd'] }],
 	['mesh', { run: mesh, engines: [] }],
+	['overload', { run: overloadShop, engines: values.postgres ? ['postgres'] : [] }],
 	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));
 if (experiment === undefined) {

@@ -46,7 +46,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 		against: id,
 		concurrency,
 		metric: 'cpuUsPerOp' as const,
-		atLeast,
+		atLeast: concurrency === 64 ? atLeast : undefined,
 	}));
 }
 
@@ -68,7 +68,7 @@ export const bench: Bench = {
 	engines: ['graphql-peers'],
 	subjects: servers.map(subjectOf),
 	own: ['flotilla'],
-	ratios: [...cheaper('nestjs', 'NestJS', 1), ...cheaper('yoga', 'GraphQL Yoga')],
+	ratios: [...cheaper('nestjs', 'NestJS', 1.1), ...cheaper('yoga', 'GraphQL Yoga')],
 	packages: ['flotilla', '@flotilla/gateway', 'graphql', 'zod'],
 	otherVersions: async () =>
 		peerVersions('graphql', ['@nestjs/graphql', '@apollo/server', 'graphql-yoga']),

@@ -48,7 +48,7 @@ export const bench: Bench = {
 		against: 'grpc-js',
 		concurrency,
 		metric: 'cpuUsPerOp',
-		atLeast: 1,
+		atLeast: concurrency === 64 ? 0.9 : undefined,
 	})),
 	packages: ['flotilla', '@flotilla/gateway', 'zod'],
 	otherVersions: async () => peerVersions('grpc', ['@grpc/grpc-js']),

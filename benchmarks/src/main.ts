@@ -19,7 +19,6 @@ import { bench as levels } from './levels.ts';
 import { bench as localCall } from './local-call.ts';
 import { bench as locks } from './locks.ts';
 import { bench as mesh } from './mesh.ts';
-import { bench as policies } from './policies.ts';
 import { bench as projection } from './projection.ts';
 import { bench as proxy } from './proxy.ts';
 import { bench as queue } from './queue.ts';
@@ -36,7 +35,6 @@ const benches: readonly Bench[] = [
 	scale,
 	localCall,
 	remoteCall,
-	policies,
 	balancing,
 	mesh,
 	gateway,

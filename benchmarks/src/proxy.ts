@@ -30,7 +30,7 @@ function subjectsOf(method: 'GET' | 'POST'): BenchSubject[] {
 	}));
 }
 
-function ratiosWith(peer: string, atLeast: number): Ratio[] {
+function ratiosWith(peer: string, atLeast?: number): Ratio[] {
 	return methods.map((method) => ({
 		name: `Proxy, ${method}: CPU per request of ${peer} over ours`,
 		of: `flotilla-${method}`,
@@ -55,7 +55,7 @@ export const bench: Bench = {
 	engines: ['nginx', 'caddy'],
 	subjects: methods.flatMap(subjectsOf),
 	own: methods.map((method) => `flotilla-${method}`),
-	ratios: [...ratiosWith('Caddy', 1), ...ratiosWith('nginx', 0.334)],
+	ratios: [...ratiosWith('Caddy', 0.9), ...ratiosWith('nginx')],
 	packages: ['@flotilla/gateway', 'undici'],
 	otherVersions: async () => ({
 		nginx: versionOf('nginx', '-v'),

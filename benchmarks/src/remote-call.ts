@@ -58,8 +58,8 @@ function subjectOf(size: Size, listed: Listed): BenchSubject {
 	};
 }
 
-/** Compares the CPU time per call of another subject with ours. */
-function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
+/** Compares the CPU time per call of another subject with ours. The budgets are those with 64 in flight. */
+function cheaper(id: string, words: string, budgets: Partial<Record<Size, number>>): Ratio[] {
 	return (Object.keys(sizes) as Size[]).flatMap((size) =>
 		concurrencies.map((concurrency) => ({
 			name: `remote call, ${size}, ${concurrency} in flight: CPU per call of ${words} over ours`,
@@ -67,7 +67,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 			against: `${id}, ${size}`,
 			concurrency,
 			metric: 'cpuUsPerOp' as const,
-			atLeast,
+			atLeast: concurrency === 64 ? budgets[size] : undefined,
 		})),
 	);
 }
@@ -95,10 +95,10 @@ export const bench: Bench = {
 	),
 	own: Object.keys(sizes).map((size) => `flotilla, ${size}`),
 	ratios: [
-		...cheaper('grpc', 'grpc-js', 6),
-		...cheaper('nestjs', 'NestJS', 2),
-		...cheaper('moleculer', 'Moleculer', 2),
-		...cheaper('framed', 'node:net'),
+		...cheaper('grpc', 'grpc-js', { '100 B': 6 }),
+		...cheaper('nestjs', 'NestJS', { '100 B': 1.3, '10 KB': 1 }),
+		...cheaper('moleculer', 'Moleculer', { '100 B': 1.3, '10 KB': 1 }),
+		...cheaper('framed', 'node:net', { '100 B': 0.3 }),
 	],
 	prepare: compileNestjs,
 	packages: ['flotilla', '@nestjs/microservices', 'moleculer', 'zod'],

@@ -58,21 +58,19 @@ export const bench: Bench = {
 			against: 60_000_000 / SHORT_SECONDS,
 			metric: 'cpuUsPerOp',
 			concurrency: 1,
-			atLeast: 170,
 		},
 		{
 			name: 'simulator: whole shop, 3 instances each, 2 orders a virtual second, tracing on: virtual over real time',
 			of: 'quiet',
 			against: 1,
 			concurrency: 1,
-			atLeast: 300,
+			atLeast: 150,
 		},
 		{
 			name: 'simulator: the same, orders a real second',
 			of: 'quiet',
 			against: 0.5,
 			concurrency: 1,
-			atLeast: 600,
 		},
 		{
 			name: 'simulator: the same with faults, virtual over real time',

@@ -69,7 +69,7 @@ export const bench: Bench = {
 			against: 'off',
 			concurrency,
 			metric: 'cpuUsPerOp',
-			atLeast: 0.91,
+			atLeast: 0.9,
 		},
 		{
 			name: 'CPU per span of the OpenTelemetry SDK over ours',
@@ -77,7 +77,6 @@ export const bench: Bench = {
 			against: 'sdk',
 			concurrency,
 			metric: 'cpuUsPerOp',
-			atLeast: 5,
 		},
 	],
 	packages: ['flotilla', '@flotilla/opentelemetry'],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HttpClient } from '../load/http-client.ts';
+import type { HttpClient, HttpRequest } from '../load/http-client.ts';
 import type { HttpResponse } from '../load/http-connection.ts';
 import { basketOf, goods, scarce } from './basket.ts';
 import type { RunningShop } from './running-shop.ts';
@@ -62,8 +62,8 @@ export class Customers {
 	}
 
 	/** Places an order and waits until it is decided, for at most this long. */
-	order(n: number, waitSeconds: number = PATIENCE_SECONDS): Promise<HttpResponse> {
-		return this.#place(n, basketOf(n).lines, `order-${n}`, waitSeconds);
+	order(n: number, waitSeconds: number = PATIENCE_SECONDS, client: HttpClient = this.#client): Promise<HttpResponse> {
+		return client.ask(this.#request(n, basketOf(n).lines, `order-${n}`, waitSeconds));
 	}
 
 	/**
@@ -112,13 +112,12 @@ export class Customers {
 		});
 	}
 
-	#place(
-		n: number,
-		lines: object,
-		idempotencyKey: string,
-		waitSeconds = PATIENCE_SECONDS,
-	): Promise<HttpResponse> {
-		return this.#client.ask({
+	#place(n: number, lines: object, idempotencyKey: string): Promise<HttpResponse> {
+		return this.#client.ask(this.#request(n, lines, idempotencyKey, PATIENCE_SECONDS));
+	}
+
+	#request(n: number, lines: object, idempotencyKey: string, waitSeconds: number): HttpRequest {
+		return {
 			method: 'POST',
 			path: '/v1/orders',
 			headers: {
@@ -127,7 +126,7 @@ export class Customers {
 				prefer: `wait=${waitSeconds}`,
 			},
 			body: { lines },
-		});
+		};
 	}
 
 	#orderOf({ status, body }: HttpResponse, wanted: number): Order {

@@ -50,6 +50,7 @@ function opening(chapters: readonly string[]): string[] {
 			'- Each operation has a different input, each result is checked, and after each round the handler must have run exactly once for each operation. Otherwise no numbers are reported.',
 			'- After the last round each variant proves that what its name promises was in force, by calls that it must reject, cut off or repeat, and by counting the spans and metrics of the rounds.',
 			'- Throughput is the median of the rounds, with the slowest and the fastest beside it. Percentiles come from operations sampled about every 0.1 ms. CPU is all of the process, with its compiler and collector threads. RSS is the most after any round, and both numbers of callers share a process. The event loop turns at least every 5 ms.',
+			'- Allocated and promoted bytes are those of the JavaScript heaps of all measured Node processes, in one further round with the most callers up to 64. Promoted bytes have outlived two collections of the young generation. Both hardly depend on the machine or its load.',
 			'- Where a subject serves HTTP, that process generates the load: one client for all of them, on bare sockets, a connection kept alive for each caller. Its own work is not counted. CPU and RSS are then those of the processes that serve, all of them: every service, the gateway, every worker of nginx, every process of the database server. Shared pages count in each process, so RSS is an upper bound.',
 		].join('\n'),
 	];

@@ -1,4 +1,6 @@
-import { measureTree, type Usage } from './process-tree.ts';
+import { bytesOfEach, type HeapBytes } from './heap-bytes.ts';
+import { heapBytesOf } from './heap-probes.ts';
+import { measureTree, processesOf, type Usage } from './process-tree.ts';
 import type { Subject } from './subject.ts';
 
 /** The results of one round. */
@@ -83,6 +85,16 @@ export class Meter {
 		this.#sampleEvery.set(concurrency, next);
 		const samplesMs = Float64Array.from(stretch.samplesMs);
 		return { operations, handlerRuns, elapsedMs, cpuUs, serverCpuUs, samplesMs, rssBytes };
+	}
+
+	/** Runs a round in which the heap bytes of an operation are counted. Returns `undefined` for a subject without Node. */
+	async heapRound(concurrency: number, durationMs: number): Promise<HeapBytes | undefined> {
+		const tree = this.#subject.processes?.();
+		let operations = 0;
+		const bytes = await heapBytesOf(tree ? processesOf(tree) : [process.pid], async () => {
+			({ operations } = await this.round(concurrency, durationMs));
+		});
+		return bytes && bytesOfEach(bytes, operations);
 	}
 
 	#measure(): () => Usage {

@@ -1,10 +1,11 @@
 import type { Bench, Ratio } from './bench.ts';
+import type { HeapBytes } from './heap-bytes.ts';
 import type { Round } from './meter.ts';
 import { median, quantile, roundTo } from './statistics.ts';
 import type { BenchSubject, Footprint } from './subject.ts';
 
 /** The results of one subject with one number of callers, as printed by `--json`. */
-export interface Row extends Partial<Footprint> {
+export interface Row extends Partial<Footprint & HeapBytes> {
 	readonly bench: string;
 	readonly subject: string;
 	readonly variant: string;
@@ -46,7 +47,7 @@ export function measuredOf(
 	{ id, subject, variant }: BenchSubject,
 	concurrency: number,
 	rounds: readonly Round[],
-	footprint?: Footprint,
+	further: Partial<Footprint & HeapBytes> = {},
 ): Measured {
 	const perSecond = rounds.map(({ operations, elapsedMs }) => (operations / elapsedMs) * 1_000);
 	const samplesMs = rounds.flatMap((round) => [...round.samplesMs]);
@@ -67,7 +68,7 @@ export function measuredOf(
 		cpuUsPerOp: roundTo(median(rounds.map(({ cpuUs, operations }) => cpuUs / operations)), 3),
 		...(serverCpuUs.length > 0 && { serverCpuUsPerOp: roundTo(median(serverCpuUs), 3) }),
 		rssMiB: roundTo(Math.max(...rounds.map(({ rssBytes }) => rssBytes)) / 2 ** 20, 1),
-		...footprint,
+		...further,
 	};
 	const sum = (key: 'operations' | 'handlerRuns'): number =>
 		rounds.reduce((total, round) => total + round[key], 0);

@@ -11,13 +11,15 @@ export interface Plan {
 	 * the rounds of a subject, and a round would measure their opening.
 	 */
 	readonly leadInMs?: number;
+	/** The round after the timed ones in which heap bytes are counted. Default: none. */
+	readonly heapRoundMs?: number;
 	/** How often slow measurements are repeated, such as the kill of a process. */
 	readonly trials: number;
 	/** Whether the run is limited to the subjects with a budget, and measures one cold start of each. */
 	readonly isBrief?: boolean;
 }
 
-export const fullPlan: Plan = { rounds: 11, roundMs: 300, warmUpMs: 1_500, trials: 5 };
+export const fullPlan: Plan = { rounds: 11, roundMs: 300, warmUpMs: 1_500, heapRoundMs: 2_000, trials: 5 };
 
 /** A short run that only shows that the benchmark works. Its results mean nothing. */
 export const smokePlan: Plan = { rounds: 2, roundMs: 40, warmUpMs: 60, trials: 1 };

@@ -57,7 +57,8 @@ export function treeSize(tree: ProcessTree): number {
 	return processesOf(tree).length;
 }
 
-function processesOf({ roots, without = [] }: ProcessTree): readonly number[] {
+/** Returns the ids of the processes. */
+export function processesOf({ roots, without = [] }: ProcessTree): readonly number[] {
 	const children = Map.groupBy(runningProcesses(), parentOf);
 	const found = new Set<number>(roots);
 	// Iterating over a set includes elements that are added during the iteration.

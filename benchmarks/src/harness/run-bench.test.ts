@@ -94,6 +94,19 @@ test('a subject that cannot take part is listed with the reason, without its rat
 	assert.match(text, /^\| against what is missing \| {2}\| {2}\| not measured \|$/m);
 });
 
+test('allocated and promoted bytes are counted for each operation', async () => {
+	const array = '(globalThis.model ??= new Array(1_000).fill(1)).slice()';
+	const dropping = source(`async (n) => { runs++; globalThis.last = ${array}; return n + 1; }`);
+	const keeping = source(
+		`async (n) => { runs++; (globalThis.kept ??= [])[n % 20_000] = ${array}; return n + 1; }`,
+	);
+	const result = await runBench(benchOf({ dropping, keeping }), { ...smokePlan, heapRoundMs: 600 });
+	const [dropped, kept] = result.measured.slice(2).map(({ row }) => row);
+	assert.ok(Math.abs((dropped?.allocated ?? 0) - 8_500) < 1_000, `${dropped?.allocated} bytes`);
+	assert.ok((dropped?.promoted ?? Infinity) < 300, `${dropped?.promoted} bytes`);
+	assert.ok((kept?.promoted ?? 0) > 1_000, `${kept?.promoted} bytes`);
+});
+
 test('only subjects of one group are compared', async () => {
 	const bench = benchOf({ honest, slower, apart: honest });
 	const subjects = bench.subjects.map((subject) => ({

@@ -4,12 +4,16 @@
 // could not be separated. All processes run during all rounds, but only one works at a time, so
 // that a temporary disturbance of the machine affects all subjects alike.
 import type { Bench } from './bench.ts';
+import type { HeapBytes } from './heap-bytes.ts';
 import { installedVersions, machineText } from './machine.ts';
 import type { Round } from './meter.ts';
 import { type Comparison, type Measured, measuredOf, ratioOf } from './metrics.ts';
 import type { Plan } from './plan.ts';
 import type { BenchSubject, Footprint, Observation } from './subject.ts';
 import { forkSubject, type SubjectChild } from './subject-child.ts';
+
+/** The budgets of the request path are for this many callers. */
+const HEAP_CALLERS_MAX = 64;
 
 export interface BenchResult extends Findings {
 	readonly bench: Bench;
@@ -122,7 +126,17 @@ async function measure(
 			footprints.set(child, measured.footprint);
 		}
 	}
+	const most = Math.max(...bench.concurrencies.filter((callers) => callers <= HEAP_CALLERS_MAX));
+	const heaps = new Map<SubjectChild, HeapBytes | undefined>();
+	for (const child of children) {
+		if (plan.heapRoundMs === undefined) break;
+		if (plan.leadInMs !== undefined) await child.ask('warmUp', most, plan.leadInMs);
+		heaps.set(child, await child.ask('heapRound', most, plan.heapRoundMs));
+	}
 	return series.map(({ child, concurrency, rounds }) =>
-		measuredOf(bench, child.listed, concurrency, rounds, footprints.get(child)),
+		measuredOf(bench, child.listed, concurrency, rounds, {
+			...footprints.get(child),
+			...(concurrency === most && heaps.get(child)),
+		}),
 	);
 }

@@ -1,6 +1,10 @@
 import { fork } from 'node:child_process';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Bench } from './bench.ts';
 import { type Ask, asking, stopped } from './child-process.ts';
+import { probeEnvironment } from './heap-probes.ts';
 import type { Plan } from './plan.ts';
 import type { BenchSubject } from './subject.ts';
 import type { SubjectCalls } from './subject-process.ts';
@@ -18,7 +22,9 @@ export interface SubjectChild {
 /** Starts the process. The subject starts at the first call. */
 export function forkSubject(bench: Bench, listed: BenchSubject, plan: Plan): SubjectChild {
 	const file = new URL('./subject-process.ts', import.meta.url);
+	const reports = mkdtempDisposableSync(join(tmpdir(), 'bench-heap-'));
 	const child = fork(file, [bench.url, listed.id, JSON.stringify(plan)], {
+		env: { ...process.env, ...probeEnvironment(reports.path) },
 		// Sends samples as typed arrays.
 		serialization: 'advanced',
 		stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -39,7 +45,7 @@ export function forkSubject(bench: Bench, listed: BenchSubject, plan: Plan): Sub
 		ask: (name, ...values) => ask(name, ...values).catch(fail),
 		stop: () => {
 			if (child.connected) child.disconnect();
-			return stopped(child);
+			return stopped(child).finally(() => reports.remove());
 		},
 	};
 }

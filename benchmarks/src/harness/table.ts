@@ -26,6 +26,8 @@ export function metricsTable({ bench, measured }: BenchResult): Table {
 		{ title: `p99 ${latencyUnit}`, of: ({ p99Ms }) => (p99Ms * scale).toFixed(2) },
 		{ title: 'CPU us/op', of: ({ cpuUsPerOp }) => cpuText(cpuUsPerOp) },
 		...(measured.some(({ row }) => row.serverCpuUsPerOp !== undefined) ? [serverColumn] : []),
+		{ title: 'allocated B/op', of: ({ allocated }) => cell(allocated) },
+		{ title: 'promoted B/op', of: ({ promoted }) => cell(promoted) },
 		{ title: 'RSS MiB', of: ({ rssMiB }) => count.format(Math.round(rssMiB)) },
 		...(measured.some(({ row }) => row.processes !== undefined) ? footprintColumns : []),
 	];

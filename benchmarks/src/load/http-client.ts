@@ -11,12 +11,15 @@ export interface HttpRequest {
 
 /** An HTTP client with one connection for each concurrent request. */
 export class HttpClient {
-	readonly #port: number;
+	readonly port: number;
+	readonly #localAddress: string | undefined;
 	readonly #idle: HttpConnection[] = [];
 	readonly #all = new Set<HttpConnection>();
 
-	constructor(port: number) {
-		this.#port = port;
+	/** @param localAddress The address from which it connects, such as `127.0.0.2`. */
+	constructor(port: number, localAddress?: string) {
+		this.port = port;
+		this.#localAddress = localAddress;
 	}
 
 	/** @throws {Error} The response is incomplete. */
@@ -49,7 +52,7 @@ export class HttpClient {
 			idle.close();
 			this.#all.delete(idle);
 		}
-		const connection = await HttpConnection.open(this.#port);
+		const connection = await HttpConnection.open(this.port, this.#localAddress);
 		this.#all.add(connection);
 		return connection;
 	}

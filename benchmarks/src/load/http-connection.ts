@@ -39,8 +39,8 @@ export class HttpConnection {
 	}
 
 	/** @throws {Error} No server listens on that port. */
-	static async open(port: number): Promise<HttpConnection> {
-		const socket = connect({ port, host: '127.0.0.1' });
+	static async open(port: number, localAddress?: string): Promise<HttpConnection> {
+		const socket = connect({ port, host: '127.0.0.1', ...(localAddress && { localAddress }) });
 		await once(socket, 'connect');
 		return new HttpConnection(socket);
 	}

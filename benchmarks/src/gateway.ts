@@ -89,7 +89,7 @@ export const bench: Bench = {
 		[
 			'- **Flotilla** has its default settings: strict parsing (no key twice, no unknown field), validation of input and output, a copy between gateway and service, a span for the request and one for the call, two histograms, a request id and a `traceparent` on every response, time limits on slow clients. Its log level is `error`.',
 			'- **node:http** and **Fastify** with the same Zod schemas, both ways, are the floors: no tracing, no metrics, no request ids.',
-			"- **Fastify behind nginx** is how teams usually get request ids and limits. nginx gives request ids, has a worker for each core and keeps its connections to Fastify alive; its access log is off. The CPU is that of nginx and Fastify together.",
+			'- **Fastify behind nginx** is how teams usually get request ids and limits. nginx gives request ids, has a worker for each core and keeps its connections to Fastify alive; its access log is off. The CPU is that of nginx and Fastify together.',
 			'- **NestJS** validates with its own pipe and serializer for standard schemas, with the same Zod schemas. It has no built-in tracing or metrics, so it does less.',
 			'- **moleculer-web** validates parameters, not responses; tracing goes to a ring in memory and metrics have their defaults, as in the local call.',
 		].join('\n'),

@@ -1,4 +1,8 @@
-import { bytesOfEach, countHeapBytes, type HeapBytes } from '../../benchmarks/src/harness/heap-bytes.ts';
+import {
+	bytesOfEach,
+	countHeapBytes,
+	type HeapBytes,
+} from '../../benchmarks/src/harness/heap-bytes.ts';
 
 export interface Load {
 	/** Default: 64. */

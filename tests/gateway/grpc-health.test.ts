@@ -24,7 +24,7 @@ test('watchers are limited, and learn that the gateway closes', async () => {
 	const next = watch(client, '');
 	assert.equal(await next(), 'SERVING');
 	assert.equal(await watch(client, 'nothing')(), 'SERVICE_UNKNOWN');
-	await assert.rejects(watch(client, '')(), { code: 14 });
+	await assert.rejects(watch(client, '')(), { code: 8 });
 	await own.gateway.close();
 	assert.equal(await next(), 'NOT_SERVING');
 	await assert.rejects(next(), { code: 14 });

@@ -62,7 +62,11 @@ export class Customers {
 	}
 
 	/** Places an order and waits until it is decided, for at most this long. */
-	order(n: number, waitSeconds: number = PATIENCE_SECONDS, client: HttpClient = this.#client): Promise<HttpResponse> {
+	order(
+		n: number,
+		waitSeconds: number = PATIENCE_SECONDS,
+		client: HttpClient = this.#client,
+	): Promise<HttpResponse> {
 		return client.ask(this.#request(n, basketOf(n).lines, `order-${n}`, waitSeconds));
 	}
 

@@ -19,7 +19,13 @@ export interface Plan {
 	readonly isBrief?: boolean;
 }
 
-export const fullPlan: Plan = { rounds: 11, roundMs: 300, warmUpMs: 1_500, heapRoundMs: 2_000, trials: 5 };
+export const fullPlan: Plan = {
+	rounds: 11,
+	roundMs: 300,
+	warmUpMs: 1_500,
+	heapRoundMs: 2_000,
+	trials: 5,
+};
 
 /** A short run that only shows that the benchmark works. Its results mean nothing. */
 export const smokePlan: Plan = { rounds: 2, roundMs: 40, warmUpMs: 60, trials: 1 };

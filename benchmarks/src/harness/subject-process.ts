@@ -35,7 +35,8 @@ async function open() {
 			await meter.round(concurrency, durationMs * LEAD_IN);
 			return { round: await meter.round(concurrency, durationMs), footprint: subject.footprint };
 		},
-		heapRound: (concurrency: number, durationMs: number) => meter.heapRound(concurrency, durationMs),
+		heapRound: (concurrency: number, durationMs: number) =>
+			meter.heapRound(concurrency, durationMs),
 		prove: () => subject.prove?.(),
 		count: async () => (await subject.count?.()) ?? [],
 		observe: () => subject.observe?.(),

@@ -89,6 +89,7 @@ export class Connections {
 	/** Registers a connection and hands it to the server, or closes it when its address has too many. */
 	accept(socket: Socket): void {
 		this.#accepted++;
+		this.#fleet.admission.connectionAccepted();
 		const address = this.#addressOf(socket);
 		if (address !== undefined && !this.#shares.take(address)) {
 			socket.destroy();

@@ -197,6 +197,8 @@ export const fixedLimits = {
 	lastingBodyBytes: 16_384,
 	/** How long a rejected body is read and dropped, so that the client can read the response. */
 	rejectedBodyMs: 2_000,
+	/** Connections that wait in the operating system to be accepted, if `net.core.somaxconn` allows as many. Clients try again a second later. */
+	acceptBacklog: 4_096,
 	/** How long a closing gateway still accepts connections, at least. */
 	acceptLingerMs: 250,
 	/** How long it accepts them at most, while more keep coming. */

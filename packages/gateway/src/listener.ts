@@ -51,7 +51,16 @@ export async function listen(options: ListenOptions): Promise<GatewayListener> {
 	try {
 		// Every connection, and so every request, starts in the async context of this call.
 		inEmptyContext(() =>
-			server.listen({ port, host, exclusive: true, reusePort: options.isShared }, bound.resolve),
+			server.listen(
+				{
+					port,
+					host,
+					backlog: fixedLimits.acceptBacklog,
+					exclusive: true,
+					reusePort: options.isShared,
+				},
+				bound.resolve,
+			),
 		);
 		await bound.promise;
 	} catch (cause) {

@@ -7,4 +7,5 @@ export interface Reachable {
 	readonly auth: string | undefined;
 	readonly kind?: Operation['kind'];
 	readonly idempotent?: boolean;
+	readonly timeoutMs?: number | undefined;
 }

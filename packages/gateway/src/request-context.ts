@@ -52,6 +52,8 @@ export class RequestContext implements RequestRecord {
 	attempt: Attempt | undefined = undefined;
 	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay = false;
+	/** How long it has waited to start, once it has asked to. */
+	waitedMs: number | undefined = undefined;
 	/** The rates that it has used. */
 	rates: UsedRates | undefined = undefined;
 	/** Whether its next call has been counted for its address already. */
@@ -63,6 +65,8 @@ export class RequestContext implements RequestRecord {
 	problemCode: string | undefined = undefined;
 	/** The error behind a problem whose response hides it. */
 	hiddenCause: unknown = undefined;
+	/** Whether admission control has rejected it. */
+	#isShed = false;
 	readonly #startMs: number;
 	readonly #address: string;
 	readonly #crossOrigin: CrossOrigin | undefined;
@@ -150,6 +154,7 @@ export class RequestContext implements RequestRecord {
 	recordProblem(error: unknown): Problem {
 		const problem = problemOf(error, this.id, this.operation);
 		this.problemCode = problem.code;
+		this.#isShed = isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
 		// The call has logged its own bugs. Log errors outside of it here.
 		if (isBug(problem.status) && !isFlotillaError(error)) this.hiddenCause = error;
 		return problem;
@@ -180,7 +185,8 @@ export class RequestContext implements RequestRecord {
 
 	#log(fleet: Fleet, method: string, status: number, durationMs: number, outcome: string): void {
 		const isGuess = this.attempt !== undefined && outcome === 'FLOTILLA_RATE_LIMITED';
-		const isWorthALook = status > 500 || isGuess;
+		// An overloaded process cannot afford a warning for each request. It logs a summary.
+		const isWorthALook = (status > 500 && !this.#isShed) || isGuess;
 		const level = isBug(status) ? 'error' : isWorthALook ? 'warn' : this.quiet ? 'debug' : 'info';
 		if (!fleet.telemetry.logs(level)) return;
 		const fields: Record<string, unknown> = {

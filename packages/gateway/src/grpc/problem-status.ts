@@ -44,7 +44,9 @@ export function statusOf(
 		}
 		details.push(packed());
 	}
-	return { code: statusCodeOf(httpStatus), message: detail, details, retryAfterMs };
+	const isOverloaded = code === 'FLOTILLA_OVERLOADED';
+	const statusCode = isOverloaded ? statusCodes.resourceExhausted : statusCodeOf(httpStatus);
+	return { code: statusCode, message: detail, details, retryAfterMs };
 }
 
 /** The HTTP statuses of Connect, at the index of their codes. */

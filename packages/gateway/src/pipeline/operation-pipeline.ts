@@ -37,6 +37,8 @@ export interface RequestRecord extends RateRecord {
 	attempt: Attempt | undefined;
 	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay: boolean;
+	/** How long it has waited to start, once it has asked to. All its calls share that. */
+	waitedMs: number | undefined;
 }
 
 /** A request that may call an operation. */
@@ -85,10 +87,10 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Counts a request to an operation or another route, and authenticates its caller.
+	 * Counts a request to an operation or another route, authenticates its caller, and waits until the process has time for it.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`, `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_FORBIDDEN`;
-	 *   `FLOTILLA_UNAVAILABLE`: the credentials cannot be verified now.
+	 *   `FLOTILLA_UNAVAILABLE`: the credentials cannot be verified now; `FLOTILLA_OVERLOADED`: it cannot start in time.
 	 */
 	async admit(operation: Reachable, request: GatewayRequest): Promise<Admission> {
 		const { address, auth } = operation;
@@ -105,17 +107,39 @@ export class OperationPipeline {
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
+		const turn = this.#awaitTurn(operation, request, principal);
+		if (turn !== undefined) await turn;
 		return { request, principal, expiresAtMs, hasExpired };
 	}
 
+	/** Returns `undefined` if the request may start at once, or has started. */
+	#awaitTurn(
+		operation: Reachable,
+		request: GatewayRequest,
+		principal: Principal | undefined,
+	): Promise<void> | undefined {
+		const { record, address: source, gone } = request;
+		if (record.waitedMs !== undefined) return undefined;
+		record.waitedMs = 0;
+		const { admission, limits } = this.#fleet;
+		const timeoutMs = timeoutOf(operation, request, limits);
+		const admitted = admission.admit({ name: operation.address, principal, source, timeoutMs });
+		return admitted?.then((waitedMs) => {
+			if (gone.reason !== undefined) throw gone.reason;
+			record.waitedMs = waitedMs;
+		});
+	}
+
 	/**
-	 * Counts a request for its address before its operations are known, in place of the first one.
+	 * Counts a request for its address before its operations are known, in place of the first one, and waits until the
+	 * process has time for it.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`
+	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */
 	async prepay(request: GatewayRequest): Promise<void> {
 		await this.#rates.countAddress({ address: '', auth: 'public' }, request);
 		request.record.isPrepaid = true;
+		await this.#awaitTurn({ address: 'The request', auth: 'public' }, request, undefined);
 	}
 
 	/**
@@ -138,7 +162,9 @@ export class OperationPipeline {
 		const wait = this.#outcomeWaits.get(operation);
 		if (wait === undefined || admission.hasExpired) return result;
 		const { waitMs = wait.condition.waitMs } = admission.request;
-		return result.then((first) => awaitOutcome(this.#fleet, wait, first, caller, waitMs));
+		// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
+		const watcher = { ...caller, timeoutMs: admission.request.timeoutMs && caller.timeoutMs };
+		return result.then((first) => awaitOutcome(this.#fleet, wait, first, watcher, waitMs));
 	}
 
 	#attempt<T>(
@@ -232,17 +258,27 @@ function checkScope(wanted: string, sender: Sender | undefined): void {
 	throw new FlotillaError('FLOTILLA_FORBIDDEN', `The principal lacks the scope '${wanted}'.`);
 }
 
+/** The client may shorten the timeout of the contract. */
+function timeoutOf(
+	operation: Reachable,
+	{ timeoutMs = Infinity }: GatewayRequest,
+	{ callTimeoutMs }: Fleet['limits'],
+): number {
+	return Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs);
+}
+
 function callerOf(
 	operation: Operation,
 	{ principal, hasExpired, request }: Admission,
-	{ callTimeoutMs }: Fleet['limits'],
+	limits: Fleet['limits'],
 ): CallOrigin {
-	const { trace, gone, timeoutMs, idempotencyKey, record } = request;
+	const { trace, gone, idempotencyKey, record } = request;
 	return {
 		principal,
 		trace,
 		cancelledBy: gone,
-		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs),
+		clientAddress: request.address,
+		timeoutMs: timeoutOf(operation, request, limits) - (record.waitedMs ?? 0),
 		idempotencyKey: recordsResults(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,
 		consistency: operation.kind === 'query' ? request.consistency : undefined,

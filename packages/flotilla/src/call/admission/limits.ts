@@ -4,6 +4,8 @@ export const admissionLimits = {
 	turnMs: 25,
 	/** Requests that start in the first turn after a process has become saturated. */
 	firstStarts: 8,
+	/** Requests that start without waiting in one turn. Those that were read together do not show their cost before the last has started. */
+	directStarts: 64,
 	/** How long new requests yield to connections that wait to be accepted, and then how long those yield to them. */
 	acceptFirstMs: 250,
 	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */

@@ -29,6 +29,8 @@ export class ProcessAdmission implements Admission {
 	#idleMs = Number.NEGATIVE_INFINITY;
 	/** The starts that are planned for the next turn. */
 	#planned = 0;
+	/** Requests since the last turn of the pacer, or since the event loop was last known to be idle. */
+	#arrivals = 0;
 
 	constructor(parts: AdmissionParts) {
 		this.#clock = parts.host.clock;
@@ -38,9 +40,11 @@ export class ProcessAdmission implements Admission {
 
 	admit(request: NewRequest): Promise<number> | undefined {
 		const nowMs = this.#clock.monotonicMs();
+		this.#arrivals++;
 		const pacer = this.#pacer ?? this.#paceIfSaturated(nowMs);
 		if (pacer === undefined) return undefined;
-		if (this.#waiting.length === 0 && pacer.tryStart(nowMs)) return undefined;
+		const isNext = this.#waiting.length === 0 && this.#arrivals <= admissionLimits.directStarts;
+		if (isNext && pacer.tryStart(nowMs)) return undefined;
 		// This is an upper bound, so it may use only half of the time that the request can wait.
 		const unseenMs = Math.min(pacer.unseenMs(nowMs), this.#delayMs / 2, request.timeoutMs / 4);
 		const admitted = this.#waiting.wait(request, nowMs - unseenMs);
@@ -53,11 +57,13 @@ export class ProcessAdmission implements Admission {
 	}
 
 	#paceIfSaturated(nowMs: number): TurnPacer | undefined {
-		if (nowMs - this.#checkedMs < admissionLimits.turnMs) return undefined;
+		const { turnMs, directStarts } = admissionLimits;
+		if (nowMs - this.#checkedMs < turnMs && this.#arrivals <= directStarts) return undefined;
 		const idleMs = this.#clock.idleMs?.();
 		if (idleMs === undefined || idleMs > this.#idleMs || this.#delayMs === Infinity) {
 			this.#checkedMs = nowMs;
 			this.#idleMs = idleMs ?? 0;
+			this.#arrivals = 0;
 			return undefined;
 		}
 		this.#pacer = new TurnPacer(nowMs);
@@ -68,6 +74,7 @@ export class ProcessAdmission implements Admission {
 	readonly #nextTurn = (): void => {
 		const pacer = this.#pacer as TurnPacer;
 		const nowMs = this.#clock.monotonicMs();
+		this.#arrivals = 0;
 		if (pacer.nextTurn(nowMs) && this.#waiting.length === 0) {
 			this.#pacer = undefined;
 			this.#checkedMs = nowMs;

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { type IncomingMessage, request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { openLoop, type Verdict } from '../../benchmarks/src/overload/open-loop.ts';
+import type { Role } from './overloaded-process.ts';
+import { ReflectingClient } from './testing-grpc.ts';
+
+const TIMEOUT_MS = 4_000;
+const seconds = 3;
+
+async function start(opened: AsyncDisposableStack, role: Role, callee = 0): Promise<number> {
+	const { path } = opened.use(await mkdtempDisposable(join(tmpdir(), 'overload-')));
+	const file = new URL('./overloaded-process.ts', import.meta.url);
+	const child = fork(file, [role, path, String(callee)]);
+	opened.defer(async () => {
+		child.kill('SIGKILL');
+		await once(child, 'exit');
+	});
+	const [port] = await once(child, 'message');
+	return port;
+}
+
+/** Each request has a new connection, which has to get through the accept queue. */
+function getter(port: number, localAddress: string, path: string): () => Promise<Verdict> {
+	return async () => {
+		const sent = request({ host: '127.0.0.1', port, path, localAddress, agent: false }).end();
+		const [response] = (await once(sent, 'response')) as [IncomingMessage];
+		const body = await text(response);
+		if (response.statusCode === 200 && !body.includes('"errors"')) return 'succeeded';
+		const isRetryable = response.statusCode === 503 && response.headers['retry-after'] === '1';
+		return isRetryable && body.includes('FLOTILLA_OVERLOADED') ? 'rejected' : 'failed';
+	};
+}
+
+async function assertCalmBesideFlood(port: number, flooding: () => Promise<Verdict>) {
+	const calmly = (path: string) =>
+		openLoop([{ seconds, perSecond: 4 }], getter(port, '127.0.0.2', path));
+	assert.equal(await flooding(), 'succeeded');
+	const [flood, ...calm] = await Promise.all([
+		openLoop([{ seconds, perSecond: 150 }], flooding),
+		calmly('/v1/grind'),
+		calmly('/health/live'),
+	]);
+	const counts = Object.groupBy(flood, ({ verdict }) => verdict);
+	assert.equal(counts.failed, undefined);
+	assert.ok((counts.rejected?.length ?? 0) > flood.length / 3, 'the flood is not rejected');
+	assert.ok((counts.succeeded?.length ?? 0) > flood.length / 10, 'little work is done');
+	assert.ok(flood.every(({ latencyMs }) => latencyMs < TIMEOUT_MS));
+	assert.ok(calm.flat().every(({ verdict }) => verdict === 'succeeded'));
+}
+
+test('a saturated gateway rejects a flood in time, and serves other clients and health checks', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'both');
+	await assertCalmBesideFlood(port, getter(port, '127.0.0.1', '/v1/grind'));
+});
+
+test('so does a saturated service behind an idle gateway', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'gateway', await start(opened, 'service'));
+	await assertCalmBesideFlood(port, getter(port, '127.0.0.1', '/v1/grind'));
+});
+
+test('a flood over GraphQL and gRPC is rejected, too', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'both');
+	using client = await ReflectingClient.open(`http://127.0.0.1:${port}`, ['mill.v1.Mill']);
+	const overGraphql = getter(port, '127.0.0.1', '/graphql?query=%7BmillGrind%7D');
+	const overGrpc = () =>
+		client.call('mill.v1.Mill/Grind', {}).then(
+			(): Verdict => 'succeeded',
+			({ code }): Verdict => (code === 8 ? 'rejected' : 'failed'),
+		);
+	let count = 0;
+	await assertCalmBesideFlood(port, () => (count++ % 2 === 0 ? overGraphql() : overGrpc()));
+});

@@ -1,0 +1,39 @@
+// A process for `overload.test.ts`: `node overloaded-process.ts ROLE DIRECTORY [PORT]`. It sends its parent its port.
+import { gateway } from '@flotilla/gateway';
+import { app, contract, service } from 'flotilla';
+import { run, staticRegistry } from 'flotilla/run';
+import { z } from 'zod';
+
+export type Role = 'both' | 'gateway' | 'service';
+
+const Mill = contract('mill', {
+	version: 1,
+	queries: {
+		grind: { http: 'GET /grind', auth: 'public', output: z.string(), timeoutMs: 4_000 },
+	},
+});
+
+/** Blocks for 20 ms of real time, so the capacity is at most 50 a second on every machine. */
+function grind(): string {
+	Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+	return 'flour';
+}
+
+const [role, dataDir = '', port] = process.argv.slice(2) as [Role, string?, string?];
+const host = '127.0.0.1';
+const transport = {
+	token: 'the token of this test',
+	registry: staticRegistry(role === 'gateway' ? { mill: [{ host, port: Number(port) }] } : {}),
+	listen: { host, port: 0 },
+};
+const fleet = await run(app('mills', [service(Mill, () => ({ queries: { grind } }))]), {
+	dataDir,
+	logLevel: 'error',
+	limits: { admissionDelayMs: 300 },
+	serve: role === 'gateway' ? [] : ['mill'],
+	transport,
+});
+const { address } =
+	role === 'service' ? fleet : await gateway(fleet, { port: 0, graphql: true, grpc: true });
+process.send?.(address?.port);
+process.on('disconnect', () => process.exit());

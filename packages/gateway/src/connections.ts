@@ -1,6 +1,6 @@
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { Shares } from '@flotilla/http';
+import { Budget } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
 import { InFlight, RateLimiter } from 'flotilla/gateway';
@@ -26,7 +26,7 @@ export class Connections {
 	readonly #fleet: Fleet;
 	readonly #clock: Clock;
 	readonly #addressOf: ClientAddresses['ofConnection'];
-	readonly #shares: Shares;
+	readonly #budget: Budget;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
 	readonly #sockets = new Set<Socket>();
 	/** The same connections after their handshake, if the gateway encrypts them. */
@@ -49,7 +49,7 @@ export class Connections {
 		this.#fleet = fleet;
 		this.#clock = fleet.host.clock;
 		this.#addressOf = addressOf;
-		this.#shares = new Shares(limits.connectionsPerAddress);
+		this.#budget = new Budget(limits.connections, { shareMax: limits.connectionsPerAddress });
 		this.#limits = limits;
 		this.#http2 = new Http2Sessions(server, this.#clock, {
 			...limits,
@@ -91,7 +91,8 @@ export class Connections {
 		this.#accepted++;
 		this.#fleet.admission.connectionAccepted();
 		const address = this.#addressOf(socket);
-		if (address !== undefined && !this.#shares.take(address)) {
+		const claim = address === undefined ? undefined : this.#budget.take({ address }, 1);
+		if (address !== undefined && claim === undefined) {
 			socket.destroy();
 			this.#warn(address);
 			return;
@@ -99,7 +100,7 @@ export class Connections {
 		this.#sockets.add(socket);
 		socket.once('close', () => {
 			this.#sockets.delete(socket);
-			if (address !== undefined) this.#shares.release(address);
+			claim?.release();
 			this.#changed?.();
 		});
 		if (this.#tls === undefined) this.#acceptClearText(socket);

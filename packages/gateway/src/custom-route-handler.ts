@@ -1,4 +1,4 @@
-import { drained, endToEndHeaders, hasBody, malformed, writableHeaders } from '@flotilla/http';
+import { endToEndHeaders, hasBody, malformed, writableHeaders } from '@flotilla/http';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { CustomRoute } from './custom-route.ts';
@@ -22,9 +22,7 @@ export class CustomRouteHandler {
 	async serve(context: RequestContext, fields: PathFields): Promise<void> {
 		const { fleet, bodies, limits } = this.#parts;
 		const { bodyBytes = limits.bodyBytes } = this.#route;
-		const body = hasBody(context.request)
-			? await bodies.receive(context.request, context.response, bodyBytes)
-			: undefined;
+		const body = hasBody(context.request) ? await bodies.receive(context, bodyBytes) : undefined;
 		const principal = context.admission?.principal;
 		const request = this.#requestOf(context, body as Buffer<ArrayBuffer> | undefined);
 		try {
@@ -78,6 +76,7 @@ export class CustomRouteHandler {
 	/** Writes a body as fast as the client reads it. */
 	async #stream(body: ReadableStream<Uint8Array>, context: RequestContext): Promise<void> {
 		const { response, gone } = context;
+		const { fleet, limits } = this.#parts;
 		const reader = body.getReader();
 		const cancel = (): void => void reader.cancel().catch(() => {});
 		gone.subscribe(cancel);
@@ -86,7 +85,7 @@ export class CustomRouteHandler {
 				const { done, value } = await reader.read();
 				if (done) return;
 				if (response.write(value)) continue;
-				await drained(response, this.#parts.fleet.host.clock, this.#parts.limits.stallTimeoutMs);
+				await context.unsent.drained(fleet.host.clock, limits.stallTimeoutMs);
 			}
 		} catch (error) {
 			context.problemCode = 'FLOTILLA_HANDLER_FAILED';

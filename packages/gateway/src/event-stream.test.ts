@@ -108,7 +108,7 @@ async function stands(metric: () => number): Promise<number> {
 }
 
 test('neither a principal nor an address can hold all streams', async () => {
-	const limits = { streams: 10, streamsPerPrincipal: 2, streamsPerAddress: 3 };
+	const limits = { streams: 10 };
 	await using gateway = await openTestGateway({ limits, trustedProxies: ['127.0.0.1'] });
 	const opened: RawConnection[] = [];
 	const open = async (from: string, user?: string): Promise<string> => {
@@ -120,21 +120,21 @@ test('neither a principal nor an address can hold all streams', async () => {
 		);
 		return (await connection.until('\r\n\r\n')).slice(9, 12);
 	};
-	assert.deepEqual(
-		[
-			await open('192.0.2.1', 'ada'),
-			await open('192.0.2.2', 'ada'),
-			await open('192.0.2.3', 'ada'),
-			await open('192.0.2.3', 'bob'),
-			await open('192.0.2.3'),
-			await open('192.0.2.3'),
-			await open('192.0.2.3'),
-			await open('192.0.2.4'),
-		],
-		['200', '200', '503', '200', '200', '200', '503', '200'],
-	);
-	// A stream that ends makes room for another.
-	opened[0]?.socket.destroy();
+	const statuses = async (count: number, next: (index: number) => Promise<string>) => {
+		const all: string[] = [];
+		while (all.length < count) all.push(await next(all.length));
+		return all.join(' ');
+	};
+	const ofPrincipal = await statuses(6, (index) => open(`192.0.2.${index}`, 'ada'));
+	assert.equal(ofPrincipal, '200 200 200 200 200 503');
+	const ofAddress = await statuses(4, (index) => open('192.0.2.9', 'abcd'[index]));
+	assert.equal(ofAddress, '200 200 200 503');
+	// The last of them finds the budget full, and takes the place of the oldest stream of the heaviest client.
+	assert.equal(await statuses(3, (index) => open(`192.0.3.${index}`)), '200 200 200');
+	await opened[0]?.until('FLOTILLA_OVERLOADED');
+	assert.equal(await open('192.0.2.1', 'ada'), '503');
+	// Streams that end make room for others.
+	for (const { socket } of opened.slice(1, 4)) socket.destroy();
 	while ((await open('192.0.2.1', 'ada')) !== '200') await new Promise(setImmediate);
 	for (const { socket } of opened) socket.destroy();
 	gateway.handlers.release('count');

@@ -1,4 +1,3 @@
-import { drained } from '@flotilla/http';
 import type { LastingParts } from './handler-parts.ts';
 import type { RequestContext } from './request-context.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -22,7 +21,7 @@ export function eventText(data: unknown, name?: string): string {
  */
 export async function writeEvents(
 	stream: AsyncIterableIterator<unknown>,
-	{ response, headers }: RequestContext,
+	{ response, headers, unsent }: RequestContext,
 	{ fleet, limits }: LastingParts,
 	events: EventTexts,
 ): Promise<void> {
@@ -44,7 +43,9 @@ export async function writeEvents(
 				break;
 			}
 			const text = next === undefined ? ': alive\n\n' : events.ofValue(next.value);
-			if (!response.write(text) && !(await drained(response, clock, limits.stallTimeoutMs))) break;
+			if (!response.write(text) && !(await unsent.drained(clock, limits.stallTimeoutMs))) break;
+			// The charge for building the event.
+			if (next !== undefined) unsent.release();
 			if (next !== undefined) pending = stream.next();
 		}
 	} catch (error) {

@@ -20,7 +20,7 @@ for (const path of ['/own', '/external/a']) {
 		let validMs = 100;
 		await using gateway = await openTestGateway({
 			auth: async () => ({ ...ada, expiresAtMs: Date.now() + validMs }),
-			limits: { streamsPerAddress: 1 },
+			limits: { streams: 2 },
 			routes: [
 				route('GET /own', { auth: 'user' }, () => new Response(endless(), { headers })),
 				proxy('/external/*', { to: service.origin, auth: 'user' }),

@@ -4,6 +4,7 @@ import { isHandshake, malformedHead } from '@flotilla/http';
 import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
+import { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import { Connections } from './connections.ts';
 import { GatewayRouter, type RouterRules } from './gateway-router.ts';
 import type { GatewayTls } from './gateway-tls.ts';
@@ -52,6 +53,7 @@ export class GatewayServer {
 			limits,
 			pipeline: new OperationPipeline({ ...options, ...rules }),
 			bodies: new RequestBodies(limits.bodiesBytes),
+			budgets: new GatewayBudgets(limits),
 			responses: new JsonResponses(),
 			loadForwarder: async () => {
 				const { openForwarder } = await import('./proxy/open-forwarder.ts');

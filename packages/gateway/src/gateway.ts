@@ -53,10 +53,10 @@ export interface GatewayOptions {
 	 */
 	readonly grpc?: true | { readonly lock: ContractsLock };
 	/**
-	 * Serves the operations at `/graphql` too: every one with `auth`. `links` join the types of different services. Off
-	 * by default.
+	 * Serves the operations at `/graphql` too: every one with `auth`. `links` join the types of different services. With
+	 * `introspection: false`, clients cannot read the schema. Off by default.
 	 */
-	readonly graphql?: true | { readonly links: readonly Link[] };
+	readonly graphql?: true | { readonly links?: readonly Link[]; readonly introspection?: boolean };
 	/** Files for browsers. They cannot replace paths of the contracts or of the gateway itself. */
 	readonly pages?: readonly Pages[];
 	/**
@@ -258,8 +258,9 @@ async function loadGraphql(
 ): Promise<NonNullable<RouterRules['graphql']>> {
 	const { graphqlSchema } = await import('./graphql/schema.ts');
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
-	const schema = graphqlSchema(fleet.contracts, options === true ? [] : options.links);
-	return (parts) => new GraphqlHandler(parts, schema);
+	const { links = [], introspection = true } = options === true ? {} : options;
+	const schema = graphqlSchema(fleet.contracts, links);
+	return (parts) => new GraphqlHandler(parts, { schema, introspection });
 }
 
 async function pagesOf(

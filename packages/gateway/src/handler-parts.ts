@@ -1,5 +1,6 @@
 import type { Forwarder } from '@flotilla/http/proxy';
 import type { Fleet } from 'flotilla/run';
+import type { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import type { ClientAddresses } from './client-address.ts';
 import type { CrossOrigin } from './cross-origin.ts';
 import type { GatewayLimits } from './limits.ts';
@@ -14,6 +15,7 @@ export interface LastingParts {
 	readonly limits: GatewayLimits;
 	readonly pipeline: OperationPipeline;
 	readonly bodies: RequestBodies;
+	readonly budgets: GatewayBudgets;
 	readonly responses: JsonResponses;
 	/** Loads the proxy at the first call. All proxy routes share the result. */
 	readonly loadForwarder: () => Promise<Forwarder>;

@@ -24,7 +24,13 @@ export { type Gateway, type GatewayOptions, type GatewayRules, gateway } from '.
 export type { GatewayRoute } from './gateway-routes.ts';
 export type { GatewayTlsOptions, RenewedTls } from './gateway-tls.ts';
 // GraphQL.
-export { type Link, link } from './graphql-link.ts';
+export {
+	type Batching,
+	type BatchLinkOptions,
+	batchLink,
+	type Link,
+	link,
+} from './graphql-link.ts';
 // Limits.
 export {
 	fixedLimits,

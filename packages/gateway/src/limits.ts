@@ -24,7 +24,15 @@ const ownLimits = {
 		max: 4_294_967_296,
 		unit: 'bytes',
 		description:
-			'Bytes of the bodies of all requests in flight. Beyond it, the slowest senders get 503.',
+			'Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503.',
+	},
+	responsesBytes: {
+		min: 65_536,
+		default: 134_217_728,
+		max: 68_719_476_736,
+		unit: 'bytes',
+		description:
+			'Budget for responses that are being built or have not been read. Beyond its share, a client gets 503 instead of a large response.',
 	},
 	headerBytes: {
 		min: 1_024,
@@ -56,13 +64,29 @@ const ownLimits = {
 		description:
 			'Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a deeper one gets 400.',
 	},
-	graphqlValues: {
+	graphqlCost: {
 		min: 1_000,
 		default: 100_000,
 		max: 100_000_000,
 		unit: 'count',
 		description:
-			'Fields and items in a GraphQL response; further ones fail. Every 100 characters count as one more, a call or link as 5 more, and an error as 100.',
+			'The cost of one GraphQL request, in which a value counts 1 and an operation 200; the rest of a more expensive one fails.',
+	},
+	graphqlCostPerSecond: {
+		min: 1_000,
+		default: 1_000_000,
+		max: 1_000_000_000,
+		unit: 'count',
+		description:
+			'Budget for the cost of expensive GraphQL requests in a second. Beyond its share, they fail for a client with `FLOTILLA_RATE_LIMITED`.',
+	},
+	upstreamConnections: {
+		min: 2,
+		default: 2_048,
+		max: 1_000_000,
+		unit: 'count',
+		description:
+			'Budget for the connections of one proxy route: half for new requests, half for lasting ones. Beyond its share, a client gets 503.',
 	},
 	connections: {
 		min: 1,
@@ -79,13 +103,13 @@ const ownLimits = {
 		description:
 			'Open connections from one address, at most half of `connections`; further ones are closed. Proxies are not limited.',
 	},
-	requestsPerAddress: {
+	http2Requests: {
 		min: 1,
-		default: 2_000,
+		default: 10_000,
 		max: 100_000_000,
 		unit: 'count',
 		description:
-			'Requests in flight from one address on all its HTTP/2 connections; further ones are rejected and can be sent again. Proxies are not limited.',
+			'Budget for requests in flight on HTTP/2, streams included. Beyond its share, those of an address are rejected and can be sent again. Proxies are not limited.',
 	},
 	connectionsWaiting: {
 		min: 0,
@@ -114,23 +138,8 @@ const ownLimits = {
 		default: 1_000,
 		max: 100_000,
 		unit: 'count',
-		description: 'Open event streams, and WebSockets, which count as such; further ones get 503.',
-	},
-	streamsPerPrincipal: {
-		min: 1,
-		default: 20,
-		max: 100_000,
-		unit: 'count',
 		description:
-			'Open event streams of one principal, at most half of `streams`; further ones get 503.',
-	},
-	streamsPerAddress: {
-		min: 1,
-		default: 100,
-		max: 100_000,
-		unit: 'count',
-		description:
-			'Open event streams from one address, at most half of `streams`; further ones get 503.',
+			'Budget for open event streams and WebSockets. Beyond its share, a client gets 503.',
 	},
 	headersTimeoutMs: {
 		min: 100,
@@ -193,6 +202,8 @@ export const fixedLimits = {
 	firstEventMs: 1_000,
 	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been changed. */
 	expiryCheckMs: 60_000,
+	/** Bytes of a body or a response that no budget counts. The number of requests in flight bounds them. */
+	unchargedBytes: 4_096,
 	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
 	lastingBodyBytes: 16_384,
 	/** How long a rejected body is read and dropped, so that the client can read the response. */
@@ -240,34 +251,24 @@ export const fixedLimits = {
 	loggedPathLength: 200,
 	/** Characters of the header `Flotilla-Seen`; a longer one gets 400. */
 	seenLength: 4_096,
-	/** Characters of a GraphQL document; a longer one is rejected, and so is one beyond the limits of its tokens, brackets and fields. */
+	/** Characters of a GraphQL document; a longer one is rejected, and so is one beyond the limits of its tokens and brackets. */
 	graphqlLength: 32_768,
-	/** Characters of all GraphQL documents that are kept, each of which takes up to 200 bytes. */
-	graphqlLengthKept: 262_144,
+	/** Characters and planned fields of all GraphQL documents that are kept, each of which takes a few hundred bytes. */
+	graphqlKeptSize: 262_144,
 	/** Tokens of a GraphQL document (names, values and marks), and its lines. */
 	graphqlTokens: 4_000,
-	/** Characters that the variables of a GraphQL operation add, because it uses them more than once. */
-	graphqlCopiedLength: 32_768,
 	/** Nesting depth of the brackets of a GraphQL document, also those of its values. */
 	graphqlBrackets: 50,
-	/** Fields at the root of a GraphQL operation, each of which is a call. */
-	graphqlRootFields: 20,
-	/** Fields of a GraphQL operation with another name, and those that are selected again. */
-	graphqlAliases: 50,
-	/** Nesting depth of the fields of a GraphQL operation. */
-	graphqlLevels: 12,
-	/** Fields and fragments of a GraphQL document, those of a fragment each time that it is used. */
-	graphqlFields: 1_000,
 	/** Errors in the variables of a GraphQL request, each of which quotes its value; further ones are omitted. */
 	graphqlVariableErrors: 3,
 	/** Characters of an error in a GraphQL document or its variables; a longer one is cut. */
 	graphqlErrorLength: 1_000,
-	/** Calls that the links of a GraphQL request make; further ones fail. */
-	graphqlLinks: 200,
-	/** Connections to one external service; further requests wait. */
-	proxyConnections: 256,
-	/** Requests that wait for a connection to one external service; further ones get 503. */
-	proxyWaiting: 2_000,
+	/** The cost of a GraphQL request that no budget counts. A more expensive one is charged in steps of this size. */
+	graphqlFreeCost: 2_000,
+	/** Calls of one GraphQL request in flight; further ones wait. */
+	graphqlCallsInFlight: 50,
+	/** How long a request of a proxy route counts as new. Afterwards it has to make room for new ones. */
+	proxyLastingMs: 1_000,
 	/** How long a request waits for a connection to an external service before it goes to another target, if there is one. At most half of its remaining time. */
 	proxyConnectMs: 2_000,
 	/** How long an external service may stall within a response before the response counts as aborted. */
@@ -315,14 +316,7 @@ export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): Gatewa
 			`bodyBytes (${limits.bodyBytes}) must not be larger than bodiesBytes (${limits.bodiesBytes})`,
 		);
 	}
-	const { connections, connectionsPerAddress, streams } = limits;
-	const half = (total: number, given: number): number => Math.min(given, Math.ceil(total / 2));
-	return {
-		...limits,
-		connectionsPerAddress: half(connections, connectionsPerAddress),
-		streamsPerPrincipal: half(streams, limits.streamsPerPrincipal),
-		streamsPerAddress: half(streams, limits.streamsPerAddress),
-	};
+	return limits;
 }
 
 function reject(reason: string): never {

@@ -52,7 +52,7 @@ export class OperationHandler {
 		let body: Buffer | undefined;
 		if (hasBody(request)) {
 			checkContent(request);
-			body = await bodies.receive(request, response, this.#largestBody.bytes);
+			body = await bodies.receive(context, this.#largestBody.bytes);
 		}
 		const input = this.#inputOf(context, fields, body);
 		if (operation.streaming) return this.#stream(context, input, admission);

@@ -103,8 +103,11 @@ for (const moment of ['before', 'while']) {
 		const [request, response] = await once(server, 'request');
 		leaving.abort();
 		if (moment === 'before') await once(request, 'end');
-		await assert.rejects(new RequestBodies(1_024).receive(request, response, 1_024), {
-			code: 'FLOTILLA_CANCELLED',
-		});
+		await assert.rejects(
+			new RequestBodies(1_024).receive({ request, response, client: { address: 'a' } }, 1_024),
+			{
+				code: 'FLOTILLA_CANCELLED',
+			},
+		);
 	});
 }

@@ -1,27 +1,33 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { takeWholeBody, tooLarge } from '@flotilla/http';
+import {
+	Budget,
+	type Claim,
+	type Client,
+	type Holder,
+	takeWholeBody,
+	tooLarge,
+} from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { InFlight } from 'flotilla/gateway';
 import { fixedLimits } from './limits.ts';
 
 const empty = Buffer.alloc(0);
 
-/** Gives the memory of a body back, unless its call is in progress. */
-type Evict = () => void;
+/** A request, its response, and the client that is charged for its body. */
+interface Exchange {
+	readonly request: IncomingMessage;
+	readonly response: ServerResponse;
+	readonly client: Client;
+}
 
 /**
- * Receives request bodies and bounds the memory of all of them together. When it is full, the oldest body that
- * waits for its client goes first: neither slow senders, slow readers nor streams can keep others out.
+ * Receives request bodies and bounds the memory of all of them together. When a body has no room, the oldest one of the
+ * heaviest client goes first, if it waits for that client: neither slow senders, slow readers nor streams can keep others out.
  */
 export class RequestBodies {
-	readonly #bytesMax: number;
-	/** The buffers of all requests in progress. */
-	#bytes = 0;
-	/** The oldest first. */
-	readonly #evictable = new InFlight<Evict>();
+	readonly #budget: Budget;
 
 	constructor(bytesMax: number) {
-		this.#bytesMax = bytesMax;
+		this.#budget = new Budget(bytesMax, { displacesOldest: true });
 	}
 
 	/**
@@ -31,95 +37,95 @@ export class RequestBodies {
 	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`; `FLOTILLA_OVERLOADED`: there is no room for it.
 	 *   `FLOTILLA_CANCELLED`: the client has left.
 	 */
-	receive(request: IncomingMessage, response: ServerResponse, bytesMax: number): Promise<Buffer> {
+	receive(exchange: Exchange, bytesMax: number): Promise<Buffer> {
+		const { request, response } = exchange;
 		// The client may have left while its credentials were checked. No event would come to free its place.
-		if (request.aborted) return Promise.reject(cancelled());
-		const small = this.#takeSmall(request, response, bytesMax);
-		return small === undefined
-			? this.#collect(request, response, bytesMax)
-			: Promise.resolve(small);
+		if (request.aborted || response.destroyed) return Promise.reject(cancelled());
+		// A small body that has arrived with its head needs neither a copy nor a claim.
+		const isSmall = request.readableLength <= Math.min(bytesMax, fixedLimits.unchargedBytes);
+		const whole = isSmall ? takeWholeBody(request) : undefined;
+		if (whole !== undefined) return Promise.resolve(whole);
+		return new ArrivingBody(exchange, this.#budget, bytesMax).whole;
 	}
+}
 
-	/** Takes a small body that has arrived with its head. It needs no copy, and nothing evicts it. */
-	#takeSmall(
-		request: IncomingMessage,
-		response: ServerResponse,
-		bytesMax: number,
-	): Buffer | undefined {
-		const size = request.readableLength;
-		const room = Math.min(bytesMax, fixedLimits.lastingBodyBytes, this.#bytesMax - this.#bytes);
-		const body = size > room || response.destroyed ? undefined : takeWholeBody(request);
-		if (body === undefined) return undefined;
-		this.#bytes += size;
-		response.on('close', () => {
-			this.#bytes -= size;
-		});
-		return body;
-	}
+/** Collects a body in one buffer. The sender's chunks may be tiny, and each would cost far more memory than it has bytes. */
+class ArrivingBody implements Holder {
+	readonly #exchange: Exchange;
+	readonly #budget: Budget;
+	readonly #bytesMax: number;
+	readonly #received = Promise.withResolvers<Buffer>();
+	#buffer = empty;
+	#length = 0;
+	#claim: Claim | undefined;
+	#hasArrived = false;
 
-	#collect(request: IncomingMessage, response: ServerResponse, bytesMax: number): Promise<Buffer> {
-		const received = Promise.withResolvers<Buffer>();
-		// The sender's chunks may be tiny, and each would cost far more memory than it has bytes.
-		let buffer = empty;
-		let length = 0;
-		let hasArrived = false;
-		const free = (): void => {
-			this.#evictable.delete(evict);
-			request.off('data', take);
-			this.#bytes -= buffer.length;
-			buffer = empty;
-		};
-		const reject = (error: Error): void => {
-			free();
-			received.reject(error);
-		};
-		const evict = (): void => {
-			if (!hasArrived) reject(noRoom());
-			else if (response.headersSent) {
-				free();
-				response.destroy();
-			}
-		};
-		const take = (chunk: Buffer): void => {
-			const needed = length + chunk.length;
-			if (needed > buffer.length) {
-				const size = Math.min(Math.max(2 * buffer.length, needed), bytesMax);
-				const error = needed > bytesMax ? tooLarge(bytesMax) : this.#makeRoom(size, evict);
-				if (error !== undefined) {
-					reject(error);
-					return;
-				}
-				const larger = Buffer.allocUnsafeSlow(size);
-				buffer.copy(larger, 0, 0, length);
-				this.#bytes += size - buffer.length;
-				buffer = larger;
-			}
-			chunk.copy(buffer, length);
-			length = needed;
-		};
-		this.#evictable.add(evict);
-		response.on('close', free);
-		request.on('error', reject);
-		if (Number(request.headers['content-length']) > bytesMax) reject(tooLarge(bytesMax));
-		else request.on('data', take);
+	constructor(exchange: Exchange, budget: Budget, bytesMax: number) {
+		this.#exchange = exchange;
+		this.#budget = budget;
+		this.#bytesMax = bytesMax;
+		const { request, response } = exchange;
+		response.on('close', () => this.#free());
+		request.on('error', (error) => this.#reject(error));
+		if (Number(request.headers['content-length']) > bytesMax) this.#reject(tooLarge(bytesMax));
+		else request.on('data', this.#take);
 		request.on('end', () => {
 			// In HTTP/2, the half of a cancelled body ends like a whole one.
-			if (request.aborted) return reject(cancelled());
-			hasArrived = true;
-			if (buffer.length <= fixedLimits.lastingBodyBytes) this.#evictable.delete(evict);
-			received.resolve(buffer.subarray(0, length));
+			if (request.aborted) return this.#reject(cancelled());
+			this.#hasArrived = true;
+			this.#received.resolve(this.#buffer.subarray(0, this.#length));
 		});
-		return received.promise;
 	}
 
-	/** Evicts other bodies until `bytes` more fit. Returns an error if that does not suffice. */
-	#makeRoom(bytes: number, receiver: Evict): FlotillaError | undefined {
-		if (this.#bytes + bytes <= this.#bytesMax) return undefined;
-		for (const evict of this.#evictable.values()) {
-			if (this.#bytes + bytes <= this.#bytesMax) break;
-			if (evict !== receiver) evict();
+	get whole(): Promise<Buffer> {
+		return this.#received.promise;
+	}
+
+	/** A body stays while its call is in progress. */
+	isRevocable(): boolean {
+		if (!this.#hasArrived) return true;
+		return (
+			this.#exchange.response.headersSent && this.#buffer.length > fixedLimits.lastingBodyBytes
+		);
+	}
+
+	revoke(): void {
+		this.#reject(noRoom());
+		if (this.#hasArrived) this.#exchange.response.destroy();
+	}
+
+	readonly #take = (chunk: Buffer): void => {
+		const needed = this.#length + chunk.length;
+		if (needed > this.#buffer.length) {
+			const size = Math.min(Math.max(2 * this.#buffer.length, needed), this.#bytesMax);
+			if (needed > size || !this.#charge(size)) {
+				this.#reject(needed > size ? tooLarge(this.#bytesMax) : noRoom());
+				return;
+			}
+			const larger = Buffer.allocUnsafeSlow(size);
+			this.#buffer.copy(larger, 0, 0, this.#length);
+			this.#buffer = larger;
 		}
-		return this.#bytes + bytes <= this.#bytesMax ? undefined : noRoom();
+		chunk.copy(this.#buffer, this.#length);
+		this.#length = needed;
+	};
+
+	#charge(bytes: number): boolean {
+		if (bytes <= fixedLimits.unchargedBytes) return true;
+		if (this.#claim !== undefined) return this.#claim.resize(bytes);
+		this.#claim = this.#budget.take(this.#exchange.client, bytes, this);
+		return this.#claim !== undefined;
+	}
+
+	#reject(error: Error): void {
+		this.#free();
+		this.#received.reject(error);
+	}
+
+	#free(): void {
+		this.#exchange.request.off('data', this.#take);
+		this.#claim?.release();
+		this.#buffer = empty;
 	}
 }
 
@@ -128,6 +134,7 @@ function cancelled(): FlotillaError {
 }
 
 function noRoom(): FlotillaError {
-	const message = 'The bodies of all requests in progress use all the memory for them.';
+	const message =
+		'The bodies of the requests of this client use up its share of limits.bodiesBytes.';
 	return new FlotillaError('FLOTILLA_OVERLOADED', message);
 }

@@ -1,7 +1,10 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
-import { FlotillaError, isFlotillaError } from 'flotilla';
+import type { Client } from '@flotilla/http';
+import { type Effect, FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { Cancellation, type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
+import { clientOf } from './budgets/client.ts';
+import type { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
@@ -13,6 +16,7 @@ import { isBug, type Problem, problemOf } from './problem.ts';
 import { rateHeaders, type UsedRates } from './rates/rates.ts';
 import type { Reachable } from './reachable.ts';
 import { takenRequestId } from './request-head.ts';
+import { noRoomForResponse, UnsentBytes } from './responses/unsent-bytes.ts';
 
 /** The headers of a response, by their names in lower case. */
 export type ResponseHeaders = Record<string, string>;
@@ -26,6 +30,7 @@ export class HttpRequest extends IncomingMessage {
 
 interface ContextParts {
 	readonly fleet: Fleet;
+	readonly budgets: GatewayBudgets;
 	readonly addresses: ClientAddresses;
 	readonly crossOrigin: CrossOrigin | undefined;
 }
@@ -43,6 +48,12 @@ export class RequestContext implements RequestRecord {
 	readonly #headers: Readonly<Record<string, string>>;
 	/** The permission to call its operation, once it has it. */
 	admission: Admission | undefined = undefined;
+	/** The principal that the budgets charge, once its credentials are verified. */
+	payer: Principal | undefined = undefined;
+	/** The memory of the response. */
+	readonly unsent: UnsentBytes;
+	/** Whether the request is known to change nothing, whatever its method. */
+	hasOnlyRead = false;
 	/** The template of the path; `''` when no route matches. */
 	route = '';
 	operation: Operation | undefined = undefined;
@@ -75,11 +86,12 @@ export class RequestContext implements RequestRecord {
 	constructor(
 		request: HttpRequest,
 		response: ServerResponse,
-		{ fleet: { host }, addresses, crossOrigin }: ContextParts,
+		{ fleet: { host }, budgets, addresses, crossOrigin }: ContextParts,
 		more?: Readonly<Record<string, string>>,
 	) {
 		this.request = request;
 		this.response = response;
+		this.unsent = new UnsentBytes(budgets.responseBytes, this);
 		this.#address = addresses.of(request);
 		this.#crossOrigin = crossOrigin;
 		this.#startMs = host.clock.monotonicMs();
@@ -106,6 +118,11 @@ export class RequestContext implements RequestRecord {
 		return { ...this.#headers, ...rateHeaders(this.rates) };
 	}
 
+	/** The names under which the budgets charge the request. */
+	get client(): Client {
+		return clientOf(this.#address, this.payer);
+	}
+
 	/** The request as the pipeline takes it, with what its protocol adds. */
 	gatewayRequest(
 		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'>,
@@ -128,10 +145,18 @@ export class RequestContext implements RequestRecord {
 	 * Writes a whole response. Every response that is not a stream leaves through here.
 	 *
 	 * @param headers In addition to `this.headers`, of which they may repeat only `vary`.
+	 * @throws {FlotillaError} What `holdResult` throws. An error without room ends the connection instead.
 	 */
 	respond(status: number, headers: Readonly<ResponseHeaders>, body?: string | Uint8Array): void {
 		const { request, response, headers: common } = this;
 		if (response.destroyed) return;
+		const isHead = request.method === 'HEAD';
+		const bytes = Buffer.byteLength(body ?? '');
+		if (status < 400) this.holdResult(isHead ? 0 : bytes);
+		else if (!this.unsent.hold(bytes)) {
+			response.destroy();
+			return;
+		}
 		const list: string[] = [];
 		for (const name in common) {
 			if (name !== 'vary' || headers.vary === undefined) list.push(name, common[name] as string);
@@ -141,13 +166,28 @@ export class RequestContext implements RequestRecord {
 			list.push(name, isJoined ? `${common.vary}, ${headers.vary}` : (headers[name] as string));
 		}
 		if (this.isReplay) list.push('idempotency-replayed', 'true');
-		const isHead = request.method === 'HEAD';
 		const hasContent = status !== 204 && status !== 304;
 		// Without a body, the length for HEAD is unknown.
 		if (hasContent && (body !== undefined || !isHead)) {
-			list.push('content-length', String(Buffer.byteLength(body ?? '')));
+			list.push('content-length', String(bytes));
 		}
-		response.writeHead(status, list).end(hasContent && !isHead ? body : undefined);
+		response.writeHead(status, list).end(hasContent && !isHead ? sentForm(body) : undefined);
+	}
+
+	/**
+	 * Charges the bytes of a result before they are written.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: the client has no room for them. The request may have taken effect.
+	 */
+	holdResult(bytes: number): void {
+		if (!this.unsent.hold(bytes)) throw noRoomForResponse(this.#effect);
+	}
+
+	/** The effect of a request that has a result. */
+	get #effect(): Effect {
+		if (this.operation !== undefined) return this.operation.kind === 'query' ? 'none' : 'done';
+		const { method } = this.request;
+		return this.hasOnlyRead || method === 'GET' ? 'none' : 'unknown';
 	}
 
 	/** Converts an error for the response, and notes it for the log. */
@@ -163,6 +203,7 @@ export class RequestContext implements RequestRecord {
 	/** Called when the response has ended, complete or not. */
 	ended(fleet: Fleet, duration: RequestDuration): void {
 		const { response, request } = this;
+		this.unsent.release();
 		const complete = response.writableFinished;
 		if (!complete) this.gone.cancel(new FlotillaError('FLOTILLA_CANCELLED', 'The caller aborted.'));
 		const endMs = fleet.host.clock.monotonicMs();
@@ -215,6 +256,12 @@ export class RequestContext implements RequestRecord {
 		}
 		fleet.telemetry.log(level, 'request', fields, this.trace);
 	}
+}
+
+/** Node.js keeps an unsent string beside its own copy of the bytes, and a buffer only once. */
+function sentForm(body: string | Uint8Array | undefined): string | Uint8Array | undefined {
+	const isLong = typeof body === 'string' && body.length > fixedLimits.lastingBodyBytes;
+	return isLong ? Buffer.from(body) : body;
 }
 
 function credentialsOf(

@@ -69,7 +69,7 @@ test('an address cannot hold all connections, so that health can be asked for', 
 });
 
 test('requests that wait behind another one take nothing that their connection could leave behind', async () => {
-	await using gateway = await openTestGateway({ limits: { streamsPerAddress: 1 } });
+	await using gateway = await openTestGateway({ limits: { streams: 2 } });
 	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 	using connection = await gateway.connect();
 	connection.write(get('/v1/held/first') + get('/v1/count?to=1&thenFail=false').repeat(99));

@@ -39,17 +39,21 @@ test('a user has a separate rate in each tenant', async () => {
 });
 
 test('a user has a separate share of streams in each tenant', async () => {
-	await using server = await openTestGateway({ auth, limits: { streamsPerPrincipal: 1 } });
+	await using server = await openTestGateway({
+		auth,
+		trustedProxies: ['127.0.0.1'],
+		limits: { streams: 3 },
+	});
 	using connections = new DisposableStack();
 	const statuses: string[] = [];
-	for (const tenant of ['acme', 'globex', 'acme']) {
+	for (const tenant of ['acme', 'acme', 'acme', 'globex']) {
 		const connection = connections.use(await server.connect());
 		connection.write(
-			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: server\r\nauthorization: ${headersOf(tenant).authorization}\r\n\r\n`,
+			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: server\r\nx-forwarded-for: 192.0.2.${statuses.length}\r\nauthorization: ${headersOf(tenant).authorization}\r\n\r\n`,
 		);
 		statuses.push((await connection.until('\r\n\r\n')).slice(9, 12));
 	}
-	assert.deepEqual(statuses, ['200', '200', '503']);
+	assert.deepEqual(statuses, ['200', '200', '503', '200']);
 });
 
 test('attempts count for each tenant, except at a public operation, whose caller could choose any', async () => {

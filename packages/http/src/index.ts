@@ -5,6 +5,7 @@
  */
 
 export { ambiguityOf, traversalOf } from './ambiguous-path.ts';
+export { Budget, type Claim, type Client, type Holder } from './budget.ts';
 export { drained } from './drained.ts';
 export {
 	endToEndHeaders,
@@ -14,5 +15,4 @@ export {
 } from './header-filter.ts';
 export { malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead } from './request-head.ts';
-export { Shares } from './shares.ts';
 export { takeWholeBody } from './whole-body.ts';

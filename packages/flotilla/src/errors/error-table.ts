@@ -505,7 +505,7 @@ export const errorTable = {
 			'If the request had no effect, retry later. Otherwise, check what it did before you retry.',
 	},
 	FLOTILLA_QUERY_TOO_LARGE: {
-		when: 'A GraphQL document exceeds the limits for a single request.',
+		when: 'A GraphQL request is too long, or costs more than the limit for a single request.',
 		effect: 'none',
 		status: 400,
 		remedy: 'Split the document into several requests.',

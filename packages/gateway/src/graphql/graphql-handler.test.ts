@@ -193,3 +193,50 @@ test('a gateway without the option has no /graphql', async () => {
 	await using plain = await openTestGateway();
 	assert.equal((await post(plain, { query: '{ __typename }' })).status, 404);
 });
+
+test('without introspection, neither a field nor a suggestion reveals the schema', async () => {
+	await using closed = await openTestGateway({ graphql: { introspection: false } });
+	for (const query of ['{ __schema { types { name } } }', '{ __type(name: "Query") { name } }']) {
+		const { data, errors } = await ask(closed, query);
+		assert.equal(data, undefined);
+		assert.match(errors?.[0]?.message ?? '', /introspection has been disabled/);
+	}
+	const mistakes = (server: TestGateway) =>
+		Promise.all([
+			ask(server, '{ probeFnid }'),
+			ask(
+				server,
+				'mutation ($v: [ProbeWritePartsInput!]) { probeWrite(name: "a", parts: $v) { input } }',
+				{
+					variables: { v: [{ sku: 'a', skuu: 'a' }] },
+				},
+			),
+		]);
+	for (const { errors } of await mistakes(gateway))
+		assert.match(JSON.stringify(errors), /Did you mean/);
+	assert.doesNotMatch(JSON.stringify(await mistakes(closed)), /Did you mean/);
+	assert.deepEqual(await ask(closed, '{ __typename }'), { data: { __typename: 'Query' } });
+});
+
+test('expensive documents use up the share of their client, and leave its cheap ones and other clients alone', async (t) => {
+	await using limited = await openTestGateway({
+		graphql: true,
+		trustedProxies: ['127.0.0.1'],
+		limits: { graphqlCost: 20_000, graphqlCostPerSecond: 50_000 },
+	});
+	const { clock } = limited.fleet.host;
+	let nowMs = clock.monotonicMs();
+	t.mock.method(clock, 'monotonicMs', () => nowMs);
+	const expensive = `{ __schema { types { fields { ${'a'.repeat(7_000)}: name } } } }`;
+	const errorOf = async (from: string, more = {}, query = expensive) =>
+		(await ask(limited, query, { 'x-forwarded-for': from, ...more })).errors?.[0]?.extensions;
+	let served = 0;
+	while (served < 50 && (await errorOf(`192.0.2.${served}`, ada)) === undefined) served++;
+	assert.ok(served > 5 && served < 50, `${served}`);
+	const rejection = { code: 'FLOTILLA_RATE_LIMITED', effect: 'none', retryAfterMs: 4_000 };
+	assert.deepEqual(await errorOf('192.0.3.1', ada), rejection);
+	assert.equal(await errorOf('192.0.3.1', ada, '{ probeMember { subject } }'), undefined);
+	assert.equal(await errorOf('192.0.3.1'), undefined);
+	nowMs += 4_000;
+	assert.equal(await errorOf('192.0.3.1', ada), undefined);
+});

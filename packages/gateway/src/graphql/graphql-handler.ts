@@ -1,81 +1,72 @@
 import type { IncomingMessage } from 'node:http';
-import { FlotillaError, isFlotillaError } from 'flotilla';
-import {
-	createSourceEventStream,
-	type ExecutionArgs,
-	type ExecutionResult,
-	execute,
-	executeSubscriptionEvent,
-	GraphQLError,
-	type GraphQLSchema,
-	getOperationAST,
-	locatedError,
-	mapSourceToResponseEvent,
-	OperationTypeNode,
-	validateSubscriptionArgs,
-} from 'graphql';
+import { type Effect, FlotillaError } from 'flotilla';
+import { GraphQLError, type GraphQLSchema, OperationTypeNode } from 'graphql';
 import { eventText, writeEvents } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
-import { fixedLimits } from '../limits.ts';
 import { graphqlPath } from '../own-routes.ts';
+import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
-import { isBug, problemOf } from '../problem.ts';
 import { parseQuery } from '../query-string.ts';
 import type { RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
+import { noRoomForResponse } from '../responses/unsent-bytes.ts';
 import { parseStrictJson } from '../strict-json.ts';
-import { Documents } from './documents.ts';
+import { Documents, operationNamed } from './documents.ts';
+import { execute, type Outcome } from './execution.ts';
 import {
 	type GraphqlRequest,
 	requestOfBody,
 	requestOfQuery,
 	responseTypeFor,
 } from './graphql-request.ts';
-import { rejectCopies } from './query-size.ts';
+import type { BoundOperation } from './operation-plan.ts';
+import { bytesPerUnit } from './prices.ts';
 import { RequestCalls } from './request-calls.ts';
-import { countFields } from './response-size.ts';
+import { type CostStep, RequestCost } from './request-cost.ts';
+import { rejectedWith, shownOutcome } from './shown-outcome.ts';
+import { subscribe } from './subscription.ts';
 
-type Responses = AsyncGenerator<ExecutionResult>;
+export interface GraphqlHandlerOptions {
+	readonly schema: GraphQLSchema;
+	/** Whether clients may read the schema. */
+	readonly introspection: boolean;
+}
 
 /** Serves GraphQL over HTTP: translates between its documents and the pipeline. */
 export class GraphqlHandler {
 	readonly #parts: LastingParts;
-	readonly #schema: GraphQLSchema;
 	readonly #documents: Documents;
 
-	constructor(parts: LastingParts, schema: GraphQLSchema) {
+	constructor(parts: LastingParts, { schema, introspection }: GraphqlHandlerOptions) {
 		this.#parts = parts;
-		this.#schema = schema;
-		countFields(schema);
-		this.#documents = new Documents(schema);
+		this.#documents = new Documents(schema, { introspection });
 	}
 
 	/** Runs the document of a request and sends the response. */
 	async serve(context: RequestContext): Promise<void> {
-		const { request, response } = context;
-		const { pipeline, bodies, limits, responses } = this.#parts;
+		const { pipeline, bodies, limits } = this.#parts;
 		context.route = graphqlPath;
-		if (isBrowser(request)) return context.respond(303, { location: 'docs/#graphql' });
-		const isPost = request.method === 'POST';
-		if (isPost) checkContent(request);
+		if (isBrowser(context.request)) return context.respond(303, { location: 'docs/#graphql' });
+		const isPost = context.request.method === 'POST';
+		if (isPost) checkContent(context.request);
+		const request = gatewayRequestOf(context);
 		// Introspection and wrong documents call no operation, and cost more than most calls.
-		await pipeline.prepay(context.gatewayRequest());
-		const body = isPost ? await bodies.receive(request, response, limits.bodyBytes) : undefined;
-		const { result, isQuery } = await this.#run(context, this.#read(context, body));
-		if (Symbol.asyncIterator in result) return this.#stream(context, result);
-		const type = responseTypeFor(request.headers.accept);
-		// Clients of the older media type expect errors of the document with the status 200.
-		const isRejected = !('data' in result) && type === 'application/graphql-response+json';
-		const status = isRejected ? 400 : 200;
-		const headers = { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' };
-		const json = JSON.stringify(this.#shown(result, context));
-		// Mutations return secrets beside their input, which the size of a compressed body would reveal (BREACH).
-		if (isQuery) await responses.sendUntagged(context, json, { status, headers });
-		else context.respond(status, headers, json);
+		await pipeline.prepay(request);
+		const body = isPost ? await bodies.receive(context, limits.bodyBytes) : undefined;
+		const cost = this.#newCost(context);
+		const operation = this.#bind(this.#read(context, body), cost, isPost);
+		if (operation.errors !== undefined) {
+			return this.#respond(context, rejectedWith(operation.errors), 'none');
+		}
+		if (operation.type === OperationTypeNode.SUBSCRIPTION) {
+			return this.#subscribe(context, request, operation);
+		}
+		const outcome = await execute(operation, new RequestCalls(pipeline, request, cost));
+		return this.#respond(context, outcome, cost.effect);
 	}
 
-	#read({ request: { url = '' } }: RequestContext, body: Buffer | undefined) {
+	#read({ request: { url = '' } }: RequestContext, body: Buffer | undefined): GraphqlRequest {
 		const { limits } = this.#parts;
 		const parseJson = (bytes: Uint8Array): unknown =>
 			parseStrictJson(bytes, { entries: limits.jsonEntries, depth: limits.jsonDepth });
@@ -85,101 +76,83 @@ export class GraphqlHandler {
 		return requestOfQuery(query, (json) => parseJson(Buffer.from(json)));
 	}
 
-	async #run(
-		context: RequestContext,
+	#bind(
 		{ query, operationName, variables }: GraphqlRequest,
-	): Promise<{ readonly result: ExecutionResult | Responses; readonly isQuery: boolean }> {
-		const prepared = this.#documents.prepare(query);
-		if (prepared.errors !== undefined) return { result: prepared, isQuery: false };
-		const { document } = prepared;
-		const definition = getOperationAST(document, operationName);
-		try {
-			if (definition) rejectCopies(document, definition, variables);
-		} catch (error) {
-			return { result: { errors: [locatedError(error, definition)] }, isQuery: false };
-		}
-		const operation = definition?.operation;
-		if (operation === OperationTypeNode.MUTATION && context.request.method !== 'POST') {
+		cost: RequestCost,
+		isPost: boolean,
+	): BoundOperation | { readonly errors: readonly unknown[] } {
+		const prepared = this.#documents.prepare(query, cost);
+		if (prepared.errors !== undefined) return prepared;
+		const plan = operationNamed(prepared.operations, operationName);
+		if (plan instanceof GraphQLError) return { errors: [plan] };
+		if (plan.type === OperationTypeNode.MUTATION && !isPost) {
 			const details = { allow: 'POST' };
 			const message = 'Mutations need the method POST.';
 			throw new FlotillaError('FLOTILLA_METHOD_NOT_ALLOWED', message, { details });
 		}
-		const args = {
-			schema: this.#schema,
-			document,
-			operationName,
-			variableValues: variables,
-			contextValue: this.#callsOf(context),
-			options: { maxCoercionErrors: fixedLimits.graphqlVariableErrors },
-		};
-		const result = operation === OperationTypeNode.SUBSCRIPTION ? subscribe(args) : execute(args);
-		return { result: await result, isQuery: operation === OperationTypeNode.QUERY };
+		return plan.bind(variables, this.#documents.options);
 	}
 
-	#callsOf(context: RequestContext): RequestCalls {
-		const { prefer, 'idempotency-key': key } = context.request.headers;
-		const request = context.gatewayRequest({
-			idempotencyKey: idempotencyKeyOf(key as string | undefined),
-			waitMs: preferredWaitMs(prefer as string | undefined),
-		});
-		return new RequestCalls(this.#parts.pipeline, request, this.#parts.limits.graphqlValues);
+	#newCost(context: RequestContext): RequestCost {
+		return new RequestCost(this.#parts.limits.graphqlCost, (step) => this.#charge(context, step));
+	}
+
+	/** Charges the work of an expensive request, and the memory of its response while that is built. */
+	#charge(context: RequestContext, { total, added, effect }: CostStep): FlotillaError | undefined {
+		if (!context.unsent.hold(total * bytesPerUnit)) return noRoomForResponse(effect);
+		const { budgets, fleet } = this.#parts;
+		const waitMs = budgets.graphqlCost.charge(
+			context.client,
+			added,
+			fleet.host.clock.monotonicMs(),
+		);
+		if (waitMs === 0) return undefined;
+		const message = `The recent GraphQL requests of this client have used up its share of the gateway, so the rest of this response is missing. Try again in ${Math.ceil(waitMs / 1_000)} seconds.`;
+		const details = { retryAfterMs: waitMs };
+		return new FlotillaError('FLOTILLA_RATE_LIMITED', message, { effect, details });
+	}
+
+	#respond(context: RequestContext, outcome: Outcome, effect: Effect): Promise<void> | void {
+		const type = responseTypeFor(context.request.headers.accept);
+		// Clients of the older media type expect errors of the document with the status 200.
+		const isRejected = outcome.data === undefined && type === 'application/graphql-response+json';
+		const status = isRejected ? 400 : 200;
+		const headers = { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' };
+		const json = JSON.stringify(shownOutcome(outcome, context));
+		context.hasOnlyRead = effect === 'none';
+		// Mutations return secrets beside their input, which the size of a compressed body would reveal (BREACH).
+		if (effect !== 'none') return context.respond(status, headers, json);
+		return this.#parts.responses.sendUntagged(context, json, { status, headers });
 	}
 
 	/** Writes the responses of a subscription as https://the-guild.dev/graphql/sse defines it. */
-	#stream(context: RequestContext, responses: Responses): Promise<void> {
-		const next = (result: ExecutionResult): string =>
-			eventText(this.#shown(result, context), 'next');
+	async #subscribe(
+		context: RequestContext,
+		request: GatewayRequest,
+		operation: BoundOperation,
+	): Promise<void> {
+		const newCalls = () => new RequestCalls(this.#parts.pipeline, request, this.#newCost(context));
+		const outcomes = await subscribe(operation, newCalls);
+		if (!(Symbol.asyncIterator in outcomes)) return this.#respond(context, outcomes, 'none');
+		const next = (outcome: Outcome): string => eventText(shownOutcome(outcome, context), 'next');
 		const end = 'event: complete\ndata:\n\n';
-		return writeEvents(responses, context, this.#parts, {
-			ofValue: (value) => next(value as ExecutionResult),
-			ofError: (error) => {
-				const errors = [new GraphQLError('', { originalError: error as Error })];
-				return `${next({ errors })}${end}`;
-			},
+		return writeEvents(outcomes, context, this.#parts, {
+			ofValue: (value) => next(value as Outcome),
+			ofError: (error) => `${next(rejectedWith([error]))}${end}`,
 			end,
 		});
 	}
+}
 
-	/** A result with its errors as clients may see them. */
-	#shown({ errors, ...result }: ExecutionResult, context: RequestContext): unknown {
-		if (errors === undefined) return result;
-		return {
-			errors: [...new Set(errors)].map((error) => this.#errorOf(error, context)),
-			...result,
-		};
-	}
-
-	#errorOf(error: GraphQLError, context: RequestContext): unknown {
-		const { locations, path, originalError } = error;
-		const isOfDocument = originalError === undefined || originalError instanceof GraphQLError;
-		const cause = isOfDocument
-			? new FlotillaError('FLOTILLA_REQUEST_MALFORMED', error.message)
-			: originalError;
-		const problem = problemOf(cause, context.id, undefined);
-		context.problemCode ??= problem.code;
-		if (isBug(problem.status) && !isFlotillaError(cause)) context.hiddenCause = cause;
-		const { code, effect, data, errors } = problem;
-		const { retryAfterMs } = isFlotillaError(cause) ? cause.details : {};
-		const message = isOfDocument
-			? error.message.slice(0, fixedLimits.graphqlErrorLength)
-			: problem.detail;
-		return { message, locations, path, extensions: { code, effect, data, errors, retryAfterMs } };
-	}
+function gatewayRequestOf(context: RequestContext): GatewayRequest {
+	const { prefer, 'idempotency-key': key } = context.request.headers;
+	return context.gatewayRequest({
+		idempotencyKey: idempotencyKeyOf(key as string | undefined),
+		waitMs: preferredWaitMs(prefer as string | undefined),
+	});
 }
 
 /** Whether somebody entered the address into a browser: the page at /docs has a form for them. */
 function isBrowser({ method, url = '', headers }: IncomingMessage): boolean {
 	return method === 'GET' && !url.includes('?') && /\btext\/html\b/.test(headers.accept ?? '');
-}
-
-/** Like `subscribe` of graphql, but each event resolves its links again. */
-async function subscribe(args: ExecutionArgs): Promise<ExecutionResult | Responses> {
-	const valid = validateSubscriptionArgs(args);
-	if (!('schema' in valid)) return { errors: valid };
-	const source = await createSourceEventStream(valid);
-	if (!(Symbol.asyncIterator in source)) return source;
-	const calls = args.contextValue as RequestCalls;
-	return mapSourceToResponseEvent(valid, source, (event) =>
-		executeSubscriptionEvent({ ...event, contextValue: calls.fresh() }),
-	);
 }

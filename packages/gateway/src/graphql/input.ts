@@ -9,8 +9,14 @@ import {
 	isNonNullType,
 } from 'graphql';
 import { rejectUnknownFields } from '../request-input.ts';
+import type { RequestCost } from './request-cost.ts';
 
 type Values = Readonly<Record<string, unknown>>;
+
+interface Place {
+	readonly info: GraphQLResolveInfo;
+	readonly cost: RequestCost;
+}
 
 /**
  * Makes the input of an operation from the arguments of its field. Clients of GraphQL send `null` for an absent value,
@@ -18,8 +24,10 @@ type Values = Readonly<Record<string, unknown>>;
  *
  * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a value of the type `JSON` has fields that the schema does not know.
  */
-export function inputOf(operation: Operation, given: Values, info: GraphQLResolveInfo): unknown {
+export function inputOf(operation: Operation, given: Values, { info, cost }: Place): unknown {
 	if (operation.input === undefined) return undefined;
+	// A variable that is used many times makes a large input of a small request.
+	cost.addValue(given);
 	const field = info.parentType.getFields()[info.fieldName];
 	const input = read(field?.args ?? [], given);
 	rejectUnknownFields(operation, input);

@@ -8,7 +8,7 @@ import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from '../gateway.ts';
-import { link } from '../graphql-link.ts';
+import { batchLink, link } from '../graphql-link.ts';
 import { ask } from './testing-graphql.ts';
 
 const auth = 'public';
@@ -38,6 +38,11 @@ const Authors = contract('authors', {
 	queries: {
 		get: { input: z.object({ id: z.int32() }), output: Author, auth },
 		secret: { input: z.object({ id: z.int32() }), output: Author, auth: 'staff' },
+		many: {
+			input: z.object({ ids: z.array(z.int32()).max(400) }),
+			output: z.object({ items: z.array(Author) }),
+			auth,
+		},
 	},
 });
 
@@ -45,14 +50,17 @@ interface Library extends AsyncDisposable {
 	readonly gateway: Pick<Parameters<typeof ask>[0], 'fetch'>;
 	/** The authors that were asked for, level by level. */
 	readonly levels: readonly (readonly number[])[];
+	/** The keys of each call for many authors. */
+	readonly batches: readonly (readonly number[])[];
 }
 
 /** Two services. The queries for the authors of one level return once all of them have been sent. */
-async function openLibrary(): Promise<Library> {
+async function openLibrary({ graphqlCost = 100_000, keyField = 'id' } = {}): Promise<Library> {
 	await using opened = new AsyncDisposableStack();
 	const dataDir = await mkdtemp(join(tmpdir(), 'library-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
 	const levels: number[][] = [];
+	const batches: number[][] = [];
 	const names = new Map<number, string>();
 	const books = service(Books, () => ({
 		queries: {
@@ -92,15 +100,24 @@ async function openLibrary(): Promise<Library> {
 				await level;
 				return { id, name: names.get(id) ?? `name ${id}`, rival: id + 10 };
 			},
+			many: ({ ids }) => {
+				batches.push(ids);
+				// The author 7 is unknown.
+				const known = ids.filter((id) => id !== 7).reverse();
+				return {
+					items: known.map((id) => ({ id, name: names.get(id) ?? `name ${id}`, rival: id + 1 })),
+				};
+			},
 			secret: ({ id }) => ({ id, name: 'secret', rival: id }),
 		},
 	}));
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
 	const fleet = opened.use(await run(app('library', [books, authors]), { dataDir, host }));
+	const byIds = { inputOf: (ids: number[]) => ({ ids }), list: 'items', keyField, keysMax: 400 };
 	const server: Gateway = opened.use(
 		await gateway(fleet, {
 			port: 0,
-			limits: { graphqlValues: 5_000 },
+			limits: { graphqlCost },
 			graphql: {
 				links: [
 					link('LinkedBook.writer', Authors, 'get', ({ author }: Book) => ({ id: author })),
@@ -109,6 +126,14 @@ async function openLibrary(): Promise<Library> {
 					),
 					link('LinkedBook.secret', Authors, 'secret', ({ author }: Book) => ({ id: author })),
 					link('LinkedAuthor.enemy', Authors, 'get', ({ rival }: Author) => ({ id: rival })),
+					batchLink('LinkedBook.creator', Authors, 'many', {
+						...byIds,
+						keyOf: ({ author }: Book) => author,
+					}),
+					batchLink('LinkedAuthor.foe', Authors, 'many', {
+						...byIds,
+						keyOf: ({ rival }: Author) => rival,
+					}),
 				],
 			},
 		}),
@@ -117,6 +142,7 @@ async function openLibrary(): Promise<Library> {
 	return {
 		gateway: { fetch: (path, init) => fetch(`${server.url}${path}`, init) },
 		levels,
+		batches,
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
 }
@@ -150,23 +176,61 @@ test('a link needs the scope of its query, and leaves the rest without it', asyn
 	assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_UNAUTHENTICATED');
 });
 
-test('a request makes at most 200 queries for its links', async () => {
+test('a list of 1,000 items gets all its links, 50 calls at a time', async () => {
 	await using library = await openLibrary();
-	const query = '{ booksList(count: 201) { items { writer { name } } } }';
-	const { errors } = await ask(library.gateway, query);
-	assert.deepEqual(
-		errors?.map(({ path, extensions }) => [path?.[2], extensions.code]),
-		[[200, 'FLOTILLA_QUERY_TOO_LARGE']],
+	const query = '{ booksList(count: 1000) { items { writer { name } } } }';
+	const items = Array.from({ length: 1_000 }, (_, id) => ({ writer: { name: `name ${id}` } }));
+	assert.deepEqual(await ask(library.gateway, query), { data: { booksList: { items } } });
+	assert.equal(library.levels.flat().length, 1_000);
+	assert.equal(Math.max(...library.levels.map(({ length }) => length)), 50);
+});
+
+test('a request that has cost too much begins no further calls', async () => {
+	await using library = await openLibrary({ graphqlCost: 10_000 });
+	const { errors } = await ask(
+		library.gateway,
+		'{ booksList(count: 1000) { items { writer { id } } } }',
 	);
-	assert.equal(library.levels.flat().length, 200);
+	assert.deepEqual(
+		errors?.map(({ extensions }) => extensions.code),
+		['FLOTILLA_QUERY_TOO_LARGE'],
+	);
+	assert.ok(library.levels.flat().length <= 50);
+});
+
+test('a batch link asks for many keys in one call, and for each key once', async () => {
+	await using library = await openLibrary();
+	const query =
+		'{ booksList(count: 1000) { items { creator { id foe { id } } again: creator { id } } } }';
+	const items = Array.from({ length: 1_000 }, (_, id) =>
+		id === 7
+			? { creator: null, again: null }
+			: { creator: { id, foe: id === 6 ? null : { id: id + 1 } }, again: { id } },
+	);
+	assert.deepEqual(await ask(library.gateway, query), { data: { booksList: { items } } });
+	assert.deepEqual(
+		library.batches.map(({ length }) => length),
+		[400, 400, 200, 400, 400, 199],
+	);
+	const rename = (name: string): string =>
+		`${name}: booksRename(id: 1, name: "${name}", rival: 0) { creator { name } }`;
+	const { data } = await ask(library.gateway, `mutation { ${rename('b')} ${rename('c')} }`);
+	assert.deepEqual(data, { b: { creator: { name: 'b' } }, c: { creator: { name: 'c' } } });
+});
+
+test('a batch link whose items lack the key field stops the start', async () => {
+	await assert.rejects(openLibrary({ keyField: 'sku' }), {
+		code: 'FLOTILLA_CONFIGURATION',
+		message: /LinkedBook.creator needs a list of objects with the field 'sku' in 'items'/,
+	});
 });
 
 test('lists, aliases and links cannot multiply a response beyond its limit', async () => {
-	await using library = await openLibrary();
+	await using library = await openLibrary({ graphqlCost: 5_000 });
 	const aliases = (count: number, field: string): string =>
 		Array.from({ length: count }, (_, index) => `a${index}: ${field}`).join(' ');
 	const books = (fields: string): string => `{ booksList(count: 100) { items { ${fields} } } }`;
-	assert.equal((await ask(library.gateway, books(aliases(45, 'title')))).errors, undefined);
+	assert.equal((await ask(library.gateway, books(aliases(25, 'title')))).errors, undefined);
 	const long = 'x'.repeat(20_000);
 	for (const [query, effect = 'none'] of [
 		[books(aliases(50, 'title'))],
@@ -182,7 +246,7 @@ test('lists, aliases and links cannot multiply a response beyond its limit', asy
 	] as const) {
 		const response = await ask(library.gateway, query);
 		const rejections = response.errors?.filter(({ message }) =>
-			/more than 5000 values/.test(message),
+			/costs more than 5000/.test(message),
 		);
 		assert.deepEqual(
 			rejections?.map(({ extensions }) => extensions),

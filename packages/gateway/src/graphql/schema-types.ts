@@ -25,6 +25,7 @@ import {
 	GraphQLUnionType,
 	specifiedScalarTypes,
 } from 'graphql';
+import type { Batching } from '../graphql-link.ts';
 import { throwInvalidOptions } from '../rejections.ts';
 import type { RequestCalls } from './request-calls.ts';
 import { Json, SafeInt } from './scalars.ts';
@@ -230,6 +231,15 @@ function mayBeNull({ schemas, root }: TypedValue): boolean {
 
 function itemOf(value: TypedValue): TypedValue {
 	return { ...value, schemas: itemSchemas(value.schemas, value.root), required: true };
+}
+
+/** The items of the list in a result, as optional values. `undefined` unless they are objects with the key field. */
+export function itemIn(result: TypedValue, { list, keyField }: Batching): TypedValue | undefined {
+	const named = { ...result, place: typeOf(result).name };
+	const items = list === undefined ? result : new Map(fieldsOf(named)).get(list);
+	if (items === undefined || kindOf(items) !== 'array') return undefined;
+	const item = { ...itemOf(items), required: false };
+	return new Map(fieldsOf(item)).has(keyField) ? item : undefined;
 }
 
 function fieldsOf(value: TypedValue): readonly (readonly [string, TypedValue])[] {

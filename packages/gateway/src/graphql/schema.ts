@@ -16,10 +16,13 @@ import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import { throwInvalidOptions } from '../rejections.ts';
 import { inputOf } from './input.ts';
 import type { RequestCalls } from './request-calls.ts';
-import { capitalised, SchemaTypes, type TypedValue } from './schema-types.ts';
+import { capitalised, itemIn, SchemaTypes, type TypedValue } from './schema-types.ts';
 
 type Field = GraphQLFieldConfig<unknown, RequestCalls>;
 type Fields = GraphQLFieldConfigMap<unknown, RequestCalls>;
+
+/** Marks a field whose resolver calls a service. */
+const asCall = { isCall: true };
 
 /**
  * Makes the schema of all operations that callers from outside can reach: `productsSearch` for the query `search` of
@@ -83,20 +86,23 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 		return {
 			...common,
 			subscribe: (_, given, calls, info) =>
-				calls.stream(operation, inputOf(operation, given, info)),
+				calls.stream(operation, inputOf(operation, given, { info, cost: calls.cost })),
 			resolve: (value) => value,
 		};
 	}
 	if (kind === 'query') {
 		return {
 			...common,
-			resolve: (_, given, calls, info) => calls.query(operation, inputOf(operation, given, info)),
+			extensions: asCall,
+			resolve: (_, given, calls, info) =>
+				calls.query(operation, inputOf(operation, given, { info, cost: calls.cost })),
 		};
 	}
 	return {
 		...common,
+		extensions: asCall,
 		resolve: async (_, given, calls, info) => {
-			const input = inputOf(operation, given, info);
+			const input = inputOf(operation, given, { info, cost: calls.cost });
 			const response = await calls.command(operation, input, String(info.path.key));
 			return operation.output === undefined ? true : response;
 		},
@@ -115,6 +121,37 @@ function resultKindOf(operation: Operation, types: SchemaTypes): Field['type'] {
 function wholeOf(operation: Operation, root: TypedValue['root'], required: boolean): TypedValue {
 	const place = capitalised(nameOf(operation));
 	return { schemas: [root], root, required, place, version: operation.version };
+}
+
+function linkFieldOf(link: Link, operation: Operation, types: SchemaTypes): Field {
+	const { batching } = link;
+	const common = { description: operation.description, extensions: asCall };
+	if (batching === undefined) {
+		return {
+			...common,
+			type: resultKindOf(operation, types),
+			resolve: (parent, _, calls) => {
+				const input = link.inputOf(parent as never);
+				return input === undefined ? undefined : calls.linked(operation, input);
+			},
+		};
+	}
+	const item =
+		operation.output && itemIn(wholeOf(operation, operation.output.json, false), batching);
+	if (item === undefined) {
+		const place = batching.list === undefined ? '' : ` in '${batching.list}'`;
+		throwInvalidOptions(
+			`the link ${link.field} needs a list of objects with the field '${batching.keyField}'${place}, which ${operation.address} does not return`,
+		);
+	}
+	return {
+		...common,
+		type: types.output(item),
+		resolve: (parent, _, calls) => {
+			const key = link.inputOf(parent as never) ?? undefined;
+			return key === undefined ? undefined : calls.batched(operation, batching, key);
+		},
+	};
 }
 
 /** The fields that links add to types. */
@@ -137,14 +174,7 @@ class LinkFields {
 			if (name in own)
 				throwInvalidOptions(`the type of the link ${link.field} has this field already`);
 			const operation = this.#operationOf(link);
-			fields[name] = {
-				description: operation.description,
-				type: resultKindOf(operation, types),
-				resolve: (parent, _, calls) => {
-					const input = link.inputOf(parent as never);
-					return input === undefined ? undefined : calls.linked(operation, input);
-				},
-			};
+			fields[name] = linkFieldOf(link, operation, types);
 		}
 		return fields;
 	}

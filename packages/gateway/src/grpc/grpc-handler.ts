@@ -1,4 +1,4 @@
-import { drained, unsupported } from '@flotilla/http';
+import { unsupported } from '@flotilla/http';
 import {
 	connectTimeoutMs,
 	FRAME_HEAD_BYTES,
@@ -90,18 +90,20 @@ export class GrpcHandler {
 		const { operation, request, response, largestRequest: size } = method;
 		const { pipeline } = this.#parts;
 		const admission = await this.#admit(operation, context, call.timeoutMs());
-		const body = await this.#receive(context, size.bytes + FRAME_HEAD_BYTES);
+		const body = await this.#parts.bodies.receive(context, size.bytes + FRAME_HEAD_BYTES);
 		const { message } = call.onlyMessage(body, size.bytes);
 		const input = inputOf(method, decodeMessage(request.type, message, size));
 		if (!operation.streaming) {
-			call.send(messageOf(response, await pipeline.invoke(operation, input, admission)));
+			const result = messageOf(response, await pipeline.invoke(operation, input, admission));
+			context.holdResult(result.length);
+			call.send(result);
 			return;
 		}
 		const stream = await pipeline.stream(operation, input, admission);
 		call.begin();
 		try {
 			for await (const value of stream) {
-				if (!(await this.#write(call, messageOf(response, value)))) return;
+				if (!(await this.#write(context, call, messageOf(response, value)))) return;
 			}
 		} finally {
 			await stream.return();
@@ -116,7 +118,10 @@ export class GrpcHandler {
 		const admission = await this.#admit(operation, context, timeoutMs);
 		if (operation.streaming) unsupported('A streaming result needs gRPC.');
 		checkContent(context.request);
-		const body = await this.#receive(context, Math.min(size.bytes, this.#parts.limits.bodyBytes));
+		const body = await this.#parts.bodies.receive(
+			context,
+			Math.min(size.bytes, this.#parts.limits.bodyBytes),
+		);
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
 		const reply = await this.#parts.pipeline.invoke(operation, input, admission);
 		endWithJson(context, wrapped(response, reply));
@@ -135,10 +140,6 @@ export class GrpcHandler {
 		return this.#parts.pipeline.admit(operation, request);
 	}
 
-	#receive({ request, response }: RequestContext, bytesMax: number): Promise<Buffer> {
-		return this.#parts.bodies.receive(request, response, bytesMax);
-	}
-
 	/** Serves health checks and reflection. Returns false when the path is neither. */
 	async #serveOwn(path: string, context: RequestContext, call: GrpcCall): Promise<boolean> {
 		const isHealth = path === `/${healthService}/Check` || path === `/${healthService}/Watch`;
@@ -146,7 +147,7 @@ export class GrpcHandler {
 		context.route = path;
 		context.quiet = true;
 		if (isHealth) {
-			const body = await this.#receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
+			const body = await this.#parts.bodies.receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
 			const { message } = call.onlyMessage(body, OWN_REQUEST_BYTES);
 			if (path.endsWith('/Check')) call.send(await this.health.check(message));
 			else
@@ -154,16 +155,16 @@ export class GrpcHandler {
 			return true;
 		}
 		for await (const message of call.messages(OWN_REQUEST_BYTES)) {
-			if (!(await this.#write(call, this.#reflection.respond(message)))) break;
+			if (!(await this.#write(context, call, this.#reflection.respond(message)))) break;
 		}
 		return true;
 	}
 
 	/** Whether the client takes more. */
-	async #write(call: GrpcCall, message: Uint8Array): Promise<boolean> {
+	async #write(context: RequestContext, call: GrpcCall, message: Uint8Array): Promise<boolean> {
 		const { fleet, limits } = this.#parts;
 		if (!call.begin()) return false;
-		return call.send(message) || drained(call.response, fleet.host.clock, limits.stallTimeoutMs);
+		return call.send(message) || context.unsent.drained(fleet.host.clock, limits.stallTimeoutMs);
 	}
 }
 

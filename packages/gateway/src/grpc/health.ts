@@ -4,7 +4,7 @@ import {
 	FieldDescriptorProto_Label as Label,
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
-import { Shares } from '@flotilla/http';
+import { Budget } from '@flotilla/http';
 import { decodeMessage, encodeMessage, messageType } from '@flotilla/http/protobuf';
 import { type Contract, FlotillaError } from 'flotilla';
 import { BackgroundTask } from 'flotilla/feature';
@@ -29,8 +29,7 @@ export class GrpcHealth {
 	readonly #fleet: Fleet;
 	readonly #services: ReadonlyMap<string, Contract>;
 	readonly #watchers = new Set<(health: Health) => void>();
-	readonly #watchersMax: number;
-	readonly #ofAddresses: Shares;
+	readonly #budget: Budget;
 	/** One check serves all watchers. */
 	readonly #poll: BackgroundTask;
 	#isClosing = false;
@@ -42,8 +41,7 @@ export class GrpcHealth {
 		this.#poll = new BackgroundTask({ clock: fleet.host.clock, run: () => this.#notifyWatchers() });
 		this.#poll.start(Infinity);
 		// Clients watch once on each connection. Under the limit of streams, a busy gateway would look dead.
-		this.#watchersMax = limits.connections;
-		this.#ofAddresses = new Shares(limits.connectionsPerAddress);
+		this.#budget = new Budget(limits.connections, { shareMax: limits.connectionsPerAddress });
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_ROUTE_UNKNOWN`: there is no such service. */
@@ -66,7 +64,8 @@ export class GrpcHealth {
 		const service = serviceOf(message);
 		const first = await this.#health();
 		if (gone.reason !== undefined) return;
-		if (this.#watchers.size >= this.#watchersMax || !this.#ofAddresses.take(address)) {
+		const claim = this.#budget.take({ address }, 1);
+		if (claim === undefined) {
 			throw new FlotillaError('FLOTILLA_OVERLOADED', 'Too many clients watch the health.');
 		}
 		const ended = Promise.withResolvers<unknown>();
@@ -84,7 +83,7 @@ export class GrpcHealth {
 		this.#poll.wakeIn(fixedLimits.healthWatchMs);
 		await ended.promise.finally(() => {
 			this.#watchers.delete(report);
-			this.#ofAddresses.release(address);
+			claim.release();
 		});
 	}
 

@@ -184,7 +184,7 @@ test('the 101st request at once on a connection is refused', async () => {
 });
 
 test('an address has a limited number of requests on all its connections together', async () => {
-	await using own = await openTestGateway({ limits: { requestsPerAddress: 2 } });
+	await using own = await openTestGateway({ limits: { http2Requests: 4 } });
 	const [first, second] = [open(own.gateway.url), open(own.gateway.url)];
 	const held = ['a', 'b'].map((name) =>
 		resultKindOf(first.request({ ':path': `/v1/held/${name}` })),

@@ -10,7 +10,7 @@ import {
 	type ServerHttp2Session,
 } from 'node:http2';
 import type { Socket } from 'node:net';
-import { Shares } from '@flotilla/http';
+import { Budget } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import { RateLimiter } from 'flotilla/gateway';
@@ -35,13 +35,13 @@ export class Http2Sessions {
 	readonly #limits: SessionLimits;
 	/** With the address of their client, unless it is a proxy. */
 	readonly #open = new Map<Http2Session, string | undefined>();
-	readonly #requests: Shares;
+	readonly #requests: Budget;
 
 	/** @param target Receives the requests, as the events of node:http. */
 	constructor(target: Server, clock: Clock, limits: SessionLimits) {
 		this.#clock = clock;
 		this.#limits = limits;
-		this.#requests = new Shares(limits.requestsPerAddress);
+		this.#requests = new Budget(limits.http2Requests);
 		this.#server = createServer({
 			Http2ServerRequest,
 			Http2ServerResponse: Response,
@@ -135,16 +135,17 @@ export class Http2Sessions {
 		session.once('close', () => timer.cancel());
 	}
 
-	/** Rejects a request whose address has used up its share: each response that a client does not read stays in memory. */
+	/** Rejects a request whose address has used up its share: each one takes memory, however small it is. */
 	#admit({ stream }: Http2ServerRequest): boolean {
 		// Cancelled in the same packet. Writing to it would throw.
 		if (stream.closed || stream.destroyed) return false;
 		const address = this.#open.get(stream.session as Http2Session);
 		if (address === undefined) return true;
-		const isAdmitted = this.#requests.take(address);
-		if (isAdmitted) stream.once('close', () => this.#requests.release(address));
-		else stream.close(constants.NGHTTP2_REFUSED_STREAM);
-		return isAdmitted;
+		const revoke = (): void => void stream.destroy(new Error('The address has too many requests.'));
+		const claim = this.#requests.take({ address }, 1, { revoke });
+		if (claim === undefined) stream.close(constants.NGHTTP2_REFUSED_STREAM);
+		else stream.once('close', () => claim.release());
+		return claim !== undefined;
 	}
 
 	/** Gives a request the headers that it would have in HTTP/1.1, and limits the time for its body. */

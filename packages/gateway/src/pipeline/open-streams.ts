@@ -1,11 +1,10 @@
-import { Shares } from '@flotilla/http';
+import { Budget } from '@flotilla/http';
 import { FlotillaError, type Principal } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
-import { identityOf } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/gateway';
+import { clientOf } from '../budgets/client.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';
-
-type StreamLimits = Pick<GatewayLimits, 'streams' | 'streamsPerPrincipal' | 'streamsPerAddress'>;
 
 /** The client that reads a stream. */
 export interface StreamReader {
@@ -21,60 +20,39 @@ export interface StreamReader {
 /** The streaming results that clients of a gateway are reading, by any protocol. */
 export class OpenStreams {
 	readonly #clock: Clock;
-	readonly #limits: StreamLimits;
-	readonly #open = new Set<OpenStream>();
-	readonly #ofPrincipals: Shares;
-	readonly #ofAddresses: Shares;
+	readonly #open = new InFlight<OpenStream>();
+	readonly #budget: Budget;
 	#ending = false;
 
-	constructor(clock: Clock, limits: StreamLimits) {
+	constructor(clock: Clock, { streams }: Pick<GatewayLimits, 'streams'>) {
 		this.#clock = clock;
-		this.#limits = limits;
-		this.#ofPrincipals = new Shares(limits.streamsPerPrincipal);
-		this.#ofAddresses = new Shares(limits.streamsPerAddress);
+		this.#budget = new Budget(streams);
 	}
 
 	/**
 	 * Opens a streaming result. Waits a moment for the first value, so that an early failure still becomes a
 	 * response with a status.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: the limit of open streams is reached, in all or for the
-	 *   client.
+	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: the client has its share of the streams, or the gateway closes.
 	 */
-	async open(values: AsyncIterable<unknown>, client: StreamReader): Promise<OpenStream> {
-		if (this.#open.size >= this.#limits.streams || this.#ending) {
-			throw new FlotillaError(
-				'FLOTILLA_OVERLOADED',
-				`${this.#open.size} event streams are open, which is the limit.`,
-			);
-		}
-		const release = this.#admit(client);
-		const stream = new OpenStream(this.#clock, values, client, () => {
-			if (this.#open.delete(stream)) release();
+	async open(values: AsyncIterable<unknown>, reader: StreamReader): Promise<OpenStream> {
+		const client = clientOf(reader.address, reader.principal);
+		const revoke = (): void => stream.fail(tooMany());
+		const claim = this.#ending ? undefined : this.#budget.take(client, 1, { revoke });
+		if (claim === undefined) throw tooMany();
+		const stream = new OpenStream(this.#clock, values, reader, () => {
+			this.#open.delete(stream);
+			claim.release();
 		});
 		this.#open.add(stream);
 		await stream.begin();
 		return stream;
 	}
 
-	/** Takes a place from the shares of a client. Returns a function that gives it back. */
-	#admit({ principal, address }: StreamReader): () => void {
-		const name = principal && identityOf(principal);
-		if (!this.#ofAddresses.take(address)) throw tooMany(`the address ${address}`);
-		if (name !== undefined && !this.#ofPrincipals.take(name)) {
-			this.#ofAddresses.release(address);
-			throw tooMany('the principal');
-		}
-		return () => {
-			this.#ofAddresses.release(address);
-			if (name !== undefined) this.#ofPrincipals.release(name);
-		};
-	}
-
 	/** Ends all streams and rejects new ones. */
 	end(): void {
 		this.#ending = true;
-		for (const stream of this.#open) stream.fail(closing());
+		for (const stream of this.#open.values()) stream.fail(closing());
 	}
 }
 
@@ -167,8 +145,8 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 	}
 }
 
-function tooMany(client: string): FlotillaError {
-	const message = `As many event streams are open as ${client} may have.`;
+function tooMany(): FlotillaError {
+	const message = 'The open streams of this client use up its share of limits.streams.';
 	return new FlotillaError('FLOTILLA_OVERLOADED', message);
 }
 

@@ -33,6 +33,8 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 
 /** Notes of the pipeline about a request, for its log line and for headers of its response. */
 export interface RequestRecord extends RateRecord {
+	/** The principal that the budgets charge. The thief of an expired token counts as a guest. */
+	payer?: Principal | undefined;
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined;
 	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
@@ -102,6 +104,7 @@ export class OperationPipeline {
 		const sender = await request.credentials.sender(verify);
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
+		request.record.payer = hasExpired ? undefined : principal;
 		// Only a command with a key can have a result from before its token expired.
 		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
@@ -131,15 +134,19 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Counts a request for its address before its operations are known, in place of the first one, and waits until the
-	 * process has time for it.
+	 * Counts a request for its address before its operations are known, in place of the first one. Finds its `payer`, and waits
+	 * until the process has time for it.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */
 	async prepay(request: GatewayRequest): Promise<void> {
 		await this.#rates.countAddress({ address: '', auth: 'public' }, request);
 		request.record.isPrepaid = true;
-		await this.#awaitTurn({ address: 'The request', auth: 'public' }, request, undefined);
+		// Each operation reports wrong credentials itself.
+		const sender = await request.credentials.sender(this.#verify).catch(() => undefined);
+		const payer = sender?.hasExpired ? undefined : sender?.principal;
+		request.record.payer = payer;
+		await this.#awaitTurn({ address: 'The request', auth: 'public' }, request, payer);
 	}
 
 	/**

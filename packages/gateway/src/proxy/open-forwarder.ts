@@ -6,9 +6,8 @@ import { fixedLimits, type GatewayLimits } from '../limits.ts';
 export function openForwarder({ host, telemetry }: Fleet, limits: GatewayLimits): Forwarder {
 	return new Forwarder({
 		clock: host.clock,
-		connections: fixedLimits.proxyConnections,
 		reusesConnections: true,
-		waiting: fixedLimits.proxyWaiting,
+		waiting: limits.upstreamConnections,
 		failoverConnectMs: fixedLimits.proxyConnectMs,
 		responseIdleMs: fixedLimits.proxyIdleMs,
 		stallMs: limits.stallTimeoutMs,

@@ -1,5 +1,7 @@
 import { type HeaderFields, hasBody, takeWholeBody, tooLarge } from '@flotilla/http';
 import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
+import { FlotillaError } from 'flotilla';
+import type { UpstreamConnections } from '../budgets/upstream-connections.ts';
 import { rejectForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
@@ -20,6 +22,7 @@ export class ProxyHandler {
 	readonly #route: ProxyRoute;
 	readonly #parts: ProxyParts;
 	readonly #turns: TargetTurns;
+	readonly #upstreams: UpstreamConnections;
 	readonly #mirror: Mirror | undefined;
 	readonly #bodyBytes: number;
 	readonly #ownCookies: ReadonlySet<string>;
@@ -28,6 +31,7 @@ export class ProxyHandler {
 		const { mirror: origin } = route;
 		this.#route = route;
 		this.#parts = parts;
+		this.#upstreams = parts.budgets.upstreamsOf(route.address);
 		this.#turns = new TargetTurns(route.to);
 		this.#mirror = origin === undefined ? undefined : new Mirror({ ...parts, origin, route });
 		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
@@ -44,6 +48,7 @@ export class ProxyHandler {
 		const head = this.#requestOf(context);
 		await forwarder.afterReads();
 		if (head.upgrade !== null) await this.#admitWebSocket(context);
+		else this.#takeConnection(context);
 		const body = takeWholeBody(request);
 		const isComplete = body !== undefined || !hasBody(request);
 		if (isComplete && head.upgrade === null) mirror?.copy(head, body);
@@ -71,6 +76,25 @@ export class ProxyHandler {
 			if (isUpstreamFailure(error)) context.hiddenCause = (error as Error).message;
 			throw error;
 		}
+	}
+
+	/** Charges a connection to the client until its response has ended. */
+	#takeConnection(context: RequestContext): void {
+		const { response } = context;
+		// The client has left, and no event would come to release the connection.
+		if (response.destroyed) return;
+		const revoke = (): void => {
+			context.problemCode = 'FLOTILLA_OVERLOADED';
+			response.destroy();
+		};
+		const nowMs = this.#parts.fleet.host.clock.monotonicMs();
+		const release = this.#upstreams.take(context.client, { revoke }, nowMs);
+		if (release === undefined) {
+			const message = `The requests of this client to ${this.#route.address} use up its share of limits.upstreamConnections.`;
+			context.hiddenCause = message;
+			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
+		}
+		response.on('close', release);
 	}
 
 	async #admitWebSocket(context: RequestContext): Promise<void> {

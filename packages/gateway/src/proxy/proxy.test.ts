@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
-import { fixedLimits } from '../limits.ts';
 import { proxy } from '../proxy-route.ts';
 import { openTestGateway } from '../testing-gateway.ts';
 import { Upstream } from './testing-upstream.ts';
@@ -435,31 +433,4 @@ test('a redirect to a path of the service never becomes one to another host', as
 		});
 		assert.equal(headers.get('location'), '/evil.example');
 	}
-});
-
-test('requests that wait for a connection are bounded, and those that got none do not count', async () => {
-	await using stalled = await Upstream.open(() => {});
-	await using gateway = await openTestGateway({
-		routes: [proxy('/*', { to: stalled.origin, auth: 'public', timeoutMs: 600_000 })],
-		limits: { requestsPerAddress: 10_000 },
-	});
-	const { proxyConnections, proxyWaiting } = fixedLimits;
-	const statuses: Promise<number>[] = [];
-	const send = async (count: number): Promise<void> => {
-		const session = connect(gateway.gateway.url);
-		for (let left = count; left > 0; left--) {
-			const response = once(session.request({ ':path': '/a' }).resume(), 'response');
-			statuses.push(response.then(([headers]) => headers[':status']));
-		}
-		// Its response shows that the others have arrived.
-		await once(session.request({ ':path': '/v1/probe/a' }).resume(), 'response');
-		session.close();
-	};
-	while (statuses.length < proxyConnections) await send(64);
-	while (stalled.requests.length < proxyConnections) await once(stalled.server, 'request');
-	while (statuses.length < proxyConnections + proxyWaiting) await send(80);
-	assert.equal((await gateway.fetch('/a')).status, 503);
-	await stalled[Symbol.asyncDispose]();
-	assert.deepEqual(new Set(await Promise.all(statuses)), new Set([502]));
-	assert.equal((await gateway.fetch('/a')).status, 502);
 });

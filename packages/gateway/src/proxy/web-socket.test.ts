@@ -122,7 +122,7 @@ test('a handshake waits for the earlier response on its connection', async () =>
 });
 
 test('WebSockets count as streams, and a client that leaves frees its place and the service', async () => {
-	await using chat = await openChat({ limits: { streamsPerAddress: 1 } });
+	await using chat = await openChat({ limits: { streams: 2 } });
 	const { connection } = await chat.send(handshake('/chat/a'));
 	assert.equal((await chat.send(handshake('/chat/b'))).status, 503);
 	assert.equal((await chat.fetch('/v1/count?to=1')).status, 503);

@@ -56,7 +56,7 @@ export class Attempt implements Dispatcher.DispatchHandler {
 		const { response, head } = this.#forwarding;
 		const { origin, connectMs } = this.#target;
 		if (response.destroyed) throw cancelled();
-		if (!this.#upstreams.waiting.take(origin)) {
+		if (!this.#upstreams.beginWaiting(origin)) {
 			throw this.#failed('FLOTILLA_OVERLOADED', 'has too many requests that wait for a connection');
 		}
 		this.#restartTimer();
@@ -242,7 +242,7 @@ export class Attempt implements Dispatcher.DispatchHandler {
 	}
 
 	#stopWaiting(): void {
-		if (this.#isWaiting) this.#upstreams.waiting.release(this.#target.origin);
+		if (this.#isWaiting) this.#upstreams.endWaiting(this.#target.origin);
 		this.#isWaiting = false;
 	}
 

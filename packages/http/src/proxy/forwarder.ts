@@ -7,8 +7,8 @@ import { type ForwardedRequest, type Forwarding, isUpstreamFailure } from './for
 import { type UpstreamOptions, Upstreams } from './upstreams.ts';
 
 export interface ForwarderOptions extends UpstreamOptions {
-	/** The connections to one origin; further requests wait. */
-	readonly connections: number;
+	/** The connections to one origin; further requests wait. Unlimited by default. */
+	readonly connections?: number;
 	/** Whether a connection serves further requests. Without reuse, a server that misreads one cannot mix up two clients. */
 	readonly reusesConnections: boolean;
 	/** How long a request waits for a connection before it goes to another origin; at most half of its remaining time. */
@@ -70,7 +70,7 @@ export class Forwarder implements AsyncDisposable {
 					if (!mayRetry) throw error;
 					mayRetry = false;
 					// The last server may just have closed an idle connection.
-					if (untried.length === 0 && !this.#upstreams.waiting.isFull(origin)) untried = [origin];
+					if (untried.length === 0 && !this.#upstreams.isCrowded(origin)) untried = [origin];
 				}
 				if (!mayFailOver()) throw error;
 			}
@@ -104,7 +104,13 @@ export class Forwarder implements AsyncDisposable {
 }
 
 function agentOf(options: ForwarderOptions): Agent {
-	const { connections, reusesConnections, responseIdleMs, connectMs = 10_000, tls } = options;
+	const {
+		connections = null,
+		reusesConnections,
+		responseIdleMs,
+		connectMs = 10_000,
+		tls,
+	} = options;
 	return new Agent({
 		connections,
 		pipelining: reusesConnections ? 1 : 0,

@@ -1,6 +1,5 @@
 import type { Clock } from 'flotilla/engine';
-import { Ejections } from 'flotilla/gateway';
-import { Shares } from '../shares.ts';
+import { Ejections, InFlight } from 'flotilla/gateway';
 
 /** The limits of a proxy, and its observers. */
 export interface UpstreamOptions {
@@ -19,13 +18,30 @@ export interface UpstreamOptions {
 export class Upstreams {
 	readonly options: UpstreamOptions;
 	/** The requests without a connection, by origin. undici keeps them even after their clients have left. */
-	readonly waiting: Shares;
+	readonly #waiting = new InFlight<string, number>();
 	readonly #ejections = new Ejections();
 	#turn: Promise<void> | undefined;
 
 	constructor(options: UpstreamOptions) {
 		this.options = options;
-		this.waiting = new Shares(options.waiting);
+	}
+
+	/** Whether as many requests wait for a connection to an origin as may. */
+	isCrowded(origin: string): boolean {
+		return (this.#waiting.get(origin) ?? 0) >= this.options.waiting;
+	}
+
+	/** Counts a request until `endWaiting`, unless its origin is crowded. */
+	beginWaiting(origin: string): boolean {
+		if (this.isCrowded(origin)) return false;
+		this.#waiting.set(origin, (this.#waiting.get(origin) ?? 0) + 1);
+		return true;
+	}
+
+	endWaiting(origin: string): void {
+		const others = (this.#waiting.get(origin) ?? 0) - 1;
+		if (others > 0) this.#waiting.set(origin, others);
+		else this.#waiting.delete(origin);
 	}
 
 	/** Chooses among `origins`. Takes an ejected one only as a probe, or if all are ejected. */

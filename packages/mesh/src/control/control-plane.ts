@@ -109,7 +109,6 @@ export async function serveMesh(
 const limits = {
 	connections: 3 * meshLimits.processes,
 	streams: meshLimits.processes,
-	streamsPerAddress: 500,
 	bodyBytes: 200 * meshLimits.countedPairs,
 	jsonEntries: 7 * meshLimits.countedPairs,
 };

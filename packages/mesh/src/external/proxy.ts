@@ -4,7 +4,7 @@ import * as https from 'node:https';
 import { type AddressInfo, isIPv6, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
-import { forwardableHeaders, Shares } from '@flotilla/http';
+import { Budget, forwardableHeaders } from '@flotilla/http';
 import { Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { bindError, defaultLimits, listeningTls, nodeHost, transportLimits } from 'flotilla/engine';
@@ -117,11 +117,12 @@ function inbound(plane: DataPlane, { service, origin, forwarder }: LocalServer):
 
 /** Connecting needs no certificate, so one address gets only a part of the connections. */
 function limitingAddresses(): (socket: Socket) => void {
-	const shares = new Shares(meshLimits.proxyConnections / 4);
+	const { proxyConnections } = meshLimits;
+	const budget = new Budget(proxyConnections, { shareMax: proxyConnections / 4 });
 	return (socket) => {
-		const address = socket.remoteAddress ?? '';
-		if (shares.take(address)) socket.once('close', () => shares.release(address));
-		else socket.destroy();
+		const claim = budget.take({ address: socket.remoteAddress ?? '' }, 1);
+		if (claim === undefined) socket.destroy();
+		else socket.once('close', () => claim.release());
 	};
 }
 

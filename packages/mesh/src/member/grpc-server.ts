@@ -1,4 +1,4 @@
-import { type Gateway, type GatewayOptions, gateway, gatewayLimitTable } from '@flotilla/gateway';
+import { type Gateway, type GatewayOptions, gateway } from '@flotilla/gateway';
 import type { Contract } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import type { Address, CallOrigin, Fleet } from 'flotilla/run';
@@ -50,11 +50,6 @@ export function serveGrpc(
 		grpc,
 		docs: false,
 		auth: certifiedClients(plane),
-		// A caller is a whole process here, which may have half of the streams.
-		limits: {
-			streamsPerPrincipal: gatewayLimitTable.streams.default,
-			streamsPerAddress: gatewayLimitTable.streams.default,
-		},
 		tls: { current: () => plane.tls, connectionMs, isMutual: true },
 	});
 }

@@ -2,12 +2,11 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
 import { createGunzip } from 'node:zlib';
-import { unsupported } from '@flotilla/http';
+import { Budget, unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, type GrpcCall } from '@flotilla/http/grpc';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { limits } from '../limits.ts';
 import { type Signal, waitedHeader } from '../otlp/messages.ts';
-import { Allowance } from './allowance.ts';
 import type { StoreThread } from './store-thread.ts';
 
 /** A request of OTLP, by HTTP or gRPC. */
@@ -26,7 +25,7 @@ const requestBytes = 16_384;
 export class Intake {
 	readonly #thread: StoreThread;
 	readonly #token: string | undefined;
-	readonly #bytes = new Allowance(limits.bodiesBytes);
+	readonly #bytes = new Budget(limits.bodiesBytes);
 
 	constructor(thread: StoreThread, token: string | undefined) {
 		this.#thread = thread;
@@ -37,9 +36,10 @@ export class Intake {
 	async take(incoming: Incoming): Promise<FlotillaError | undefined> {
 		const { signal, format, request } = incoming;
 		const address = request.socket.remoteAddress ?? '';
+		const claim = this.#bytes.take({ address }, 0);
 		let heldBytes = 0;
 		const hold = (bytes: number): void => {
-			if (!this.#bytes.take(address, bytes)) {
+			if (!claim?.resize(heldBytes + bytes)) {
 				throw new FlotillaError('FLOTILLA_RATE_LIMITED', 'The collector holds too many requests.');
 			}
 			heldBytes += bytes;
@@ -59,7 +59,7 @@ export class Intake {
 				`The body cannot be read: ${(error as Error).message}.`,
 			);
 		} finally {
-			this.#bytes.give(address, heldBytes);
+			claim?.release();
 		}
 	}
 

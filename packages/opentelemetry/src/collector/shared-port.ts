@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { GatewayListener } from '@flotilla/gateway';
+import { Budget } from '@flotilla/http';
 import { limits } from '../limits.ts';
-import { Allowance } from './allowance.ts';
 import type { Receivers } from './receivers.ts';
 
 const beginnings = new Map<string, 'http' | 'grpc'>([
@@ -20,7 +20,7 @@ export class SharedPort implements AsyncDisposable {
 	readonly visited: PromiseWithResolvers<void> = Promise.withResolvers();
 	readonly #load: () => Promise<Receivers>;
 	readonly #open = new Set<Socket>();
-	readonly #connections = new Allowance(limits.connections);
+	readonly #connections = new Budget(limits.connections);
 	/** Connections for a console that has not started, and how to hand each one over. */
 	readonly #waiting = new Map<Socket, () => void>();
 	#console: ((socket: Socket) => void) | undefined;
@@ -53,7 +53,8 @@ export class SharedPort implements AsyncDisposable {
 	#accept(socket: Socket): void {
 		const { remoteAddress = '' } = socket;
 		const destroy = (): void => void socket.destroy();
-		if (!this.#connections.take(remoteAddress, 1)) {
+		const claim = this.#connections.take({ address: remoteAddress }, 1);
+		if (claim === undefined) {
 			destroy();
 			return;
 		}
@@ -63,7 +64,7 @@ export class SharedPort implements AsyncDisposable {
 			clearTimeout(timer);
 			this.#open.delete(socket);
 			this.#waiting.delete(socket);
-			this.#connections.give(remoteAddress, 1);
+			claim.release();
 		});
 		let first = Buffer.alloc(0);
 		const look = (chunk: Buffer): void => {

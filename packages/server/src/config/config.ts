@@ -68,8 +68,8 @@ export interface Config {
 	readonly rateStore?: NonNullable<GatewayOptions['rateStore']> | undefined;
 	/** Also serves the operations over gRPC. With `true`, field numbers come from `contracts.lock.json` if it exists. */
 	readonly grpc?: boolean | { readonly lock: ContractsLock } | undefined;
-	/** Also serves the operations at `/graphql`. */
-	readonly graphql?: boolean | { readonly links: readonly Link[] } | undefined;
+	/** Also serves the operations at `/graphql`. With `introspection: false`, clients cannot read the schema. */
+	readonly graphql?: boolean | { readonly links?: readonly Link[]; readonly introspection?: boolean } | undefined;
 	/** Routes beside those of the contracts. */
 	readonly routes?: readonly GatewayRoute[] | undefined;
 	/** Changes the REST responses of operations. */
@@ -176,6 +176,8 @@ export interface LimitsConfig {
 	readonly drainMs?: number | undefined;
 	/** Timeout of a call whose contract and caller set none. Streaming calls have no default timeout. Must be an integer from 100 to 3600000. Default: `10000`. Variable: `FLOTILLA_LIMITS_CALL_TIMEOUT_MS`. */
 	readonly callTimeoutMs?: number | undefined;
+	/** How long a new request may wait for a saturated CPU or a congested database; then it fails with `FLOTILLA_OVERLOADED`. In a burst it may wait three times as long, and never for more than half of its timeout. `Infinity` turns admission control off. Must be an integer from 10 to Infinity. Default: `1000`. Variable: `FLOTILLA_LIMITS_ADMISSION_DELAY_MS`. */
+	readonly admissionDelayMs?: number | undefined;
 	/** Calls in flight in one process; further ones fail with `FLOTILLA_OVERLOADED`, background calls from half of it. Must be an integer from 2 to 1000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_CALLS_IN_FLIGHT`. */
 	readonly callsInFlight?: number | undefined;
 	/** Open streaming calls in one process; further ones fail with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 1000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_STREAMING_CALLS`. */
@@ -294,8 +296,10 @@ export interface LimitsConfig {
 	readonly bodyBytes?: number | undefined;
 	/** Bytes of a gRPC request, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED. Must be an integer from 1024 to 67108864. Default: `4194304`. Variable: `FLOTILLA_LIMITS_GRPC_MESSAGE_BYTES`. */
 	readonly grpcMessageBytes?: number | undefined;
-	/** Bytes of the bodies of all requests in flight. Beyond it, the slowest senders get 503. Must be an integer from 1024 to 4294967296. Default: `67108864`. Variable: `FLOTILLA_LIMITS_BODIES_BYTES`. */
+	/** Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503. Must be an integer from 1024 to 4294967296. Default: `67108864`. Variable: `FLOTILLA_LIMITS_BODIES_BYTES`. */
 	readonly bodiesBytes?: number | undefined;
+	/** Budget for responses that are being built or have not been read. Beyond its share, a client gets 503 instead of a large response. Must be an integer from 65536 to 68719476736. Default: `134217728`. Variable: `FLOTILLA_LIMITS_RESPONSES_BYTES`. */
+	readonly responsesBytes?: number | undefined;
 	/** Bytes of the request line and headers together; larger ones get 431. Must be an integer from 1024 to 131072. Default: `16384`. Variable: `FLOTILLA_LIMITS_HEADER_BYTES`. */
 	readonly headerBytes?: number | undefined;
 	/** Characters of a query string; a longer one gets 414. Must be an integer from 128 to 65536. Default: `8192`. Variable: `FLOTILLA_LIMITS_QUERY_LENGTH`. */
@@ -304,26 +308,26 @@ export interface LimitsConfig {
 	readonly jsonEntries?: number | undefined;
 	/** Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a deeper one gets 400. Must be an integer from 2 to 200. Default: `100`. Variable: `FLOTILLA_LIMITS_JSON_DEPTH`. */
 	readonly jsonDepth?: number | undefined;
-	/** Fields and items in a GraphQL response; further ones fail. Every 100 characters count as one more, a call or link as 5 more, and an error as 100. Must be an integer from 1000 to 100000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_GRAPHQL_VALUES`. */
-	readonly graphqlValues?: number | undefined;
+	/** The cost of one GraphQL request, in which a value counts 1 and an operation 200; the rest of a more expensive one fails. Must be an integer from 1000 to 100000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_GRAPHQL_COST`. */
+	readonly graphqlCost?: number | undefined;
+	/** Budget for the cost of expensive GraphQL requests in a second. Beyond its share, they fail for a client with `FLOTILLA_RATE_LIMITED`. Must be an integer from 1000 to 1000000000. Default: `1000000`. Variable: `FLOTILLA_LIMITS_GRAPHQL_COST_PER_SECOND`. */
+	readonly graphqlCostPerSecond?: number | undefined;
+	/** Budget for the connections of one proxy route: half for new requests, half for lasting ones. Beyond its share, a client gets 503. Must be an integer from 2 to 1000000. Default: `2048`. Variable: `FLOTILLA_LIMITS_UPSTREAM_CONNECTIONS`. */
+	readonly upstreamConnections?: number | undefined;
 	/** Open connections; further ones are closed immediately. Must be an integer from 1 to 1000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_CONNECTIONS`. */
 	readonly connections?: number | undefined;
 	/** Open connections from one address, at most half of `connections`; further ones are closed. Proxies are not limited. Must be an integer from 1 to 1000000. Default: `1000`. Variable: `FLOTILLA_LIMITS_CONNECTIONS_PER_ADDRESS`. */
 	readonly connectionsPerAddress?: number | undefined;
-	/** Requests in flight from one address on all its HTTP/2 connections; further ones are rejected and can be sent again. Proxies are not limited. Must be an integer from 1 to 100000000. Default: `2000`. Variable: `FLOTILLA_LIMITS_REQUESTS_PER_ADDRESS`. */
-	readonly requestsPerAddress?: number | undefined;
+	/** Budget for requests in flight on HTTP/2, streams included. Beyond its share, those of an address are rejected and can be sent again. Proxies are not limited. Must be an integer from 1 to 100000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_HTTP2REQUESTS`. */
+	readonly http2Requests?: number | undefined;
 	/** Connections that wait for the gateway to start; further ones are closed. Must be an integer from 0 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_CONNECTIONS_WAITING`. */
 	readonly connectionsWaiting?: number | undefined;
 	/** Attempts a minute from one address at operations with `limitAttemptsBy`, such as to sign in; further ones get 429. Clients that have succeeded before are not counted. Must be an integer from 1 to 1000000. Default: `20`. Variable: `FLOTILLA_LIMITS_ATTEMPTS_PER_ADDRESS`. */
 	readonly attemptsPerAddress?: number | undefined;
 	/** Attempts a minute at one account; further ones get 429. Must be an integer from 1 to 1000000. Default: `10`. Variable: `FLOTILLA_LIMITS_ATTEMPTS_PER_ACCOUNT`. */
 	readonly attemptsPerAccount?: number | undefined;
-	/** Open event streams, and WebSockets, which count as such; further ones get 503. Must be an integer from 0 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_STREAMS`. */
+	/** Budget for open event streams and WebSockets. Beyond its share, a client gets 503. Must be an integer from 0 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_STREAMS`. */
 	readonly streams?: number | undefined;
-	/** Open event streams of one principal, at most half of `streams`; further ones get 503. Must be an integer from 1 to 100000. Default: `20`. Variable: `FLOTILLA_LIMITS_STREAMS_PER_PRINCIPAL`. */
-	readonly streamsPerPrincipal?: number | undefined;
-	/** Open event streams from one address, at most half of `streams`; further ones get 503. Must be an integer from 1 to 100000. Default: `100`. Variable: `FLOTILLA_LIMITS_STREAMS_PER_ADDRESS`. */
-	readonly streamsPerAddress?: number | undefined;
 	/** Time from the start of a connection or request to the end of its headers; then 408. Must be an integer from 100 to 120000. Default: `10000`. Variable: `FLOTILLA_LIMITS_HEADERS_TIMEOUT_MS`. */
 	readonly headersTimeoutMs?: number | undefined;
 	/** Time from the start of a request to the end of its body; then 408. Must be an integer from 100 to 600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_REQUEST_TIMEOUT_MS`. */

@@ -246,11 +246,13 @@ const gateway: Options = {
 	graphql: {
 		type: either(
 			boolean,
-			object('{ readonly links: readonly Link[] }', { links: list(anyObject, 'a list of links') }, [
-				'links',
-			]),
+			object('{ readonly links?: readonly Link[]; readonly introspection?: boolean }', {
+				links: list(anyObject, 'a list of links'),
+				introspection: boolean,
+			}),
 		),
-		description: 'Also serves the operations [at `/graphql`](../how-to/serve-graphql.md).',
+		description:
+			'Also serves the operations [at `/graphql`](../how-to/serve-graphql.md). With `introspection: false`, clients cannot read the schema.',
 		isReloadable: true,
 	},
 	routes: {

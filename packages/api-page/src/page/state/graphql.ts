@@ -19,7 +19,10 @@ export const graphqlSender: Sender = new Sender();
 export async function loadGraphqlSchema(path: string): Promise<void> {
 	const { method, headers, body = '' } = graphqlRequest(path, schemaQuery, '');
 	const response = await fetch(path, { method, headers, body });
-	graphqlRoots.value = readGraphqlSchema(await response.json());
+	const result = await response.json();
+	// Introspection may be switched off.
+	if (!result.data) throw new Error(result.errors?.[0]?.message ?? `status ${response.status}`);
+	graphqlRoots.value = readGraphqlSchema(result);
 	const [first] = graphqlRoots.value.flatMap(({ fields }) => fields);
 	if (first !== undefined && graphqlDocument.value === '') fillIn(first);
 }

@@ -25,21 +25,6 @@ const documents: readonly (readonly [string, (count: number) => string, number])
 		(count) => `{ a(b: ${'['.repeat(count - 2)}${']'.repeat(count - 2)}) }`,
 		50,
 	],
-	['fields at its root', (count) => `{ ${many(count, (index) => `f${index}`)} }`, 20],
-	[
-		'fields at its root',
-		(count) => `{ ...f } fragment f on Query { ${many(count, (index) => `f${index}`)} }`,
-		20,
-	],
-	[
-		'aliases or repeated fields',
-		(count) => `{ a { ${many(count, (index) => `a${index}: b`)} } }`,
-		50,
-	],
-	['aliases or repeated fields', (count) => `{ a { ${many(count + 1, () => 'b')} } }`, 50],
-	['levels', nested, 12],
-	['levels', (count) => `{ ...f } fragment f on Query ${nested(count)}`, 12],
-	['fields', (count) => `{ a { ${many(count - 1, (index) => `b${index}`)} } }`, 1_000],
 ];
 
 test('a document beyond a limit is rejected, and one at the limit is not', async () => {
@@ -56,9 +41,17 @@ test('a document beyond a limit is rejected, and one at the limit is not', async
 	}
 });
 
-test('a variable cannot multiply the size of a request', async () => {
-	// With its quotation marks it has 1,024 characters.
-	const text = 'x'.repeat(1_022);
+test('a wide or deep document passes if it is cheap', async () => {
+	const fields = many(60, (index) => `a${index}: probeFind(id: "${index}") { subject }`);
+	const { data, errors } = await ask(gateway, `{ ${fields} }`);
+	assert.deepEqual([Object.keys(data ?? {}).length, errors], [60, undefined]);
+	const deep = await ask(gateway, nested(40));
+	assert.equal(deep.errors?.[0]?.extensions.code, 'FLOTILLA_REQUEST_MALFORMED');
+	gateway.handlers.ran.length = 0;
+});
+
+test('a variable counts each time that it is used', async () => {
+	const text = 'x'.repeat(20_000);
 	for (const [standard, variables] of [
 		['', { v: text }],
 		[`= "${text}"`, {}],
@@ -68,8 +61,8 @@ test('a variable cannot multiply the size of a request', async () => {
 				fragment f on Query { probeFind(id: $v, tag: [${many(uses - 1, () => '$v')}]) { subject } }`;
 			return (await ask(gateway, query, { variables })).errors?.[0]?.extensions.code;
 		};
-		assert.equal(await codeOf(33), 'FLOTILLA_INPUT_INVALID');
-		assert.equal(await codeOf(34), 'FLOTILLA_QUERY_TOO_LARGE');
+		assert.equal(await codeOf(400), 'FLOTILLA_INPUT_INVALID');
+		assert.equal(await codeOf(500), 'FLOTILLA_QUERY_TOO_LARGE');
 	}
 });
 
@@ -107,6 +100,12 @@ const attacks: readonly (readonly [string, string])[] = [
 		'the schema in circles',
 		`{ __schema { types { ${'fields { type { '.repeat(20)} name ${'} }'.repeat(20)} } } }`,
 	],
+	[
+		'fragments that all contain each other',
+		`{ __schema { ...f0 } } ${many(12, (index) => `fragment f${index} on __Schema { ${many(12, (other) => `...f${other}`)} }`)}`,
+	],
+	['the same field in 600 inline fragments', `{ ${many(600, () => '... { a }')} }`],
+	['the same field as often as its cost allows', `{ a { ${many(400, () => 'probeBroken')} } b }`],
 	['many mistakes', `{ a { ${many(900, (index) => `probeFin${index}`)} } }`],
 ];
 

@@ -150,6 +150,7 @@ const values: Limits = {
 	callAttempts: 1,
 	callBackoffMaxMs: 20,
 	queryHedgeMs: 50,
+	instanceStallMs: 128,
 	peerTimeoutMs: 15_000,
 	idempotencyRetentionMs: 30 * dayMs,
 	rowsPerQuery: 10,
@@ -268,7 +269,18 @@ const checks: Record<keyof Limits, Check> = {
 		let runs = 0;
 		const call = bench.client.query(bench.input(() => (++runs === 1 ? never : undefined)));
 		await bench.until(() => runs === 1);
-		bench.clock.advance(value);
+		// The wheel of deadlines has ticks of 16 ms.
+		bench.clock.advance(value + 16);
+		await bench.until(() => runs === 2);
+		await call;
+	},
+	async instanceStallMs(bench, value) {
+		await bench.startCaller(2);
+		let runs = 0;
+		const call = bench.client.command(bench.input(() => (++runs === 1 ? never : undefined)));
+		await bench.until(() => runs === 1);
+		// Within one turn, no response to the ping can arrive.
+		for (let check = 0; check < 5; check++) bench.clock.advance(value / 4);
 		await bench.until(() => runs === 2);
 		await call;
 	},

@@ -8,6 +8,7 @@ import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
 import { runtimeBugs } from './runtime-bugs.ts';
 import { sagaBugs } from './saga-bugs.ts';
+import { stallBugs } from './stall-bugs.ts';
 import { tenantBugs } from './tenant-bugs.ts';
 
 const fleet = 'customers order, pay and cancel';
@@ -55,6 +56,7 @@ export const bank: readonly Mutant[] = [
 	...consistencyBugs,
 	...blindBugs,
 	...sagaBugs,
+	...stallBugs,
 	...tenantBugs,
 	...groupBugs,
 	{
@@ -639,11 +641,11 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a connection for each call',
 		story: 'A connection that was just made is never stale, so none is kept.',
-		file: 'packages/flotilla/src/call/attempts.ts',
+		file: 'packages/flotilla/src/call/attempt.ts',
 		changes: [
 			[
-				"		attempt.record('succeeded', this.#nowMs());",
-				"		attempt.record('succeeded', this.#nowMs());\n		attempt.target.connection?.retire();",
+				'		this.#owner.succeeded(response);',
+				'		this.#connection.retire();\n		this.#owner.succeeded(response);',
 			],
 		],
 		simulations: [quiet],
@@ -671,12 +673,7 @@ export const bank: readonly Mutant[] = [
 		name: 'a circuit breaker never closes',
 		story: 'An instance that failed too often gets no probe, and so no call ever again.',
 		file: 'packages/flotilla/src/transport/resilience/circuit-breaker.ts',
-		changes: [
-			[
-				"(this.#state === 'open' && nowMs >= this.#probeAtMs)",
-				"(this.#state === 'open' && nowMs < 0)",
-			],
-		],
+		changes: [['|| nowMs >= this.#probeAtMs', '|| nowMs < 0']],
 		simulations: [foundAgain],
 	},
 	{
@@ -701,7 +698,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a hasty caller opens the breaker for all',
 		story: 'A call that misses its deadline speaks against the instance, however short that was.',
-		file: 'packages/flotilla/src/call/attempts.ts',
+		file: 'packages/flotilla/src/call/attempt.ts',
 		changes: [['isImpatience(error.code, tookMs, timeoutMs)', 'false']],
 		simulations: [spared],
 	},
@@ -748,7 +745,7 @@ export const bank: readonly Mutant[] = [
 				'Math.min(this.#receivedMs, this.#outgoing.lastMs) < quietMs * 1_000',
 			],
 		],
-		simulations: [replacement],
+		simulations: ['jobs stay with a stalled instance until it is gone'],
 	},
 	{
 		name: 'a key in use is not compared',

@@ -103,6 +103,14 @@ export const limitTable = {
 		description:
 			'Time without a response after which a query is also sent to another instance. `policies` overrides it for a service.',
 	},
+	instanceStallMs: {
+		min: 100,
+		default: 1_000,
+		max: 3_600_000,
+		unit: 'ms',
+		description:
+			'Time for which an instance may send nothing, not even the response to a ping, while calls wait for it. They are then also sent to another instance, and new ones avoid it. Keep it above the round trip, and above the longest time for which a handler blocks its process.',
+	},
 	peerTimeoutMs: {
 		min: 15_000,
 		default: 30_000,

@@ -1,44 +1,19 @@
 import type { Operation } from '../contract/compile-operations.ts';
-import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
-import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
-import type { ClientConnection } from '../transport/client-connection.ts';
 import type { CalledService } from '../transport/discovery/called-service.ts';
 import type { Target } from '../transport/discovery/target.ts';
 import { bareMessage } from '../transport/error-body.ts';
-import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
+import { Attempt, type AttemptOwner, type RemoteOperation } from './attempt.ts';
 import type { CallContext } from './call-context.ts';
-import type { Deadlines, Expiring } from './deadlines.ts';
+import type { Expiring } from './deadlines.ts';
 import { callLimits } from './limits.ts';
 import { madeKeys } from './made-keys.ts';
-import { isRetried, mayRetry } from './retry.ts';
+import { isNested, isRetried, isShed, mayRetry } from './retry.ts';
 import { sleep } from './sleep.ts';
 
 const retryFirstMs = 20;
-
-/** Receives the outcome of an attempt, exactly once. Neither function throws. */
-export interface AttemptOutcome<T> {
-	succeeded(response: T): void;
-	failed(error: unknown): void;
-}
-
-/** Sends the request of one attempt. It throws only if it has sent nothing, and then reports no outcome. */
-export type SendAttempt<T> = (
-	connection: ClientConnection,
-	call: CallContext,
-	outcome: AttemptOutcome<T>,
-) => void;
-
-/** The parts that all calls of one operation share. */
-export interface RemoteOperation<T> {
-	readonly host: Host;
-	readonly limits: Limits;
-	readonly deadlines: Deadlines;
-	readonly service: CalledService;
-	readonly send: SendAttempt<T>;
-}
 
 /** A failed attempt. It has no target if none could be chosen. */
 interface Failed {
@@ -60,22 +35,20 @@ export function untilResponse<T>(remote: RemoteOperation<T>, call: CallContext):
  * The attempts of one call. Callbacks drive it, and its silence is an entry in the wheel of deadlines, so a first
  * attempt that succeeds needs no further promise and no timer.
  */
-class Attempts<T> implements Expiring {
+class Attempts<T> implements AttemptOwner<T>, Expiring {
 	/** The time at which the attempts in flight count as silent. */
 	deadlineMs = Number.POSITIVE_INFINITY;
 	slot = -1;
 	after: Expiring | undefined = undefined;
 	before: Expiring | undefined = undefined;
-	readonly #remote: RemoteOperation<T>;
-	readonly #call: CallContext;
+	readonly remote: RemoteOperation<T>;
+	readonly call: CallContext;
 	readonly #resolve: (response: T) => void;
 	readonly #reject: (error: unknown) => void;
 	/** The first attempt or the latest retry, and its hedges. */
 	#parallel: readonly Attempt<T>[] = none;
-	#running = 0;
 	#failed: readonly Failed[] = none;
 	#isInBulkhead = false;
-	#isSettled = false;
 
 	constructor(
 		remote: RemoteOperation<T>,
@@ -83,16 +56,16 @@ class Attempts<T> implements Expiring {
 		resolve: (response: T) => void,
 		reject: (error: unknown) => void,
 	) {
-		this.#remote = remote;
-		this.#call = call;
+		this.remote = remote;
+		this.call = call;
 		this.#resolve = resolve;
 		this.#reject = reject;
 	}
 
 	begin(): void {
-		const { service, host } = this.#remote;
-		this.#isInBulkhead = service.bulkhead.enter(this.#call.priority);
-		if (!this.#isInBulkhead) throw overloaded(this.#call.operation, service);
+		const { service, host } = this.remote;
+		this.#isInBulkhead = service.bulkhead.enter(this.call.priority);
+		if (!this.#isInBulkhead) throw overloaded(this.call.operation, service);
 		const nowMs = this.#nowMs();
 		service.budget.called(nowMs);
 		host.onState?.('call.sent');
@@ -102,7 +75,7 @@ class Attempts<T> implements Expiring {
 	#choose(nowMs: number, avoid?: Target): void {
 		let chosen: Target | Promise<Target>;
 		try {
-			chosen = this.#remote.service.choose(avoid);
+			chosen = this.remote.service.choose(avoid);
 		} catch (error) {
 			this.#retryOrFail(undefined, error);
 			return;
@@ -121,7 +94,7 @@ class Attempts<T> implements Expiring {
 
 	/** The caller may have cancelled during a backoff, or while the connection was opened. */
 	#sendUnlessCancelled(target: Target, nowMs: number): void {
-		const { reason } = this.#call.cancellation;
+		const { reason } = this.call.cancellation;
 		if (reason === undefined) this.#send(target, nowMs);
 		else this.#retryOrFail(target, reason);
 	}
@@ -129,35 +102,48 @@ class Attempts<T> implements Expiring {
 	#send(target: Target, nowMs: number): void {
 		const { connection } = target;
 		if (connection === undefined) {
-			this.#afterFailure(target, justStopped(this.#call.operation));
+			this.failed(target, justStopped(this.call.operation));
 			return;
 		}
-		const attempt = new Attempt(this, target, nowMs);
+		const attempt = new Attempt(this, target, connection, nowMs);
 		this.#parallel = this.#parallel === none ? [attempt] : [...this.#parallel, attempt];
-		this.#running++;
 		this.#watchSilence(nowMs);
-		this.#call.command?.on('begin');
-		try {
-			this.#remote.send(connection, this.#call, attempt);
-		} catch (error) {
-			attempt.failed(error);
-		}
+		this.call.command?.on('begin');
+		attempt.send();
 	}
 
 	/** The wait doubles with each hedge. */
 	#watchSilence(nowMs: number): void {
-		const { service, limits, deadlines } = this.#remote;
-		const silentMs = silentMsOf(service, this.#call, limits);
+		const { service, limits, deadlines } = this.remote;
+		const silentMs = silentMsOf(service, this.call, limits);
 		if (silentMs === undefined) return;
 		this.deadlineMs = nowMs + silentMs * 2 ** (this.#parallel.length - 1);
+		deadlines.remove(this);
 		deadlines.add(this);
 	}
 
 	/** The attempts in flight have been silent for the time that `silentMsOf` allows. */
 	expire(why: 'deadline' | 'closing'): void {
 		if (why === 'closing') return;
-		if (this.#call.operation.streaming) this.#stopCounting();
+		if (this.call.operation.streaming) this.#stopCounting();
 		else this.#hedge();
+	}
+
+	/**
+	 * The call goes elsewhere, too, and the stalled attempt stays in flight: its instance may be back first. A job stays where
+	 * it is, because its slot and its key are taken until its handler has returned.
+	 */
+	stalled(attempt: Attempt<T>): void {
+		const { call, remote } = this;
+		const running = this.#running;
+		if (call.job !== undefined || !running.every(({ isStalled }) => isStalled)) return;
+		if (running.length + this.#failed.length >= remote.limits.callAttempts) return;
+		if (call.branch === undefined) this.#hedge();
+		else if (this.#takeAnother() !== undefined) {
+			// A participant must not prepare twice. The transaction aborts, and its caller repeats it as a whole.
+			attempt.abandon();
+			this.#retryOrFail(attempt.target, participantStalled(call.operation));
+		}
 	}
 
 	/**
@@ -165,12 +151,27 @@ class Attempts<T> implements Expiring {
 	 * because several instances may have lost power at once.
 	 */
 	#hedge(): void {
-		const { service, host } = this.#remote;
-		const nowMs = this.#nowMs();
-		const other = service.connectedBeside(new Set(this.#parallel.map(({ target }) => target)));
-		if (other === undefined || !service.budget.take(nowMs)) return;
-		host.onState?.('call.hedged');
-		this.#send(other, nowMs);
+		const other = this.#takeAnother();
+		if (other === undefined) return;
+		this.remote.host.onState?.('call.hedged');
+		this.#send(other, this.#nowMs());
+	}
+
+	/** An instance that does not have the call and may do better, if the budget allows one more attempt. */
+	#takeAnother(): Target | undefined {
+		const { operation } = this.call;
+		const { service } = this.remote;
+		const avoided = new Set(this.#running.map(({ target }) => target));
+		for (const { target, error } of this.#failed) {
+			if (target !== undefined && isShed(operation, error)) avoided.add(target);
+			else if (!isRetried(error.code) || isNested(operation, error)) return undefined;
+		}
+		const other = service.connectedBeside(avoided);
+		return other !== undefined && service.budget.take(this.#nowMs()) ? other : undefined;
+	}
+
+	get #running(): readonly Attempt<T>[] {
+		return this.#parallel.filter(({ isRunning }) => isRunning);
 	}
 
 	/**
@@ -179,33 +180,25 @@ class Attempts<T> implements Expiring {
 	 */
 	#stopCounting(): void {
 		this.#leaveBulkhead();
-		for (const attempt of this.#parallel) attempt.record('cancelled', this.#nowMs());
+		for (const attempt of this.#parallel) attempt.stopCounting();
 	}
 
-	succeeded(attempt: Attempt<T>, response: T): void {
-		attempt.record('succeeded', this.#nowMs());
-		if (this.#isSettled) return;
+	succeeded(response: T): void {
 		this.#settle();
-		this.#call.command?.adopt('done');
+		this.call.command?.adopt('done');
 		this.#resolve(response);
 	}
 
-	failed(attempt: Attempt<T>, error: unknown): void {
-		const nowMs = this.#nowMs();
-		const end = endOf(this.#call.operation, error, nowMs - attempt.beganMs, this.#remote.limits);
-		attempt.record(end, nowMs, isFlotillaError(error) ? error : undefined);
-		this.#running--;
-		this.#afterFailure(attempt.target, error);
-	}
-
-	#afterFailure(target: Target, error: unknown): void {
-		const awaitsOthers = this.#running > 0 && isFlotillaError(error) && isRetried(error.code);
-		if (!this.#isSettled && !awaitsOthers) this.#retryOrFail(target, error);
+	failed(target: Target, error: unknown): void {
+		if (isFlotillaError(error) && this.#running.length > 0 && !isDecisive(this.call, error)) {
+			// Its effect counts for the final error.
+			this.#failed = [...this.#failed, { target, error }];
+		} else this.#retryOrFail(target, error);
 	}
 
 	#retryOrFail(target: Target | undefined, error: unknown): void {
-		const call = this.#call;
-		const { host, limits, deadlines } = this.#remote;
+		const { call } = this;
+		const { host, limits, deadlines } = this.remote;
 		if (!isFlotillaError(error)) {
 			call.command?.adopt('none');
 			this.#fail(error);
@@ -213,8 +206,13 @@ class Attempts<T> implements Expiring {
 		}
 		const failed = [...this.#failed, { target, error }];
 		this.#failed = failed;
+		for (const attempt of this.#parallel) attempt.abandon();
 		this.#parallel = none;
 		deadlines.remove(this);
+		if (target !== undefined && isShed(call.operation, error)) {
+			this.#retryElsewhere(target, error);
+			return;
+		}
 		const waitMs =
 			host.random.next() * backoffMs(failed.length, retryFirstMs, limits.callBackoffMaxMs);
 		const again = this.#takeRetry(error, waitMs);
@@ -229,10 +227,24 @@ class Attempts<T> implements Expiring {
 		);
 	}
 
+	/** A call that an instance has shed gets one more attempt, at another instance. Waiting would help neither of them. */
+	#retryElsewhere(overloaded: Target, error: FlotillaError): void {
+		const { call } = this;
+		const { limits, service } = this.remote;
+		const failed = this.#failed;
+		const isFirst = failed.find((one) => isShed(call.operation, one.error))?.error === error;
+		const mayTry = isFirst && failed.length < limits.callAttempts;
+		const other = mayTry ? service.connectedBeside(new Set([overloaded])) : undefined;
+		const nowMs = this.#nowMs();
+		if (other !== undefined && service.budget.takeSpare(nowMs))
+			this.#sendUnlessCancelled(other, nowMs);
+		else this.#fail(finalError(call, error, failed));
+	}
+
 	/** Whether another attempt may follow after `waitMs`. If so, takes it from the budget. */
 	#takeRetry(error: FlotillaError, waitMs: number): boolean {
-		const call = this.#call;
-		const { limits, service } = this.#remote;
+		const { call } = this;
+		const { limits, service } = this.remote;
 		return (
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
@@ -256,51 +268,22 @@ class Attempts<T> implements Expiring {
 	}
 
 	#settle(): void {
-		this.#isSettled = true;
-		this.#remote.deadlines.remove(this);
+		for (const attempt of this.#parallel) attempt.abandon();
+		this.remote.deadlines.remove(this);
 		this.#leaveBulkhead();
 	}
 
 	#leaveBulkhead(): void {
-		if (this.#isInBulkhead) this.#remote.service.bulkhead.leave();
+		if (this.#isInBulkhead) this.remote.service.bulkhead.leave();
 		this.#isInBulkhead = false;
 	}
 
 	#nowMs(): number {
-		return this.#remote.host.clock.monotonicMs();
+		return this.remote.host.clock.monotonicMs();
 	}
 }
 
 const none: readonly never[] = [];
-
-/** One request to one instance, which counts in the record of that instance until it ends. */
-class Attempt<T> implements AttemptOutcome<T> {
-	readonly target: Target;
-	readonly beganMs: number;
-	readonly #attempts: Attempts<T>;
-	#end: ReturnType<Target['begin']> | undefined;
-
-	constructor(attempts: Attempts<T>, target: Target, nowMs: number) {
-		this.#attempts = attempts;
-		this.target = target;
-		this.beganMs = nowMs;
-		this.#end = target.begin(nowMs);
-	}
-
-	succeeded(response: T): void {
-		this.#attempts.succeeded(this, response);
-	}
-
-	failed(error: unknown): void {
-		this.#attempts.failed(this, error);
-	}
-
-	/** Records the end for the breaker and the latency of the instance. Only the first end counts. */
-	record(end: CallEnd, nowMs: number, error?: FlotillaError): void {
-		this.#end?.(end, nowMs, error);
-		this.#end = undefined;
-	}
-}
 
 /** How long an attempt may be silent before `Attempts.expire` acts; `undefined` for any time. */
 function silentMsOf(
@@ -313,19 +296,13 @@ function silentMsOf(
 	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 
-/** The errors that count against an instance. All others are normal responses. */
-const failures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-	'FLOTILLA_UNAVAILABLE',
-	'FLOTILLA_CONNECTION_LOST',
-	'FLOTILLA_DEADLINE_EXCEEDED',
-]);
-
-function endOf(operation: Operation, error: unknown, tookMs: number, limits: Limits): CallEnd {
-	if (!isFlotillaError(error) || isNested(operation, error)) return 'succeeded';
-	if (error.code === 'FLOTILLA_CANCELLED') return 'cancelled';
-	const { timeoutMs = limits.callTimeoutMs } = operation;
-	if (isImpatience(error.code, tookMs, timeoutMs)) return 'cancelled';
-	return failures.has(error.code) ? 'failed' : 'succeeded';
+/**
+ * Whether an error ends a call although another attempt is in flight. That attempt of a command may still take effect, and
+ * may even be the cause of the error, by the locks that it holds.
+ */
+function isDecisive({ operation, command }: CallContext, error: FlotillaError): boolean {
+	if (command !== undefined) return error.effect === 'done';
+	return !isRetried(error.code) && !isShed(operation, error);
 }
 
 /** A job has its own retries, which count crashes. One that has killed an instance must not kill the next one at once. */
@@ -334,9 +311,9 @@ function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolea
 	return call.idempotencyKey.startsWith(madeKeys.job);
 }
 
-/** Whether the error comes from another operation, which this one called. */
-function isNested({ address }: Operation, { details }: FlotillaError): boolean {
-	return details.operation !== undefined && details.operation !== address;
+function participantStalled({ address }: Operation): FlotillaError {
+	const message = `The instance that got ${address} has stalled: it does not respond to pings.`;
+	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message);
 }
 
 function justStopped({ service }: Operation): FlotillaError {

@@ -8,7 +8,8 @@ import type { Instances } from '../transport/discovery/instances.ts';
 import { decodeError } from '../transport/error-body.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import type { Encodable } from '../transport/frame-writer.ts';
-import { type AttemptOutcome, untilResponse } from './attempts.ts';
+import type { AttemptOutcome, SentRequest } from './attempt.ts';
+import { untilResponse } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
 import {
 	callHandler,
@@ -47,7 +48,7 @@ function openStream(
 	connection: ClientConnection,
 	call: CallContext,
 	outcome: AttemptOutcome<RemoteItems>,
-): void {
+): SentRequest {
 	const items = new RemoteItems(connection, requestOf(call, connection), call, (kind, body) =>
 		errorOf(kind, body, call),
 	);
@@ -56,6 +57,7 @@ function openStream(
 		() => outcome.succeeded(items),
 		(error) => outcome.failed(error),
 	);
+	return { abandon: () => void items.return() };
 }
 
 /** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
@@ -90,12 +92,14 @@ function ask(
 	connection: ClientConnection,
 	call: CallContext,
 	outcome: AttemptOutcome<unknown>,
-): void {
-	new CallExchange(connection, call, outcome).send();
+): SentRequest {
+	const exchange = new CallExchange(connection, call, outcome);
+	exchange.send();
+	return exchange;
 }
 
 /** One request with a single result. It fails with the callee's error, or `FLOTILLA_CONNECTION_LOST`. */
-class CallExchange implements Exchange {
+class CallExchange implements Exchange, SentRequest {
 	readonly #connection: ClientConnection;
 	readonly #call: CallContext;
 	readonly #outcome: AttemptOutcome<unknown>;
@@ -129,6 +133,11 @@ class CallExchange implements Exchange {
 
 	lost(): void {
 		this.#fail(lostError(this.#call.operation));
+	}
+
+	abandon(): void {
+		this.#call.cancellation.unsubscribe(this.#cancel);
+		this.#connection.cancel(this.#number, 'FLOTILLA_CANCELLED');
 	}
 
 	readonly #cancel = (reason: FlotillaError): void => {

@@ -98,7 +98,7 @@ class ExternalCaller implements ResilientCaller {
 				const beganMs = this.#nowMs();
 				if (attempts === 1) this.#budget.called(beganMs);
 				if (!this.#breaker.allows(beganMs)) throw this.#rejection(attempts);
-				const period = this.#breaker.begin();
+				const period = this.#breaker.begin(beganMs);
 				const attempt = new Cancellation();
 				try {
 					const result = await this.#attempt(work, attempt, context?.cancellation);

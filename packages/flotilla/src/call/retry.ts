@@ -1,4 +1,6 @@
+import type { Operation } from '../contract/compile-operations.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
+import type { FlotillaError } from '../errors/flotilla-error.ts';
 
 /** A failed attempt of a call between instances. */
 export interface FailedTry {
@@ -33,6 +35,18 @@ export function mayRetry(failed: FailedTry): boolean {
 /** Whether the error concerns only one instance, so that another one may succeed. */
 export function isRetried(code: ErrorCode): boolean {
 	return retried.has(code);
+}
+
+/** Whether the error comes from another operation, which this one called. */
+export function isNested({ address }: Operation, { details }: FlotillaError): boolean {
+	return details.operation !== undefined && details.operation !== address;
+}
+
+/** Whether the called instance itself has rejected the call before it began, because it is overloaded. */
+export function isShed(operation: Operation, error: FlotillaError): boolean {
+	const { code, effect, details } = error;
+	if (code !== 'FLOTILLA_OVERLOADED' || effect !== 'none') return false;
+	return details.retryAfterMs !== undefined && !isNested(operation, error);
 }
 
 /** Errors of one instance. Others may be well, for example when only this one has lost its database. */

@@ -18,6 +18,7 @@ import {
 import { transportLimits } from './limits.ts';
 import { type CertifiedProcess, certifiedPeer, type Mesh } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
+import { StallWatch } from './stall-watch.ts';
 import { checkTrust, type Trust } from './trust.ts';
 
 /** Receives the responses to one request. */
@@ -80,6 +81,7 @@ export class ClientConnection {
 	serves: ReadonlySet<string> = new Set();
 	/** Whether it accepts new requests. */
 	isOpen = false;
+	readonly stallWatch: StallWatch;
 	readonly #parts: ConnectParts;
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;
@@ -121,6 +123,7 @@ export class ClientConnection {
 		this.#parts = parts;
 		this.#stream = stream;
 		this.#outgoing = new Outgoing(stream, parts.host.clock);
+		this.stallWatch = new StallWatch(parts.host.clock, () => this.#ping());
 		this.#receivedMs = parts.host.clock.monotonicMs();
 	}
 
@@ -196,12 +199,16 @@ export class ClientConnection {
 			return;
 		}
 		const quietMs =
-			this.#exchanges.size > 0
+			this.#exchanges.size > 0 || this.stallWatch.isStalled
 				? transportLimits.pingIntervalMs
 				: transportLimits.idlePingIntervalMs;
 		if (nowMs - Math.min(this.#receivedMs, this.#outgoing.lastMs) < quietMs) return;
 		this.#pingedMs = nowMs;
-		this.#outgoing.send(frameKind.ping, 0, '');
+		this.#ping();
+	}
+
+	#ping(): void {
+		if (!this.#closed) this.#outgoing.send(frameKind.ping, 0, '');
 	}
 
 	/** Rejects new requests, and ends once those in progress have ended. */
@@ -246,6 +253,7 @@ export class ClientConnection {
 		if (this.#closed) return;
 		this.#receivedMs = this.#parts.host.clock.monotonicMs();
 		this.#pingedMs = undefined;
+		this.stallWatch.heard();
 		try {
 			this.#reader.read(bytes, (kind, number, body) => this.#take(kind, number, body));
 		} catch (error) {

@@ -29,8 +29,10 @@ export const transportLimits = {
 	breakerMinCalls: 20,
 	/** How long a circuit breaker rejects calls before its first probe. */
 	breakerOpenMinMs: 1_000,
-	/** Longest delay between two probes of a circuit breaker. */
+	/** Longest delay between two probes of an external system. An instance of the fleet is probed each `breakerOpenMinMs`. */
 	breakerOpenMaxMs: 30_000,
+	/** How long a probe of an instance may be without a response before the next one begins. */
+	breakerProbeWaitMs: 2_000,
 	/** A missed deadline that the caller has shortened to less than this does not count as a failure. */
 	breakerMinDeadlineMs: 1_000,
 	/** Window in which calls and retries are counted for the retry budget. */

@@ -192,6 +192,8 @@ export interface LimitsConfig {
 	readonly callBackoffMaxMs?: number | undefined;
 	/** Time without a response after which a query is also sent to another instance. `policies` overrides it for a service. Must be an integer from 1 to 3600000. Default: `1000`. Variable: `FLOTILLA_LIMITS_QUERY_HEDGE_MS`. */
 	readonly queryHedgeMs?: number | undefined;
+	/** Time for which an instance may send nothing, not even the response to a ping, while calls wait for it. They are then also sent to another instance, and new ones avoid it. Keep it above the round trip, and above the longest time for which a handler blocks its process. Must be an integer from 100 to 3600000. Default: `1000`. Variable: `FLOTILLA_LIMITS_INSTANCE_STALL_MS`. */
+	readonly instanceStallMs?: number | undefined;
 	/** Timeout for the delivery of an event to another process, and for other internal requests. The event is then delivered again. Must be an integer from 15000 to 3600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_PEER_TIMEOUT_MS`. */
 	readonly peerTimeoutMs?: number | undefined;
 	/** How long idempotency records of commands and of delivered events are kept. Retries and redeliveries rely on 7 days, so it can only be raised. Must be an integer from 604800000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_IDEMPOTENCY_RETENTION_MS`. */

@@ -7,7 +7,7 @@ import type { ServerConnection } from './server-connection.ts';
  * The initial delay before listening again after the connection was lost. It grows with each attempt.
  */
 const AGAIN_FIRST_MS = 100;
-const AGAIN_MAX_MS = 10_000;
+const AGAIN_MAX_MS = 2_000;
 
 /** Behind a pooler no messages arrive. The listeners get an empty one at this interval instead. */
 const POLL_INTERVAL_MS = 250;

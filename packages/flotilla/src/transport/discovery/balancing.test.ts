@@ -4,6 +4,7 @@ import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { type Endpoint, staticRegistry } from '../../host/registry.ts';
 import { defaultLimits } from '../../limits.ts';
+import { StallWatch } from '../stall-watch.ts';
 import { CalledService } from './called-service.ts';
 import type { Target } from './target.ts';
 
@@ -21,7 +22,15 @@ function shares(latenciesMs: readonly number[], callers: number, seed: number): 
 		return state / 0x7fff_ffff;
 	};
 	const serves = new Set(['echo@1']);
-	const instances = latenciesMs.map((ms) => ({ ms, serves, inFlight: 0, calls: 0, awakeMs: 0 }));
+	const stallWatch = new StallWatch(clock, () => {});
+	const instances = latenciesMs.map((ms) => ({
+		ms,
+		serves,
+		stallWatch,
+		inFlight: 0,
+		calls: 0,
+		awakeMs: 0,
+	}));
 	const to = (endpoint: Endpoint) => ({
 		endpoint,
 		connection: instances[endpoint.port],

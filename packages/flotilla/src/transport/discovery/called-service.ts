@@ -123,6 +123,11 @@ export class CalledService {
 			({ connection, failure }) => connection && failure?.details.lacksMajority,
 		);
 		if (cutOff !== undefined) return cutOff;
+		// It may be back soon. If another one becomes available first, the call goes there, too.
+		const stalled = this.targets.find(
+			({ connection, breaker }) => connection?.stallWatch.isStalled && breaker.allows(nowMs),
+		);
+		if (stalled !== undefined) return stalled;
 		const unconnected = [...this.#targets.values()].filter(({ link }) => !link.connection);
 		// Paused ones too: they may be back, and no other is left.
 		const connecting = unconnected.map((target) => this.#connected(target));

@@ -7,8 +7,8 @@ export interface Policy {
 	readonly concurrency: number;
 	/**
 	 * The time after which a call without a response is also sent to another instance, under the same idempotency
-	 * key. The first response wins. By default the limit `queryHedgeMs` for queries, and never for commands: the handlers of
-	 * both instances would do their work outside of the database twice.
+	 * key. The first response wins. By default the limit `queryHedgeMs` for queries, and for commands only if their instance
+	 * has stalled (`instanceStallMs`): the handlers of both instances may do their work outside of the database.
 	 */
 	readonly attemptTimeoutMs?: number;
 }

@@ -4,7 +4,7 @@ import { type CallEnd, CircuitBreaker } from './circuit-breaker.ts';
 
 function call(breaker: CircuitBreaker, end: CallEnd, nowMs: number): void {
 	assert.ok(breaker.allows(nowMs));
-	breaker.end(breaker.begin(), end, nowMs);
+	breaker.end(breaker.begin(nowMs), end, nowMs);
 }
 
 test('closed, open, half-open, closed', () => {
@@ -15,7 +15,7 @@ test('closed, open, half-open, closed', () => {
 	call(breaker, 'failed', 0);
 	assert.deepEqual([breaker.state, breaker.allows(999)], ['open', false]);
 	assert.ok(breaker.allows(1_000));
-	const probe = breaker.begin();
+	const probe = breaker.begin(1_000);
 	assert.deepEqual([breaker.state, breaker.allows(1_000)], ['half-open', false], 'one probe');
 	breaker.end(probe, 'succeeded', 1_001);
 	assert.equal(breaker.state, 'closed');
@@ -36,9 +36,9 @@ test('the time between two probes doubles up to 30 s', () => {
 
 test('old calls and cancelled ones decide nothing', () => {
 	const breaker = new CircuitBreaker();
-	const old = Array.from({ length: 5 }, () => breaker.begin());
+	const old = Array.from({ length: 5 }, () => breaker.begin(0));
 	for (let count = 0; count < 20; count++) call(breaker, 'failed', 0);
-	const probe = breaker.begin();
+	const probe = breaker.begin(1_000);
 	for (const period of old) breaker.end(period, 'succeeded', 1_000);
 	assert.equal(breaker.state, 'half-open');
 	breaker.end(probe, 'cancelled', 1_000);
@@ -51,5 +51,17 @@ test('old calls and cancelled ones decide nothing', () => {
 test('failures of different times do not add up', () => {
 	const breaker = new CircuitBreaker();
 	for (let nowMs = 0; nowMs < 600_000; nowMs += 1_000) call(breaker, 'failed', nowMs);
+	assert.equal(breaker.state, 'closed');
+});
+
+test('a probe that hangs does not hold back the next one, and any of them closes the breaker', () => {
+	const breaker = new CircuitBreaker(1_000);
+	for (let count = 0; count < 20; count++) call(breaker, 'failed', 0);
+	const first = breaker.begin(1_000);
+	assert.deepEqual([breaker.allows(2_999), breaker.allows(3_000)], [false, true]);
+	const second = breaker.begin(3_000);
+	breaker.end(first, 'failed', 3_100);
+	assert.deepEqual([breaker.allows(4_099), breaker.allows(4_100)], [false, true]);
+	breaker.end(second, 'succeeded', 3_200);
 	assert.equal(breaker.state, 'closed');
 });

@@ -25,7 +25,7 @@ export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): 
  * - **Closed**: calls pass. It opens when half of at least 20 calls in 10 s have failed.
  * - **Open**: no call passes for 1 s.
  * - **Half-open**: one call passes as a probe. If it succeeds, the breaker closes; if it fails, the breaker
- *   opens again, each time for twice as long, up to 30 s.
+ *   opens again, each time for twice as long, up to `openMaxMs`. A probe that hangs does not hold back the next one.
  *
  * @see Nygard, "Release It!", second edition, 2018, "Circuit Breaker".
  */
@@ -34,8 +34,14 @@ export class CircuitBreaker {
 	#results = new RecentCounts(transportLimits.breakerWindowMs);
 	#failedProbes = 0;
 	#probeAtMs = 0;
-	/** Grows with each change of the state, so that calls from before it do not count. */
+	/** Grows when the breaker trips or closes, so that calls from before do not count. */
 	#period = 0;
+	readonly #openMaxMs: number;
+
+	/** @param openMaxMs The longest time from a failed probe to the next one. */
+	constructor(openMaxMs: number = transportLimits.breakerOpenMaxMs) {
+		this.#openMaxMs = openMaxMs;
+	}
 
 	get state(): 'closed' | 'open' | 'half-open' {
 		return this.#state;
@@ -43,18 +49,21 @@ export class CircuitBreaker {
 
 	/** Whether a call may begin. */
 	allows(nowMs: number): boolean {
-		return this.#state === 'closed' || (this.#state === 'open' && nowMs >= this.#probeAtMs);
+		return this.#state === 'closed' || nowMs >= this.#probeAtMs;
 	}
 
 	/** Records the begin of an allowed call, and returns the argument for its `end`. */
-	begin(): number {
-		if (this.#state === 'open') this.#enter('half-open');
+	begin(nowMs: number): number {
+		if (this.#state !== 'closed') {
+			this.#state = 'half-open';
+			this.#probeAtMs = nowMs + Math.max(this.#openMaxMs, transportLimits.breakerProbeWaitMs);
+		}
 		return this.#period;
 	}
 
 	end(period: number, end: CallEnd, nowMs: number): void {
 		if (period !== this.#period) return;
-		if (this.#state === 'half-open') this.#evaluateProbe(end, nowMs);
+		if (this.#state !== 'closed') this.#evaluateProbe(end, nowMs);
 		else if (end !== 'cancelled') this.#count(end === 'failed', nowMs);
 	}
 
@@ -62,33 +71,24 @@ export class CircuitBreaker {
 		this.#results.add(nowMs, hasFailed);
 		const { all, marked } = this.#results.at(nowMs);
 		if (all < transportLimits.breakerMinCalls || marked * 2 < all) return;
+		this.#period++;
 		this.#failedProbes = 0;
-		this.#open(nowMs);
+		this.#state = 'open';
+		this.#probeAtMs = nowMs + transportLimits.breakerOpenMinMs;
 	}
 
 	#evaluateProbe(end: CallEnd, nowMs: number): void {
 		if (end === 'succeeded') {
+			this.#period++;
 			this.#results = new RecentCounts(transportLimits.breakerWindowMs);
-			this.#enter('closed');
-		} else if (end === 'failed') {
-			this.#failedProbes++;
-			this.#open(nowMs);
-		} else this.#enter('open');
-	}
-
-	#open(nowMs: number): void {
-		this.#probeAtMs =
-			nowMs +
-			backoffMs(
-				this.#failedProbes + 1,
-				transportLimits.breakerOpenMinMs,
-				transportLimits.breakerOpenMaxMs,
-			);
-		this.#enter('open');
-	}
-
-	#enter(state: 'closed' | 'open' | 'half-open'): void {
-		this.#state = state;
-		this.#period++;
+			this.#state = 'closed';
+			return;
+		}
+		const delayMs =
+			end === 'failed'
+				? backoffMs(++this.#failedProbes + 1, transportLimits.breakerOpenMinMs, this.#openMaxMs)
+				: 0;
+		this.#state = 'open';
+		this.#probeAtMs = Math.min(this.#probeAtMs, nowMs + delayMs);
 	}
 }

@@ -16,3 +16,9 @@ test('a fifth of the calls may be retried, and always some', () => {
 	assert.equal(taken(budget, 9_999), 0);
 	assert.equal(taken(budget, 10_000), 100, 'the window has passed');
 });
+
+test('retries of shed calls leave half of the budget', () => {
+	const budget = new RetryBudget();
+	while (budget.takeSpare(0));
+	assert.equal(taken(budget, 0), 50);
+});

@@ -20,9 +20,18 @@ export class RetryBudget {
 	 * retries that wait count too, because they will all come.
 	 */
 	take(nowMs: number): boolean {
+		return this.#takeWithin(1, nowMs);
+	}
+
+	/** Like `take`, but leaves half of the budget: an overload must not use up the retries that a crash needs. */
+	takeSpare(nowMs: number): boolean {
+		return this.#takeWithin(0.5, nowMs);
+	}
+
+	#takeWithin(part: number, nowMs: number): boolean {
 		const { all, marked: retries } = this.#calls.at(nowMs);
 		const share = (all - retries) * transportLimits.retryBudgetRatio;
-		if (retries >= Math.max(transportLimits.retryBudgetMin, share)) return false;
+		if (retries >= part * Math.max(transportLimits.retryBudgetMin, share)) return false;
 		this.#calls.add(nowMs, true);
 		return true;
 	}

@@ -85,6 +85,7 @@ export const drills: Readonly<Record<string, Drill>> = {
 	'freeze collector': fault('freeze', 'collector'),
 	'crash the database': crashDatabase(0),
 	'crash the database, and keep it down': crashDatabase(FAULT_MS),
+	'crash the database, and keep it down for a minute': crashDatabase(60_000),
 };
 
 /** Replaces the instances of orders, one after the other. */

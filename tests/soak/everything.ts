@@ -16,9 +16,11 @@ import { drills, rollOut } from './drills.ts';
 import { Fleet } from './fleet.ts';
 import { Journal } from './journal.ts';
 import { openMailServer } from './mail-server.ts';
-import { callsReport, checkResources } from './report.ts';
+import { Recoveries } from './recoveries.ts';
+import { callsReport, checkLatency, checkResources } from './report.ts';
 
-const BETWEEN_DRILLS_MS = 5_000;
+const WARM_UP_MS = 5_000;
+const BETWEEN_CHECKS_MS = 5_000;
 const MEASURE_EVERY_MS = 2_000;
 /** The time after the load in which all work must end. */
 const SETTLE_MS = 120_000;
@@ -35,6 +37,7 @@ const journal = new Journal(mkdtempSync(`${tmpdir()}/flotilla-soak-`));
 const fleet = new Fleet(journal, databaseUrl);
 const calls = new Calls(fleet);
 const customers = new Customers(calls, fleet.operatorToken, seed);
+const recoveries = new Recoveries(fleet, calls);
 const mailServer = await openMailServer();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 setInterval(() => {
@@ -49,8 +52,9 @@ try {
 	journal.say(`the console is at ${fleet.consoleUrl}`);
 	const drilled = await underLoad(runDrills);
 	const resources = checkResources(fleet);
+	const latency = checkLatency(calls, journal);
 	const orders = await settle();
-	console.log(`\n${callsReport(calls)}\n\n${resources}\n`);
+	console.log(`\n${[callsReport(calls), latency, recoveries.report(), resources].join('\n\n')}\n`);
 	console.log(`${drilled} drills, an update and its rollback; ${orders}.`);
 } catch (error) {
 	journal.violation(`the soak broke off: ${(error as Error).stack}`);
@@ -59,7 +63,7 @@ const { violations, directory } = journal;
 if (violations.length === 0) rmSync(directory, { recursive: true });
 console.log(
 	violations.length === 0
-		? 'PASSED: no acknowledged work is lost or doubled, and no call failed without an excuse.'
+		? 'PASSED: no acknowledged work is lost or doubled, no call failed without an excuse, and latency and recovery were within their bounds.'
 		: `FAILED with ${violations.length} violations. The first: ${violations[0]}\nLogs and telemetry are in ${directory}.`,
 );
 process.exit(violations.length === 0 ? 0 : 1);
@@ -102,20 +106,18 @@ async function runDrills(): Promise<number> {
 	const startMs = performance.now();
 	const round: typeof chosen = [];
 	let drilled = 0;
+	await sleep(WARM_UP_MS);
 	for (const [third, release] of (['next', 'stable', undefined] as const).entries()) {
 		for (; performance.now() < startMs + (third + 1) * minutes * 20_000; drilled++) {
 			if (round.length === 0) round.push(...chosen);
 			const [[name, drill]] = round.splice(random.between(0, round.length - 1), 1) as [
 				(typeof chosen)[number],
 			];
-			await sleep(BETWEEN_DRILLS_MS);
-			journal.say(name);
-			await drill(fleet);
+			await recoveries.after(name, () => drill(fleet));
 		}
-		await sleep(BETWEEN_DRILLS_MS);
 		if (release === undefined) break;
-		journal.say(release === 'next' ? 'update orders' : 'roll orders back');
-		await rollOut(fleet, release);
+		const name = release === 'next' ? 'update orders' : 'roll orders back';
+		await recoveries.after(name, () => rollOut(fleet, release));
 		if ((await hasSaga()) !== (release === 'stable'))
 			journal.violation(`${release} does not serve`);
 	}
@@ -136,7 +138,7 @@ async function hasSaga(): Promise<boolean> {
 async function settle(): Promise<string> {
 	journal.say('the load has ended');
 	for (const customer of customers.all) await customers.signIn(customer);
-	for (const endMs = performance.now() + SETTLE_MS; ; await sleep(BETWEEN_DRILLS_MS)) {
+	for (const endMs = performance.now() + SETTLE_MS; ; await sleep(BETWEEN_CHECKS_MS)) {
 		const orders = (await Promise.all(customers.all.map((one) => ordersOf(customers, one)))).flat();
 		const broken: string[] = [];
 		for (const [name, check] of Object.entries(checks)) {

@@ -2,6 +2,8 @@ import { summaryOf } from '../../packages/cli/src/load/summary.ts';
 import { table } from '../../packages/server/src/terminal/table.ts';
 import type { Calls } from './calls.ts';
 import type { Fleet } from './fleet.ts';
+import type { Journal } from './journal.ts';
+import { latencyBoundsMs } from './promises.ts';
 import type { Usage } from './soak-process.ts';
 
 /** A younger process still warms up, so its growth says nothing. */
@@ -25,6 +27,19 @@ export function callsReport({ samples, excused }: Calls): string {
 		table([['CALL', 'COUNT', 'FAILED', 'P50 MS', 'P99 MS', 'LONGEST MS'], ...rows]),
 		...[...excused].map(([excuse, count]) => `${count} attempts were repeated because ${excuse}.`),
 	].join('\n');
+}
+
+/** Checks the calls that another instance could have served. `Recoveries` checks the others. */
+export function checkLatency({ checked }: Calls, journal: Journal): string {
+	const rows = (['direct', 'waiting'] as const).map((name) => {
+		const { requests, p50Ms, p99Ms, longestMs } = summaryOf(checked[name]);
+		const boundMs = latencyBoundsMs[name];
+		if ((p99Ms ?? 0) > boundMs)
+			journal.violation(`the p99 of ${name} calls is ${p99Ms} ms, of at most ${boundMs}`);
+		const numbers = [requests, p50Ms, p99Ms, boundMs, longestMs];
+		return [name, ...numbers.map((n) => `${Math.round(n ?? 0)}`)];
+	});
+	return table([['CHECKED CALLS', 'COUNT', 'P50 MS', 'P99 MS', 'BOUND MS', 'LONGEST MS'], ...rows]);
 }
 
 /** Compares the second fifth of the life of each process with the last one, and shows the longest life of each kind. */

@@ -106,6 +106,13 @@ const attacks: readonly (readonly [string, string])[] = [
 	],
 	['the same field in 600 inline fragments', `{ ${many(600, () => '... { a }')} }`],
 	['the same field as often as its cost allows', `{ a { ${many(400, () => 'probeBroken')} } b }`],
+	[
+		'thousands of conflicts after many lines',
+		`${'\n'.repeat(3_900)}{ a { ${many(100, () => 'x: b')} } a { ${many(100, () => 'x: c')} } }`.replaceAll(
+			'a {',
+			'__schema {',
+		),
+	],
 	['many mistakes', `{ a { ${many(900, (index) => `probeFin${index}`)} } }`],
 ];
 

@@ -84,7 +84,7 @@ class Execution {
 
 	async run(source: unknown): Promise<Outcome> {
 		const { root, type } = this.#operation;
-		const data = this.#object(root, source, undefined);
+		const data = this.#root(root, source);
 		if (data === failed) return { data: null, failures: this.#failures };
 		const first = this.#calls;
 		const groups = type === OperationTypeNode.MUTATION ? first.map((call) => [call]) : [first];
@@ -97,6 +97,14 @@ class Execution {
 		return { data, failures: this.#failures };
 	}
 
+	#root(selection: SelectionPlan, source: unknown): Fields | typeof failed {
+		try {
+			return this.#object(selection, source);
+		} catch (error) {
+			return this.#fail(error);
+		}
+	}
+
 	#runLevel(level: readonly Call[]): Promise<void> {
 		return new Promise((resolve) => {
 			let open = level.length;
@@ -105,7 +113,8 @@ class Execution {
 					target[field.key] = value === failed ? null : value;
 					if (--open === 0) resolve();
 				};
-				const fail = (error: unknown): void => settle(this.#fail(error, field, parent, field.key));
+				const fail = (error: unknown): void =>
+					settle(this.#fail(error, field, { parent, key: field.key }));
 				try {
 					Promise.resolve(this.#resolve(field, source)).then(
 						(value) => settle(this.#value(field.value, value, field, parent, field.key)),
@@ -121,6 +130,8 @@ class Execution {
 	#object(selection: SelectionPlan, source: unknown, path?: Path): Fields | typeof failed {
 		const target: Fields = {};
 		for (const field of selection.fields) {
+			// Even a field that stays null takes its name's room in the response.
+			this.#cost.add(field.cost);
 			let value: unknown = null;
 			if (field.isCall) this.#calls.push({ field, source, target, parent: path });
 			else value = this.#field(field, source, path);
@@ -136,13 +147,12 @@ class Execution {
 		try {
 			return this.#value(field.value, this.#resolve(field, source), field, parent, field.key);
 		} catch (error) {
-			this.#fail(error, field, parent, field.key);
+			this.#fail(error, field, { parent, key: field.key });
 			return field.value.isRequired ? failed : null;
 		}
 	}
 
 	#resolve(field: FieldPlan, source: unknown): unknown {
-		this.#cost.add(field.cost);
 		const { resolve, name } = field.definition;
 		if (resolve !== undefined) {
 			return resolve(source, argumentsOf(field, this.#operation), this.#context, field.info);
@@ -168,7 +178,7 @@ class Execution {
 			else if (plan.kind === 'list') result = this.#list(plan.item, value, field, { parent, key });
 			else result = this.#object(plan.selectionOf(value), value, { parent, key });
 		} catch (error) {
-			result = this.#fail(error, field, parent, key);
+			result = this.#fail(error, field, { parent, key });
 		}
 		if (result !== failed) return result;
 		// The links below a lost value are not needed.
@@ -188,30 +198,26 @@ class Execution {
 		const results: unknown[] = [];
 		for (let index = 0; index < list.length; index++) {
 			const result = this.#value(item, list[index], field, path, index);
-			if (result === failed) return failed;
+			if (result === failed || this.#hasReportedCost) return failed;
 			results.push(result);
 		}
 		return results;
 	}
 
 	/** Records an error. Once the request has cost too much, that is its last error. */
-	#fail(
-		error: unknown,
-		{ nodes }: FieldPlan,
-		parent: Path | undefined,
-		key: string | number,
-	): typeof failed {
+	#fail(error: unknown, field?: FieldPlan, place?: Path): typeof failed {
+		if (this.#hasReportedCost) return failed;
+		const path: (string | number)[] = [];
+		for (let step = place; step !== undefined; step = step.parent) path.unshift(step.key);
 		let cause = error;
 		try {
 			this.#cost.add(prices.error);
+			this.#cost.addValue(path);
 		} catch (rejection) {
-			if (this.#hasReportedCost) return failed;
 			this.#hasReportedCost = true;
 			cause = rejection;
 		}
-		const path = [key];
-		for (let step = parent; step !== undefined; step = step.parent) path.unshift(step.key);
-		this.#failures.push({ cause, nodes, path });
+		this.#failures.push(field === undefined ? { cause } : { cause, nodes: field.nodes, path });
 		return failed;
 	}
 }

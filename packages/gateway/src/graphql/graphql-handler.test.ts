@@ -83,6 +83,18 @@ test('a mistake in the document says where it is', async () => {
 	}
 });
 
+test('an error has the line and column of its place', async () => {
+	for (const query of [
+		'{\n  ? }',
+		'{\n  probeFnid }',
+		'{\n  probeBroken }',
+		'query (\n  $a: Int!) { probeFind(id: "a", limit: $a) { input } }',
+	]) {
+		const [error] = (await ask(gateway, query)).errors ?? [];
+		assert.deepEqual((error as { locations?: unknown }).locations, [{ line: 2, column: 3 }], query);
+	}
+});
+
 test('each field needs its own scope', async () => {
 	const query = '{ probeMember { subject } probeFind(id: "a") { subject } }';
 	const guest = await ask(gateway, query);

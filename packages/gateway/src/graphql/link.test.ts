@@ -238,6 +238,9 @@ test('lists, aliases and links cannot multiply a response beyond its limit', asy
 		[books(aliases(25, 'writer { name enemy { name } }'))],
 		[books(aliases(50, 'secret { name }'))],
 		[books(`${long}: title`)],
+		[books(`${long}: editor`)],
+		[books(`${long}: writer { name }`)],
+		[`{ ${long}: booksList(count: 40) { items { secret { name } } } }`],
 		[`{ __schema { types { fields { ${long}: name } } } }`],
 		[
 			`mutation { booksRename(id: 1, name: "${long}", rival: 0) { writer { ${aliases(50, 'name')} } } }`,

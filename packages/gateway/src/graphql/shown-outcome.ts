@@ -5,6 +5,9 @@ import { isBug, problemOf } from '../problem.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { Failure, Outcome } from './execution.ts';
 
+/** A document may repeat a field hundreds of times. */
+const LOCATIONS_MAX = 10;
+
 /** The response for an outcome, with its errors as clients may see them. Notes the first one for the log. */
 export function shownOutcome({ data, failures }: Outcome, context: RequestContext): unknown {
 	if (failures.length === 0) return { data };
@@ -27,13 +30,13 @@ function shownFailure({ cause, nodes, path }: Failure, context: RequestContext):
 	const { code, effect, data, errors } = problem;
 	const { retryAfterMs } = isFlotillaError(error) ? error.details : {};
 	// The token knows its line. The library would search the document for it.
-	const locations = nodes?.map(({ loc }) => ({
+	const locations = nodes?.slice(0, LOCATIONS_MAX).map(({ loc }) => ({
 		line: loc?.startToken.line,
 		column: loc?.startToken.column,
 	}));
 	return {
 		message: isOfDocument ? cause.message.slice(0, fixedLimits.graphqlErrorLength) : problem.detail,
-		locations: (isOfDocument && cause.locations) || locations,
+		locations: (isOfDocument && cause.locations?.slice(0, LOCATIONS_MAX)) || locations,
 		path,
 		extensions: { code, effect, data, errors, retryAfterMs },
 	};

@@ -180,13 +180,20 @@ class Ledger {
 
 	makeRoom(claim: Entry, amount: number): boolean {
 		if (amount > this.#capacity) return false;
-		while (!this.fits(claim, amount)) {
-			const victim = this.#victimFor(claim, amount);
-			if (victim === undefined) return false;
-			victim.release();
-			victim.holder?.revoke();
+		if (this.fits(claim, amount)) return true;
+		const heaviestFirst = this.revocable
+			.values()
+			.filter((other) => this.#givesWay(other, claim, amount))
+			.map((other) => ({ other, load: loadBeside(other, claim, 0) }))
+			.sort((a, b) => b.load - a.load);
+		for (const { other } of heaviestFirst) {
+			// Its client may have become light by now.
+			if (!this.#givesWay(other, claim, amount)) continue;
+			other.release();
+			other.holder?.revoke();
+			if (this.fits(claim, amount)) return true;
 		}
-		return true;
+		return false;
 	}
 
 	fits(claim: Pick<Entry, 'accounts' | 'amount'>, amount: number): boolean {
@@ -198,22 +205,14 @@ class Ledger {
 		return true;
 	}
 
-	/** The oldest claim of the heaviest client that has to give way. */
-	#victimFor(claim: Entry, amount: number): Entry | undefined {
-		let victim: Entry | undefined;
-		let heaviest = -1;
-		for (const other of this.revocable.values()) {
-			if (other === claim || other.amount === 0) continue;
-			const load = loadBeside(other, claim, 0);
-			if (load <= heaviest) continue;
-			const givesWay = this.#displacesOldest
-				? load >= loadBeside(claim, other, 0)
-				: load > REVOCATION_RATIO * loadBeside(claim, other, amount - claim.amount);
-			if (!givesWay || other.holder?.isRevocable?.() === false) continue;
-			victim = other;
-			heaviest = load;
-		}
-		return victim;
+	/** Whether another claim has to go, so that this one can grow. */
+	#givesWay(other: Entry, claim: Entry, amount: number): boolean {
+		if (other === claim || other.amount === 0) return false;
+		const load = loadBeside(other, claim, 0);
+		const isHeavier = this.#displacesOldest
+			? load >= loadBeside(claim, other, 0)
+			: load > REVOCATION_RATIO * loadBeside(claim, other, amount - claim.amount);
+		return isHeavier && other.holder?.isRevocable?.() !== false;
 	}
 }
 

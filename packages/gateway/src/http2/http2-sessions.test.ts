@@ -198,3 +198,28 @@ test('an address has a limited number of requests on all its connections togethe
 	assert.equal((await find())[0], 200);
 	for (const session of [first, second]) session.close();
 });
+
+test('a new address takes the place of the oldest request of the heaviest one', async () => {
+	await using own = await openTestGateway({ limits: { http2Requests: 6 } });
+	using sessions = new DisposableStack();
+	const from = (localAddress: string) => {
+		const { port } = own.gateway.address;
+		const socket = () => createConnection({ host: '127.0.0.1', port, localAddress });
+		return sessions.adopt(connect(own.gateway.url, { createConnection: socket }), (one) =>
+			one.destroy(),
+		);
+	};
+	const signals: AbortSignal[] = [];
+	for (const address of '222334') {
+		const name = `n${signals.length}`;
+		const request = from(`127.0.0.${address}`).request({ ':path': `/v1/held/${name}` });
+		request.on('error', () => {});
+		signals.push(await own.handlers.begun(name));
+	}
+	const [status] = await resultKindOf(from('127.0.0.5').request({ ':path': '/v1/probe/a' }));
+	assert.equal(status, 200);
+	assert.deepEqual(
+		signals.map(({ aborted }) => aborted),
+		[true, false, false, false, false, false],
+	);
+});

@@ -141,7 +141,7 @@ export class Http2Sessions {
 		if (stream.closed || stream.destroyed) return false;
 		const address = this.#open.get(stream.session as Http2Session);
 		if (address === undefined) return true;
-		const revoke = (): void => void stream.destroy(new Error('The address has too many requests.'));
+		const revoke = (): void => stream.close(constants.NGHTTP2_CANCEL);
 		const claim = this.#requests.take({ address }, 1, { revoke });
 		if (claim === undefined) stream.close(constants.NGHTTP2_REFUSED_STREAM);
 		else stream.once('close', () => claim.release());

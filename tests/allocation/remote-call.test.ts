@@ -10,8 +10,12 @@ import { bytesPerRequest } from './bytes-per-request.ts';
 
 const Message = z.object({ number: z.int() });
 const echo = { input: Message, output: Message };
-const Echo = contract('echo', { version: 1, queries: { read: echo } });
-const echoes = app('echoes', [service(Echo, () => ({ queries: { read: (message) => message } }))]);
+const Echo = contract('echo', { version: 1, queries: { read: echo }, commands: { write: echo } });
+const echoService = service(Echo, { migrations: [] }, ({ tx }) => ({
+	queries: { read: (message) => message },
+	commands: { write: (message) => tx(() => message) },
+}));
+const echoes = app('echoes', [echoService]);
 
 const directory = await mkdtemp(join(tmpdir(), 'allocation-'));
 const host = '127.0.0.1';
@@ -36,6 +40,12 @@ after(async () => {
 
 test('a remote query promotes under 300 bytes, in caller and callee together', async (t) => {
 	const bytes = await bytesPerRequest((number) => client.read({ number }));
+	t.diagnostic(JSON.stringify(bytes));
+	assert.ok(bytes.promoted < 300, `${bytes.promoted} bytes of each call reach the old generation`);
+});
+
+test('a remote command with a transaction promotes under 300 bytes too', async (t) => {
+	const bytes = await bytesPerRequest((number) => client.write({ number }), { count: 10_000 });
 	t.diagnostic(JSON.stringify(bytes));
 	assert.ok(bytes.promoted < 300, `${bytes.promoted} bytes of each call reach the old generation`);
 });

@@ -14,6 +14,7 @@ import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
+import { InFlight } from '../host/in-flight.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
@@ -81,7 +82,7 @@ export class CallPipeline {
 	#inFlight = 0;
 	#streams = 0;
 	/** Streaming results with readers outside the fleet, which may never end by themselves. */
-	readonly #openOutside = new Set<StreamingResult>();
+	readonly #openOutside = new InFlight<StreamingResult>();
 	#closing: Promise<void> | undefined;
 	#idle: (() => void) | undefined;
 
@@ -222,7 +223,7 @@ export class CallPipeline {
 	}
 
 	async #drain(drainMs: number): Promise<void> {
-		for (const stream of [...this.#openOutside]) stream.expire('closing');
+		for (const stream of this.#openOutside.values()) stream.expire('closing');
 		if (this.#inFlight + this.#streams > 0) {
 			await new Promise<void>((resolve) => {
 				const timer = this.#host.clock.setTimer(drainMs, resolve);

@@ -1,6 +1,7 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../host/clock.ts';
+import { InFlight } from '../host/in-flight.ts';
 import type { CallContext } from './call-context.ts';
 import { deadlineError, effectWhileRunning } from './cancellation-errors.ts';
 import type { Deadlines, Expiring } from './deadlines.ts';
@@ -17,7 +18,7 @@ export class JobCalls {
 	readonly #deadlines: Deadlines;
 	readonly #defaultTimeoutMs: number;
 	/** The latest attempt of each job whose handler has not returned. */
-	readonly #running = new Map<string, Promise<unknown>>();
+	readonly #running = new InFlight<string, Promise<unknown>>();
 
 	constructor(clock: Clock, deadlines: Deadlines, defaultTimeoutMs: number) {
 		this.#clock = clock;

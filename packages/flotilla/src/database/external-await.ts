@@ -1,4 +1,5 @@
 import type { SqlSession } from '../host/database.ts';
+import { InFlight } from '../host/in-flight.ts';
 import { type ExecuteStatement, type RunOutcome, SessionRun } from './session-run.ts';
 
 /**
@@ -23,7 +24,7 @@ const TICKS_MAX = 8;
 export class ExternalAwaitDetector {
 	readonly #database: string;
 	readonly #endOfTurn: EndOfTurn;
-	readonly #runs: Set<Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>> = new Set();
+	readonly #runs = new InFlight<Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>>();
 	#armed = false;
 	#ticksLeft = 0;
 
@@ -61,7 +62,7 @@ export class ExternalAwaitDetector {
 	 * which a transaction may be waiting: the wait would otherwise go unnoticed.
 	 */
 	look(): void {
-		for (const run of this.#runs) run.endWhenAwaitingOutside();
+		for (const run of this.#runs.values()) run.endWhenAwaitingOutside();
 	}
 
 	readonly #arm = (): void => {
@@ -79,7 +80,6 @@ export class ExternalAwaitDetector {
 
 	readonly #needsTicks = (): boolean => {
 		if (--this.#ticksLeft === 0) return false;
-		for (const run of this.#runs) if (run.isIdle) return true;
-		return false;
+		return this.#runs.values().some((run) => run.isIdle);
 	};
 }

@@ -16,6 +16,8 @@ test('it has the entries and the order of a Map, however often it has moved', ()
 				assert.equal(inFlight.has(key), model.has(key));
 				assert.equal(inFlight.size, model.size);
 				assert.deepEqual(inFlight.values(), [...model.values()]);
+				assert.deepEqual(inFlight.keys(), [...model.keys()]);
+				assert.equal(inFlight.oldestKey, [...model.keys()][0]);
 				assert.equal(inFlight.oldest, [...model.values()][0]);
 			}
 		}),

@@ -24,6 +24,11 @@ export class InFlight<Key, Value = Key> {
 		return this.#entries.values().next().value;
 	}
 
+	/** The key of `oldest`. */
+	get oldestKey(): Key | undefined {
+		return this.#entries.keys().next().value;
+	}
+
 	has(key: Key): boolean {
 		return this.#entries.has(key);
 	}
@@ -56,6 +61,11 @@ export class InFlight<Key, Value = Key> {
 	/** A copy, oldest first. Later changes do not show in it. */
 	values(): Value[] {
 		return [...this.#entries.values()];
+	}
+
+	/** A copy, like `values`. */
+	keys(): Key[] {
+		return [...this.#entries.keys()];
 	}
 
 	#move(): void {

@@ -5,6 +5,7 @@ import { isDeclaredError } from '../contract/declared-error.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
+import { InFlight } from '../host/in-flight.ts';
 import {
 	checkSameInput,
 	recordOfError,
@@ -38,7 +39,7 @@ interface CommandRun {
 export class CommandRunner {
 	readonly #unit: UnitOfWork;
 	readonly #host: Host;
-	readonly #inFlight = new Map<string, InFlightCommand>();
+	readonly #inFlight = new InFlight<string, InFlightCommand>();
 	readonly #runs = new WeakMap<CallContext, CommandRun>();
 	/** The responses of delegated commands. */
 	readonly deferredResults: DeferredResults;

@@ -2,6 +2,7 @@ import type { CallContext } from '../call/call-context.ts';
 import { databaseLimits } from '../database/limits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
+import { InFlight } from '../host/in-flight.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
@@ -23,7 +24,7 @@ export class DeferredResults {
 	readonly #everyMs: number;
 	readonly #find: (key: RecordKey) => Promise<IdempotencyRecord | undefined>;
 	/** Functions that end a wait, by the keys of the records. */
-	readonly #waiting = new Map<string, Set<(why: Wake, scope?: string) => void>>();
+	readonly #waiting = new InFlight<string, Set<(why: Wake, scope?: string) => void>>();
 
 	/** @param isShared Whether other processes may record results without notifying this one. */
 	constructor(

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Isolation } from '../../host/database.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { type ConnectionPool, overloaded } from './connection-pool.ts';
 import type { Contention } from './contention.ts';
@@ -51,7 +52,7 @@ interface Slot {
 export class GroupQueue {
 	readonly #parts: GroupQueueParts;
 	readonly #waiting: Waiting[] = [];
-	readonly #slots = new Set<Slot>();
+	readonly #slots = new InFlight<Slot>();
 	#arrivals = 0;
 	/** Whether a group has yet to take its first member. */
 	#isStarting = false;
@@ -131,14 +132,15 @@ export class GroupQueue {
 
 	get #load(): GroupLoad {
 		let stalled = 0;
-		for (const { isStalled, hasTurn } of this.#slots) stalled += Number(isStalled && !hasTurn);
+		for (const { isStalled, hasTurn } of this.#slots.values())
+			stalled += Number(isStalled && !hasTurn);
 		return { waiting: this.#waiting.length, running: this.#slots.size, stalled };
 	}
 
 	#watchForStalls(): void {
 		if (this.#stallTimer !== undefined) return;
 		const { clock } = this.#parts;
-		const before = [...this.#slots].map((slot) => ({ slot, responses: slot.responses }));
+		const before = this.#slots.values().map((slot) => ({ slot, responses: slot.responses }));
 		const check = (): void => {
 			this.#stallTimer = undefined;
 			for (const { slot, responses } of before) slot.isStalled ||= slot.responses === responses;

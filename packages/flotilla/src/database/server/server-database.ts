@@ -12,6 +12,7 @@ import type {
 	Transactions,
 } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
@@ -76,7 +77,7 @@ export class ServerDatabase implements Database {
 	readonly #obstacles: GroupObstacles;
 	readonly #replica: ServerReplica | undefined;
 	readonly #conflictRetry: ConflictRetryOptions;
-	readonly #inFlight: Set<Promise<unknown>> = new Set();
+	readonly #inFlight = new InFlight<Promise<unknown>>();
 	#closed: Promise<void> | undefined;
 
 	/** Rejects with the error of opening the first connection. */
@@ -240,7 +241,7 @@ export class ServerDatabase implements Database {
 	}
 
 	async #close(): Promise<void> {
-		await Promise.allSettled(this.#inFlight);
+		await Promise.allSettled(this.#inFlight.values());
 		await Promise.all([
 			this.#pool.close(),
 			this.#reservedPool?.close(),

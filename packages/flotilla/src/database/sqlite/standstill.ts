@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import { hostLimits } from '../../host/limits.ts';
 import type { Contender, SharedLine } from './agreement.ts';
 
@@ -47,7 +48,7 @@ interface StandstillParts {
 export class Standstill {
 	readonly #parts: StandstillParts;
 	/** In the order of arrival. */
-	readonly #line = new Set<Entry>();
+	readonly #line = new InFlight<Entry>();
 	/** Those in the line that have not begun. */
 	readonly #waiting = new Map<Entry, Timer>();
 	/** `undefined` until the file has been read. */
@@ -117,12 +118,12 @@ export class Standstill {
 
 	/** Lets the first transaction begin, if it may. */
 	#advance(): void {
-		const [first] = this.#line;
+		const first = this.#line.oldest;
 		this.#parts.shared?.announce(first);
 		if (!first?.isGranted || !this.#waiting.has(first) || this.#prepared?.id !== undefined) return;
 		const starting = first.prepares
 			? [first]
-			: [...this.#line].filter((one) => !one.prepares && this.#waiting.has(one));
+			: this.#line.values().filter((one) => !one.prepares && this.#waiting.has(one));
 		for (const entry of starting) {
 			this.#stopTimer(entry);
 			entry.begin(entry);

@@ -1,5 +1,6 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { ChangeSignal, Watcher } from './change-signal.ts';
 import { eventLimits } from './limits.ts';
 import type { LogEvent } from './log.ts';
@@ -11,7 +12,7 @@ import type { LogEvent } from './log.ts';
 export class AwaitedOutcomes {
 	readonly #changes: ChangeSignal;
 	/** By trace id and ordering key, the oldest first. */
-	readonly #watchers = new Map<string, Watcher>();
+	readonly #watchers = new InFlight<string, Watcher>();
 
 	constructor(changes: ChangeSignal) {
 		this.#changes = changes;
@@ -25,9 +26,8 @@ export class AwaitedOutcomes {
 		// An earlier command of the same trace has a watcher that this commit has woken.
 		if (this.#watchers.has(name)) return;
 		this.#watchers.set(name, this.#changes.watch(first.orderingKey));
-		for (const oldest of this.#watchers.keys()) {
-			if (this.#watchers.size <= eventLimits.awaitedOutcomes) return;
-			this.#remove(oldest)?.close();
+		if (this.#watchers.size > eventLimits.awaitedOutcomes) {
+			this.#remove(this.#watchers.oldestKey as string)?.close();
 		}
 	}
 

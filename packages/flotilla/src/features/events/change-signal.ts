@@ -1,9 +1,10 @@
 import type { Cancellation } from '../../context/cancellation.ts';
 import type { Clock } from '../../host/clock.ts';
+import { InFlight } from '../../host/in-flight.ts';
 
 /** Notifies the watchers of an ordering key after a commit. */
 export class ChangeSignal {
-	readonly #watchers = new Map<string, Set<Watcher>>();
+	readonly #watchers = new InFlight<string, Set<Watcher>>();
 	readonly #clock: Clock;
 
 	constructor(clock: Clock) {

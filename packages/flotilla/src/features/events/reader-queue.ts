@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
 import type { Host } from '../../host/host.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
@@ -123,7 +124,7 @@ export class ReaderQueue {
 	readonly events: readonly string[];
 	readonly #parts: ReaderQueueParts;
 	readonly #progress: Progress;
-	readonly #queues = new Map<string, KeyQueue>();
+	readonly #queues = new InFlight<string, KeyQueue>();
 	/** Queues whose first event can be delivered. */
 	readonly #ready: KeyQueue[] = [];
 	/** Queues that the loop must park, refill or release. */
@@ -481,7 +482,7 @@ export class ReaderQueue {
 		if (this.#parkedDueMs > nowMs && this.#parkedDueMs <= pollAtMs) return;
 		const latestMs = nowMs + longestDelayMs(this.#retries);
 		const isDue = (atMs: number) => atMs <= nowMs || (atMs > latestMs && atMs !== neverMs);
-		const taken = [...this.#queues.values()].filter(({ isParked }) => isParked).length;
+		const taken = this.#queues.values().filter(({ isParked }) => isParked).length;
 		// Reserve half of the deliveries for healthy keys.
 		const most = Math.ceil(this.#parts.limits.subscriberConcurrency / 2);
 		if (taken >= most) return;

@@ -1,6 +1,7 @@
 import { callLimits } from '../../call/limits.ts';
 import { sleep } from '../../call/sleep.ts';
 import type { Clock } from '../../host/clock.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { Ending } from './endings.ts';
 import type { Job } from './job.ts';
 import { JobAttempt, type JobAttemptParts } from './job-attempt.ts';
@@ -24,7 +25,7 @@ export class ClaimedJobs {
 	readonly #clock: Clock;
 	readonly #lanes: Lanes;
 	readonly #onChange: () => void;
-	readonly #running = new Map<JobAttempt, Promise<void>>();
+	readonly #running = new InFlight<JobAttempt, Promise<void>>();
 	readonly #progressed = new Set<JobAttempt>();
 	#offered: Job[] = [];
 	#endings: Ending[] = [];

@@ -11,6 +11,7 @@ import type {
 	ScriptSession,
 	SqlSession,
 } from '../../host/database.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { Group } from './group.ts';
 import { replicationLimits } from './limits.ts';
 import { Proposer } from './proposer.ts';
@@ -27,7 +28,7 @@ export class ReplicatedDatabase implements Database {
 	readonly #group: Group;
 	readonly #store: Store;
 	readonly #writes: SqliteDatabase;
-	readonly #reads = new Set<Promise<unknown>>();
+	readonly #reads = new InFlight<Promise<unknown>>();
 	#isClosed = false;
 
 	constructor(group: Group, store: Store) {
@@ -95,7 +96,7 @@ export class ReplicatedDatabase implements Database {
 	/** The copy stays open for the entries of other members, until the group closes. */
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		await Promise.all([this.#writes.close(), Promise.allSettled(this.#reads)]);
+		await Promise.all([this.#writes.close(), Promise.allSettled(this.#reads.values())]);
 	}
 
 	#snapshotAt<T>(

@@ -5,6 +5,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { Limits } from '../../limits.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -52,7 +53,7 @@ interface Running {
 export class SagaRunner {
 	readonly places: Places;
 	readonly #parts: SagaRunnerParts;
-	readonly #running = new Map<string, Running>();
+	readonly #running = new InFlight<string, Running>();
 	#hasStarted = false;
 	#isDraining = false;
 	#isClosed = false;

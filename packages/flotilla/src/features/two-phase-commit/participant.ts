@@ -2,6 +2,7 @@ import type { Branch } from '../../call/atomic-calls.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { PreparedTransaction } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import { InFlight } from '../../host/in-flight.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -27,7 +28,7 @@ export class Participant {
 	readonly #parts: ParticipantParts;
 	readonly #doubts = new InDoubt();
 	/** Announces the events and jobs of the transactions that were prepared in this process. */
-	readonly #committed = new Map<string, () => void>();
+	readonly #committed = new InFlight<string, () => void>();
 	readonly #task: BackgroundTask;
 
 	constructor(parts: ParticipantParts) {

@@ -133,7 +133,8 @@ export class Pipeline {
 	request<T>(steps: readonly Step[], result: () => T): Promise<T> {
 		return new Promise((resolve, reject) => {
 			if (this.#isLost) return reject(this.#unsent());
-			(steps.at(-1) as Step).settle = (failure) => {
+			// V8 would create it in the old generation if it were assigned directly, and its whole group would follow.
+			const settle: Step['settle'] = (failure) => {
 				if (failure !== undefined) return reject(failure);
 				try {
 					resolve(result());
@@ -141,6 +142,7 @@ export class Pipeline {
 					reject(error);
 				}
 			};
+			(steps.at(-1) as Step).settle = settle;
 			for (const step of steps) this.#queue.push(step);
 			this.#schedule();
 		});

@@ -2,7 +2,7 @@ import type { Dialect, RawRow, SqlResult, SqlSession, SqlValue } from '../host/d
 import { isTypedText } from '../host/typed-text.ts';
 import type { Limits } from '../limits.ts';
 import type { RawStatement } from './raw-statements.ts';
-import { checkRowCount, reading } from './reading.ts';
+import { checkRowCount, reading, withLazyChanges } from './reading.ts';
 import type { Savepoints } from './savepoints.ts';
 import type { QueryResult } from './session.ts';
 
@@ -54,13 +54,7 @@ async function control(
 }
 
 function writeResult(result: SqlResult): QueryResult {
-	return {
-		columns: [],
-		rows: [],
-		get changes() {
-			return result.changes;
-		},
-	};
+	return withLazyChanges({ columns: [], rows: [] }, result);
 }
 
 function sqliteValue(value: unknown): unknown {

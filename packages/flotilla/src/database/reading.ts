@@ -91,12 +91,29 @@ export function checkRowCount(count: number, { rowsPerQuery }: Limits): void {
 }
 
 function changesOf(result: SqlResult): { readonly changes: number } {
-	if (result.isLazy !== true) return { changes: result.changes };
-	return {
-		get changes() {
-			return result.changes;
-		},
-	};
+	return result.isLazy === true ? withLazyChanges({}, result) : { changes: result.changes };
+}
+
+const source = Symbol('result');
+
+/**
+ * All results share this getter. V8 keeps the getter of an object literal in the old generation, so one for each result
+ * would promote its whole group of transactions.
+ */
+const lazyChanges: PropertyDescriptor = {
+	enumerable: true,
+	get(this: { readonly [source]: SqlResult }): number {
+		return this[source].changes;
+	},
+};
+
+/** Adds `changes` to a plain object. It asks `result` only when it is read. */
+export function withLazyChanges<T extends object>(
+	target: T,
+	result: SqlResult,
+): T & { readonly changes: number } {
+	Object.defineProperty(target, source, { value: result });
+	return Object.defineProperty(target, 'changes', lazyChanges) as T & { readonly changes: number };
 }
 
 /** Formats a statement on one line. Omits the values, which may be secret. */

@@ -70,14 +70,15 @@ export class Watcher {
 			await new Promise<void>((resolve) => {
 				const timer = this.#clock.setTimer(timeoutMs, () => this.#wake?.());
 				timer.keepAlive(keepsAlive);
-				this.#wake = () => {
+				// V8 would create it in the old generation if it were assigned directly.
+				const wake = (): void => {
 					this.#wake = undefined;
 					timer.cancel();
-					cancellation?.unsubscribe(cancelled);
+					cancellation?.unsubscribe(wake);
 					resolve();
 				};
-				const cancelled = (): void => this.#wake?.();
-				cancellation?.subscribe(cancelled);
+				this.#wake = wake;
+				cancellation?.subscribe(wake);
 			});
 		}
 		this.#changed = false;

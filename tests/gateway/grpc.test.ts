@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { connect } from 'node:http2';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { bearerToken, type Gateway, gateway } from '@flotilla/gateway';
-import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
+import { Client, compressionAlgorithms, credentials, type ServiceError } from '@grpc/grpc-js';
 import { shop } from '@shop/app';
 import { app, contract, service, stream } from 'flotilla';
 import { allowedTypes, knownFields } from 'flotilla/gateway';
@@ -214,17 +214,25 @@ test('an internal operation is no method', async () => {
 });
 
 /** Sends bytes as the body of a gRPC request. Returns the first headers, which have the status of a rejection. */
-async function headersOf(method: string, body: Uint8Array): Promise<Record<string, string>> {
+async function headersOf(
+	method: string,
+	body: Uint8Array,
+	more = {},
+): Promise<Record<string, string>> {
 	const session = connect(server.url);
-	const sent = session.request({
+	const [headers] = await once(callOn(session, method, more).end(body), 'response');
+	session.destroy();
+	return headers;
+}
+
+function callOn(session: ClientHttp2Session, method: string, more = {}): ClientHttp2Stream {
+	return session.request({
 		':method': 'POST',
 		':path': `/${SERVICE}/${method}`,
 		'content-type': 'application/grpc',
 		te: 'trailers',
+		...more,
 	});
-	const [headers] = await once(sent.end(body), 'response');
-	session.destroy();
-	return headers;
 }
 
 function framed(message: Uint8Array, isCompressed = false): Buffer {
@@ -236,13 +244,96 @@ function framed(message: Uint8Array, isCompressed = false): Buffer {
 test('malformed messages are rejected', async () => {
 	const empty = framed(Buffer.alloc(0));
 	for (const [name, method, body, status] of [
-		['compressed', 'Find', framed(gzipSync('x'), true), '12'],
+		['compressed without an encoding', 'Find', framed(gzipSync('x'), true), '12'],
 		['a large body', 'Find', Buffer.alloc(5_000_000), '8'],
-		['an unknown field', 'Find', framed(Buffer.from([0x7a, 1, 65])), '3'],
+		['only an unknown field', 'Find', framed(Buffer.from([0x7a, 1, 65])), '3'],
 		['an unknown method', 'Nothing', empty, '12'],
 	] as const) {
 		assert.equal((await headersOf(method, body))['grpc-status'], status, name);
 	}
+});
+
+test('a newer client may send fields that the gateway does not know, also beyond the size of the schema', async () => {
+	const by = [0x08, 0];
+	const large = Buffer.concat([Buffer.from([0x7a, 0x80, 0x80, 0x08]), Buffer.alloc(2 ** 17)]);
+	const numbers = (count: number) => Buffer.alloc(2 * count, Buffer.from([0x78, 1]));
+	for (const [unknown, status] of [
+		[large, undefined],
+		[numbers(10_000), undefined],
+		[numbers(10_001), '3'],
+	] as const) {
+		const headers = await headersOf('Add', framed(Buffer.concat([unknown, Buffer.from(by)])));
+		assert.equal(headers['grpc-status'], status);
+	}
+});
+
+test('a third-party client may compress its calls, health checks included', async (t) => {
+	const options = { 'grpc.default_compression_algorithm': compressionAlgorithms.gzip };
+	const zipping = new Client(new URL(server.url).host, credentials.createInsecure(), options);
+	t.after(() => zipping.close());
+	const same = (bytes: Buffer): Buffer => bytes;
+	const call = (path: string, hex: string) =>
+		new Promise((resolve, reject) => {
+			zipping.makeUnaryRequest(path, same, same, Buffer.from(hex, 'hex'), (error, response) =>
+				error ? reject(error) : resolve(response?.toString('hex')),
+			);
+		});
+	assert.equal(await call(`/${SERVICE}/Keep`, '0a0141'), '0a0141');
+	assert.equal(await call('/grpc.health.v1.Health/Check', '0a00'), '0801');
+});
+
+test('a compressed message has the same limit, and other compressions learn what is accepted', async () => {
+	// The tag and the length of the field take five bytes.
+	const head = Buffer.from([0x7a, 0xfb, 0xff, 0xff, 0x01]);
+	const largest = Buffer.concat([head, Buffer.alloc(4 * 2 ** 20 - 5)]);
+	// Joined members are one stream of gzip: 3.6 GB in under 4 MiB.
+	const bomb = Buffer.concat(Array(900).fill(gzipSync(largest)));
+	for (const [name, encoding, message, status] of [
+		['at the limit', 'gzip', gzipSync(largest), undefined],
+		['beyond it', 'gzip', gzipSync(Buffer.concat([largest, Buffer.of(0)])), '8'],
+		['a bomb', 'gzip', bomb, '8'],
+		['truncated', 'gzip', gzipSync('').subarray(0, -1), '3'],
+		['no gzip', 'gzip', Buffer.from('plain'), '3'],
+		['another compression', 'deflate', gzipSync(''), '12'],
+	] as const) {
+		const headers = await headersOf('Keep', framed(message, true), { 'grpc-encoding': encoding });
+		assert.equal(headers['grpc-status'], status, name);
+		assert.equal(headers['grpc-accept-encoding'], 'gzip', name);
+	}
+});
+
+test('decompressed messages count in the memory of all bodies', async () => {
+	const limits = { bodyBytes: 1_024, bodiesBytes: 65_536 };
+	await using own = await gateway(fleet, { port: 0, docs: false, grpc: true, limits });
+	const session = connect(own.url);
+	const call = callOn(session, 'Keep', { 'grpc-encoding': 'gzip' });
+	const [headers] = await once(call.end(framed(gzipSync(Buffer.alloc(100_000)), true)), 'response');
+	session.destroy();
+	assert.match(
+		String(Buffer.from(headers['grpc-status-details-bin'], 'base64')),
+		/FLOTILLA_OVERLOADED/,
+	);
+});
+
+test('a call whose request is late or cancelled never runs, and its stream ends', async () => {
+	const limits = { requestTimeoutMs: 200, headersTimeoutMs: 200 };
+	await using own = await gateway(fleet, { port: 0, docs: false, grpc: true, limits });
+	const session = connect(own.url);
+	const before = sum;
+	const [late, endless, cancelled] = [1, 2, 3].map(() => {
+		const call = callOn(session, 'Add').on('error', () => {});
+		call.resume().write(framed(Buffer.from([0x08, 1])));
+		return call;
+	}) as [ClientHttp2Stream, ClientHttp2Stream, ClientHttp2Stream];
+	const closed = once(endless, 'close');
+	await once(callOn(session, 'Nothing').end(), 'response');
+	cancelled.destroy(new Error('cancelled'));
+	assert.equal((await once(late, 'response'))[0]['grpc-status'], '4');
+	late.end();
+	await closed;
+	session.destroy();
+	assert.equal(endless.rstCode, constants.NGHTTP2_NO_ERROR);
+	assert.equal(sum, before);
 });
 
 test('messages have up to 4 MiB, also many at once', async () => {

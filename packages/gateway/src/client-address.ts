@@ -1,6 +1,6 @@
-import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { RequestHead } from '@flotilla/http';
 import { throwInvalidOptions } from './rejections.ts';
 
 /** The origin of a request, according to the headers `X-Forwarded-For`, `-Proto` and `-Host`. */
@@ -44,12 +44,12 @@ export class ClientAddresses {
 	}
 
 	/** The address from which a request comes; for IPv6 its network, because a user may have all of it. */
-	of(request: IncomingMessage): string {
+	of(request: RequestHead): string {
 		return network(this.#addressOf(request));
 	}
 
 	/** The client as servers behind the gateway have to know it. A trusted proxy says which protocol and host it used. */
-	clientOf(request: IncomingMessage): ForwardedFrom {
+	clientOf(request: RequestHead): ForwardedFrom {
 		const { socket, headers } = request;
 		const isBehind = this.#isProxy(plain(socket.remoteAddress ?? ''));
 		const { 'x-forwarded-proto': protocol, 'x-forwarded-host': host } = isBehind ? headers : {};
@@ -65,7 +65,7 @@ export class ClientAddresses {
 		};
 	}
 
-	#addressOf({ socket, headers }: IncomingMessage): string {
+	#addressOf({ socket, headers }: RequestHead): string {
 		let address = plain(socket.remoteAddress ?? '');
 		if (headers['x-forwarded-for'] === undefined) return address;
 		const forwarded = String(headers['x-forwarded-for']).split(',');

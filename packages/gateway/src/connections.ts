@@ -6,9 +6,11 @@ import { BackgroundTask } from 'flotilla/feature';
 import { InFlight, RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
+import type { Outgoing } from './exchange.ts';
 import type { GatewayTls } from './gateway-tls.ts';
 import { Http2Sessions } from './http2/http2-sessions.ts';
 import { detectProtocol } from './http2/preface.ts';
+import type { RequestStream } from './http2/request-stream.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import { linger } from './linger.ts';
 
@@ -17,6 +19,7 @@ interface ConnectionsParts {
 	readonly limits: GatewayLimits;
 	readonly addressOf: ClientAddresses['ofConnection'];
 	readonly tls: GatewayTls | undefined;
+	readonly takeStream: (request: RequestStream) => boolean;
 }
 
 /** The connections of a gateway and their requests in progress, for a graceful end. */
@@ -32,19 +35,19 @@ export class Connections {
 	/** The same connections after their handshake, if the gateway encrypts them. */
 	readonly #secured = new Set<Socket>();
 	readonly #tls: GatewayTls | undefined;
-	readonly #inFlight = new InFlight<ServerResponse>();
+	readonly #inFlight = new InFlight<Outgoing>();
 	/** The number of pipelined requests that wait on each connection. */
 	readonly #queued = new WeakMap<Socket, { count: number }>();
 	readonly #limits: GatewayLimits;
 	/** Responses that were ready at the last check, and not read. */
-	#unread = new Set<ServerResponse>();
+	#unread = new Set<Outgoing>();
 	readonly #stallCheck: BackgroundTask;
 	#draining = false;
 	/** The number of connections since the start. */
 	#accepted = 0;
 	#changed: (() => void) | undefined;
 
-	constructor(server: Server, { fleet, limits, addressOf, tls }: ConnectionsParts) {
+	constructor(server: Server, { fleet, limits, addressOf, tls, takeStream }: ConnectionsParts) {
 		this.#server = server;
 		this.#fleet = fleet;
 		this.#clock = fleet.host.clock;
@@ -55,6 +58,7 @@ export class Connections {
 			...limits,
 			connectionMs: tls?.connectionMs,
 			addressOf,
+			takeStream,
 		});
 		this.#tls = tls;
 		tls?.onSecured((socket) => {
@@ -145,13 +149,13 @@ export class Connections {
 	}
 
 	/** Counts a request until `ended`. */
-	began(response: ServerResponse): void {
+	began(response: Outgoing): void {
 		if (this.#draining) response.setHeader('connection', 'close');
 		this.#inFlight.add(response);
 	}
 
 	/** Called when a response has ended, complete or not. */
-	ended(response: ServerResponse): void {
+	ended(response: Outgoing): void {
 		this.#inFlight.delete(response);
 		this.#changed?.();
 	}
@@ -211,7 +215,7 @@ export class Connections {
 	 * that is read. Calls in progress are not affected.
 	 */
 	#limitStalls(): void {
-		const unread = new Set<ServerResponse>();
+		const unread = new Set<Outgoing>();
 		for (const response of this.#inFlight.values()) {
 			if (!response.writableEnded) continue;
 			unread.add(response);

@@ -1,7 +1,7 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { malformed } from '@flotilla/http';
+import { malformed, type RequestHead } from '@flotilla/http';
 import type { Consistency } from 'flotilla';
 import { isConsistency, Seen } from 'flotilla/gateway';
+import type { Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
 
 /**
@@ -9,7 +9,7 @@ import { fixedLimits } from './limits.ts';
  *
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
  */
-export function consistencyOf({ headers }: IncomingMessage): Consistency | undefined {
+export function consistencyOf({ headers }: RequestHead): Consistency | undefined {
 	const level = headers['flotilla-consistency'];
 	if (level === undefined || isConsistency(level)) return level;
 	malformed('The header Flotilla-Consistency must be strong, causal or eventual.');
@@ -21,10 +21,7 @@ export function consistencyOf({ headers }: IncomingMessage): Consistency | undef
  *
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
  */
-export function sessionOf(
-	{ headers }: IncomingMessage,
-	response: ServerResponse,
-): Seen | undefined {
+export function sessionOf({ headers }: RequestHead, response: Outgoing): Seen | undefined {
 	const text = headers['flotilla-seen'] as string | undefined;
 	if (text === undefined) return undefined;
 	const seen = text.length <= fixedLimits.seenLength ? Seen.parse(text) : undefined;

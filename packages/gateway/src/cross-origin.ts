@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { RequestHead } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import { fixedLimits } from './limits.ts';
 import { throwInvalidOptions } from './rejections.ts';
@@ -50,7 +50,7 @@ export class CrossOrigin {
 	}
 
 	/** The headers of every response. For other origins they only say that the response depends on the origin. */
-	headersFor(request: IncomingMessage): Readonly<Record<string, string>> {
+	headersFor(request: RequestHead): Readonly<Record<string, string>> {
 		const { origin } = request.headers;
 		if (origin === undefined || !this.#origins.has(origin)) return { vary: 'origin' };
 		return {
@@ -62,7 +62,7 @@ export class CrossOrigin {
 	}
 
 	/** The additional headers for a preflight; none unless it comes from an allowed origin. */
-	preflightHeaders(request: IncomingMessage, allow: string): Readonly<Record<string, string>> {
+	preflightHeaders(request: RequestHead, allow: string): Readonly<Record<string, string>> {
 		const { origin, 'access-control-request-method': wanted } = request.headers;
 		if (origin === undefined || wanted === undefined || !this.#origins.has(origin)) return {};
 		return {
@@ -82,7 +82,7 @@ export class CrossOrigin {
  * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
  */
 export function rejectForged(
-	{ headers }: Pick<IncomingMessage, 'headers'>,
+	{ headers }: Pick<RequestHead, 'headers'>,
 	address: string,
 	allowed: CrossOrigin | undefined,
 ): void {

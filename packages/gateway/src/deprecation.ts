@@ -1,23 +1,19 @@
-import type { ServerResponse } from 'node:http';
 import type { Deprecation } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
+import type { Outgoing } from './exchange.ts';
 
 /**
  * Announces to clients that an operation is deprecated, also in error responses.
  *
  * @see RFC 9745 (Deprecation), RFC 8594 (Sunset)
  */
-export function reportDeprecation({ deprecated }: Operation, response: ServerResponse): void {
+export function reportDeprecation({ deprecated }: Operation, response: Outgoing): void {
 	if (deprecated === undefined) return;
 	for (const [name, value] of Object.entries(deprecationHeaders(deprecated)))
 		response.setHeader(name, value);
 }
 
-export function deprecationHeaders({
-	since,
-	sunset,
-	see,
-}: Deprecation): Readonly<Record<string, string>> {
+function deprecationHeaders({ since, sunset, see }: Deprecation): Readonly<Record<string, string>> {
 	return {
 		deprecation: `@${Date.parse(since) / 1_000}`,
 		...(sunset !== undefined && { sunset: new Date(sunset).toUTCString() }),

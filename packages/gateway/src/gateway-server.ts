@@ -6,17 +6,24 @@ import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import { Connections } from './connections.ts';
+import type { Incoming, Outgoing } from './exchange.ts';
 import { GatewayRouter, type RouterRules } from './gateway-router.ts';
 import type { GatewayTls } from './gateway-tls.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { LastingParts } from './handler-parts.ts';
+import type { RequestStream } from './http2/request-stream.ts';
 import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { rejectConnection } from './rejected-connection.ts';
 import { RequestBodies } from './request-bodies.ts';
-import { HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
+import {
+	type AnyContext,
+	HttpRequest,
+	RequestContext,
+	RequestDuration,
+} from './request-context.ts';
 import { JsonResponses } from './responses/json-responses.ts';
 import { respondWithProblem } from './responses/problem-response.ts';
 
@@ -68,6 +75,7 @@ export class GatewayServer {
 		this.connections = new Connections(this.#server, {
 			...options,
 			addressOf: (socket) => this.#router.options.addresses.ofConnection(socket),
+			takeStream: (request) => this.#takeGrpc(request),
 		});
 	}
 
@@ -152,31 +160,47 @@ export class GatewayServer {
 			this.connections.queue(response, () => this.#receive(request, response, rejection));
 			return;
 		}
-		const { options } = this.#router;
-		const { fleet, crossOrigin } = options;
-		const context = new RequestContext(
-			request,
-			response,
-			options,
-			crossOrigin?.headersFor(request),
-		);
+		const context = this.#begin(request, response);
 		request.context = context;
-		this.connections.began(response);
 		response.on('close', () => {
 			if (!request.complete && response.writableFinished) this.#dropBody(request);
-			context.ended(fleet, this.#duration);
-			this.connections.ended(response);
+			this.#end(context);
 		});
 		const malformed = malformedHead(request);
 		if (malformed === undefined) {
 			if (rejection !== undefined) respondWithProblem(context, rejection);
-			else if (this.#grpc?.takes(request)) void this.#grpc.serve(context);
+			else if (this.#grpc?.takesJson(request)) void this.#grpc.serveJson(context);
 			else void this.#router.serve(context);
 			return;
 		}
 		// The rest of this connection cannot be trusted either.
 		response.setHeader('connection', 'close');
 		respondWithProblem(context, new FlotillaError('FLOTILLA_REQUEST_MALFORMED', malformed));
+	}
+
+	/** Serves an HTTP/2 stream if it is a gRPC call. Leaves a malformed head to `#receive`, which rejects it. */
+	#takeGrpc(request: RequestStream): boolean {
+		const grpc = this.#grpc;
+		const exchange = grpc?.exchangeOf(request);
+		if (!grpc || !exchange || malformedHead(exchange) !== undefined) return false;
+		const context = this.#begin(exchange, exchange);
+		exchange.on('close', () => this.#end(context));
+		void grpc.serve(context);
+		return true;
+	}
+
+	#begin<In extends Incoming, Out extends Outgoing>(
+		request: In,
+		response: Out,
+	): RequestContext<In, Out> {
+		const context = new RequestContext(request, response, this.#router.options);
+		this.connections.began(response);
+		return context;
+	}
+
+	#end(context: AnyContext): void {
+		context.ended(this.#options.fleet, this.#duration);
+		this.connections.ended(context.response);
 	}
 
 	#rejectTunnel(request: HttpRequest): void {

@@ -16,7 +16,7 @@ const ownLimits = {
 		max: 67_108_864,
 		unit: 'bytes',
 		description:
-			'Bytes of a gRPC request, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED.',
+			'Bytes of a gRPC request, before and after decompression; a larger one gets RESOURCE_EXHAUSTED.',
 	},
 	bodiesBytes: {
 		min: 1_024,

@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { IncomingMessage } from 'node:http';
 import {
 	Budget,
 	type Claim,
@@ -8,14 +8,15 @@ import {
 	tooLarge,
 } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
+import type { BodySource, Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
 
 const empty = Buffer.alloc(0);
 
 /** A request, its response, and the client that is charged for its body. */
 interface Exchange {
-	readonly request: IncomingMessage;
-	readonly response: ServerResponse;
+	readonly request: BodySource;
+	readonly response: Outgoing;
 	readonly client: Client;
 }
 
@@ -42,7 +43,9 @@ export class RequestBodies {
 		// The client may have left while its credentials were checked. No event would come to free its place.
 		if (request.aborted || response.destroyed) return Promise.reject(cancelled());
 		// A small body that has arrived with its head needs neither a copy nor a claim.
-		const isSmall = request.readableLength <= Math.min(bytesMax, fixedLimits.unchargedBytes);
+		const isSmall =
+			request instanceof IncomingMessage &&
+			request.readableLength <= Math.min(bytesMax, fixedLimits.unchargedBytes);
 		const whole = isSmall ? takeWholeBody(request) : undefined;
 		if (whole !== undefined) return Promise.resolve(whole);
 		return new ArrivingBody(exchange, this.#budget, bytesMax).whole;
@@ -65,7 +68,7 @@ class ArrivingBody implements Holder {
 		this.#budget = budget;
 		this.#bytesMax = bytesMax;
 		const { request, response } = exchange;
-		response.on('close', () => this.#free());
+		response.on('close', () => (this.#hasArrived ? this.#free() : this.#reject(cancelled())));
 		request.on('error', (error) => this.#reject(error));
 		if (Number(request.headers['content-length']) > bytesMax) this.#reject(tooLarge(bytesMax));
 		else request.on('data', this.#take);

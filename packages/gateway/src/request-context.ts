@@ -9,6 +9,7 @@ import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import type { CrossOrigin } from './cross-origin.ts';
+import type { Incoming, Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
 import type { Admission, GatewayRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
@@ -36,9 +37,13 @@ interface ContextParts {
 }
 
 /** The context of one request and its response, from the first header to the last byte. */
-export class RequestContext implements RequestRecord {
-	readonly request: HttpRequest;
-	readonly response: ServerResponse;
+export class RequestContext<
+	In extends Incoming = HttpRequest,
+	Out extends Outgoing = ServerResponse,
+> implements RequestRecord
+{
+	readonly request: In;
+	readonly response: Out;
 	/** The id of the request in responses and logs. */
 	readonly id: string;
 	/** The span of the gateway, which is the parent of all spans of the request. */
@@ -82,12 +87,10 @@ export class RequestContext implements RequestRecord {
 	readonly #address: string;
 	readonly #crossOrigin: CrossOrigin | undefined;
 
-	/** @param more Further headers of every response. */
 	constructor(
-		request: HttpRequest,
-		response: ServerResponse,
+		request: In,
+		response: Out,
 		{ fleet: { host }, budgets, addresses, crossOrigin }: ContextParts,
-		more?: Readonly<Record<string, string>>,
 	) {
 		this.request = request;
 		this.response = response;
@@ -108,7 +111,7 @@ export class RequestContext implements RequestRecord {
 			'x-request-id': this.id,
 			traceparent,
 			'x-content-type-options': 'nosniff',
-			...more,
+			...crossOrigin?.headersFor(request),
 		};
 	}
 
@@ -142,21 +145,39 @@ export class RequestContext implements RequestRecord {
 	}
 
 	/**
-	 * Writes a whole response. Every response that is not a stream leaves through here.
+	 * Writes a whole response. Every response that is not a stream leaves through here, in every protocol.
 	 *
-	 * @param headers In addition to `this.headers`, of which they may repeat only `vary`.
-	 * @throws {FlotillaError} What `holdResult` throws. An error without room ends the connection instead.
+	 * @param headers As for `headerList`.
+	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: the client has no room for a result, whose request may have taken
+	 *   effect. An error without room ends the connection instead.
 	 */
 	respond(status: number, headers: Readonly<ResponseHeaders>, body?: string | Uint8Array): void {
-		const { request, response, headers: common } = this;
+		const { request, response } = this;
 		if (response.destroyed) return;
 		const isHead = request.method === 'HEAD';
 		const bytes = Buffer.byteLength(body ?? '');
-		if (status < 400) this.holdResult(isHead ? 0 : bytes);
-		else if (!this.unsent.hold(bytes)) {
+		if (!this.unsent.hold(isHead ? 0 : bytes)) {
+			if (status < 400) throw noRoomForResponse(this.#effect);
 			response.destroy();
 			return;
 		}
+		const list = this.headerList(headers);
+		const hasContent = status !== 204 && status !== 304;
+		// Without a body, the length for HEAD is unknown.
+		if (hasContent && (body !== undefined || !isHead) && !response.hasTrailers) {
+			list.push('content-length', String(bytes));
+		}
+		response.writeHead(status, list);
+		response.end(hasContent && !isHead ? sentForm(body) : undefined);
+	}
+
+	/**
+	 * Returns the headers of the response, names and values in turn.
+	 *
+	 * @param headers In addition to `this.headers`, of which they may repeat only `vary`.
+	 */
+	headerList(headers: Readonly<ResponseHeaders> = {}): string[] {
+		const common = this.headers;
 		const list: string[] = [];
 		for (const name in common) {
 			if (name !== 'vary' || headers.vary === undefined) list.push(name, common[name] as string);
@@ -166,21 +187,7 @@ export class RequestContext implements RequestRecord {
 			list.push(name, isJoined ? `${common.vary}, ${headers.vary}` : (headers[name] as string));
 		}
 		if (this.isReplay) list.push('idempotency-replayed', 'true');
-		const hasContent = status !== 204 && status !== 304;
-		// Without a body, the length for HEAD is unknown.
-		if (hasContent && (body !== undefined || !isHead)) {
-			list.push('content-length', String(bytes));
-		}
-		response.writeHead(status, list).end(hasContent && !isHead ? sentForm(body) : undefined);
-	}
-
-	/**
-	 * Charges the bytes of a result before they are written.
-	 *
-	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: the client has no room for them. The request may have taken effect.
-	 */
-	holdResult(bytes: number): void {
-		if (!this.unsent.hold(bytes)) throw noRoomForResponse(this.#effect);
+		return list;
 	}
 
 	/** The effect of a request that has a result. */
@@ -258,6 +265,9 @@ export class RequestContext implements RequestRecord {
 	}
 }
 
+/** The context of a request of any protocol. */
+export type AnyContext = RequestContext<Incoming, Outgoing>;
+
 /** Node.js keeps an unsent string beside its own copy of the bytes, and a buffer only once. */
 function sentForm(body: string | Uint8Array | undefined): string | Uint8Array | undefined {
 	const isLong = typeof body === 'string' && body.length > fixedLimits.lastingBodyBytes;
@@ -265,7 +275,7 @@ function sentForm(body: string | Uint8Array | undefined): string | Uint8Array | 
 }
 
 function credentialsOf(
-	{ headers, socket, url = '' }: IncomingMessage,
+	{ headers, socket, url = '' }: Incoming,
 	crossOrigin: CrossOrigin | undefined,
 ): Credentials {
 	return new Credentials({

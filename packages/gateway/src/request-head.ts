@@ -1,8 +1,7 @@
-import type { IncomingMessage } from 'node:http';
-import { unsupported } from '@flotilla/http';
+import { type RequestHead, unsupported } from '@flotilla/http';
 
 /** Rejects a body whose content type or encoding is not that of plain JSON. */
-export function checkContent({ headers }: IncomingMessage): void {
+export function checkContent({ headers }: RequestHead): void {
 	const encoding = headers['content-encoding'];
 	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {
 		unsupported('The body is compressed, which is not supported.');
@@ -23,7 +22,7 @@ export function checkContent({ headers }: IncomingMessage): void {
 }
 
 /** Rejects a request that may have a body, if its content type is no media type (RFC 9110, section 8.3.1). */
-export function checkMediaType({ method, headers }: IncomingMessage): void {
+export function checkMediaType({ method, headers }: RequestHead): void {
 	const type = headers['content-type'];
 	if (type === undefined || method === 'GET' || method === 'HEAD') return;
 	if (/^[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+[\t ]*(?:;|$)/.test(type)) return;
@@ -31,7 +30,7 @@ export function checkMediaType({ method, headers }: IncomingMessage): void {
 }
 
 /** The `X-Request-Id` of a request if it is valid: 1 to 128 of `A-Z`, `a-z`, `0-9`, `.`, `_`, `-`. */
-export function takenRequestId({ headers }: IncomingMessage): string | undefined {
+export function takenRequestId({ headers }: RequestHead): string | undefined {
 	const given = headers['x-request-id'];
 	return typeof given === 'string' && /^[\w.-]{1,128}$/.test(given) ? given : undefined;
 }

@@ -1,8 +1,14 @@
-import type { Writable } from 'node:stream';
 import type { Clock } from 'flotilla/engine';
 
+/** A response that is being written. */
+export interface Drainable {
+	on(event: 'drain' | 'close', listener: () => void): unknown;
+	off(event: 'drain' | 'close', listener: () => void): unknown;
+	destroy(): unknown;
+}
+
 /** Waits until the client has read a response so far. Returns false if it has left, or has stalled and was disconnected. */
-export function drained(response: Writable, clock: Clock, timeoutMs: number): Promise<boolean> {
+export function drained(response: Drainable, clock: Clock, timeoutMs: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		const settle = (isDrained: boolean): void => {
 			timer.cancel();

@@ -6,7 +6,7 @@
 
 export { ambiguityOf, traversalOf } from './ambiguous-path.ts';
 export { Budget, type Claim, type Client, type Holder } from './budget.ts';
-export { drained } from './drained.ts';
+export { type Drainable, drained } from './drained.ts';
 export {
 	endToEndHeaders,
 	forwardableHeaders,
@@ -14,5 +14,5 @@ export {
 	writableHeaders,
 } from './header-filter.ts';
 export { malformed, tooLarge, unsupported } from './rejections.ts';
-export { hasBody, isHandshake, malformedHead } from './request-head.ts';
+export { hasBody, isHandshake, malformedHead, type RequestHead } from './request-head.ts';
 export { takeWholeBody } from './whole-body.ts';

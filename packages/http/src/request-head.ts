@@ -1,5 +1,13 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
+/** A request without its body. */
+export type RequestHead = Readonly<
+	Pick<
+		IncomingMessage,
+		'method' | 'url' | 'httpVersion' | 'httpVersionMajor' | 'headers' | 'rawHeaders' | 'socket'
+	>
+>;
+
 /** Headers that must not occur twice, by length so that most headers need no look-up. */
 const singletons: ReadonlyMap<number, string> = new Map(
 	[
@@ -19,7 +27,7 @@ const singletons: ReadonlyMap<number, string> = new Map(
  * Finds a problem in the head of a request that node:http accepts; `undefined` when there is none. Two
  * servers in a row must not interpret one request differently.
  */
-export function malformedHead(request: IncomingMessage): string | undefined {
+export function malformedHead(request: RequestHead): string | undefined {
 	const { rawHeaders, url = '', headers } = request;
 	// One bit for each singleton, at its length.
 	let seen = 0;
@@ -49,7 +57,7 @@ export function malformedHead(request: IncomingMessage): string | undefined {
 	return undefined;
 }
 
-export function hasBody({ headers }: IncomingMessage): boolean {
+export function hasBody({ headers }: RequestHead): boolean {
 	const length = headers['content-length'];
 	return (
 		headers['transfer-encoding'] !== undefined || (length !== undefined && !/^0+$/.test(length))
@@ -57,7 +65,7 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 /** Whether an offer to upgrade opens a WebSocket (RFC 6455, section 4.1). */
-export function isHandshake(request: IncomingMessage): boolean {
+export function isHandshake(request: RequestHead): boolean {
 	const { method, httpVersion, headers } = request;
 	return (
 		method === 'GET' &&

@@ -1,27 +1,28 @@
 import { unsupported } from '@flotilla/http';
-import {
-	connectTimeoutMs,
-	FRAME_HEAD_BYTES,
-	type GrpcCall,
-	type GrpcStatus,
-} from '@flotilla/http/grpc';
+import { connectTimeoutMs, type GrpcStatus } from '@flotilla/http/grpc';
 import { decodeMessage, encodeMessage, messageOfJson } from '@flotilla/http/protobuf';
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/gateway';
+import { reportDeprecation } from '../deprecation.ts';
 import type { LastingParts } from '../handler-parts.ts';
+import type { RequestStream } from '../http2/request-stream.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { type Admission, recordsResults } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
-import type { HttpRequest, RequestContext } from '../request-context.ts';
+import type { AnyContext, HttpRequest, RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
 import { rejectUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
+import { endWithJson, rejectWithJson } from './connect-responses.ts';
 import type { SchemaMessage } from './contract-messages.ts';
+import { GrpcExchange } from './grpc-exchange.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
 import { describeHealth, GrpcHealth, healthService } from './health.ts';
 import { statusOf } from './problem-status.ts';
 import { Reflection, reflectionPaths } from './reflection.ts';
-import { endWithJson, grpcCallOf, rejectWithJson } from './responses.ts';
+import { type CallContext, receiveMessage } from './request-message.ts';
+
+const noHeaders = {};
 
 /** The largest request of health and reflection. */
 const OWN_REQUEST_BYTES = 4_096;
@@ -44,37 +45,56 @@ export class GrpcHandler {
 		);
 	}
 
-	/** Whether a request speaks gRPC, or calls one of its methods with JSON as Connect does. */
-	takes({ httpVersionMajor, method, headers, url = '' }: HttpRequest): boolean {
-		const { 'content-type': type = '' } = headers;
-		if (method !== 'POST') return false;
-		if (httpVersionMajor === 2 && /^application\/grpc(?:\+proto)?(?:;|$)/.test(type)) return true;
-		return this.#services.methods.has(url) && /^application\/json(?:;|$)/.test(type);
+	/** Returns `undefined` for a request that does not speak gRPC. */
+	exchangeOf(request: RequestStream): GrpcExchange | undefined {
+		const { ':method': method, 'content-type': type = '' } = request.headers;
+		if (method !== 'POST' || !/^application\/grpc(?:\+proto)?(?:;|$)/.test(type)) return undefined;
+		return new GrpcExchange(request, this.#parts.fleet.host.clock);
 	}
 
-	/** Responds to a request. Never rejects. */
-	async serve(context: RequestContext): Promise<void> {
-		const { url: path = '', headers } = context.request;
-		const method = this.#services.methods.get(path);
-		const isJson = headers['content-type']?.startsWith('application/json');
-		const call = isJson ? undefined : grpcCallOf(context);
+	/** Whether a request calls a method with JSON, as Connect does. */
+	takesJson({ method, headers, url = '' }: HttpRequest): boolean {
+		if (method !== 'POST' || !this.#services.methods.has(url)) return false;
+		return /^application\/json(?:;|$)/.test(headers['content-type'] ?? '');
+	}
+
+	/** Responds to a gRPC call. Never rejects. */
+	async serve(context: CallContext): Promise<void> {
+		const { request } = context;
+		const { fleet, limits } = this.#parts;
+		const method = this.#services.methods.get(request.url);
+		const timer = fleet.host.clock.setTimer(limits.requestTimeoutMs, () => {
+			if (request.call.stream.readableEnded) return;
+			const message = 'The request arrived too slowly.';
+			this.#fail(context, new FlotillaError('FLOTILLA_REQUEST_TIMEOUT', message), method);
+		});
 		try {
-			if (method !== undefined) {
-				context.route = path;
-				await (call ? this.#call(method, context, call) : this.#callWithJson(method, context));
-			} else if (!(call && (await this.#serveOwn(path, context, call)))) {
-				const message = 'The gateway has no method of this name.';
-				throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', message);
-			}
-			call?.end();
+			await (method === undefined ? this.#serveOwn(context) : this.#call(method, context));
 		} catch (error) {
-			const status = this.#statusOf(error, context, method);
-			if (call) call.end(status);
-			else rejectWithJson(context, status);
+			this.#fail(context, error, method);
+		} finally {
+			timer.cancel();
 		}
 	}
 
-	#statusOf(error: unknown, context: RequestContext, method: GrpcMethod | undefined): GrpcStatus {
+	/** Responds to a request that `takesJson`. Never rejects. */
+	async serveJson(context: RequestContext): Promise<void> {
+		const method = this.#services.methods.get(context.request.url ?? '') as GrpcMethod;
+		try {
+			await this.#callWithJson(method, context);
+		} catch (error) {
+			rejectWithJson(context, this.#statusOf(error, context, method));
+		}
+	}
+
+	#fail(context: CallContext, error: unknown, method: GrpcMethod | undefined): void {
+		const { response } = context;
+		if (response.writableEnded) return;
+		response.writeHead(200, context.headerList());
+		response.endWith(this.#statusOf(error, context, method));
+	}
+
+	#statusOf(error: unknown, context: AnyContext, method: GrpcMethod | undefined): GrpcStatus {
 		const problem = context.recordProblem(error);
 		// The status on the wire is 200 even now. Metrics and logs must show the failure, as for REST.
 		if (!context.response.headersSent) context.status = problem.status;
@@ -86,42 +106,41 @@ export class GrpcHandler {
 		return statusOf(shown, data, retryAfterMs as number | undefined);
 	}
 
-	async #call(method: GrpcMethod, context: RequestContext, call: GrpcCall): Promise<void> {
-		const { operation, request, response, largestRequest: size } = method;
-		const { pipeline } = this.#parts;
-		const admission = await this.#admit(operation, context, call.timeoutMs());
-		const body = await this.#parts.bodies.receive(context, size.bytes + FRAME_HEAD_BYTES);
-		const { message } = call.onlyMessage(body, size.bytes);
-		const input = inputOf(method, decodeMessage(request.type, message, size));
+	async #call(method: GrpcMethod, context: CallContext): Promise<void> {
+		const { operation, request, response } = method;
+		const { pipeline, bodies, limits } = this.#parts;
+		const exchange = context.request;
+		context.route = exchange.url;
+		const admission = await this.#admit(operation, context, exchange.call.timeoutMs());
+		const message = await receiveMessage(context, bodies, limits.grpcMessageBytes);
+		const input = inputOf(method, decodeMessage(request.type, message, method.decoding));
 		if (!operation.streaming) {
-			const result = messageOf(response, await pipeline.invoke(operation, input, admission));
-			context.holdResult(result.length);
-			call.send(result);
-			return;
+			const result = await pipeline.invoke(operation, input, admission);
+			return context.respond(200, noHeaders, messageOf(response, result));
 		}
 		const stream = await pipeline.stream(operation, input, admission);
-		call.begin();
 		try {
+			exchange.writeHead(200, context.headerList());
+			exchange.call.begin();
 			for await (const value of stream) {
-				if (!(await this.#write(context, call, messageOf(response, value)))) return;
+				if (!(await this.#write(context, messageOf(response, value)))) break;
 			}
 		} finally {
 			await stream.return();
 		}
+		exchange.end();
 	}
 
 	async #callWithJson(method: GrpcMethod, context: RequestContext): Promise<void> {
 		const { operation, request, response, largestRequest: size } = method;
+		context.route = context.request.url ?? '';
 		const timeoutMs = connectTimeoutMs(
 			context.request.headers['connect-timeout-ms'] as string | undefined,
 		);
 		const admission = await this.#admit(operation, context, timeoutMs);
 		if (operation.streaming) unsupported('A streaming result needs gRPC.');
 		checkContent(context.request);
-		const body = await this.#parts.bodies.receive(
-			context,
-			Math.min(size.bytes, this.#parts.limits.bodyBytes),
-		);
+		const body = await this.#parts.bodies.receive(context, size.bytes);
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
 		const reply = await this.#parts.pipeline.invoke(operation, input, admission);
 		endWithJson(context, wrapped(response, reply));
@@ -129,10 +148,11 @@ export class GrpcHandler {
 
 	#admit(
 		operation: Operation,
-		context: RequestContext,
+		context: AnyContext,
 		timeoutMs: number | undefined,
 	): Promise<Admission> {
 		context.operation = operation;
+		reportDeprecation(operation, context.response);
 		const { prefer, 'idempotency-key': key } = context.request.headers;
 		const idempotencyKey = recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined;
 		const waitMs = preferredWaitMs(prefer as string | undefined);
@@ -140,31 +160,35 @@ export class GrpcHandler {
 		return this.#parts.pipeline.admit(operation, request);
 	}
 
-	/** Serves health checks and reflection. Returns false when the path is neither. */
-	async #serveOwn(path: string, context: RequestContext, call: GrpcCall): Promise<boolean> {
+	/** Serves health checks and reflection. */
+	async #serveOwn(context: CallContext): Promise<void> {
+		const exchange = context.request;
+		const { url: path, call } = exchange;
 		const isHealth = path === `/${healthService}/Check` || path === `/${healthService}/Watch`;
-		if (!isHealth && !reflectionPaths.includes(path)) return false;
+		if (!isHealth && !reflectionPaths.includes(path)) {
+			throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', 'The gateway has no method of this name.');
+		}
 		context.route = path;
 		context.quiet = true;
+		exchange.writeHead(200, context.headerList());
 		if (isHealth) {
-			const body = await this.#parts.bodies.receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
-			const { message } = call.onlyMessage(body, OWN_REQUEST_BYTES);
-			if (path.endsWith('/Check')) call.send(await this.health.check(message));
-			else
-				await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
-			return true;
+			const message = await receiveMessage(context, this.#parts.bodies, OWN_REQUEST_BYTES);
+			if (path.endsWith('/Check'))
+				return context.respond(200, noHeaders, await this.health.check(message));
+			await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
+		} else {
+			for await (const message of call.messages(OWN_REQUEST_BYTES)) {
+				if (!(await this.#write(context, this.#reflection.respond(message)))) break;
+			}
 		}
-		for await (const message of call.messages(OWN_REQUEST_BYTES)) {
-			if (!(await this.#write(context, call, this.#reflection.respond(message)))) break;
-		}
-		return true;
+		exchange.end();
 	}
 
 	/** Whether the client takes more. */
-	async #write(context: RequestContext, call: GrpcCall, message: Uint8Array): Promise<boolean> {
+	async #write({ response: { call }, unsent }: CallContext, message: Uint8Array): Promise<boolean> {
 		const { fleet, limits } = this.#parts;
 		if (!call.begin()) return false;
-		return call.send(message) || context.unsent.drained(fleet.host.clock, limits.stallTimeoutMs);
+		return call.send(message) || unsent.drained(fleet.host.clock, limits.stallTimeoutMs);
 	}
 }
 

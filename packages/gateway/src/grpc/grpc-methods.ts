@@ -1,3 +1,4 @@
+import type { DecodeOptions } from '@flotilla/http/protobuf';
 import type { Contract } from 'flotilla';
 import { type ContractsLock, lockContracts, type Operation } from 'flotilla/gateway';
 import { type BodySize, largestBody } from '../body-size.ts';
@@ -15,7 +16,9 @@ import { type DescribedFile, describeService } from './descriptors.ts';
 export interface GrpcMethod {
 	readonly operation: Operation;
 	readonly request: SchemaMessage;
+	/** For a request in JSON. A binary one may have more bytes, in fields that a newer client knows. */
 	readonly largestRequest: BodySize;
+	readonly decoding: DecodeOptions;
 	readonly response: SchemaMessage;
 	/** The data of its declared errors, by their codes. */
 	readonly errors: ReadonlyMap<string, SchemaMessage>;
@@ -73,13 +76,14 @@ function methodOf(
 	limits: GatewayLimits,
 ): GrpcMethod {
 	const { name, errors } = operation;
+	const bodyBytes = Math.min(limits.bodyBytes, limits.grpcMessageBytes);
+	const largestRequest = largestBody(operation.input?.json, { ...limits, bodyBytes });
+	const { entries, depth } = largestRequest;
 	return {
 		operation,
 		request: messages.of(`${name}.input`),
-		largestRequest: largestBody(operation.input?.json, {
-			...limits,
-			bodyBytes: limits.grpcMessageBytes,
-		}),
+		largestRequest,
+		decoding: { entries, depth, unknownFields: limits.jsonEntries },
 		response: messages.of(`${name}.output`),
 		errors: new Map(
 			[...errors.keys()].map((code) => [code, messages.of(`${name}.errors.${code}`)]),

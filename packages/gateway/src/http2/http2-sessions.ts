@@ -7,7 +7,9 @@ import {
 	Http2ServerRequest,
 	Http2ServerResponse,
 	type Http2Session,
+	type IncomingHttpHeaders,
 	type ServerHttp2Session,
+	type ServerHttp2Stream,
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import { Budget } from '@flotilla/http';
@@ -16,21 +18,27 @@ import type { Clock, Timer } from 'flotilla/engine';
 import { RateLimiter } from 'flotilla/gateway';
 import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
+import { dropRest } from './drop-rest.ts';
+import type { RequestStream } from './request-stream.ts';
 
 /** A connection takes new requests for at most `connectionMs`, or forever. */
 type SessionLimits = GatewayLimits & {
 	readonly connectionMs?: number | undefined;
 	readonly addressOf?: ClientAddresses['ofConnection'];
+	/** Gets each request first, and returns whether it serves it. */
+	readonly takeStream?: (request: RequestStream) => boolean;
 };
 
 const PING_FRAME_BYTES = 17;
+const ignore = (): void => {};
 
 /**
- * The HTTP/2 connections of a gateway. Their requests become requests of its HTTP/1.1 server, so that both have the
- * same routes, rules and responses.
+ * The HTTP/2 connections of a gateway. Except for gRPC calls, their requests become requests of its HTTP/1.1 server, so
+ * that both have the same routes, rules and responses.
  */
 export class Http2Sessions {
 	readonly #server: Http2Server;
+	readonly #target: Server;
 	readonly #clock: Clock;
 	readonly #limits: SessionLimits;
 	/** With the address of their client, unless it is a proxy. */
@@ -39,12 +47,11 @@ export class Http2Sessions {
 
 	/** @param target Receives the requests, as the events of node:http. */
 	constructor(target: Server, clock: Clock, limits: SessionLimits) {
+		this.#target = target;
 		this.#clock = clock;
 		this.#limits = limits;
 		this.#requests = new Budget(limits.http2Requests);
 		this.#server = createServer({
-			Http2ServerRequest,
-			Http2ServerResponse: Response,
 			settings: {
 				maxConcurrentStreams: fixedLimits.requestsPerConnection,
 				maxHeaderListSize: limits.headerBytes,
@@ -54,13 +61,6 @@ export class Http2Sessions {
 		});
 		// A client that breaks the protocol loses its connection; there is no other way to notify it.
 		this.#server.on('sessionError', () => {});
-		for (const event of ['request', 'checkContinue', 'checkExpectation']) {
-			this.#server.on(event, (request: Http2ServerRequest, response: Http2ServerResponse) => {
-				if (!this.#admit(request)) return;
-				this.#likeHttp1(request, response);
-				target.emit(event, request, response);
-			});
-		}
 	}
 
 	/** Serves a connection that speaks HTTP/2. */
@@ -107,12 +107,18 @@ export class Http2Sessions {
 			if (bytesWritten - pingedAtBytes <= PING_FRAME_BYTES) count();
 			pingedAtBytes = bytesWritten;
 		});
-		session.on('stream', (stream) => {
+		function onClose(this: ServerHttp2Stream): void {
+			idle.ended();
+			if (this.rstCode !== constants.NGHTTP2_NO_ERROR) count();
+		}
+		session.on('stream', (stream, headers: IncomingHttpHeaders, _flags, rawHeaders: string[]) => {
 			idle.began();
-			stream.on('close', () => {
-				idle.ended();
-				if (stream.rstCode !== constants.NGHTTP2_NO_ERROR) count();
-			});
+			// Without a listener, the error of a stream that its client resets would end the process.
+			stream.on('close', onClose).on('error', ignore);
+			if (!this.#admit(stream)) return;
+			headers.host ??= headers[':authority'];
+			const request = { stream, headers, rawHeaders, socket };
+			if (!this.#limits.takeStream?.(request)) this.#serveLikeHttp1(request);
 		});
 		session.once('close', () => {
 			idle.stop();
@@ -136,7 +142,7 @@ export class Http2Sessions {
 	}
 
 	/** Rejects a request whose address has used up its share: each one takes memory, however small it is. */
-	#admit({ stream }: Http2ServerRequest): boolean {
+	#admit(stream: ServerHttp2Stream): boolean {
 		// Cancelled in the same packet. Writing to it would throw.
 		if (stream.closed || stream.destroyed) return false;
 		const address = this.#open.get(stream.session as Http2Session);
@@ -148,12 +154,25 @@ export class Http2Sessions {
 		return claim !== undefined;
 	}
 
-	/** Gives a request the headers that it would have in HTTP/1.1, and limits the time for its body. */
-	#likeHttp1(request: Http2ServerRequest, response: Http2ServerResponse): void {
-		const { headers, stream } = request;
-		headers.host ??= headers[':authority'];
+	/** Hands a request to the HTTP/1.1 server, through the compatibility layer of node:http2. */
+	#serveLikeHttp1({ stream, headers, rawHeaders }: RequestStream): void {
+		const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
+		const response = new Response(stream);
 		// Without a listener, an error of a request whose body nobody reads would end the process.
-		request.on('error', () => {});
+		request.on('error', ignore);
+		if (request.method === 'CONNECT') {
+			response.writeHead(405).end();
+			return;
+		}
+		this.#limitBody(request, response);
+		const { expect } = headers;
+		const check = expect === '100-continue' ? 'checkContinue' : 'checkExpectation';
+		this.#target.emit(expect === undefined ? 'request' : check, request, response);
+	}
+
+	/** Announces a body as HTTP/1.1 would, and limits the time for it. */
+	#limitBody(request: Http2ServerRequest, response: Http2ServerResponse): void {
+		const { headers, stream } = request;
 		if (stream.endAfterHeaders) return;
 		if (headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked';
 		const timer = this.#clock.setTimer(this.#limits.requestTimeoutMs, () => {
@@ -162,14 +181,8 @@ export class Http2Sessions {
 		});
 		request.on('end', () => timer.cancel());
 		response.on('close', () => timer.cancel());
-		// Drop the rest of a rejected body for a while: closing at once could overtake the response.
 		stream.on('finish', () => {
-			if (request.complete) return;
-			request.resume();
-			const patience = this.#clock.setTimer(fixedLimits.rejectedBodyMs, () => {
-				stream.close(constants.NGHTTP2_NO_ERROR);
-			});
-			stream.once('close', () => patience.cancel());
+			if (!request.complete) dropRest(request, stream, this.#clock);
 		});
 	}
 }

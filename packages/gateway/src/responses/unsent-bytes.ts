@@ -1,13 +1,13 @@
-import type { Writable } from 'node:stream';
 import { type Budget, type Claim, type Client, drained, type Holder } from '@flotilla/http';
 import { type Effect, FlotillaError } from 'flotilla';
 import type { Clock } from 'flotilla/engine';
+import type { Outgoing } from '../exchange.ts';
 import { fixedLimits } from '../limits.ts';
 
 /** A response and its client. */
 interface Exchange {
 	readonly client: Client;
-	readonly response: Writable;
+	readonly response: Outgoing;
 }
 
 /** The memory of one response, charged to its client. A heavy client loses its response when a lighter one needs the room. */

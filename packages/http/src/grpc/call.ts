@@ -1,28 +1,37 @@
-import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
-import { type Frame, framed, messagesOf, onlyFrame } from './frames.ts';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import { type Frame, type FrameRules, framed, messagesOf, onlyFrame } from './frames.ts';
 import { type GrpcStatus, trailersOf } from './status.ts';
 import { grpcTimeoutMs } from './timeout.ts';
 
 export interface GrpcCallOptions {
 	/** Returns further response headers, names and values in turn. Called when the response begins. */
 	readonly metadata?: () => readonly string[];
-	/** Whether `onlyMessage` accepts a message that is compressed with gzip. */
+	/** Whether the client may compress its messages with gzip. */
 	readonly acceptsGzip?: boolean;
 }
 
+const plainHeaders = [':status', '200', 'content-type', 'application/grpc'];
+const headersWithGzip = [...plainHeaders, 'grpc-accept-encoding', 'gzip'];
 const withTrailers = { waitForTrailers: true, sendDate: false };
+const ignore = (): void => {};
 
 /** The server side of one gRPC call. Once the call has ended or its client has left, sending does nothing. */
 export class GrpcCall {
-	readonly request: Http2ServerRequest;
-	/** Emits `drain` when the client accepts messages again, and `close` at the end. */
-	readonly response: Http2ServerResponse;
+	/** Has the body of the request. Emits `drain` when the client accepts messages again, and `close` at the end. */
+	readonly stream: ServerHttp2Stream;
+	readonly headers: IncomingHttpHeaders;
 	readonly #options: GrpcCallOptions;
 
-	constructor(response: Http2ServerResponse, options: GrpcCallOptions = {}) {
-		this.request = response.req;
-		this.response = response;
+	constructor(
+		stream: ServerHttp2Stream,
+		headers: IncomingHttpHeaders,
+		options: GrpcCallOptions = {},
+	) {
+		this.stream = stream;
+		this.headers = headers;
 		this.#options = options;
+		// A client that resets its stream causes an error, which would end the process without a listener.
+		stream.on('error', ignore);
 	}
 
 	/**
@@ -31,7 +40,7 @@ export class GrpcCall {
 	 * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`, `FLOTILLA_DEADLINE_EXCEEDED`
 	 */
 	timeoutMs(): number | undefined {
-		return grpcTimeoutMs(this.request.headers['grpc-timeout']?.toString());
+		return grpcTimeoutMs(this.headers['grpc-timeout']?.toString());
 	}
 
 	/**
@@ -41,58 +50,66 @@ export class GrpcCall {
 	 * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`, `FLOTILLA_BODY_TOO_LARGE`, `FLOTILLA_CONTENT_TYPE_UNSUPPORTED`
 	 */
 	onlyMessage(body: Buffer, bytesMax: number): Frame {
-		const { acceptsGzip = false } = this.#options;
-		const allowsGzip = acceptsGzip && this.request.headers['grpc-encoding'] === 'gzip';
-		return onlyFrame(body, { bytesMax, allowsGzip });
+		return onlyFrame(body, this.#rulesOf(bytesMax));
 	}
 
-	/** Yields the messages of a streaming request, which must not be compressed. Throws like `onlyMessage`. */
-	messages(bytesMax: number): AsyncIterable<Buffer> {
-		return messagesOf(this.request.iterator({ destroyOnReturn: false }), bytesMax);
+	/**
+	 * Yields the decompressed messages of a streaming request, until it ends or its client leaves. Throws like `onlyMessage`.
+	 *
+	 * @param bytesMax Keep it small with `acceptsGzip`: decompressing blocks the thread.
+	 */
+	async *messages(bytesMax: number): AsyncIterable<Buffer> {
+		try {
+			yield* messagesOf(this.stream.iterator({ destroyOnReturn: false }), this.#rulesOf(bytesMax));
+		} catch (error) {
+			if (!this.stream.destroyed) throw error;
+		}
 	}
 
 	/** Whether the call is open and the client keeps up with its messages. */
 	get isWritable(): boolean {
-		return this.#isOpen && !this.response.stream.writableNeedDrain;
+		return this.#isOpen && !this.stream.writableNeedDrain;
 	}
 
 	/** Sends the response headers, unless they were sent. Returns whether the call is open. */
 	begin(): boolean {
 		if (!this.#isOpen) return false;
-		const { stream } = this.response;
-		if (!stream.headersSent) stream.respond(this.#headers(), withTrailers);
+		if (!this.stream.headersSent) this.stream.respond(this.#responseHeaders(), withTrailers);
 		return true;
 	}
 
 	/** Sends a message. Returns `isWritable`. */
 	send(message: Uint8Array): boolean {
-		return this.begin() && this.response.write(framed(message));
+		return this.begin() && this.stream.write(framed(message));
 	}
 
 	/** Ends the call; without a status, it has succeeded. */
 	end(status?: GrpcStatus): void {
-		const { response } = this;
-		const { stream } = response;
-		if (stream.destroyed || response.writableEnded) return;
-		if (stream.headersSent) response.addTrailers(trailersOf(status));
-		else if (!stream.closed) {
-			// "Trailers-Only": clients never retry a call once they have seen headers without a status.
-			const list = [...this.#headers(), ...Object.entries(trailersOf(status)).flat()];
-			stream.respond(list, { endStream: true });
+		if (!this.#isOpen) return;
+		const { stream } = this;
+		const trailers = trailersOf(status);
+		if (stream.headersSent) {
+			stream.on('wantTrailers', () => stream.sendTrailers(trailers)).end();
+			return;
 		}
-		response.end();
+		// "Trailers-Only": clients never retry a call once they have seen headers without a status.
+		const list = [...this.#responseHeaders(), ...Object.entries(trailers).flat()];
+		stream.respond(list, { endStream: true });
 	}
 
 	get #isOpen(): boolean {
-		const { closed, destroyed, writableEnded } = this.response.stream;
+		const { closed, destroyed, writableEnded } = this.stream;
 		return !(closed || destroyed || writableEnded);
 	}
 
+	#rulesOf(bytesMax: number): FrameRules {
+		const { acceptsGzip = false } = this.#options;
+		return { bytesMax, allowsGzip: acceptsGzip && this.headers['grpc-encoding'] === 'gzip' };
+	}
+
 	/** Names and values in turn, which Node.js sends without copying them. */
-	#headers(): string[] {
+	#responseHeaders(): string[] {
 		const { metadata, acceptsGzip } = this.#options;
-		const list = ['content-type', 'application/grpc', ...(metadata?.() ?? [])];
-		if (acceptsGzip) list.push('grpc-accept-encoding', 'gzip');
-		return list;
+		return (acceptsGzip ? headersWithGzip : plainHeaders).concat(metadata?.() ?? []);
 	}
 }

@@ -1,3 +1,4 @@
+import { gunzipSync } from 'node:zlib';
 import { FlotillaError } from 'flotilla';
 import { malformed, unsupported } from '../rejections.ts';
 
@@ -31,10 +32,7 @@ function firstFrame(bytes: Buffer, { bytesMax, allowsGzip }: FrameRules): Frame 
 	if (flag !== 0 && !isGzipped) unsupported('The message is compressed in an unsupported way.');
 	if (bytes.length < FRAME_HEAD_BYTES) return undefined;
 	const length = bytes.readUInt32BE(1);
-	if (length > bytesMax) {
-		const message = `The message has more than ${bytesMax} bytes, which is the limit here.`;
-		throw new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
-	}
+	if (length > bytesMax) throw tooLargeMessage(bytesMax);
 	const end = FRAME_HEAD_BYTES + length;
 	if (bytes.length < end) return undefined;
 	return { message: bytes.subarray(FRAME_HEAD_BYTES, end), isGzipped };
@@ -46,19 +44,33 @@ export function onlyFrame(bytes: Buffer, rules: FrameRules): Frame {
 	malformed('The request must have exactly one whole message.');
 }
 
-/** Yields uncompressed messages as they arrive. */
+/** Yields decompressed messages as they arrive. */
 export async function* messagesOf(
 	chunks: AsyncIterable<Buffer>,
-	bytesMax: number,
+	rules: FrameRules,
 ): AsyncIterable<Buffer> {
-	const rules = { bytesMax, allowsGzip: false };
 	let bytes: Buffer = Buffer.alloc(0);
 	for await (const chunk of chunks) {
 		bytes = Buffer.concat([bytes, chunk]);
 		for (let frame = firstFrame(bytes, rules); frame; frame = firstFrame(bytes, rules)) {
-			yield frame.message;
+			yield frame.isGzipped ? gunzipped(frame.message, rules.bytesMax) : frame.message;
 			bytes = bytes.subarray(FRAME_HEAD_BYTES + frame.message.length);
 		}
 	}
 	if (bytes.length > 0) malformed('The request ends within a message.');
+}
+
+function gunzipped(message: Buffer, bytesMax: number): Buffer {
+	try {
+		return gunzipSync(message, { maxOutputLength: bytesMax });
+	} catch (error) {
+		if ((error as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE')
+			throw tooLargeMessage(bytesMax);
+		malformed('The message is not compressed with gzip, although its frame says so.');
+	}
+}
+
+function tooLargeMessage(bytesMax: number): FlotillaError {
+	const message = `The message has more than ${bytesMax} bytes, which is the limit here.`;
+	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { framed } from './frames.ts';
 import { type GrpcMethod, type GrpcServerOptions, grpcServer } from './server.ts';
 
@@ -32,7 +33,7 @@ async function outcomeOf(stream: ClientHttp2Stream): Promise<string> {
 test('a unary call has exactly one whole message within the limit, in an accepted compression', async () => {
 	await using server = await serving(
 		async (call) => {
-			const { isGzipped } = call.onlyMessage(Buffer.concat(await call.request.toArray()), 2);
+			const { isGzipped } = call.onlyMessage(Buffer.concat(await call.stream.toArray()), 2);
 			call.send(Uint8Array.of(Number(isGzipped)));
 		},
 		{ acceptsGzip: true },
@@ -73,9 +74,24 @@ test('an error after the first message of a stream comes in the trailers', async
 	}
 });
 
+test('the messages of a stream are decompressed up to the limit', async () => {
+	const echo: GrpcMethod = async (call) => {
+		for await (const message of call.messages(100)) call.send(message.subarray(0, 1));
+	};
+	await using server = await serving(echo, { acceptsGzip: true });
+	for (const [message, expected] of [
+		[gzipSync('A'.repeat(100)), '000000000141 then 0'],
+		[gzipSync('A'.repeat(101)), 'only 8'],
+		[Buffer.from('A'), 'only 3'],
+	] as const) {
+		const stream = server.open({ 'grpc-encoding': 'gzip' }).end(framed(message).fill(1, 0, 1));
+		assert.equal(await outcomeOf(stream), expected);
+	}
+});
+
 test('a call is cancelled at the earlier of the deadlines of client and server', async () => {
 	const waiting: GrpcMethod = async (call) => {
-		await once(call.response, 'close');
+		await once(call.stream, 'close');
 		call.send(new Uint8Array());
 	};
 	for (const [timeoutMs, header] of [
@@ -94,7 +110,7 @@ test('a call is not writable while its client does not read', async () => {
 	await using server = await serving(async (call) => {
 		while (call.isWritable) call.send(new Uint8Array(65_536));
 		full.resolve();
-		await once(call.response, 'drain');
+		await once(call.stream, 'drain');
 		assert.ok(call.isWritable);
 	});
 	const stream = server.open().end();

@@ -1,10 +1,4 @@
-import {
-	constants,
-	createServer,
-	type Http2Server,
-	type Http2ServerRequest,
-	type Http2ServerResponse,
-} from 'node:http2';
+import { constants, createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2';
 import { errorTable, isFlotillaError } from 'flotilla';
 import { GrpcCall } from './call.ts';
 import { type GrpcStatus, statusCodeOf, statusCodes } from './status.ts';
@@ -28,19 +22,17 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
 /** Creates a clear-text HTTP/2 server that speaks only gRPC. */
 export function grpcServer(options: GrpcServerOptions): Http2Server {
 	const { callsPerConnection: maxConcurrentStreams } = options;
-	const receive = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
-		// Drop the rest of a rejected request, so that the stream can close.
-		void serve(new GrpcCall(response, options), options).finally(() => request.resume());
-	};
 	const settings = maxConcurrentStreams === undefined ? {} : { maxConcurrentStreams };
-	// Without a listener, Node.js writes `100 Continue` even to a cancelled stream, which ends the process.
-	return createServer({ settings }, receive).on('checkContinue', receive);
+	return createServer({ settings }).on('stream', (stream: ServerHttp2Stream, headers) => {
+		// Drop the rest of a rejected request, so that the stream can close.
+		void serve(new GrpcCall(stream, headers, options), options).finally(() => stream.resume());
+	});
 }
 
 async function serve(call: GrpcCall, { methods, timeoutMs }: GrpcServerOptions): Promise<void> {
-	const { url, stream } = call.request;
+	const { headers, stream } = call;
 	if (stream.closed || stream.destroyed) return;
-	const method = methods.get(url);
+	const method = methods.get(headers[':path'] ?? '');
 	if (method === undefined) {
 		const message = `This server has only ${[...methods.keys()].join(', ')}.`;
 		return call.end({ code: statusCodes.unimplemented, message });

@@ -58,7 +58,6 @@ test('a nested message may be given encoded, and a list may arrive packed', () =
 
 test('a strict decoder rejects what a tolerant one skips or approximates', () => {
 	for (const [name, hex, tolerated] of [
-		['an unknown field', '7a 01 41', {}],
 		['another wire type', '08 01', {}],
 		['a field twice', '0a 01 41 0a 01 42', { text: 'B' }],
 		['a key twice', '32 02 1000 32 02 1001', { flags: { '': true } }],
@@ -71,9 +70,45 @@ test('a strict decoder rejects what a tolerant one skips or approximates', () =>
 	}
 });
 
+/** Field 15 in each wire type; the last is a group with a number and another group in it. */
+const unknowns = ['78 ff01', '79 0102030405060708', '7a 01 41', '7d 01020304', '7b 0801 1314 7c'];
+
+test('every decoder skips unknown fields of every wire type, at every depth', () => {
+	const sized = (tag: string, hex: string) =>
+		`${tag} ${(hex.replaceAll(' ', '').length / 2).toString(16).padStart(2, '0')} ${hex}`;
+	for (const unknown of unknowns) {
+		const around = (hex: string) => `${unknown} ${hex} ${unknown}`;
+		const list = sized('32', around(sized('0a', around('2001'))));
+		for (const [hex, expected] of [
+			[around('0a 01 41'), { text: 'A' }],
+			[sized('22', around('0a 01 41')), { inner: { text: 'A' } }],
+			[sized('32', around('0a 01 41 1001')), { flags: { A: true } }],
+			[sized('3a', around(list)), { any: [true] }],
+		] as const) {
+			for (const options of [strict, tolerant]) {
+				assert.deepEqual(decode(hex, options), { ...empty, ...expected }, hex);
+			}
+		}
+	}
+});
+
+test('unknown fields have a limit of their own, which counts those in groups', () => {
+	const hex = unknowns.join(' ');
+	decode(hex, { ...strict, entries: 0, unknownFields: 7 });
+	assert.throws(() => decode(hex, { ...strict, unknownFields: 6 }), /too many unknown/);
+	const groups = (count: number) => '7b'.repeat(count) + '7c'.repeat(count);
+	decode(groups(100), strict);
+	assert.throws(() => decode(groups(101), strict), /100 levels/);
+});
+
 test('every decoder rejects broken bytes', () => {
 	for (const [name, hex] of [
 		['half a string', '0a 05 41'],
+		['half an unknown field', '7a 05 41'],
+		['an unknown field beyond its message', '22 02 7a 01 41'],
+		['a group without its end', '7b 0801'],
+		['the end of another group', '7b 14'],
+		['an unknown wire type', '7e'],
 		['half a message', '22 05 0a00'],
 		['a field beyond its message', '22 02 0a 01 41'],
 		['an item beyond its list', '2a 01 80 01'],

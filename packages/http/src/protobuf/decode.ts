@@ -13,7 +13,7 @@ import { DecodeBudget, type DecodeOptions, unreadable } from './options.ts';
 import { scalars, wireTypeOf } from './scalars.ts';
 
 /**
- * Decodes a message to a plain object.
+ * Decodes a message to a plain object. Skips unknown fields, which a newer sender may have.
  *
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`: the bytes are not such a message, or exceed a limit.
  */
@@ -34,6 +34,8 @@ export function decodeMessage(
 type Fields = Record<string, unknown>;
 
 const MAP_ENTRY = 'an entry of a map';
+/** The deepest nesting of unknown groups, as in other readers. */
+const GROUP_DEPTH = 100;
 
 /** The kinds of a `google.protobuf.Value`, by field number. */
 const valueKinds: Readonly<Record<number, FieldType>> = {
@@ -68,8 +70,7 @@ class Decoder {
 				// An entry of a map counts once, as in JSON.
 				if (type.name !== MAP_ENTRY) this.#budget.countEntry();
 				this.#field(value, field, wire, depth);
-			} else if (!this.#isStrict) reader.skip(wire, number);
-			else if (field === undefined) unreadable(`${type.name} has no field ${number}`);
+			} else if (field === undefined || !this.#isStrict) this.#skip(number, wire, 0);
 			else unreadable(`the field ${field.name} has the wrong wire type`);
 		}
 		if (reader.pos !== end) unreadable(`a field reaches beyond its ${type.name}`);
@@ -78,6 +79,21 @@ class Decoder {
 			value[field.name] = absentValue(field);
 		}
 		return value;
+	}
+
+	/** The reader can skip a group itself, but would not count the fields in it. */
+	#skip(number: number, wire: WireType, groups: number): void {
+		this.#budget.countUnknownField();
+		if (wire !== WireType.StartGroup) {
+			this.#reader.skip(wire);
+			return;
+		}
+		if (groups >= GROUP_DEPTH) unreadable(`it has more than ${GROUP_DEPTH} levels of groups`);
+		for (;;) {
+			const [inner, innerWire] = this.#reader.tag();
+			if (innerWire === WireType.EndGroup && inner === number) return;
+			this.#skip(inner, innerWire, groups + 1);
+		}
 	}
 
 	#field(value: Fields, { name, type, shape }: Field, wire: WireType, depth: number): void {
@@ -132,12 +148,19 @@ class Decoder {
 	#json(depth: number): unknown {
 		const reason = 'a google.protobuf.Value must have exactly one known kind';
 		const end = this.#end();
-		if (this.#reader.pos === end) unreadable(reason);
-		const [number, wire] = this.#reader.tag();
-		const kind = valueKinds[number];
-		if (kind === undefined || wire !== wireTypeOf(kind)) unreadable(reason);
-		const value = this.#value(kind, depth);
-		if (this.#reader.pos !== end) unreadable(reason);
+		let kind: FieldType | undefined;
+		let value: unknown;
+		while (this.#reader.pos < end) {
+			const [number, wire] = this.#reader.tag();
+			const found = valueKinds[number];
+			if (found === undefined) this.#skip(number, wire, 0);
+			else if (kind !== undefined || wire !== wireTypeOf(found)) unreadable(reason);
+			else {
+				kind = found;
+				value = this.#value(kind, depth);
+			}
+		}
+		if (kind === undefined || this.#reader.pos !== end) unreadable(reason);
 		if (kind === struct) return (value as Fields).fields;
 		if (kind === listValue) return (value as Fields).values;
 		if (kind !== 'int32') return value;

@@ -8,10 +8,12 @@ export interface DecodeOptions {
 	readonly entries?: number;
 	/** The most messages, including the outermost one. Unlimited by default. */
 	readonly messages?: number;
+	/** The most unknown fields in all messages together. Every decoder of bytes skips them. Unlimited by default. */
+	readonly unknownFields?: number;
 	/**
-	 * By default a decoder rejects unknown and duplicate fields, invalid UTF-8, and numbers that JSON cannot represent.
-	 * A tolerant one follows the Protocol Buffers specification, for formats that grow: it skips unknown fields and keeps
-	 * the last duplicate. It also replaces invalid UTF-8, rounds large integers, and accepts NaN and the infinities.
+	 * By default a decoder rejects duplicate fields, wrong wire types, unknown fields of JSON, invalid UTF-8, and numbers
+	 * that JSON cannot represent. A tolerant one skips such fields and keeps the last duplicate. It also replaces invalid
+	 * UTF-8, rounds large integers, and accepts NaN and the infinities.
 	 */
 	readonly isTolerant?: boolean;
 }
@@ -21,13 +23,20 @@ export class DecodeBudget {
 	readonly #depthMax: number;
 	readonly #entriesMax: number;
 	readonly #messagesMax: number;
+	#unknownFieldsLeft: number;
 	#entries = 0;
 	#messages = 0;
 
-	constructor({ depth, entries = Infinity, messages = Infinity }: DecodeOptions) {
+	constructor({
+		depth,
+		entries = Infinity,
+		messages = Infinity,
+		unknownFields = Infinity,
+	}: DecodeOptions) {
 		this.#depthMax = depth;
 		this.#entriesMax = entries;
 		this.#messagesMax = messages;
+		this.#unknownFieldsLeft = unknownFields;
 	}
 
 	countMessage(depth: number): void {
@@ -35,6 +44,10 @@ export class DecodeBudget {
 		if (++this.#messages > this.#messagesMax) {
 			unreadable(`it has more than ${this.#messagesMax} messages`);
 		}
+	}
+
+	countUnknownField(): void {
+		if (--this.#unknownFieldsLeft < 0) unreadable('it has too many unknown fields');
 	}
 
 	countEntry(): void {

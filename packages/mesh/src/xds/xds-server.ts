@@ -55,7 +55,7 @@ export class XdsServer implements Disposable {
 		this.#streams.set(call, subscriptions);
 		try {
 			call.begin();
-			call.response.on('drain', () => this.#send(call));
+			call.stream.on('drain', () => this.#send(call));
 			for await (const bytes of call.messages(meshLimits.xdsRequestBytes)) {
 				subscriptions.take(
 					decodeMessage(discoveryRequest, bytes, REQUEST_SIZE) as DiscoveryRequest,

@@ -1,6 +1,6 @@
 import { hash, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import type { Http2ServerRequest } from 'node:http2';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Budget, unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, type GrpcCall } from '@flotilla/http/grpc';
@@ -13,7 +13,10 @@ import type { StoreThread } from './store-thread.ts';
 export interface Incoming {
 	readonly signal: Signal;
 	readonly format: 'json' | 'protobuf';
-	readonly request: IncomingMessage | Http2ServerRequest;
+	/** The address of the sender; `undefined` if it has left. */
+	readonly address: string | undefined;
+	readonly headers: IncomingHttpHeaders;
+	readonly body: Readable;
 	/** Present if the request came by gRPC. */
 	readonly call?: GrpcCall;
 }
@@ -34,8 +37,7 @@ export class Intake {
 
 	/** Resolves after the commit; with the rejection if nothing was kept. */
 	async take(incoming: Incoming): Promise<FlotillaError | undefined> {
-		const { signal, format, request } = incoming;
-		const address = request.socket.remoteAddress ?? '';
+		const { signal, format, address = '', headers } = incoming;
 		const claim = this.#bytes.take({ address }, 0);
 		let heldBytes = 0;
 		const hold = (bytes: number): void => {
@@ -45,10 +47,10 @@ export class Intake {
 			heldBytes += bytes;
 		};
 		try {
-			this.#admit(request.headers);
+			this.#admit(headers);
 			hold(requestBytes);
 			const body = await unpackedBody(incoming, hold);
-			const claimedMs = Number(request.headers[waitedHeader]) || 0;
+			const claimedMs = Number(headers[waitedHeader]) || 0;
 			const waitedMs = Math.min(Math.max(0, claimedMs), limits.keepMs);
 			await this.#thread.call('receive', { signal, body, isJson: format === 'json' }, waitedMs);
 			return undefined;
@@ -81,7 +83,7 @@ export class Intake {
 }
 
 async function unpackedBody(
-	{ request, call }: Incoming,
+	{ headers, body, call }: Incoming,
 	hold: (bytes: number) => void,
 ): Promise<Buffer> {
 	const read = async (chunks: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer> => {
@@ -101,12 +103,12 @@ async function unpackedBody(
 		return Buffer.concat(all);
 	};
 	const sent = await read(
-		request.iterator({ destroyOnReturn: false }),
+		body.iterator({ destroyOnReturn: false }),
 		(call === undefined ? 0 : FRAME_HEAD_BYTES) + limits.packedBytes,
 	);
 	const { message, isGzipped } = call?.onlyMessage(sent, limits.packedBytes) ?? {
 		message: sent,
-		isGzipped: hasGzipBody(request.headers),
+		isGzipped: hasGzipBody(headers),
 	};
 	return isGzipped ? read(createGunzip().end(message), limits.unpackedBytes) : message;
 }

@@ -85,7 +85,13 @@ async function handleHttp(
 						'FLOTILLA_CONTENT_TYPE_UNSUPPORTED',
 						`OTLP has the types ${[...formats.keys()].join(' and ')}.`,
 					)
-				: await intake.take({ signal, format, request });
+				: await intake.take({
+						signal,
+						format,
+						address: request.socket.remoteAddress,
+						headers,
+						body: request,
+					});
 	request.resume();
 	const status = { message: rejection?.message };
 	response.statusCode = rejection === undefined ? 200 : errorTable[rejection.code].status;
@@ -98,7 +104,9 @@ async function handleHttp(
 
 function exportMethod(intake: Intake, signal: Signal): GrpcMethod {
 	return async (call) => {
-		const error = await intake.take({ signal, format: 'protobuf', request: call.request, call });
+		const { stream: body, headers } = call;
+		const address = body.session?.socket.remoteAddress;
+		const error = await intake.take({ signal, format: 'protobuf', address, headers, body, call });
 		if (error === undefined) call.send(new Uint8Array());
 		else if (errorTable[error.code].status !== 429) throw error;
 		// Exporters retry after UNAVAILABLE, but drop their data after RESOURCE_EXHAUSTED.

@@ -1,0 +1,37 @@
+import { createGunzip } from 'node:zlib';
+import { malformed } from '@flotilla/http';
+import { FRAME_HEAD_BYTES } from '@flotilla/http/grpc';
+import { isFlotillaError } from 'flotilla';
+import type { RequestBodies } from '../request-bodies.ts';
+import type { RequestContext } from '../request-context.ts';
+import type { GrpcExchange } from './grpc-exchange.ts';
+
+/** The context of a gRPC call. */
+export type CallContext = RequestContext<GrpcExchange, GrpcExchange>;
+
+/**
+ * Receives the only message of a call, and decompresses it. Both forms count as its body.
+ *
+ * @param bytesMax The limit of each form.
+ * @throws {FlotillaError} What `RequestBodies.receive` and `GrpcCall.onlyMessage` throw.
+ */
+export async function receiveMessage(
+	context: CallContext,
+	bodies: RequestBodies,
+	bytesMax: number,
+): Promise<Buffer> {
+	const body = await bodies.receive(context, bytesMax + FRAME_HEAD_BYTES);
+	const { message, isGzipped } = context.request.call.onlyMessage(body, bytesMax);
+	if (!isGzipped) return message;
+	const { response, client } = context;
+	const gunzip = Object.assign(createGunzip().end(message), { headers: {}, aborted: false });
+	try {
+		return await bodies.receive({ request: gunzip, response, client }, bytesMax);
+	} catch (error) {
+		if (isFlotillaError(error)) throw error;
+		return malformed('The message is not compressed with gzip, although its frame says so.');
+	} finally {
+		// A few kilobytes can expand to gigabytes.
+		gunzip.destroy();
+	}
+}

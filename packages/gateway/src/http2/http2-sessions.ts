@@ -109,6 +109,7 @@ export class Http2Sessions {
 		});
 		function onClose(this: ServerHttp2Stream): void {
 			idle.ended();
+			forgetListeners(this);
 			if (this.rstCode !== constants.NGHTTP2_NO_ERROR) count();
 		}
 		session.on('stream', (stream, headers: IncomingHttpHeaders, _flags, rawHeaders: string[]) => {
@@ -185,6 +186,14 @@ export class Http2Sessions {
 			if (!request.complete) dropRest(request, stream, this.#clock);
 		});
 	}
+}
+
+/**
+ * A closed stream stays in memory until the next full collection, and its listeners would keep its whole request there.
+ * With a listener of `removeListener`, which node:http2 has, removing them would take a slow path.
+ */
+function forgetListeners(stream: ServerHttp2Stream): void {
+	stream.removeAllListeners('removeListener').removeAllListeners().on('error', ignore);
 }
 
 /** A response that code for HTTP/1.1 can write. */

@@ -13,7 +13,6 @@ export interface GrpcCallOptions {
 const plainHeaders = [':status', '200', 'content-type', 'application/grpc'];
 const headersWithGzip = [...plainHeaders, 'grpc-accept-encoding', 'gzip'];
 const withTrailers = { waitForTrailers: true, sendDate: false };
-const ignore = (): void => {};
 
 /** The server side of one gRPC call. Once the call has ended or its client has left, sending does nothing. */
 export class GrpcCall {
@@ -22,6 +21,7 @@ export class GrpcCall {
 	readonly headers: IncomingHttpHeaders;
 	readonly #options: GrpcCallOptions;
 
+	/** @param stream Needs a listener of `error`: a client causes one by resetting it. */
 	constructor(
 		stream: ServerHttp2Stream,
 		headers: IncomingHttpHeaders,
@@ -30,8 +30,6 @@ export class GrpcCall {
 		this.stream = stream;
 		this.headers = headers;
 		this.#options = options;
-		// A client that resets its stream causes an error, which would end the process without a listener.
-		stream.on('error', ignore);
 	}
 
 	/**

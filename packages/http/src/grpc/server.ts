@@ -24,6 +24,7 @@ export function grpcServer(options: GrpcServerOptions): Http2Server {
 	const { callsPerConnection: maxConcurrentStreams } = options;
 	const settings = maxConcurrentStreams === undefined ? {} : { maxConcurrentStreams };
 	return createServer({ settings }).on('stream', (stream: ServerHttp2Stream, headers) => {
+		stream.on('error', () => {});
 		// Drop the rest of a rejected request, so that the stream can close.
 		void serve(new GrpcCall(stream, headers, options), options).finally(() => stream.resume());
 	});

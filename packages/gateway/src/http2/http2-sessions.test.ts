@@ -172,14 +172,17 @@ test('a ping after data is no flood: clients of gRPC measure the bandwidth so', 
 test('the 101st request at once on a connection is refused', async () => {
 	await using own = await openTestGateway();
 	using connection = await own.connect();
-	const path = Buffer.from('/v1/held/many');
-	const held = (_: unknown, index: number) =>
-		frame(1, 5, 2 * index + 1, [0x82, 0x86, 4, path.length, ...path, 1, 1, 0x61]);
+	const held = (_: unknown, index: number) => {
+		const path = Buffer.from(`/v1/held/${index}`);
+		return frame(1, 5, 2 * index + 1, [0x82, 0x86, 4, path.length, ...path, 1, 1, 0x61]);
+	};
 	connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 	connection.write(Buffer.concat([settings, ...Array.from({ length: 101 }, held)]));
 	await connection.until(
 		frame(3, 0, 201, [0, 0, 0, constants.NGHTTP2_REFUSED_STREAM]).toString('latin1'),
 	);
+	// Some may still wait for their admission.
+	await Promise.all(Array.from({ length: 100 }, (_, index) => own.handlers.begun(`${index}`)));
 	assert.equal(own.handlers.ran.length, 100);
 });
 

@@ -61,7 +61,13 @@ test('a saturated gateway rejects a flood in time, and serves other clients and 
 	await assertCalmBesideFlood(port, getter(port, '127.0.0.1', '/v1/grind'));
 });
 
-test('so does a saturated service behind an idle gateway', async () => {
+test('work that is deferred to the database does not keep connections in the accept queue', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'both');
+	await assertCalmBesideFlood(port, getter(port, '127.0.0.1', '/v1/sift'));
+});
+
+test('a saturated service behind an idle gateway rejects the flood, and not the other client', async () => {
 	await using opened = new AsyncDisposableStack();
 	const port = await start(opened, 'gateway', await start(opened, 'service'));
 	await assertCalmBesideFlood(port, getter(port, '127.0.0.1', '/v1/grind'));

@@ -10,6 +10,7 @@ const Mill = contract('mill', {
 	version: 1,
 	queries: {
 		grind: { http: 'GET /grind', auth: 'public', output: z.string(), timeoutMs: 4_000 },
+		sift: { http: 'GET /sift', auth: 'public', output: z.string(), timeoutMs: 4_000 },
 	},
 });
 
@@ -26,7 +27,11 @@ const transport = {
 	registry: staticRegistry(role === 'gateway' ? { mill: [{ host, port: Number(port) }] } : {}),
 	listen: { host, port: 0 },
 };
-const fleet = await run(app('mills', [service(Mill, () => ({ queries: { grind } }))]), {
+// `sift` takes its time in a later turn of the event loop, in a batch with others.
+const mill = service(Mill, { migrations: [] }, ({ read }) => ({
+	queries: { grind, sift: () => read(grind) },
+}));
+const fleet = await run(app('mills', [mill]), {
 	dataDir,
 	logLevel: 'error',
 	limits: { admissionDelayMs: 300 },

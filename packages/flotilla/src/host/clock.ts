@@ -30,6 +30,14 @@ export interface Clock {
 	defer(callback: () => void): void;
 
 	/**
+	 * Holds back the callbacks that are deferred from now on, so that the event loop gets short turns for input. They keep their
+	 * order. Absent where code takes no time.
+	 *
+	 * @param keepsHolding Called once in each turn, until it returns `false`.
+	 */
+	holdDeferred?(keepsHolding: () => boolean): void;
+
+	/**
 	 * Calls `work` now, in an empty async context: outside of any call, and without the stores that any
 	 * `AsyncLocalStorage` has for the calling code. Start all work with it that outlives its caller or serves others.
 	 */

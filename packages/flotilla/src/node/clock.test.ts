@@ -111,3 +111,17 @@ test('callbacks and detached work have an empty async context, also if a request
 	});
 	assert.deepEqual(stores, [undefined, undefined, undefined, undefined, 'a request']);
 });
+
+test('a hold delays the callbacks that are deferred during it, and keeps their order', async () => {
+	const order: string[] = [];
+	const { promise, resolve } = Promise.withResolvers<void>();
+	clock.defer(() => order.push('before'));
+	clock.holdDeferred(() => order.push('turn') < 4);
+	clock.defer(() => order.push('first'));
+	clock.defer(() => {
+		order.push('second');
+		clock.defer(resolve);
+	});
+	await promise;
+	assert.deepEqual(order, ['before', 'turn', 'turn', 'turn', 'first', 'second']);
+});

@@ -7,6 +7,9 @@ const delayMsMax = 2_147_483_647;
 
 /** The clock of the operating system. */
 export class NodeClock implements Clock {
+	/** The deferred callbacks during a hold. */
+	#held: (() => void)[] | undefined;
+
 	wallMs(): number {
 		return Date.now();
 	}
@@ -28,7 +31,20 @@ export class NodeClock implements Clock {
 	}
 
 	defer(callback: () => void): void {
-		inEmptyContext(() => setImmediate(callback));
+		if (this.#held === undefined) inEmptyContext(() => setImmediate(callback));
+		else this.#held.push(callback);
+	}
+
+	holdDeferred(keepsHolding: () => boolean): void {
+		this.#held ??= [];
+		const check = (): void => {
+			if (keepsHolding()) setImmediate(check);
+			else {
+				for (const callback of this.#held ?? []) setImmediate(callback);
+				this.#held = undefined;
+			}
+		};
+		inEmptyContext(() => setImmediate(check));
 	}
 
 	detach<T>(work: () => T): T {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdmissionQueue, type Queued } from './admission-queue.ts';
+import { admissionLimits } from './limits.ts';
 
 const delayMs = 1_000;
 
@@ -44,6 +45,19 @@ test('overload keeps the resource busy and the wait short, and most rejections c
 	assert.ok(longest(started(steady)) <= delayMs);
 	const rejected = steady.filter(({ how }) => how === 'rejected');
 	assert.ok(rejected.filter(({ waitedMs }) => waitedMs === 0).length > 0.9 * rejected.length);
+});
+
+test('an overload does not become a burst again when rejections empty the queue', () => {
+	const queue = new AdmissionQueue<Queued>(delayMs);
+	const offer = (nowMs: number) =>
+		Array.from({ length: 100 }, () =>
+			queue.offer({ group: '', member: '', arrivedMs: nowMs, timeoutMs: 10_000 }, nowMs),
+		);
+	assert.ok(offer(0).every(Boolean));
+	assert.equal(queue.expire(3_001).length, 100);
+	assert.equal(offer(3_100).filter(Boolean).length, admissionLimits.nearFront + 1);
+	queue.expire(7_000);
+	assert.ok(offer(8_001).every(Boolean));
 });
 
 test('no request starts after half of its timeout', () => {

@@ -14,7 +14,7 @@ export class DatabaseAdmission {
 	/** @param resource Its name in errors, logs and metrics. */
 	constructor(parts: AdmissionParts, resource: string) {
 		this.#clock = parts.host.clock;
-		this.#backlog = new DatabaseBacklog(parts.limits.admissionDelayMs / 2);
+		this.#backlog = new DatabaseBacklog(parts.limits.admissionDelayMs / 4);
 		this.#waiting = new WaitingRoom(parts, resource, () => this.#start(Infinity));
 	}
 

@@ -20,6 +20,11 @@ export class DrainRate {
 		this.#sinceMs = nowMs;
 	}
 
+	/** Whether items have been served lately. */
+	get isMoving(): boolean {
+		return this.#served > 1;
+	}
+
 	/** The mean time between two items. A queue that stands still counts as serving one item in a window. */
 	get intervalMs(): number {
 		return this.#busyMs / Math.max(1, this.#served);

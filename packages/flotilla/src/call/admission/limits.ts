@@ -1,13 +1,11 @@
 /** Fixed bounds of admission control. */
 export const admissionLimits = {
 	/** The length of a turn of the event loop that a saturated process aims at. */
-	turnMs: 25,
-	/** Requests that start in the first turn after a process has become saturated. */
-	firstStarts: 8,
+	turnMs: 10,
+	/** Requests that may start in each turn if they take little time at first, so that they still share their commits. */
+	startsMin: 16,
 	/** Requests that start without waiting in one turn. Those that were read together do not show their cost before the last has started. */
 	directStarts: 64,
-	/** How long new requests yield to connections that wait to be accepted, and then how long those yield to them. */
-	acceptFirstMs: 250,
 	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */
 	burstFactor: 3,
 	/** Requests ahead of one that still counts as a burst under overload. */

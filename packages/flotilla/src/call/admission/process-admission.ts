@@ -1,4 +1,5 @@
 import type { Clock } from '../../host/clock.ts';
+import { AcceptQueue } from './accept-queue.ts';
 import { admissionLimits } from './limits.ts';
 import { TurnPacer } from './turn-pacer.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
@@ -22,6 +23,7 @@ export class ProcessAdmission implements Admission {
 	readonly #clock: Clock;
 	readonly #delayMs: number;
 	readonly #waiting: WaitingRoom;
+	readonly #connections: AcceptQueue;
 	/** Present while the process is saturated. */
 	#pacer: TurnPacer | undefined;
 	/** When the event loop was last known to be idle, and its idle time until then. */
@@ -36,6 +38,7 @@ export class ProcessAdmission implements Admission {
 		this.#clock = parts.host.clock;
 		this.#delayMs = parts.limits.admissionDelayMs;
 		this.#waiting = new WaitingRoom(parts, 'the CPU');
+		this.#connections = new AcceptQueue(this.#clock);
 	}
 
 	admit(request: NewRequest): Promise<number> | undefined {
@@ -46,14 +49,16 @@ export class ProcessAdmission implements Admission {
 		const isNext = this.#waiting.length === 0 && this.#arrivals <= admissionLimits.directStarts;
 		if (isNext && pacer.tryStart(nowMs)) return undefined;
 		// This is an upper bound, so it may use only half of the time that the request can wait.
-		const unseenMs = Math.min(pacer.unseenMs(nowMs), this.#delayMs / 2, request.timeoutMs / 4);
+		const unseenSinceMs = Math.min(pacer.turnBeganMs, this.#connections.waitingSinceMs);
+		const unseenMs = Math.min(nowMs - unseenSinceMs, this.#delayMs / 2, request.timeoutMs / 4);
 		const admitted = this.#waiting.wait(request, nowMs - unseenMs);
 		this.#planStarts(pacer);
 		return admitted;
 	}
 
 	connectionAccepted(): void {
-		(this.#pacer ?? this.#paceIfSaturated(this.#clock.monotonicMs()))?.accepted();
+		const pacer = this.#pacer ?? this.#paceIfSaturated(this.#clock.monotonicMs());
+		if (pacer !== undefined) this.#connections.accepted(pacer.turnBeganMs);
 	}
 
 	#paceIfSaturated(nowMs: number): TurnPacer | undefined {
@@ -77,6 +82,7 @@ export class ProcessAdmission implements Admission {
 		this.#arrivals = 0;
 		if (pacer.nextTurn(nowMs) && this.#waiting.length === 0) {
 			this.#pacer = undefined;
+			this.#connections.reset();
 			this.#checkedMs = nowMs;
 			return;
 		}
@@ -88,9 +94,8 @@ export class ProcessAdmission implements Admission {
 
 	/** Each start is deferred on its own, so that the pacer sees the time that the previous one has taken. */
 	#planStarts({ allowed }: TurnPacer): void {
-		for (; this.#planned < Math.min(allowed, this.#waiting.length); this.#planned++) {
-			this.#clock.defer(this.#startOne);
-		}
+		const most = Math.min(allowed, this.#waiting.length);
+		for (; this.#planned < most; this.#planned++) this.#clock.defer(this.#startOne);
 	}
 
 	readonly #startOne = (): void => {

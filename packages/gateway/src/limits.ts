@@ -54,7 +54,7 @@ const ownLimits = {
 		max: 10_000_000,
 		unit: 'count',
 		description:
-			'Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound; more get 400.',
+			'Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 400.',
 	},
 	jsonDepth: {
 		min: 2,

@@ -296,7 +296,7 @@ export interface LimitsConfig {
 	readonly signingKeyRotationMs?: number | undefined;
 	/** Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413. Must be an integer from 1024 to 67108864. Default: `1048576`. Variable: `FLOTILLA_LIMITS_BODY_BYTES`. */
 	readonly bodyBytes?: number | undefined;
-	/** Bytes of a gRPC request, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED. Must be an integer from 1024 to 67108864. Default: `4194304`. Variable: `FLOTILLA_LIMITS_GRPC_MESSAGE_BYTES`. */
+	/** Bytes of a gRPC request, before and after decompression; a larger one gets RESOURCE_EXHAUSTED. Must be an integer from 1024 to 67108864. Default: `4194304`. Variable: `FLOTILLA_LIMITS_GRPC_MESSAGE_BYTES`. */
 	readonly grpcMessageBytes?: number | undefined;
 	/** Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503. Must be an integer from 1024 to 4294967296. Default: `67108864`. Variable: `FLOTILLA_LIMITS_BODIES_BYTES`. */
 	readonly bodiesBytes?: number | undefined;
@@ -306,7 +306,7 @@ export interface LimitsConfig {
 	readonly headerBytes?: number | undefined;
 	/** Characters of a query string; a longer one gets 414. Must be an integer from 128 to 65536. Default: `8192`. Variable: `FLOTILLA_LIMITS_QUERY_LENGTH`. */
 	readonly queryLength?: number | undefined;
-	/** Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound; more get 400. Must be an integer from 100 to 10000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_JSON_ENTRIES`. */
+	/** Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 400. Must be an integer from 100 to 10000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_JSON_ENTRIES`. */
 	readonly jsonEntries?: number | undefined;
 	/** Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a deeper one gets 400. Must be an integer from 2 to 200. Default: `100`. Variable: `FLOTILLA_LIMITS_JSON_DEPTH`. */
 	readonly jsonDepth?: number | undefined;

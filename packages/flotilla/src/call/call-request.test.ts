@@ -140,7 +140,7 @@ test('unknown flags and options are ignored, and options cannot set the fields o
 	assert.deepEqual(decodeRequest(body), decodeRequest(callWith('')));
 });
 
-test('a damaged request is decoded or rejected, without a look at the bytes around it', () => {
+test('a damaged request is decoded or rejected, whatever bytes lie around it', () => {
 	const changes = fc.array(fc.tuple(fc.oneof(fc.nat(39), fc.nat(400)), fc.nat(255)));
 	const outcomeAmid = (body: Uint8Array, filler: string): unknown => {
 		const around = Buffer.alloc(1_000, filler);

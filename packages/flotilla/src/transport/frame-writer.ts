@@ -2,14 +2,14 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { type Body, type FrameKind, headBytes, lengthBytes, lineFeed } from './frame.ts';
 
-/** A body that writes itself into its frame, so that it needs no buffer of its own. */
+/** A body that writes itself into its frame, so that it needs no separate buffer. */
 export interface Encodable {
 	readonly sizeBytes: number;
 	/** Fills all `sizeBytes` bytes from `at`: the buffer is not cleared. Must not throw. */
 	writeTo(bytes: Buffer, at: number): void;
 }
 
-/** A larger buffer serves only a larger frame. The allocator reuses buffers of this size, and maps large ones anew. */
+/** A larger buffer serves only a larger frame. The allocator reuses buffers of this size, but maps each large one from the system. */
 const chunkBytesMax = 65_536;
 
 /** Encodes each frame once, in the buffer in which it leaves. Between two batches it holds no memory. */

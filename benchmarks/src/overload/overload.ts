@@ -118,7 +118,8 @@ function resultOf({ capacity, flood, calm, timeline }: Run) {
 	const calmDuring = calm.filter(({ dueMs }) => dueMs >= overloadMs.from && dueMs < overloadMs.to);
 	// Normal is what the shop showed before, with a margin for the noise of a single second.
 	const normalMs = Math.max(100, 2 * p99Of(all.filter(({ dueMs }) => dueMs < overloadMs.from)));
-	const isAbnormal = ({ floodP99Ms, rejected }: Second) => floodP99Ms > normalMs || rejected > 0;
+	const isAbnormal = ({ floodP99Ms, rejected, failed }: Second) =>
+		floodP99Ms > normalMs || rejected + failed > 0;
 	const figures = {
 		capacity,
 		goodput: roundTo(succeeded / seconds.overload / capacity, 2),

@@ -6,7 +6,7 @@
  */
 
 export type { Admission } from './call/admission/process-admission.ts';
-export type { NewRequest } from './call/admission/waiting-room.ts';
+export { isShed, type NewRequest } from './call/admission/waiting-room.ts';
 export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';

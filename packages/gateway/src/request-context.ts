@@ -1,7 +1,13 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
 import type { Client } from '@flotilla/http';
 import { type Effect, FlotillaError, isFlotillaError, type Principal } from 'flotilla';
-import { Cancellation, type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
+import {
+	Cancellation,
+	isShed,
+	type Operation,
+	type SpanShape,
+	TraceContext,
+} from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { clientOf } from './budgets/client.ts';
 import type { GatewayBudgets } from './budgets/gateway-budgets.ts';
@@ -201,7 +207,7 @@ export class RequestContext<
 	recordProblem(error: unknown): Problem {
 		const problem = problemOf(error, this.id, this.operation);
 		this.problemCode = problem.code;
-		this.#isShed = isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
+		this.#isShed = isShed(error);
 		// The call has logged its own bugs. Log errors outside of it here.
 		if (isBug(problem.status) && !isFlotillaError(error)) this.hiddenCause = error;
 		return problem;
@@ -233,7 +239,6 @@ export class RequestContext<
 
 	#log(fleet: Fleet, method: string, status: number, durationMs: number, outcome: string): void {
 		const isGuess = this.attempt !== undefined && outcome === 'FLOTILLA_RATE_LIMITED';
-		// An overloaded process cannot afford a warning for each request. It logs a summary.
 		const isWorthALook = (status > 500 && !this.#isShed) || isGuess;
 		const level = isBug(status) ? 'error' : isWorthALook ? 'warn' : this.quiet ? 'debug' : 'info';
 		if (!fleet.telemetry.logs(level)) return;

@@ -1,5 +1,5 @@
 import { identityOf, type Principal } from '../../context/principal.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
@@ -112,6 +112,11 @@ export class WaitingRoom {
 			this.#parts.telemetry.log('warn', 'the process is overloaded and rejects requests', fields),
 		);
 	}
+}
+
+/** Whether admission control has rejected a request. An overloaded process logs a summary instead of a warning for each. */
+export function isShed(error: unknown): boolean {
+	return isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
 }
 
 /** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */

@@ -5,6 +5,7 @@
  * @module
  */
 
+export { OutcomeAdmission } from './call/admission/outcome-admission.ts';
 export type { Admission } from './call/admission/process-admission.ts';
 export { isShed, type NewRequest } from './call/admission/waiting-room.ts';
 export { Cancellation } from './context/cancellation.ts';

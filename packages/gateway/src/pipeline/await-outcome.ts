@@ -1,5 +1,9 @@
-import type { Contract } from 'flotilla';
-import { type HttpOperation, knownFields, type Operation } from 'flotilla/gateway';
+import {
+	type HttpOperation,
+	knownFields,
+	type Operation,
+	OutcomeAdmission,
+} from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';
@@ -9,18 +13,20 @@ export interface OutcomeWait {
 	readonly condition: NonNullable<HttpOperation['awaitOutcome']>;
 	/** The streaming query that returns newer results. */
 	readonly watch: Operation;
+	/** Holds new requests back while the work behind the outcomes falls behind. */
+	readonly admission: OutcomeAdmission;
 }
 
 /** The commands whose outcome the gateway waits for. */
-export function outcomeWaitsOf(
-	contracts: readonly Contract[],
-): ReadonlyMap<Operation, OutcomeWait> {
+export function outcomeWaitsOf(fleet: Fleet): ReadonlyMap<Operation, OutcomeWait> {
 	const waits = new Map<Operation, OutcomeWait>();
-	for (const { operations } of contracts) {
+	for (const { operations } of fleet.contracts) {
 		for (const operation of operations.values()) {
 			const condition = operation.http?.awaitOutcome;
 			const watch = condition && operations.get(condition.watch);
-			if (condition && watch) waits.set(operation, { condition, watch });
+			if (!condition || !watch) continue;
+			const admission = new OutcomeAdmission(fleet, operation.address);
+			waits.set(operation, { condition, watch, admission });
 		}
 	}
 	return waits;
@@ -68,7 +74,7 @@ export async function awaitOutcome(
 	return latest;
 }
 
-function isPending(response: unknown, pattern: OutcomeWait['condition']['while']): boolean {
+export function isPending(response: unknown, pattern: OutcomeWait['condition']['while']): boolean {
 	if (typeof response !== 'object' || response === null) return false;
 	return Object.entries(pattern).every(
 		([field, value]) => (response as Record<string, unknown>)[field] === value,

@@ -9,7 +9,7 @@ import type { RateRecord, Rates } from '../rates/rates.ts';
 import type { Reachable } from '../reachable.ts';
 import { unauthenticated } from '../rejections.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
-import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
+import { awaitOutcome, isPending, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
 
 /** A request as its protocol describes it. The pipeline does the rest. */
@@ -79,7 +79,7 @@ export class OperationPipeline {
 		this.#rates = rates;
 		this.#attempts = new Attempts(fleet.host.clock, limits);
 		this.#streams = new OpenStreams(fleet.host.clock, limits);
-		this.#outcomeWaits = outcomeWaitsOf(fleet.contracts);
+		this.#outcomeWaits = outcomeWaitsOf(fleet);
 	}
 
 	/** Admits later requests by another verifier and other rates. Open streams and attempts keep counting. */
@@ -156,22 +156,50 @@ export class OperationPipeline {
 	 *   `FLOTILLA_OVERLOADED`: there were too many attempts to sign in.
 	 */
 	invoke(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
+		const wait = this.#outcomeWaits.get(operation);
+		if (wait === undefined || admission.hasExpired) return this.#call(operation, input, admission);
+		return this.#callAndWait(operation, input, admission, wait);
+	}
+
+	#call(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
 		const caller = callerOf(operation, admission, this.#fleet.limits);
 		const accountField = operation.http?.limitAttemptsBy;
-		const result =
-			accountField === undefined
-				? this.#fleet.invoke(operation, input, caller)
-				: accountIn(input, operation, accountField).then((name) =>
-						this.#attempt(operation, name, admission, () =>
-							this.#fleet.invoke(operation, input, caller),
-						),
-					);
-		const wait = this.#outcomeWaits.get(operation);
-		if (wait === undefined || admission.hasExpired) return result;
-		const { waitMs = wait.condition.waitMs } = admission.request;
-		// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
-		const watcher = { ...caller, timeoutMs: admission.request.timeoutMs && caller.timeoutMs };
-		return result.then((first) => awaitOutcome(this.#fleet, wait, first, watcher, waitMs));
+		if (accountField === undefined) return this.#fleet.invoke(operation, input, caller);
+		return accountIn(input, operation, accountField).then((name) =>
+			this.#attempt(operation, name, admission, () => this.#fleet.invoke(operation, input, caller)),
+		);
+	}
+
+	async #callAndWait(
+		operation: Operation,
+		input: unknown,
+		admission: Admission,
+		wait: OutcomeWait,
+	): Promise<unknown> {
+		const { limits, host } = this.#fleet;
+		const { request, principal } = admission;
+		const { record, waitMs = wait.condition.waitMs } = request;
+		const timeoutMs = timeoutOf(operation, request, limits) - (record.waitedMs ?? 0);
+		const name = operation.address;
+		const turn = wait.admission.enter({ name, principal, source: request.address, timeoutMs });
+		if (turn !== undefined) record.waitedMs = (record.waitedMs ?? 0) + (await turn);
+		let outcomeMs = Infinity;
+		try {
+			const first = await this.#call(operation, input, admission);
+			const resultMs = host.clock.monotonicMs();
+			const caller = callerOf(operation, admission, limits);
+			// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
+			const watcher = { ...caller, timeoutMs: request.timeoutMs && caller.timeoutMs };
+			const last = await awaitOutcome(this.#fleet, wait, first, watcher, waitMs);
+			const pending = wait.condition.while;
+			// After a replay, the outcome may have been there for a long time.
+			if (isPending(first, pending) && !isPending(last, pending) && !record.isReplay) {
+				outcomeMs = host.clock.monotonicMs() - resultMs;
+			}
+			return last;
+		} finally {
+			wait.admission.leave(outcomeMs);
+		}
 	}
 
 	#attempt<T>(

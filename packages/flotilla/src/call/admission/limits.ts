@@ -14,6 +14,10 @@ export const admissionLimits = {
 	databaseWaitingMin: 4,
 	/** How long the expected wait for a database must stay too long before new calls are held back. */
 	congestedMs: 100,
+	/** Requests of one command that may always wait for its outcome. */
+	outcomesMin: 32,
+	/** The time of which the fastest outcome is taken. */
+	outcomeWindowMs: 100,
 	/** The recent time from which the rate of a queue is measured. */
 	rateWindowMs: 1_000,
 	/** The interval at which waiting requests are checked. */

@@ -67,17 +67,18 @@ export class WaitingRoom {
 		return waiting.promise;
 	}
 
-	/** Lets the next request start, if there is one. */
-	startNext(): void {
+	/** Lets the next request start. Returns whether there was one. */
+	startNext(): boolean {
 		const nowMs = this.#clock.monotonicMs();
 		const next = this.#queue.take(nowMs, this.#reject);
-		if (next === undefined) return;
+		if (next === undefined) return false;
 		const waitedMs = nowMs - next.arrivedMs;
 		const help = 'Time that requests waited to start, if they could not start at once.';
 		this.#parts.telemetry.metrics
 			.histogram('flotilla.admission.delay', help, { resource: this.#resource })
 			.record(waitedMs);
 		next.resolve(waitedMs);
+		return true;
 	}
 
 	#checkSoon(): void {

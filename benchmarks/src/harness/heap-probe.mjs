@@ -13,7 +13,7 @@ function report(state) {
 }
 
 if (isMainThread) {
-	process.on('SIGUSR2', async () => {
+	process.on('SIGURG', async () => {
 		if (counted === undefined) {
 			counted = (await import('./heap-bytes.ts')).countHeapBytes();
 			report({ state: 'counting' });

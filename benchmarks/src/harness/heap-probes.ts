@@ -34,7 +34,7 @@ export async function heapBytesOf(
 }
 
 async function advance(id: number, state: 'counting' | 'counted'): Promise<HeapBytes> {
-	process.kill(id, 'SIGUSR2');
+	process.kill(id, 'SIGURG');
 	for (let waitedMs = 0; waitedMs < REPORT_LIMIT_MS; waitedMs += POLL_MS) {
 		await sleep(POLL_MS);
 		const report = JSON.parse(readFileSync(fileOf(id), 'utf8'));

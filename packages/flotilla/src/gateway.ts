@@ -7,7 +7,7 @@
 
 export { OutcomeAdmission } from './call/admission/outcome-admission.ts';
 export type { Admission } from './call/admission/process-admission.ts';
-export { isShed, type NewRequest } from './call/admission/waiting-room.ts';
+export { isAdmissionRejection, type NewRequest } from './call/admission/waiting-room.ts';
 export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';

@@ -3,7 +3,7 @@ import type { Client } from '@flotilla/http';
 import { type Effect, FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import {
 	Cancellation,
-	isShed,
+	isAdmissionRejection,
 	type Operation,
 	type SpanShape,
 	TraceContext,
@@ -207,7 +207,7 @@ export class RequestContext<
 	recordProblem(error: unknown): Problem {
 		const problem = problemOf(error, this.id, this.operation);
 		this.problemCode = problem.code;
-		this.#isShed = isShed(error);
+		this.#isShed = isAdmissionRejection(error);
 		// The call has logged its own bugs. Log errors outside of it here.
 		if (isBug(problem.status) && !isFlotillaError(error)) this.hiddenCause = error;
 		return problem;

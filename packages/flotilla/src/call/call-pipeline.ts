@@ -19,7 +19,7 @@ import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
 import { CallAdmission } from './admission/call-admission.ts';
-import { isShed } from './admission/waiting-room.ts';
+import { isAdmissionRejection } from './admission/waiting-room.ts';
 import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
 import { CallActivities } from './call-activities.ts';
@@ -411,7 +411,13 @@ export class CallPipeline {
 		const fields: Record<string, unknown> = { effect, error: message };
 		if (bug && cause !== undefined) fields.stack = describe(cause);
 		const isOrdinary = isDeclaredError(error) || code === 'FLOTILLA_CANCELLED';
-		const level = isShed(error) ? 'debug' : isOrdinary ? 'info' : bug ? 'error' : 'warn';
+		const level = isAdmissionRejection(error)
+			? 'debug'
+			: isOrdinary
+				? 'info'
+				: bug
+					? 'error'
+					: 'warn';
 		activity.ended(call.trace, startMs, code, fields, level);
 		this.reportBug(call, error);
 	}

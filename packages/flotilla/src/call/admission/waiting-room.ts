@@ -116,7 +116,7 @@ export class WaitingRoom {
 }
 
 /** Whether admission control has rejected a request. An overloaded process logs a summary instead of a warning for each. */
-export function isShed(error: unknown): boolean {
+export function isAdmissionRejection(error: unknown): boolean {
 	return isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
 }
 

@@ -60,7 +60,7 @@ export const bench: Bench = {
 			'- **Flotilla** makes its schema from the contract, and calls the service as for REST: validation both ways, a copy between gateway and service, spans, histograms, a request id.',
 			'- **NestJS** has its Apollo driver on Fastify, and **GraphQL Yoga** runs on node:http. Both validate with the same Zod schemas, and have neither tracing nor metrics.',
 		].join('\n'),
-		'All keep parsed documents, so the benchmark measures execution and what surrounds it. In a profile of Flotilla, the limits on documents and responses take about 1 %. All subjects need some 30,000 requests until their code is compiled, so the warm-up is long.',
+		'All keep parsed documents, so the benchmark measures execution and what surrounds it. All subjects need some 30,000 requests until their code is compiled, so the warm-up is long.',
 	],
 	unit: 'requests/s',
 	concurrencies,

@@ -17,7 +17,7 @@ const lasting = {
 		`POST /open/upload ${from(address)}content-length: 1000\r\n\r\nx`,
 };
 
-/** Two routes to one service, each with 8 connections for new requests and 8 for lasting ones. The clock stands still. */
+/** Two routes to one service, each with 8 connections for new requests and 8 for lasting ones. Only `wait` moves the clock. */
 async function openProxy(t: TestContext) {
 	const opened = new AsyncDisposableStack();
 	t.after(() => opened.disposeAsync());

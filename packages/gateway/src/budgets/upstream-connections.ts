@@ -12,7 +12,7 @@ interface Use {
 
 /**
  * The connections of one proxy route. Half of them are for new requests, and half for lasting ones: long polls, slow
- * downloads and half-sent bodies. So those cannot keep quick requests out, not even the ones of their own client.
+ * downloads and half-sent bodies. So those cannot keep quick requests out, not even those of the same client.
  *
  * A request moves to the second half only when a new one needs its place. If it finds no room there, it ends.
  */

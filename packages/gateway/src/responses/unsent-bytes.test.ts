@@ -129,8 +129,8 @@ test('a response of GraphQL counts while it waits for another field', async (t) 
 	for (let count = 0; count < 12; count++) {
 		send(graphql('{ filesGet { __typename } filesLate { text } }'), '192.0.2.1');
 	}
-	let tries = 0;
-	while ((await get('192.0.2.1')).status !== 503) assert.ok(++tries < 50);
+	let attempts = 0;
+	while ((await get('192.0.2.1')).status !== 503) assert.ok(++attempts < 50);
 	assert.equal((await get('198.51.100.1')).status, 200);
 });
 

@@ -5,7 +5,7 @@ import { Budget, type Claim, type Client, type Holder } from './budget.ts';
 
 const yielding: Holder = { revoke: () => {} };
 
-/** Takes units until the budget refuses, and returns their number. */
+/** Takes units until the budget rejects one, and returns their number. */
 function fill(budget: Budget, clientOf: (index: number) => Client, holder?: Holder): number {
 	let taken = 0;
 	while (budget.take(clientOf(taken), 1, holder) !== undefined) taken++;

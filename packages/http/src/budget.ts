@@ -11,7 +11,7 @@ export interface Client {
 export interface BudgetOptions {
 	/** The most that one address or principal may hold, however much is free. Default: no further limit. */
 	readonly shareMax?: number;
-	/** Whether a client without room displaces the oldest claim of its own, or of an equal client. Default: `false`. */
+	/** Whether a client without room displaces its oldest claim, or that of an equal client. Default: `false`. */
 	readonly displacesOldest?: boolean;
 }
 

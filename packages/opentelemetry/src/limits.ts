@@ -22,9 +22,9 @@ export const limits = {
 	bodyMessages: 500_000,
 	/** The spans, lines or points of one OTLP body, each as 256 bytes and the names of its service and process; more get 400. */
 	bodyRowsBytes: 16_777_216,
-	/** All OTLP bodies in progress, of which one address may have as much as is still free; further ones get 429. */
+	/** All OTLP bodies in progress, of which one address may have at most half; further ones get 429. */
 	bodiesBytes: 67_108_864,
-	/** Connections to a collector, of which one address may have as many as are still free; further ones are closed. */
+	/** Connections to a collector, of which one address may have at most half; further ones are closed. */
 	connections: 2_048,
 	/** Characters of a name; the rest is cut off. */
 	nameLength: 256,

@@ -73,8 +73,16 @@ Object.assign(fieldOf('Node', 'link'), {
 	['Node', 'Leaf', 'Node', 'Leaf', 'Query'][seed % 5];
 
 const directive = fc.constantFrom(
-	...['', '', '', '', '', '@skip(if: true)', '@include(if: true)'],
-	...['@skip(if: $a)', '@include(if: $b)', '@skip(if: $c) @include(if: $d)'],
+	'',
+	'',
+	'',
+	'',
+	'',
+	'@skip(if: true)',
+	'@include(if: true)',
+	'@skip(if: $a)',
+	'@include(if: $b)',
+	'@skip(if: $c) @include(if: $d)',
 );
 
 /** Selections of a node. Equal names have equal fields, so they merge. */
@@ -93,8 +101,16 @@ function selections(depth: number, fragments: readonly string[]): fc.Arbitrary<s
 	if (depth > 0) {
 		const inner = selections(depth - 1, fragments);
 		const heads = fc.constantFrom(
-			...['child', 'required', 'children', 'strict', 'other: child', '...', '... on Node'],
-			...['link', 'far: link(step: { by: $by })', 'near: link(step: {})'],
+			'child',
+			'required',
+			'children',
+			'strict',
+			'other: child',
+			'...',
+			'... on Node',
+			'link',
+			'far: link(step: { by: $by })',
+			'near: link(step: {})',
 		);
 		const unions = fc.tuple(fc.constantFrom('either', 'all', '... on Either'), inner);
 		choices.push(

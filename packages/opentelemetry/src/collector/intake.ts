@@ -28,7 +28,7 @@ const requestBytes = 16_384;
 export class Intake {
 	readonly #thread: StoreThread;
 	readonly #token: string | undefined;
-	readonly #bytes = new Budget(limits.bodiesBytes);
+	readonly #bytes = new Budget(limits.bodiesBytes, { shareMax: limits.bodiesBytes / 2 });
 
 	constructor(thread: StoreThread, token: string | undefined) {
 		this.#thread = thread;

@@ -154,7 +154,7 @@ function optionsText(request: CallRequest): string {
 	return json === '{}' ? '' : json;
 }
 
-const noOptions: Fields = {};
+const noOptions: Fields = Object.freeze({});
 
 /** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */
 export function decodeRequest(body: Uint8Array): CallRequest {

@@ -88,7 +88,8 @@ export const bench: Bench = {
 	],
 	unit: 'calls/s',
 	concurrencies,
-	plan: { rounds: 5 },
+	// A warm-up by time alone ends before the compiler has, and the rounds would measure it.
+	plan: { rounds: 5, warmUpOperations: 50_000 },
 	engines: ['grpc-peers'],
 	subjects: (Object.keys(sizes) as Size[]).flatMap((size) =>
 		systems.map((listed) => subjectOf(size, listed)),

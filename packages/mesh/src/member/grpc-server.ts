@@ -35,6 +35,7 @@ export function serveGrpc(
 	};
 	const inner: Fleet = {
 		...fleet,
+		admission: fleet.admission,
 		contracts: contracts.map((one) => ({
 			...one,
 			operations: new Map(one.operations.values().map(forMembers)),

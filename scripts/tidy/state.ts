@@ -12,6 +12,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/database/row-decoding.ts decoders': 'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts leavesOfNode':
 		'a pure function of a schema, kept',
+	'packages/flotilla/src/contract/unknown-fields.ts planOfRoot':
+		'a pure function of a schema, kept',
 	'packages/flotilla/src/database/sql-templates.ts templates':
 		'a pure function of a template, kept',
 	'packages/flotilla/src/database/server/statement-traits.ts known':

@@ -92,7 +92,7 @@ test('every decoder skips unknown fields of every wire type, at every depth', ()
 	}
 });
 
-test('unknown fields have a limit of their own, which counts those in groups', () => {
+test('unknown fields have a separate limit, which counts those in groups', () => {
 	const hex = unknowns.join(' ');
 	decode(hex, { ...strict, entries: 0, unknownFields: 7 });
 	assert.throws(() => decode(hex, { ...strict, unknownFields: 6 }), /too many unknown/);

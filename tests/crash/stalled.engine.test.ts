@@ -30,13 +30,17 @@ async function start(opened: AsyncDisposableStack, options: StalledOptions) {
 	return { child, address, exited };
 }
 
-/** Repeats a command that has waited too long for a lock, under the same key. */
+/** Repeats a command that has waited too long for a lock, or was shed meanwhile, under the same key. */
 async function addOnce(counter: Adder, input: Parameters<Adder['add']>[0]) {
 	const options = { idempotencyKey: randomUUID(), timeoutMs: LOCKS_RELEASED_MS };
-	return counter.add(input, options).catch((error: unknown) => {
-		if (!isFlotillaError(error, 'FLOTILLA_DATABASE_CONTENTION')) throw error;
-		return counter.add(input, options);
-	});
+	for (;;) {
+		try {
+			return await counter.add(input, options);
+		} catch (error) {
+			const isShed = isFlotillaError(error, 'FLOTILLA_OVERLOADED');
+			if (!isShed && !isFlotillaError(error, 'FLOTILLA_DATABASE_CONTENTION')) throw error;
+		}
+	}
 }
 
 /** Wakes the frozen instance, and waits until both instances respond again. */

@@ -172,6 +172,8 @@ export const crowd: Simulation = simulation(
 	async (world) => {
 		const diary = world.client(Diary);
 		await steadyCalls(world, { forMs: 1_000, everyMs: 50 }, () => diary.count());
+		// A distant database would take longer for the crowd than the stall does.
+		world.setDistance(world.instances('diary'), ['db-diary'], 1);
 		const waves: (readonly Timed[])[] = [];
 		// 64 callers have their calls in one instance when it stalls. The second time, the budget runs out.
 		for (const [machine, other] of [

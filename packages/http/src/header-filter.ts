@@ -67,17 +67,16 @@ export function forwardableHeaders(
 }
 
 /** Brings the headers of a response into a form that node:http and node:http2 send unchanged. */
-export function writableHeaders({
-	'content-length': length,
-	...headers
-}: HeaderFields): HeaderFields {
-	for (const name in headers) {
-		const value = headers[name];
+export function writableHeaders(given: HeaderFields): HeaderFields {
+	const headers: HeaderFields = {};
+	for (const name in given) {
+		if (name === 'content-length') continue;
+		const value = given[name] as string | string[];
 		// node:http2 throws on a second `ETag` or `Date`. Only cookies need separate lines (RFC 9110, 5.3).
-		if (Array.isArray(value) && name !== 'set-cookie') {
-			headers[name] = [...new Set(value)].join(', ');
-		}
+		const isJoined = Array.isArray(value) && name !== 'set-cookie';
+		headers[name] = isJoined ? [...new Set(value)].join(', ') : value;
 	}
+	const length = given['content-length'];
 	// After a length, node:http rejects or changes a `Content-Disposition` that is not ASCII.
 	if (length !== undefined) headers['content-length'] = length;
 	return headers;

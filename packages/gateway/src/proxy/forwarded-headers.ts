@@ -24,10 +24,10 @@ export function requestHeaders(
 	{ add = {}, drop = [], keep = [] }: HeaderChanges = {},
 ): HeaderFields {
 	const { principal, from, ownCookies } = client;
-	const headers = forwardableHeaders(given, (name) =>
+	// Deleting `host` afterwards would make every use of the object slow.
+	const headers = forwardableHeaders({ ...given, host: undefined }, (name) =>
 		keep.some((one) => one.toLowerCase() === name),
 	);
-	delete headers.host;
 	if (typeof headers.cookie === 'string' && ownCookies.size > 0) {
 		headers.cookie = otherCookies(headers.cookie.split(/; */), ownCookies).join('; ');
 		if (headers.cookie === '') delete headers.cookie;

@@ -120,7 +120,7 @@ function resultOf({ capacity, flood, calm, timeline }: Run) {
 	const normalMs = Math.max(100, 2 * p99Of(all.filter(({ dueMs }) => dueMs < overloadMs.from)));
 	const isAbnormal = ({ floodP99Ms, rejected, failed }: Second) =>
 		floodP99Ms > normalMs || rejected + failed > 0;
-	const figures = {
+	const metrics = {
 		capacity,
 		goodput: roundTo(succeeded / seconds.overload / capacity, 2),
 		failed: having(all, 'failed').length,
@@ -131,10 +131,10 @@ function resultOf({ capacity, flood, calm, timeline }: Run) {
 		recoverySeconds: timeline.slice(-seconds.after).findLastIndex(isAbnormal) + 1,
 	};
 	const holds =
-		figures.goodput > 0.85 &&
-		figures.failed === 0 &&
-		figures.longestMs <= DEADLINE_MS + 1_000 &&
-		figures.calmShare >= 0.95 &&
-		figures.recoverySeconds <= 5;
-	return { ...figures, holds };
+		metrics.goodput > 0.85 &&
+		metrics.failed === 0 &&
+		metrics.longestMs <= DEADLINE_MS + 1_000 &&
+		metrics.calmShare >= 0.95 &&
+		metrics.recoverySeconds <= 5;
+	return { ...metrics, holds };
 }

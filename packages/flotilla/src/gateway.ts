@@ -6,8 +6,9 @@
  */
 
 export { OutcomeAdmission } from './call/admission/outcome-admission.ts';
-export type { Admission } from './call/admission/process-admission.ts';
-export { isAdmissionRejection, type NewRequest } from './call/admission/waiting-room.ts';
+export { type AdmissionControl, ProcessAdmission } from './call/admission/process-admission.ts';
+export type { NewRequest } from './call/admission/waiting-room.ts';
+export { isAdmissionRejection } from './call/retry.ts';
 export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { Budget } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { InFlight, RateLimiter } from 'flotilla/gateway';
+import { type AdmissionControl, InFlight, RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { Outgoing } from './exchange.ts';
@@ -16,6 +16,7 @@ import { linger } from './linger.ts';
 
 interface ConnectionsParts {
 	readonly fleet: Fleet;
+	readonly admission: AdmissionControl;
 	readonly limits: GatewayLimits;
 	readonly addressOf: ClientAddresses['ofConnection'];
 	readonly tls: GatewayTls | undefined;
@@ -27,6 +28,7 @@ export class Connections {
 	readonly #server: Server;
 	readonly #http2: Http2Sessions;
 	readonly #fleet: Fleet;
+	readonly #admission: AdmissionControl;
 	readonly #clock: Clock;
 	readonly #addressOf: ClientAddresses['ofConnection'];
 	readonly #budget: Budget;
@@ -47,9 +49,13 @@ export class Connections {
 	#accepted = 0;
 	#changed: (() => void) | undefined;
 
-	constructor(server: Server, { fleet, limits, addressOf, tls, takeStream }: ConnectionsParts) {
+	constructor(
+		server: Server,
+		{ fleet, admission, limits, addressOf, tls, takeStream }: ConnectionsParts,
+	) {
 		this.#server = server;
 		this.#fleet = fleet;
+		this.#admission = admission;
 		this.#clock = fleet.host.clock;
 		this.#addressOf = addressOf;
 		this.#budget = new Budget(limits.connections, { shareMax: limits.connectionsPerAddress });
@@ -93,7 +99,7 @@ export class Connections {
 	/** Registers a connection and hands it to the server, or closes it when its address has too many. */
 	accept(socket: Socket): void {
 		this.#accepted++;
-		this.#fleet.admission.connectionAccepted();
+		this.#admission.connectionAccepted();
 		const address = this.#addressOf(socket);
 		const claim = address === undefined ? undefined : this.#budget.take({ address }, 1);
 		if (address !== undefined && claim === undefined) {

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { isHandshake, malformedHead } from '@flotilla/http';
 import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
+import { ProcessAdmission } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import { Connections } from './connections.ts';
@@ -55,10 +56,11 @@ export class GatewayServer {
 		this.#options = options;
 		const { fleet, limits } = options;
 		this.#duration = new RequestDuration(fleet);
+		const admission = fleet.admission ?? new ProcessAdmission(fleet);
 		this.#parts = {
 			fleet,
 			limits,
-			pipeline: new OperationPipeline({ ...options, ...rules }),
+			pipeline: new OperationPipeline({ ...options, ...rules, admission }),
 			bodies: new RequestBodies(limits.bodiesBytes),
 			budgets: new GatewayBudgets(limits),
 			responses: new JsonResponses(),
@@ -74,6 +76,7 @@ export class GatewayServer {
 		this.#server = this.#createServer();
 		this.connections = new Connections(this.#server, {
 			...options,
+			admission,
 			addressOf: (socket) => this.#router.options.addresses.ofConnection(socket),
 			takeStream: (request) => this.#takeGrpc(request),
 		});

@@ -31,7 +31,7 @@ export function parseStrictJson(body: Uint8Array, max: Omit<BodySize, 'bytes'>):
 	return value;
 }
 
-/** Checks entries and depth without parsing, and returns the number of keys. The parser finds bytes that are no JSON. */
+/** Checks entries and depth without parsing, and returns the number of keys. The parser rejects what is not JSON. */
 function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): number {
 	let keys = 0;
 	let depth = 0;

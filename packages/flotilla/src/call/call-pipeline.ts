@@ -18,8 +18,7 @@ import { InFlight } from '../host/in-flight.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
-import { CallAdmission } from './admission/call-admission.ts';
-import { isAdmissionRejection } from './admission/waiting-room.ts';
+import type { CallAdmission } from './admission/call-admission.ts';
 import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
 import { CallActivities } from './call-activities.ts';
@@ -37,6 +36,7 @@ import type { InnerCommand } from './inner-commands.ts';
 import { JobCalls } from './job-calls.ts';
 import type { Logger } from './logger.ts';
 import { isUnique } from './made-keys.ts';
+import { isAdmissionRejection } from './retry.ts';
 import { type SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
 
@@ -55,6 +55,8 @@ export interface CallPipelineParts {
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 	readonly mesh?: Mesh | undefined;
+	/** Absent in a process with neither a transport nor a database, where no call could wait. */
+	readonly admission?: CallAdmission | undefined;
 }
 
 interface Registered extends LocalOperation {
@@ -73,7 +75,7 @@ export class CallPipeline {
 	/** Decides the calls that are served here, also those within this process. */
 	readonly mesh: Mesh | undefined;
 	readonly limits: Limits;
-	readonly admission: CallAdmission;
+	readonly admission: CallAdmission | undefined;
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
@@ -87,10 +89,10 @@ export class CallPipeline {
 	#closing: Promise<void> | undefined;
 	#idle: (() => void) | undefined;
 
-	constructor({ host, telemetry, limits, mesh }: CallPipelineParts) {
+	constructor({ host, telemetry, limits, mesh, admission }: CallPipelineParts) {
 		this.limits = limits;
 		this.mesh = mesh;
-		this.admission = new CallAdmission({ host, telemetry, limits });
+		this.admission = admission;
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
@@ -623,7 +625,7 @@ class PendingCall implements Expiring {
 	/** Comes after the validation, whose copy of the input the caller cannot change while the call waits. */
 	#admit(input: unknown): void {
 		const { call } = this.#opened;
-		const admitted = this.#target.isRemote ? undefined : this.#caller.admission.admit(call);
+		const admitted = this.#target.isRemote ? undefined : this.#caller.admission?.admit(call);
 		if (admitted === undefined) {
 			this.#run(input);
 			return;

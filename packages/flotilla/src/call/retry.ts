@@ -1,6 +1,6 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
-import type { FlotillaError } from '../errors/flotilla-error.ts';
+import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 
 /** A failed attempt of a call between instances. */
 export interface FailedTry {
@@ -40,6 +40,11 @@ export function isRetried(code: ErrorCode): boolean {
 /** Whether the error comes from another operation, which this one called. */
 export function isNested({ address }: Operation, { details }: FlotillaError): boolean {
 	return details.operation !== undefined && details.operation !== address;
+}
+
+/** Whether admission control has rejected a request. An overloaded process logs a summary instead of a warning for each. */
+export function isAdmissionRejection(error: unknown): boolean {
+	return isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
 }
 
 /** Whether the called instance itself has rejected the call before it began, because it is overloaded. */

@@ -10,7 +10,7 @@ export interface Clock {
 	monotonicMs(): number;
 
 	/**
-	 * Milliseconds that the event loop has spent waiting for something to do. It stands still while the process is saturated.
+	 * Milliseconds that the event loop has spent waiting for something to do. It does not advance while the process is saturated.
 	 * Absent where code takes no time, as in a simulation.
 	 */
 	idleMs?(): number;

@@ -1,5 +1,5 @@
 import type { AdminConnection } from '../admin/client.ts';
-import type { Admission } from '../call/admission/process-admission.ts';
+import type { AdmissionControl } from '../call/admission/process-admission.ts';
 import type { Cancellation } from '../context/cancellation.ts';
 import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
@@ -31,8 +31,11 @@ export interface Fleet extends AsyncDisposable, AdminConnection {
 	readonly telemetry: Telemetry;
 	/** The limits of this process, with the defaults filled in. */
 	readonly limits: Limits;
-	/** Admission control for the CPU of this process. A gateway asks it before it reads the body of a request. */
-	readonly admission: Admission;
+	/**
+	 * Admission control for the CPU of this process. A gateway asks it before it reads the body of a request. `undefined` in a
+	 * process with neither a transport nor a database: its gateway then has its own.
+	 */
+	readonly admission: AdmissionControl | undefined;
 
 	/**
 	 * Creates a typed client for callers outside of services. All clients of a fleet are one session for `causal` reads.

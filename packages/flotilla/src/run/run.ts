@@ -39,11 +39,8 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare, limits, networking, migrating } = await checked(
-		app,
-		options,
-		host,
-	);
+	const { services, settings, rerunShare, limits, networking, migrating, admitting } =
+		await checked(app, options, host);
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
 		? [options.databases]
@@ -111,6 +108,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			settings,
 			transport,
 			networking,
+			admitting,
 			registry,
 			member,
 			policies,
@@ -175,6 +173,8 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 		isGroup || options.transport !== undefined ? await import('./networking.ts') : undefined;
 	const hasDatabases = services.some(({ migrations }) => migrations !== undefined);
 	const migrating = hasDatabases ? await import('./migrate-at-start.ts') : undefined;
+	const admitting =
+		(networking ?? migrating) && (await import('../call/admission/call-admission.ts'));
 	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
@@ -188,7 +188,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkPolicies(options.policies ?? {}, names);
 	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare, limits, networking, migrating };
+	return { services, settings, rerunShare, limits, networking, migrating, admitting };
 }
 
 function rejectPostgresInGroup(services: readonly Service[]): void {

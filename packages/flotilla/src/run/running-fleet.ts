@@ -1,5 +1,6 @@
 import type { AdminPage, AdminRequest } from '../admin/request.ts';
 import type { AdminServer } from '../admin/server.ts';
+import type * as Admitting from '../call/admission/call-admission.ts';
 import { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient } from '../call/client.ts';
 import { Seen } from '../context/consistency.ts';
@@ -44,6 +45,8 @@ interface RunningFleetParts {
 	readonly transport: TransportOptions | undefined;
 	/** Present with a `transport`. */
 	readonly networking: typeof Networking | undefined;
+	/** Present with a `transport` or a database. */
+	readonly admitting: typeof Admitting | undefined;
 	readonly broker: Broker | undefined;
 	readonly adminToken: string | undefined;
 	readonly isSimulated: boolean;
@@ -76,6 +79,7 @@ export class RunningFleet implements Fleet {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
+	readonly admission: Fleet['admission'];
 	readonly #directory: DataDirectory;
 	readonly #databases: ReadonlyMap<string, Database>;
 	readonly #calls: CallPipeline;
@@ -106,7 +110,9 @@ export class RunningFleet implements Fleet {
 		this.limits = limits;
 		this.#directory = directory;
 		this.#databases = databases;
-		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh });
+		const admission = parts.admitting && new parts.admitting.CallAdmission(this);
+		this.admission = admission?.process;
+		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh, admission });
 		this.#registry = parts.registry;
 		this.#member = parts.member;
 		const { networking } = parts;
@@ -196,10 +202,6 @@ export class RunningFleet implements Fleet {
 			},
 			() => {}, // The process closed before, which `ready()` reports.
 		);
-	}
-
-	get admission(): Fleet['admission'] {
-		return this.#calls.admission.process;
 	}
 
 	get address(): Address | undefined {

@@ -39,7 +39,7 @@ export interface UnitOfWorkParts {
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
 	/** Learns how long calls wait for the database. */
-	readonly admission?: Pick<CallAdmission, 'databaseWait'>;
+	readonly admission?: Pick<CallAdmission, 'databaseWait'> | undefined;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeHost } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
-import { Cancellation, TraceContext } from 'flotilla/gateway';
+import { Cancellation, ProcessAdmission, TraceContext } from 'flotilla/gateway';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { resolveGatewayLimits } from '../limits.ts';
@@ -22,6 +22,7 @@ before(async () => {
 	const { fleet } = gateway;
 	pipeline = new OperationPipeline({
 		fleet,
+		admission: new ProcessAdmission(gateway.fleet),
 		limits: resolveGatewayLimits(),
 		verify: undefined,
 		rates: new Rates([], new LocalRateCounter(fleet.host.clock)),
@@ -88,6 +89,7 @@ for (const [change, find, ends] of [
 		const rates = new Rates([], new LocalRateCounter(clock));
 		const own = new OperationPipeline({
 			fleet: { ...gateway.fleet, contracts, host: { ...host, clock } },
+			admission: new ProcessAdmission(gateway.fleet),
 			limits: resolveGatewayLimits(),
 			verify: apiKeys({ find: async () => till }),
 			rates,

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
-import type { Cancellation, Operation, TraceContext } from 'flotilla/gateway';
+import type { AdmissionControl, Cancellation, Operation, TraceContext } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -56,6 +56,7 @@ export interface Admission {
 
 interface PipelineParts {
 	readonly fleet: Fleet;
+	readonly admission: AdmissionControl;
 	readonly limits: GatewayLimits;
 	readonly verify: Verifier | undefined;
 	readonly rates: Rates;
@@ -67,14 +68,16 @@ interface PipelineParts {
  */
 export class OperationPipeline {
 	readonly #fleet: Fleet;
+	readonly #cpu: AdmissionControl;
 	#verify: Verifier | undefined;
 	#rates: Rates;
 	readonly #attempts: Attempts;
 	readonly #streams: OpenStreams;
 	readonly #outcomeWaits: ReadonlyMap<Operation, OutcomeWait>;
 
-	constructor({ fleet, limits, verify, rates }: PipelineParts) {
+	constructor({ fleet, admission, limits, verify, rates }: PipelineParts) {
 		this.#fleet = fleet;
+		this.#cpu = admission;
 		this.#verify = verify;
 		this.#rates = rates;
 		this.#attempts = new Attempts(fleet.host.clock, limits);
@@ -124,9 +127,8 @@ export class OperationPipeline {
 		const { record, address: source, gone } = request;
 		if (record.waitedMs !== undefined) return undefined;
 		record.waitedMs = 0;
-		const { admission, limits } = this.#fleet;
-		const timeoutMs = timeoutOf(operation, request, limits);
-		const admitted = admission.admit({ name: operation.address, principal, source, timeoutMs });
+		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits);
+		const admitted = this.#cpu.admit({ name: operation.address, principal, source, timeoutMs });
 		return admitted?.then((waitedMs) => {
 			if (gone.reason !== undefined) throw gone.reason;
 			record.waitedMs = waitedMs;

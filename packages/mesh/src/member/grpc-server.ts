@@ -35,7 +35,6 @@ export function serveGrpc(
 	};
 	const inner: Fleet = {
 		...fleet,
-		admission: fleet.admission,
 		contracts: contracts.map((one) => ({
 			...one,
 			operations: new Map(one.operations.values().map(forMembers)),

@@ -53,7 +53,7 @@ export class AdmissionQueue<Request extends Queued> {
 		const { group, member } = request;
 		const ahead = this.#waiting.ahead(request);
 		const entry = { group, member, request, isNearFront: ahead <= admissionLimits.nearFront };
-		// Early in a burst the rate is unknown, and a resource that stands still may resume at any moment.
+		// Early in a burst the rate is unknown, and a resource that stalls may resume at any moment.
 		const isRateKnown = nowMs - this.#beganMs > this.#delayMs && this.#rate.isMoving;
 		const isPredictable = !entry.isNearFront && (isRateKnown || this.#isOverloaded(nowMs));
 		if (isPredictable && this.#isLate(entry, nowMs + ahead * this.#rate.intervalMs)) {

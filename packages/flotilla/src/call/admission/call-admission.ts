@@ -2,12 +2,12 @@ import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { CallContext } from '../call-context.ts';
 import { DatabaseAdmission } from './database-admission.ts';
-import { type Admission, ProcessAdmission } from './process-admission.ts';
+import { type AdmissionControl, ProcessAdmission } from './process-admission.ts';
 import type { AdmissionParts, NewRequest } from './waiting-room.ts';
 
 /** Decides when the calls that run in this process may start. Calls of accepted work always start at once. */
 export class CallAdmission {
-	readonly process: Admission;
+	readonly process: AdmissionControl;
 	readonly #parts: AdmissionParts;
 	readonly #databases = new Map<string, DatabaseAdmission>();
 	/** By address. An operation enters when it first uses its database, so that other operations never wait for that. */

@@ -26,7 +26,7 @@ test('a long queue is congestion only once it has lasted', () => {
 	assert.equal(backlogOf(200, 150).isCongested(150), true);
 });
 
-test('a database that stands still is congested, but not by a few stuck transactions', () => {
+test('a database that stalls is congested, but not by a few stuck transactions', () => {
 	assert.equal(backlogOf(20, 1_000).isCongested(4_000), true);
 	assert.equal(backlogOf(2, 1_000).isCongested(60_000), false);
 });

@@ -25,7 +25,7 @@ export class DrainRate {
 		return this.#served > 1;
 	}
 
-	/** The mean time between two items. A queue that stands still counts as serving one item in a window. */
+	/** The mean time between two items. A queue that stalls counts as serving one item in a window. */
 	get intervalMs(): number {
 		return this.#busyMs / Math.max(1, this.#served);
 	}

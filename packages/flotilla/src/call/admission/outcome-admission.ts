@@ -15,7 +15,7 @@ export class OutcomeAdmission {
 		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`);
 	}
 
-	/** Like `Admission.admit`. Call `leave` once for each request that it has let start. */
+	/** Like `AdmissionControl.admit`. Call `leave` once for each request that it has let start. */
 	enter(request: NewRequest): Promise<number> | undefined {
 		if (this.#waiting.length > 0 || this.#limit.room === 0) {
 			return this.#waiting.wait(request, this.#clock.monotonicMs());

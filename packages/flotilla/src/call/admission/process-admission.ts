@@ -5,7 +5,7 @@ import { TurnPacer } from './turn-pacer.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
 
 /** Admission control for the CPU of a process. Every new request from outside the process asks it before it starts. */
-export interface Admission {
+export interface AdmissionControl {
 	/**
 	 * Returns `undefined` if the request may start at once. Otherwise the promise resolves when it may start, with the
 	 * milliseconds that it has waited since it reached this machine. They count towards its deadline.
@@ -19,7 +19,7 @@ export interface Admission {
 }
 
 /** Costs one reading of the clock for each request while the event loop is idle from time to time, and paces them otherwise. */
-export class ProcessAdmission implements Admission {
+export class ProcessAdmission implements AdmissionControl {
 	readonly #clock: Clock;
 	readonly #delayMs: number;
 	readonly #waiting: WaitingRoom;

@@ -1,8 +1,9 @@
 import { identityOf, type Principal } from '../../context/principal.ts';
-import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
+import type { Histogram } from '../../telemetry/histogram.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { AdmissionQueue, type Queued } from './admission-queue.ts';
 import type { Owner } from './fair-queue.ts';
@@ -36,6 +37,7 @@ export class WaitingRoom {
 	readonly #resource: string;
 	readonly #onCheck: () => void;
 	readonly #queue: AdmissionQueue<Waiting>;
+	#delays: Histogram | undefined;
 	#isChecking = false;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
@@ -73,10 +75,12 @@ export class WaitingRoom {
 		const next = this.#queue.take(nowMs, this.#reject);
 		if (next === undefined) return false;
 		const waitedMs = nowMs - next.arrivedMs;
-		const help = 'Time that requests waited to start, if they could not start at once.';
-		this.#parts.telemetry.metrics
-			.histogram('flotilla.admission.delay', help, { resource: this.#resource })
-			.record(waitedMs);
+		this.#delays ??= this.#parts.telemetry.metrics.histogram(
+			'flotilla.admission.delay',
+			'Time that requests waited to start, if they could not start at once.',
+			{ resource: this.#resource },
+		);
+		this.#delays.record(waitedMs);
 		next.resolve(waitedMs);
 		return true;
 	}
@@ -113,11 +117,6 @@ export class WaitingRoom {
 			this.#parts.telemetry.log('warn', 'the process is overloaded and rejects requests', fields),
 		);
 	}
-}
-
-/** Whether admission control has rejected a request. An overloaded process logs a summary instead of a warning for each. */
-export function isAdmissionRejection(error: unknown): boolean {
-	return isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
 }
 
 /** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */

@@ -26,7 +26,8 @@ export function unknownFields(json: JsonSchema, value: unknown): readonly string
 		plan = new Plans(json).of([json]);
 		planOfRoot.set(json, plan);
 	}
-	return plan.unknownIn(value) ?? none;
+	const found = plan.unknownIn(value);
+	return found === undefined ? none : pointersOf(found, '');
 }
 
 /**
@@ -99,6 +100,12 @@ const leavesOfNode = new WeakMap<object, readonly Leaf[]>();
 const planOfRoot = new WeakMap<JsonSchema, Plan>();
 const none: readonly string[] = [];
 
+/** A key that is unknown itself, if nothing is below it, or that leads to unknown ones. */
+interface Finding {
+	readonly key: string | number;
+	readonly below: readonly Finding[];
+}
+
 /** The plans for the places in the values of one schema. Places with the same schemas share one, so recursion ends. */
 class Plans {
 	readonly #root: JsonSchema;
@@ -150,29 +157,33 @@ class Plan {
 		this.#prefixLength = Math.max(0, ...this.#arrays.map(({ prefix }) => prefix.length));
 	}
 
-	/** Pointers from this place; `undefined` for none. */
-	unknownIn(value: unknown): string[] | undefined {
+	/** Returns `undefined` if all fields are known. */
+	unknownIn(value: unknown): Finding[] | undefined {
 		if (typeof value !== 'object' || value === null) return undefined;
 		return Array.isArray(value) ? this.#inItems(value) : this.#inFields(value as JsonSchema);
 	}
 
-	#inItems(items: readonly unknown[]): string[] | undefined {
+	#inItems(items: readonly unknown[]): Finding[] | undefined {
 		if (this.#arrays.length === 0) return undefined;
-		let found: string[] | undefined;
+		let found: Finding[] | undefined;
 		for (let index = 0; index < items.length; index++) {
 			const below = this.#ofItem(Math.min(index, this.#prefixLength)).unknownIn(items[index]);
-			if (below !== undefined) found = withPointers(found, `/${index}`, below);
+			if (below === undefined) continue;
+			found ??= [];
+			found.push({ key: index, below });
 		}
 		return found;
 	}
 
-	#inFields(value: JsonSchema): string[] | undefined {
+	#inFields(value: JsonSchema): Finding[] | undefined {
 		if (this.#objects.length === 0) return undefined;
-		let found: string[] | undefined;
+		let found: Finding[] | undefined;
 		for (const key of Object.keys(value)) {
 			const plan = this.#fields.get(key) ?? this.#planField(key);
-			const below = plan === undefined ? [''] : plan.unknownIn(value[key]);
-			if (below !== undefined) found = withPointers(found, issuePath('', key), below);
+			const below = plan === undefined ? [] : plan.unknownIn(value[key]);
+			if (below === undefined) continue;
+			found ??= [];
+			found.push({ key, below });
 		}
 		return found;
 	}
@@ -201,9 +212,11 @@ class Plan {
 	}
 }
 
-function withPointers(found: string[] = [], place: string, below: readonly string[]): string[] {
-	for (const pointer of below) found.push(place + pointer);
-	return found;
+function pointersOf(findings: readonly Finding[], parent: string): string[] {
+	return findings.flatMap(({ key, below }) => {
+		const pointer = issuePath(parent, key);
+		return below.length === 0 ? pointer : pointersOf(below, pointer);
+	});
 }
 
 function pushSchemasOfKey(leaf: Leaf, key: string, schemas: unknown[]): void {

@@ -8,7 +8,7 @@ test('an error names its code, what happened and what to do', () => {
 	const error = new FlotillaError('FLOTILLA_OVERLOADED', 'It is full.', { cause });
 	assert.equal(
 		error.message,
-		'FLOTILLA_OVERLOADED: It is full. Retry later, with backoff. If this load is normal, raise the limit.',
+		'FLOTILLA_OVERLOADED: It is full. Retry later, with backoff. If this load is normal, add capacity or raise the limit.',
 	);
 	assert.deepEqual([error.name, error.effect, error.cause], ['FlotillaError', 'none', cause]);
 	assert.deepEqual(error.details, {});

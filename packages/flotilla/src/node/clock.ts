@@ -7,8 +7,8 @@ const delayMsMax = 2_147_483_647;
 
 /** The clock of the operating system. */
 export class NodeClock implements Clock {
-	/** The deferred callbacks during a hold. */
-	#held: (() => void)[] | undefined;
+	/** The deferred callbacks during a hold. It is no `#` field, so that `Object.create` can derive a clock from this one. */
+	private held: (() => void)[] | undefined;
 
 	wallMs(): number {
 		return Date.now();
@@ -31,17 +31,17 @@ export class NodeClock implements Clock {
 	}
 
 	defer(callback: () => void): void {
-		if (this.#held === undefined) inEmptyContext(() => setImmediate(callback));
-		else this.#held.push(callback);
+		if (this.held === undefined) inEmptyContext(() => setImmediate(callback));
+		else this.held.push(callback);
 	}
 
 	holdDeferred(keepsHolding: () => boolean): void {
-		this.#held ??= [];
+		this.held ??= [];
 		const check = (): void => {
 			if (keepsHolding()) setImmediate(check);
 			else {
-				for (const callback of this.#held ?? []) setImmediate(callback);
-				this.#held = undefined;
+				for (const callback of this.held ?? []) setImmediate(callback);
+				this.held = undefined;
 			}
 		};
 		inEmptyContext(() => setImmediate(check));

@@ -30,7 +30,7 @@ async function start(opened: AsyncDisposableStack, options: StalledOptions) {
 	return { child, address, exited };
 }
 
-/** Repeats a command that has waited too long for a lock, or was shed meanwhile, under the same key. */
+/** Repeats a command that has waited too long for a lock, or was shed in the meantime, under the same key. */
 async function addOnce(counter: Adder, input: Parameters<Adder['add']>[0]) {
 	const options = { idempotencyKey: randomUUID(), timeoutMs: LOCKS_RELEASED_MS };
 	for (;;) {

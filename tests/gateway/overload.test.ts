@@ -3,6 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -85,4 +86,38 @@ test('a flood over GraphQL and gRPC is rejected, too', async () => {
 		);
 	let count = 0;
 	await assertCalmBesideFlood(port, () => (count++ % 2 === 0 ? overGraphql() : overGrpc()));
+});
+
+/** Asserts that another client is served at once while a process has about four seconds of work from `attack`. */
+async function assertServedDuring(port: number, attack: () => void): Promise<void> {
+	const calm = getter(port, '127.0.0.2', '/v1/grind');
+	assert.equal(await calm(), 'succeeded');
+	attack();
+	const samples = await openLoop([{ seconds: 1, perSecond: 5 }], calm);
+	assert.ok(
+		samples.every(({ verdict, latencyMs }) => verdict === 'succeeded' && latencyMs < 2_000),
+	);
+}
+
+test('bodies that come after their heads wait for another turn', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'both');
+	const head = 'POST /v1/mix HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\n';
+	const sockets = Array.from({ length: 200 }, () => {
+		const socket = opened.adopt(connect(port, '127.0.0.1'), (one) => void one.destroy());
+		socket.write(`${head}content-length: 7\r\nexpect: 100-continue\r\n\r\n`);
+		return socket;
+	});
+	await Promise.all(sockets.map((socket) => once(socket, 'data')));
+	await assertServedDuring(port, () => {
+		for (const socket of sockets) socket.write('{"n":1}');
+	});
+});
+
+test('the operations of one GraphQL request take turns with other clients', async () => {
+	await using opened = new AsyncDisposableStack();
+	const port = await start(opened, 'both');
+	const fields = Array.from({ length: 200 }, (_, n) => `a${n}:millWeigh(n:${n})`);
+	const many = getter(port, '127.0.0.1', `/graphql?query=%7B${fields.join(',')}%7D`);
+	await assertServedDuring(port, () => void many().catch(() => {}));
 });

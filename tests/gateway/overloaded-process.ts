@@ -10,7 +10,11 @@ const Mill = contract('mill', {
 	version: 1,
 	queries: {
 		grind: { http: 'GET /grind', auth: 'public', output: z.string(), timeoutMs: 4_000 },
+		weigh: { auth: 'public', input: z.object({ n: z.int() }), output: z.string() },
 		sift: { http: 'GET /sift', auth: 'public', output: z.string(), timeoutMs: 4_000 },
+	},
+	commands: {
+		mix: { http: 'POST /mix', auth: 'public', input: z.object({ n: z.int() }), idempotent: true },
 	},
 });
 
@@ -29,7 +33,8 @@ const transport = {
 };
 // `sift` takes its time in a later turn of the event loop, in a batch with others.
 const mill = service(Mill, { migrations: [] }, ({ read }) => ({
-	queries: { grind, sift: () => read(grind) },
+	queries: { grind, weigh: grind, sift: () => read(grind) },
+	commands: { mix: () => void grind() },
 }));
 const fleet = await run(app('mills', [mill]), {
 	dataDir,

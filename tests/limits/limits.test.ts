@@ -222,16 +222,17 @@ const checks: Record<keyof Limits, Check> = {
 		await database.prepare('blocker', (session) => session.query(sql`create table held (n int)`));
 		let runs = 0;
 		const write = () => bench.client.command(bench.input(({ tx }) => tx(() => void runs++)));
-		const blocked = Promise.all(times(10, write));
+		const blocked = Promise.all(times(100, write));
+		await bench.timeOf(bench.client.query(bench.input(() => {})), 0);
 		const startMs = bench.clock.monotonicMs();
-		await bench.until(() => bench.clock.monotonicMs() >= startMs + 1_000, 10);
+		await bench.until(() => bench.clock.monotonicMs() >= startMs + 4 * value, 10);
 		const rejected = write();
-		assertAbout(await bench.timeOf(rejected, 5), 3 * value);
+		assert.equal(await bench.timeOf(rejected, 0), 0);
 		await assert.rejects(rejected, { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
 		await assert.rejects(rejected, new RegExp(`transactions of lab \\(limit '${name}'`));
 		await database.decide('blocker', 'abort');
 		await blocked;
-		assert.equal(runs, 10);
+		assert.equal(runs, 100);
 	},
 	async callsInFlight(bench, value, name) {
 		await Promise.all(times(value, () => hang(bench)));

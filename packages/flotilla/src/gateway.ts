@@ -5,7 +5,8 @@
  * @module
  */
 
-export { OutcomeAdmission } from './call/admission/outcome-admission.ts';
+export { admissionLimits } from './call/admission/limits.ts';
+export { OutcomeAdmission, type OutcomePlace } from './call/admission/outcome-admission.ts';
 export { type AdmissionControl, ProcessAdmission } from './call/admission/process-admission.ts';
 export type { NewRequest } from './call/admission/waiting-room.ts';
 export { isAdmissionRejection } from './call/retry.ts';

@@ -4,6 +4,7 @@ import type { Fleet } from 'flotilla/run';
 import type { CustomRoute } from './custom-route.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
+import type { Admission } from './pipeline/operation-pipeline.ts';
 import type { RequestContext } from './request-context.ts';
 import { responseHeaders } from './response-headers.ts';
 import type { PathFields } from './route-table.ts';
@@ -23,14 +24,16 @@ export class CustomRouteHandler {
 		const { fleet, bodies, limits } = this.#parts;
 		const { bodyBytes = limits.bodyBytes } = this.#route;
 		const body = hasBody(context.request) ? await bodies.receive(context, bodyBytes) : undefined;
-		const principal = context.admission?.principal;
+		const { principal, request: admitted } = context.admission as Admission;
+		await this.#parts.pipeline.awaitTurn(this.#route, admitted);
+		const caller = { principal, trace: context.trace, clientAddress: admitted.address };
 		const request = this.#requestOf(context, body as Buffer<ArrayBuffer> | undefined);
 		try {
 			const response = await this.#route.handle({
 				request,
 				fields,
 				principal,
-				client: (contract) => fleet.client(contract, { principal, trace: context.trace }),
+				client: (contract) => fleet.client(contract, caller),
 				fleet,
 			});
 			await this.#send(response, context);
@@ -85,7 +88,8 @@ export class CustomRouteHandler {
 				const { done, value } = await reader.read();
 				if (done) return;
 				if (response.write(value)) continue;
-				await context.unsent.drained(fleet.host.clock, limits.stallTimeoutMs);
+				if (!(await context.unsent.drained(fleet.host.clock, limits.stallTimeoutMs)))
+					return cancel();
 			}
 		} catch (error) {
 			context.problemCode = 'FLOTILLA_HANDLER_FAILED';

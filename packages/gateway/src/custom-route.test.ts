@@ -187,3 +187,23 @@ test('the response of a route cannot set the headers of a connection', async () 
 		[null, null, '1'],
 	);
 });
+
+test('a body that has no room is cancelled, although its source never waits', async () => {
+	const cancelled = Promise.withResolvers<void>();
+	let chunks = 0;
+	const endless = () =>
+		new ReadableStream({
+			pull: (controller) => {
+				if (++chunks < 10_000) controller.enqueue(new Uint8Array(1_000_000));
+				else controller.close();
+			},
+			cancel: () => cancelled.resolve(),
+		});
+	await using gateway = await openTestGateway({
+		limits: { responsesBytes: 65_536 },
+		routes: [route('GET /export', { auth: 'public' }, () => new Response(endless()))],
+	});
+	await assert.rejects(async () => (await gateway.fetch('/export')).arrayBuffer());
+	assert.ok(chunks < 100, `${chunks} chunks were read`);
+	await cancelled.promise;
+});

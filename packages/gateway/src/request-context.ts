@@ -74,8 +74,10 @@ export class RequestContext<
 	attempt: Attempt | undefined = undefined;
 	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay = false;
-	/** How long it has waited to start, once it has asked to. */
-	waitedMs: number | undefined = undefined;
+	/** How long it has waited for turns since its last call began. */
+	waitedMs = 0;
+	/** The end of its present turn, on the monotonic clock. */
+	turnEndMs: number = Number.NEGATIVE_INFINITY;
 	/** The rates that it has used. */
 	rates: UsedRates | undefined = undefined;
 	/** Whether its next call has been counted for its address already. */

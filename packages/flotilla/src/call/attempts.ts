@@ -49,6 +49,7 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	#parallel: readonly Attempt<T>[] = none;
 	#failed: readonly Failed[] = none;
 	#isInBulkhead = false;
+	#releaseShare: (() => void) | undefined;
 
 	constructor(
 		remote: RemoteOperation<T>,
@@ -65,11 +66,23 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	begin(): void {
 		const { service, host } = this.remote;
 		this.#isInBulkhead = service.bulkhead.enter(this.call.priority);
-		if (!this.#isInBulkhead) throw overloaded(this.call.operation, service);
+		if (!this.#isInBulkhead || !this.#claimShare()) {
+			this.#leaveBulkhead();
+			throw overloaded(this.call.operation, service);
+		}
 		const nowMs = this.#nowMs();
 		service.budget.called(nowMs);
 		host.onState?.('call.sent');
 		this.#choose(nowMs);
+	}
+
+	/** The calls of one client, which may all wait in an overloaded service, must leave room for those of others. */
+	#claimShare(): boolean {
+		const { bulkhead } = this.remote.service;
+		const { clientAddress } = this.call;
+		if (clientAddress === undefined || !bulkhead.isContended) return true;
+		this.#releaseShare = bulkhead.claim(clientAddress);
+		return this.#releaseShare !== undefined;
 	}
 
 	#choose(nowMs: number, avoid?: Target): void {
@@ -276,6 +289,8 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	#leaveBulkhead(): void {
 		if (this.#isInBulkhead) this.remote.service.bulkhead.leave();
 		this.#isInBulkhead = false;
+		this.#releaseShare?.();
+		this.#releaseShare = undefined;
 	}
 
 	#nowMs(): number {
@@ -321,7 +336,7 @@ function justStopped({ service }: Operation): FlotillaError {
 }
 
 function overloaded({ address }: Operation, { policy }: CalledService): FlotillaError {
-	const message = `${address} was not called: this process has ${policy.concurrency} calls in flight to its service (limit 'callsPerService', or its entry in 'policies').`;
+	const message = `${address} was not called: this process may have ${policy.concurrency} calls in flight to its service, and one client three quarters of them (limit 'callsPerService', or its entry in 'policies').`;
 	return new FlotillaError('FLOTILLA_OVERLOADED', message, { details: { operation: address } });
 }
 

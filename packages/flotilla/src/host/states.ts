@@ -38,7 +38,7 @@ const table = {
 	},
 
 	'admission.queued': {
-		description: 'A new call waits to start, because the database of its service is congested.',
+		description: 'A call waits for its turn, because the database of its service is congested.',
 		faults: ['database.slow-statement', 'disk.slow'],
 	},
 	'admission.rejected': {

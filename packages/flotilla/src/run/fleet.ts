@@ -45,7 +45,7 @@ export interface Fleet extends AsyncDisposable, AdminConnection {
 	 */
 	client<C extends Contract>(
 		contract: C,
-		caller?: Pick<CallOrigin, 'principal' | 'trace'>,
+		caller?: Pick<CallOrigin, 'principal' | 'trace' | 'clientAddress'>,
 	): Client<C>;
 
 	/**

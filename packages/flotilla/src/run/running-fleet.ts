@@ -218,7 +218,7 @@ export class RunningFleet implements Fleet {
 
 	client<C extends Contract>(
 		contract: C,
-		caller?: Pick<CallOrigin, 'principal' | 'trace'>,
+		caller?: Pick<CallOrigin, 'principal' | 'trace' | 'clientAddress'>,
 	): Client<C> {
 		const origin = { ...caller, isExternal: caller !== undefined, seen: this.#seen };
 		return createClient(contract, {

@@ -38,8 +38,8 @@ export interface UnitOfWorkParts {
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
-	/** Learns how long calls wait for the database. */
-	readonly admission?: Pick<CallAdmission, 'databaseWait'> | undefined;
+	/** Keeps the queue of the database short. */
+	readonly admission?: Pick<CallAdmission, 'enterDatabase'> | undefined;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */
@@ -138,7 +138,8 @@ export class UnitOfWork {
 	): Promise<Outcome<T>> {
 		const { database, host, admission } = this.#parts;
 		return this.#recorded(context, this.#writes, async () => {
-			const endWait = admission?.databaseWait(context, 'command');
+			const entered = admission?.enterDatabase(context, 'command');
+			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
 				endWait?.();
@@ -185,14 +186,17 @@ export class UnitOfWork {
 		const snapshot: SnapshotRequest['take'] = (use) =>
 			replicaReads?.snapshot(use, context) ?? database.snapshot(use);
 		const take: SnapshotRequest['take'] = (use) => {
-			const endWait = this.#parts.admission?.databaseWait(context, 'query');
-			if (endWait === undefined) return snapshot(use);
-			const taken = snapshot((session) => {
-				endWait();
-				return use(session);
-			});
-			taken.catch(endWait);
-			return taken;
+			const takeInPlace = (endWait: () => void) => {
+				const taken = snapshot((session) => {
+					endWait();
+					return use(session);
+				});
+				taken.catch(endWait);
+				return taken;
+			};
+			const entered = this.#parts.admission?.enterDatabase(context, 'query');
+			if (entered === undefined) return snapshot(use);
+			return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
 		};
 		return this.#recorded(context, this.#reads, () =>
 			this.snapshot(

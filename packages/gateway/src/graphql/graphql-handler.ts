@@ -5,7 +5,7 @@ import { eventText, writeEvents } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { graphqlPath } from '../own-routes.ts';
-import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
+import { type GatewayRequest, wholeRequest } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
 import { parseQuery } from '../query-string.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -54,6 +54,7 @@ export class GraphqlHandler {
 		// Introspection and wrong documents call no operation, and cost more than most calls.
 		await pipeline.prepay(request);
 		const body = isPost ? await bodies.receive(context, limits.bodyBytes) : undefined;
+		await pipeline.awaitTurn(wholeRequest, request);
 		const cost = this.#newCost(context);
 		const operation = this.#bind(this.#read(context, body), cost, isPost);
 		if (operation.errors !== undefined) {

@@ -41,7 +41,7 @@ function guest(more: Partial<GatewayRequest> = {}): GatewayRequest {
 		address: '192.0.2.1',
 		trace: TraceContext.root(gateway.fleet.host.random),
 		gone: new Cancellation(),
-		record: { attempt: undefined, isReplay: false, waitedMs: undefined, rates: undefined },
+		record: { attempt: undefined, isReplay: false, waitedMs: 0, turnEndMs: 0, rates: undefined },
 		...more,
 	};
 }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
 import type { AdmissionControl, Cancellation, Operation, TraceContext } from 'flotilla/gateway';
+import { admissionLimits } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -39,8 +40,10 @@ export interface RequestRecord extends RateRecord {
 	attempt: Attempt | undefined;
 	/** Whether the result, or the declared error, was recorded for an earlier attempt. */
 	isReplay: boolean;
-	/** How long it has waited to start, once it has asked to. All its calls share that. */
-	waitedMs: number | undefined;
+	/** How long it has waited for turns since its last call began. The next call has that much less time. */
+	waitedMs: number;
+	/** The end of its present turn, on the monotonic clock. */
+	turnEndMs: number;
 }
 
 /** A request that may call an operation. */
@@ -53,6 +56,9 @@ export interface Admission {
 	/** Whether they have expired, so that the caller may only get the result of an earlier attempt. */
 	readonly hasExpired: boolean;
 }
+
+/** Stands for the operations of a request that are not known yet. */
+export const wholeRequest: Reachable = { address: 'The request', auth: 'public' };
 
 interface PipelineParts {
 	readonly fleet: Fleet;
@@ -113,25 +119,30 @@ export class OperationPipeline {
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
-		const turn = this.#awaitTurn(operation, request, principal);
+		const turn = this.awaitTurn(operation, request);
 		if (turn !== undefined) await turn;
 		return { request, principal, expiresAtMs, hasExpired };
 	}
 
-	/** Returns `undefined` if the request may start at once, or has started. */
-	#awaitTurn(
-		operation: Reachable,
-		request: GatewayRequest,
-		principal: Principal | undefined,
-	): Promise<void> | undefined {
+	/**
+	 * Returns `undefined` if the request may continue at once. A turn lasts only for a moment: a request whose body comes later, or
+	 * that calls many operations, needs further ones.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`, `FLOTILLA_CANCELLED`; by rejecting.
+	 */
+	awaitTurn(operation: Reachable, request: GatewayRequest): Promise<void> | undefined {
 		const { record, address: source, gone } = request;
-		if (record.waitedMs !== undefined) return undefined;
-		record.waitedMs = 0;
-		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits);
-		const admitted = this.#cpu.admit({ name: operation.address, principal, source, timeoutMs });
+		const { clock } = this.#fleet.host;
+		const nowMs = clock.monotonicMs();
+		if (nowMs < record.turnEndMs) return undefined;
+		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits) - record.waitedMs;
+		const name = operation.address;
+		const admitted = this.#cpu.admit({ name, principal: record.payer, source, timeoutMs });
+		if (admitted === undefined) record.turnEndMs = nowMs + admissionLimits.turnMs;
 		return admitted?.then((waitedMs) => {
 			if (gone.reason !== undefined) throw gone.reason;
-			record.waitedMs = waitedMs;
+			record.turnEndMs = clock.monotonicMs() + admissionLimits.turnMs;
+			record.waitedMs += waitedMs;
 		});
 	}
 
@@ -146,9 +157,8 @@ export class OperationPipeline {
 		request.record.isPrepaid = true;
 		// Each operation reports wrong credentials itself.
 		const sender = await request.credentials.sender(this.#verify).catch(() => undefined);
-		const payer = sender?.hasExpired ? undefined : sender?.principal;
-		request.record.payer = payer;
-		await this.#awaitTurn({ address: 'The request', auth: 'public' }, request, payer);
+		request.record.payer = sender?.hasExpired ? undefined : sender?.principal;
+		await this.awaitTurn(wholeRequest, request);
 	}
 
 	/**
@@ -164,6 +174,12 @@ export class OperationPipeline {
 	}
 
 	#call(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
+		const turn = this.awaitTurn(operation, admission.request);
+		if (turn === undefined) return this.#callNow(operation, input, admission);
+		return turn.then(() => this.#callNow(operation, input, admission));
+	}
+
+	#callNow(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
 		const caller = callerOf(operation, admission, this.#fleet.limits);
 		const accountField = operation.http?.limitAttemptsBy;
 		if (accountField === undefined) return this.#fleet.invoke(operation, input, caller);
@@ -181,11 +197,16 @@ export class OperationPipeline {
 		const { limits, host } = this.#fleet;
 		const { request, principal } = admission;
 		const { record, waitMs = wait.condition.waitMs } = request;
-		const timeoutMs = timeoutOf(operation, request, limits) - (record.waitedMs ?? 0);
+		const timeoutMs = timeoutOf(operation, request, limits) - record.waitedMs;
 		const name = operation.address;
-		const turn = wait.admission.enter({ name, principal, source: request.address, timeoutMs });
-		if (turn !== undefined) record.waitedMs = (record.waitedMs ?? 0) + (await turn);
-		let outcomeMs = Infinity;
+		const place = await wait.admission.enter({
+			name,
+			principal,
+			source: request.address,
+			timeoutMs,
+		});
+		record.waitedMs += place.waitedMs;
+		let outcomeMs: number | undefined;
 		try {
 			const first = await this.#call(operation, input, admission);
 			const resultMs = host.clock.monotonicMs();
@@ -200,7 +221,7 @@ export class OperationPipeline {
 			}
 			return last;
 		} finally {
-			wait.admission.leave(outcomeMs);
+			place.leave(outcomeMs);
 		}
 	}
 
@@ -304,18 +325,21 @@ function timeoutOf(
 	return Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs);
 }
 
+/** Charges the wait of the request to this call. */
 function callerOf(
 	operation: Operation,
 	{ principal, hasExpired, request }: Admission,
 	limits: Fleet['limits'],
 ): CallOrigin {
 	const { trace, gone, idempotencyKey, record } = request;
+	const timeoutMs = timeoutOf(operation, request, limits) - record.waitedMs;
+	record.waitedMs = 0;
 	return {
 		principal,
 		trace,
 		cancelledBy: gone,
 		clientAddress: request.address,
-		timeoutMs: timeoutOf(operation, request, limits) - (record.waitedMs ?? 0),
+		timeoutMs,
 		idempotencyKey: recordsResults(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,
 		consistency: operation.kind === 'query' ? request.consistency : undefined,

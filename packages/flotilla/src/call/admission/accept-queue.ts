@@ -12,6 +12,7 @@ export class AcceptQueue {
 	readonly #clock: Clock;
 	#hasAccepted = false;
 	#isHolding = false;
+	#releasedMs = Number.NEGATIVE_INFINITY;
 	/** Since when connections may have been waiting; `undefined` if the last hold has left none. */
 	#waitingSinceMs: number | undefined;
 
@@ -34,10 +35,11 @@ export class AcceptQueue {
 		this.#clock.holdDeferred?.(() => {
 			const nowMs = this.#clock.monotonicMs();
 			// The first call comes after the work of this turn, which was deferred before the hold.
-			endMs ??= nowMs + Math.max(admissionLimits.turnMs, nowMs - turnBeganMs);
+			endMs ??= nowMs + holdMsAfter(nowMs - Math.max(turnBeganMs, this.#releasedMs));
 			if (!this.#hasAccepted) this.#waitingSinceMs = undefined;
 			this.#isHolding = this.#hasAccepted && nowMs < endMs;
 			this.#hasAccepted = false;
+			this.#releasedMs = nowMs;
 			return this.#isHolding;
 		});
 	}
@@ -46,4 +48,9 @@ export class AcceptQueue {
 	reset(): void {
 		this.#waitingSinceMs = undefined;
 	}
+}
+
+/** A hold may last as long as the work since the previous one, within bounds. */
+function holdMsAfter(workMs: number): number {
+	return Math.min(Math.max(admissionLimits.turnMs / 2, workMs), admissionLimits.acceptFirstMs);
 }

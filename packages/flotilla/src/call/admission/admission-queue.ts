@@ -11,8 +11,8 @@ export interface Queued extends Owner {
 
 interface Entry<Request> extends Owner {
 	readonly request: Request;
-	/** Whether few requests were ahead of it when it arrived. */
-	readonly isNearFront: boolean;
+	/** `front`: few requests were ahead of it when it arrived. `begun`: its handler is running already. */
+	readonly place: 'back' | 'front' | 'begun';
 }
 
 /**
@@ -45,32 +45,39 @@ export class AdmissionQueue<Request extends Queued> {
 		return this.#waiting.length;
 	}
 
-	/** Enqueues a request. Returns `false` if it must be rejected instead. */
-	offer(request: Request, nowMs: number): boolean {
-		// A queue that rejections have emptied has not recovered.
-		if (this.length === 0 && nowMs - this.#rejectedMs > this.#delayMs) this.#beganMs = nowMs;
-		this.#rate.record(nowMs, this.length, 0);
-		const { group, member } = request;
+	/** Whether a request that arrives now may start in time. If not, it counts as rejected. */
+	accepts(request: Queued, nowMs: number): boolean {
 		const ahead = this.#waiting.ahead(request);
-		const entry = { group, member, request, isNearFront: ahead <= admissionLimits.nearFront };
+		if (ahead <= admissionLimits.nearFront) return true;
+		this.#rate.record(nowMs, this.length, 0);
 		// Early in a burst the rate is unknown, and a resource that stalls may resume at any moment.
 		const isRateKnown = nowMs - this.#beganMs > this.#delayMs && this.#rate.isMoving;
-		const isPredictable = !entry.isNearFront && (isRateKnown || this.#isOverloaded(nowMs));
-		if (isPredictable && this.#isLate(entry, nowMs + ahead * this.#rate.intervalMs)) {
-			this.#rejectedMs = nowMs;
-			return false;
-		}
-		this.#waiting.push(entry);
-		this.#rate.record(nowMs, this.length, 0);
+		if (!isRateKnown && !this.#isOverloaded(nowMs)) return true;
+		if (!this.#isLate(request, 'back', nowMs + ahead * this.#rate.intervalMs)) return true;
+		this.#rejectedMs = nowMs;
+		return false;
+	}
+
+	/** Enqueues a request. Returns `false` if it must be rejected instead. */
+	offer(request: Request, nowMs: number): boolean {
+		if (!this.accepts(request, nowMs)) return false;
+		const isNearFront = this.#waiting.ahead(request) <= admissionLimits.nearFront;
+		this.#push(request, isNearFront ? 'front' : 'back', nowMs);
 		return true;
+	}
+
+	/** Enqueues a request whose handler has begun, and may have had effects. Only its timeout bounds its wait. */
+	resume(request: Request, nowMs: number): void {
+		this.#push(request, 'begun', nowMs);
 	}
 
 	/** Dequeues the request that starts now. Passes those before it that are too late to `reject`. */
 	take(nowMs: number, reject: (request: Request) => void): Request | undefined {
 		let next = this.#waiting.shift();
-		for (; next !== undefined && this.#isLate(next, nowMs); next = this.#waiting.shift()) {
+		while (next !== undefined && this.#isLate(next.request, next.place, nowMs)) {
 			this.#rejectedMs = nowMs;
 			reject(next.request);
+			next = this.#waiting.shift();
 		}
 		this.#rate.record(nowMs, this.length, Number(next !== undefined));
 		return next?.request;
@@ -78,18 +85,31 @@ export class AdmissionQueue<Request extends Queued> {
 
 	/** Dequeues the requests that can no longer start in time. */
 	expire(nowMs: number): readonly Request[] {
-		const late = this.#waiting.remove((entry) => this.#isLate(entry, nowMs));
+		const late = this.#waiting.remove(({ request, place }) => this.#isLate(request, place, nowMs));
 		this.#rate.record(nowMs, this.length, 0);
 		if (late.length > 0) this.#rejectedMs = nowMs;
 		return late.map(({ request }) => request);
+	}
+
+	#push(request: Request, place: Entry<Request>['place'], nowMs: number): void {
+		// A queue that rejections have emptied has not recovered.
+		if (this.length === 0 && nowMs - this.#rejectedMs > this.#delayMs) this.#beganMs = nowMs;
+		this.#waiting.push({ group: request.group, member: request.member, request, place });
+		this.#rate.record(nowMs, this.length, 0);
 	}
 
 	#isOverloaded(nowMs: number): boolean {
 		return nowMs - this.#beganMs > this.#burstMs;
 	}
 
-	#isLate({ request, isNearFront }: Entry<Request>, startMs: number): boolean {
-		const allowedMs = this.#isOverloaded(startMs) && !isNearFront ? this.#delayMs : this.#burstMs;
-		return startMs - request.arrivedMs > Math.min(allowedMs, request.timeoutMs / 2);
+	#isLate(
+		{ arrivedMs, timeoutMs }: Queued,
+		place: Entry<Request>['place'],
+		startMs: number,
+	): boolean {
+		const waitedMs = startMs - arrivedMs;
+		if (place === 'begun') return waitedMs > timeoutMs / 2;
+		const isStrict = place === 'back' && this.#isOverloaded(startMs);
+		return waitedMs > Math.min(isStrict ? this.#delayMs : this.#burstMs, timeoutMs / 2);
 	}
 }

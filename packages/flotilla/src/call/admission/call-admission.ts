@@ -1,7 +1,7 @@
 import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { CallContext } from '../call-context.ts';
-import { DatabaseAdmission } from './database-admission.ts';
+import { DatabaseAdmission, type EndWait } from './database-admission.ts';
 import { type AdmissionControl, ProcessAdmission } from './process-admission.ts';
 import type { AdmissionParts, NewRequest } from './waiting-room.ts';
 
@@ -10,7 +10,7 @@ export class CallAdmission {
 	readonly process: AdmissionControl;
 	readonly #parts: AdmissionParts;
 	readonly #databases = new Map<string, DatabaseAdmission>();
-	/** By address. An operation enters when it first uses its database, so that other operations never wait for that. */
+	/** By address. An operation enters when it first uses its database, so that other operations are never rejected for that. */
 	readonly #databaseOf = new Map<string, DatabaseAdmission>();
 
 	constructor(parts: AdmissionParts) {
@@ -30,16 +30,17 @@ export class CallAdmission {
 	}
 
 	/**
-	 * Measures the wait for a database: that of a command for a transaction, and that of a query for a read. Call the returned
-	 * function when it has started, and when it has ended. Returns `undefined` for all other work.
+	 * Takes a place in the queue of a database: for the transaction of a command, or for a read of a query. Returns `undefined` for
+	 * all other work, which needs none. The promise rejects with `FLOTILLA_OVERLOADED`.
 	 */
-	databaseWait(context: Context, kind: Operation['kind']): (() => void) | undefined {
+	enterDatabase(context: Context, kind: Operation['kind']): EndWait | Promise<EndWait> | undefined {
 		if (!(context instanceof CallContext) || context.isAccepted) return undefined;
 		const { operation } = context;
-		if (operation.kind !== kind || this.#parts.limits.admissionDelayMs === Infinity) {
-			return undefined;
-		}
-		return (this.#databaseOf.get(operation.address) ?? this.#register(operation)).enqueue();
+		// An open stream is accepted work, too.
+		if (operation.kind !== kind || operation.streaming) return undefined;
+		if (this.#parts.limits.admissionDelayMs === Infinity) return undefined;
+		const database = this.#databaseOf.get(operation.address) ?? this.#register(operation);
+		return database.tryEnter() ?? database.enter(this.#requestOf(context));
 	}
 
 	#register({ address, service, kind, timeoutMs }: Operation): DatabaseAdmission {
@@ -53,7 +54,8 @@ export class CallAdmission {
 
 	#admitToDatabase(call: CallContext): Promise<unknown> | undefined {
 		const database = this.#databaseOf.get(call.operation.address);
-		return database?.isHolding ? database.wait(this.#requestOf(call)) : undefined;
+		const error = database?.isCongested ? database.rejectionOf(this.#requestOf(call)) : undefined;
+		return error && Promise.reject(error);
 	}
 
 	#requestOf({ operation, principal, clientAddress, peer, deadlineMs }: CallContext): NewRequest {

@@ -1,10 +1,14 @@
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import { DatabaseBacklog } from './database-backlog.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
 
+/** Gives back a place in the queue of a database. Call it when the transaction or read has started, and when it has failed. */
+export type EndWait = () => void;
+
 /**
- * Admission control for the transactions, or the reads, of one service. While its database is congested, new calls wait here,
- * where callers take turns and a call can still be rejected without any effect.
+ * Admission control for the transactions, or the reads, of one service. Those that the queue of the database has no room for wait
+ * here, where callers take turns. If that would take too long, new calls are rejected before their handler begins.
  */
 export class DatabaseAdmission {
 	readonly #clock: Clock;
@@ -15,41 +19,47 @@ export class DatabaseAdmission {
 	constructor(parts: AdmissionParts, resource: string) {
 		this.#clock = parts.host.clock;
 		this.#backlog = new DatabaseBacklog(parts.limits.admissionDelayMs / 4);
-		this.#waiting = new WaitingRoom(parts, resource, () => this.#start(Infinity));
+		this.#waiting = new WaitingRoom(parts, resource);
 	}
 
-	/** Notes that calls with this timeout use the database. Their transactions may wait for a quarter of it. */
+	/** Notes that calls with this timeout use the database. Their transactions may wait in its queue for a quarter of it. */
 	serve(timeoutMs: number): void {
 		this.#backlog.limitTarget(timeoutMs / 4);
 	}
 
-	/** Whether a new call must `wait`. */
-	get isHolding(): boolean {
-		return this.#waiting.length > 0 || this.#backlog.isCongested(this.#clock.monotonicMs());
+	get isCongested(): boolean {
+		return this.#waiting.length > 0;
 	}
 
-	/** Resolves when the call may start. Rejects with `FLOTILLA_OVERLOADED`. */
-	wait(request: NewRequest): Promise<unknown> {
-		return this.#waiting.wait(request, this.#clock.monotonicMs());
+	/** The error of a new call that would wait too long; `undefined` if it may begin. */
+	rejectionOf(request: NewRequest): FlotillaError | undefined {
+		return this.#waiting.rejectionOf(request);
 	}
 
-	/** Counts a transaction or read as waiting until the returned function is called for the first time. */
-	enqueue(): () => void {
-		this.#backlog.enqueued(this.#clock.monotonicMs());
+	/** Takes a place in the queue of the database if there is one, and no other call waits for it. */
+	tryEnter(): EndWait | undefined {
+		const nowMs = this.#clock.monotonicMs();
+		if (this.isCongested || !this.#backlog.hasRoom(nowMs)) return undefined;
+		this.#backlog.enqueued(nowMs);
+		return this.#newEnd();
+	}
+
+	/** Waits for a place. Rejects with `FLOTILLA_OVERLOADED` after half of the time that the call has left. */
+	async enter(request: NewRequest): Promise<EndWait> {
+		await this.#waiting.resume(request);
+		return this.#newEnd();
+	}
+
+	#newEnd(): EndWait {
 		let isWaiting = true;
 		return () => {
 			if (!isWaiting) return;
 			isWaiting = false;
-			this.#backlog.dequeued(this.#clock.monotonicMs());
-			// A call needs a moment to reach the database, so the room does not yet show those that have just started.
-			this.#start(1);
+			const nowMs = this.#clock.monotonicMs();
+			this.#backlog.dequeued(nowMs);
+			while (this.isCongested && this.#backlog.hasRoom(nowMs) && this.#waiting.startNext()) {
+				this.#backlog.enqueued(nowMs);
+			}
 		};
-	}
-
-	#start(most: number): void {
-		if (this.#waiting.length === 0) return;
-		const room = this.#backlog.room(this.#clock.monotonicMs());
-		const count = Math.min(most, room, this.#waiting.length);
-		for (let started = 0; started < count; started++) this.#waiting.startNext();
 	}
 }

@@ -1,32 +1,49 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DatabaseBacklog } from './database-backlog.ts';
+import { admissionLimits } from './limits.ts';
 
-/** Keeps `waiting` transactions in the queue of a database that starts one every 10 ms, until `endMs`. */
-function backlogOf(waiting: number, endMs: number): DatabaseBacklog {
-	const backlog = new DatabaseBacklog(500);
-	for (let count = 0; count < waiting; count++) backlog.enqueued(0);
-	for (let nowMs = 10; nowMs <= endMs; nowMs += 10) {
+/** Enqueues transactions while there is room, and returns their number. */
+function fill(backlog: DatabaseBacklog, nowMs: number): number {
+	let count = 0;
+	for (; backlog.hasRoom(nowMs); count++) backlog.enqueued(nowMs);
+	return count;
+}
+
+/** The length of the queue of a database that has started a transaction at each interval for 5 s, and always had more. */
+function steadyLength(intervalMs: number, backlog = new DatabaseBacklog(500)): number {
+	let waiting = fill(backlog, 0);
+	for (let nowMs = intervalMs; nowMs <= 5_000; nowMs += intervalMs) {
 		backlog.dequeued(nowMs);
-		backlog.enqueued(nowMs);
+		waiting += fill(backlog, nowMs) - 1;
 	}
-	return backlog;
+	return waiting;
 }
 
 test('there is room for as many transactions as start within the target', () => {
-	const backlog = backlogOf(20, 3_000);
-	assert.ok(Math.abs(backlog.room(3_000) - 30) <= 1);
-	assert.equal(backlog.isCongested(3_000), false);
-	backlog.limitTarget(100);
-	assert.equal(backlog.room(3_000), 0);
+	for (const intervalMs of [0.5, 10, 50]) {
+		const waitMs = steadyLength(intervalMs) * intervalMs;
+		assert.ok(waitMs > 450 && waitMs < 600, `${waitMs} ms at an interval of ${intervalMs} ms`);
+	}
+	const hurried = new DatabaseBacklog(500);
+	hurried.limitTarget(100);
+	assert.ok(steadyLength(10, hurried) <= 11);
 });
 
-test('a long queue is congestion only once it has lasted', () => {
-	assert.equal(backlogOf(200, 80).isCongested(80), false);
-	assert.equal(backlogOf(200, 150).isCongested(150), true);
+test('a burst gets only a few places, also after a time in which no transaction had to wait', () => {
+	const backlog = new DatabaseBacklog(500);
+	for (let nowMs = 0; nowMs < 10_000; nowMs += 250) {
+		backlog.enqueued(nowMs);
+		backlog.dequeued(nowMs);
+	}
+	assert.ok(fill(backlog, 10_000) <= admissionLimits.databaseWaitingFirst + 3);
 });
 
-test('a database that stalls is congested, but not by a few stuck transactions', () => {
-	assert.equal(backlogOf(20, 1_000).isCongested(4_000), true);
-	assert.equal(backlogOf(2, 1_000).isCongested(60_000), false);
+test('a database that stalls gets no more, unless only a few transactions are stuck', () => {
+	const roomBeside = (stuck: number): boolean => {
+		const backlog = new DatabaseBacklog(500);
+		for (let count = 0; count < stuck; count++) backlog.enqueued(0);
+		return backlog.hasRoom(3_000);
+	};
+	assert.deepEqual([roomBeside(10), roomBeside(2)], [false, true]);
 });

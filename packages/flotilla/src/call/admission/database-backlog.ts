@@ -1,18 +1,22 @@
 import { DrainRate } from './drain-rate.ts';
 import { admissionLimits } from './limits.ts';
 
+const { databaseWaitingMin, databaseWaitingFirst } = admissionLimits;
+
 /**
- * Counts the transactions, or the reads, that wait for a database, and decides how many more may join them. It has no clock.
+ * Counts the transactions, or the reads, that wait in the queue of a database, and decides how many more may join them. That
+ * queue is first come, first served, so it must stay short. It has no clock.
  *
- * By Little's law their wait is their number times the interval at which they start. The database is congested once that wait
- * has stayed above the target for a moment.
+ * By Little's law their wait is their number times the interval at which they start. An idle database shows no such interval,
+ * so the queue also grows only as fast as it has been served lately, as in the slow start of TCP.
  */
 export class DatabaseBacklog {
 	#targetMs: number;
 	readonly #rate = new DrainRate();
 	#waiting = 0;
-	/** When there was last room. */
-	#roomMs = 0;
+	/** Those that have started within about the last `#targetMs`. */
+	#served = 0;
+	#changedMs = 0;
 
 	constructor(targetMs: number) {
 		this.#targetMs = targetMs;
@@ -30,27 +34,20 @@ export class DatabaseBacklog {
 	/** Notes that one has started, or has failed before its start. */
 	dequeued(nowMs: number): void {
 		this.#change(nowMs, -1);
+		this.#served++;
 	}
 
-	/** How many more may wait; 0 or more. */
-	room(nowMs: number): number {
+	hasRoom(nowMs: number): boolean {
+		if (this.#waiting < databaseWaitingMin) return true;
 		this.#change(nowMs, 0);
-		return this.#room;
-	}
-
-	isCongested(nowMs: number): boolean {
-		return this.room(nowMs) === 0 && nowMs - this.#roomMs > admissionLimits.congestedMs;
-	}
-
-	get #room(): number {
-		const fitting = Math.floor(this.#targetMs / this.#rate.intervalMs);
-		return Math.max(0, Math.max(admissionLimits.databaseWaitingMin, fitting) - this.#waiting);
+		const fitting = this.#targetMs / this.#rate.intervalMs;
+		return this.#waiting < Math.min(fitting, databaseWaitingFirst + this.#served);
 	}
 
 	#change(nowMs: number, by: number): void {
-		const couldNotFill = this.#waiting < admissionLimits.databaseWaitingMin;
-		this.#rate.record(nowMs, this.#waiting + by, Number(by < 0));
-		if (couldNotFill || this.#room > 0) this.#roomMs = nowMs;
 		this.#waiting += by;
+		this.#rate.record(nowMs, this.#waiting, Number(by < 0));
+		this.#served *= Math.exp((this.#changedMs - nowMs) / this.#targetMs);
+		this.#changedMs = nowMs;
 	}
 }

@@ -6,18 +6,20 @@ export const admissionLimits = {
 	startsMin: 16,
 	/** Requests that start without waiting in one turn. Those that were read together do not show their cost before the last has started. */
 	directStarts: 64,
+	/** The longest time between two turns of work in which a saturated process only accepts connections and reads. */
+	acceptFirstMs: 100,
 	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */
 	burstFactor: 3,
 	/** Requests ahead of one that still counts as a burst under overload. */
 	nearFront: 8,
-	/** Transactions or reads of new calls that may always wait for a database. */
+	/** Transactions or reads of new calls that may always wait in the queue of a database. */
 	databaseWaitingMin: 4,
-	/** How long the expected wait for a database must stay too long before new calls are held back. */
-	congestedMs: 100,
+	/** Those that may wait in the queue of a database that has been idle. Further ones take turns before it. */
+	databaseWaitingFirst: 64,
 	/** Requests of one command that may always wait for its outcome. */
 	outcomesMin: 32,
-	/** The time of which the fastest outcome is taken. */
-	outcomeWindowMs: 100,
+	/** The time over which the usual time to an outcome rises. */
+	usualOutcomeMs: 60_000,
 	/** The recent time from which the rate of a queue is measured. */
 	rateWindowMs: 1_000,
 	/** The interval at which waiting requests are checked. */

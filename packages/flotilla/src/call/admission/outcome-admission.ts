@@ -1,12 +1,26 @@
 import type { Clock } from '../../host/clock.ts';
-import { OutcomeLimit } from './outcome-limit.ts';
+import { type Cohort, OutcomeLimit } from './outcome-limit.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
+
+/** The place of a request that waits for an outcome. */
+export interface OutcomePlace {
+	/** How long it has waited for this place. */
+	readonly waitedMs: number;
+	/**
+	 * Gives the place back. Call it once.
+	 *
+	 * @param outcomeMs The time from the result of the command to its outcome; `undefined` if there was none to wait for, or none came.
+	 */
+	leave(outcomeMs: number | undefined): void;
+}
 
 /** Admission control for the requests of one command that wait for its outcome, which events or a saga bring about. */
 export class OutcomeAdmission {
 	readonly #clock: Clock;
 	readonly #limit: OutcomeLimit;
 	readonly #waiting: WaitingRoom;
+	/** The cohorts of the requests that have been let in, and are about to continue. */
+	readonly #granted: Cohort[] = [];
 
 	/** @param address That of the command. */
 	constructor(parts: AdmissionParts, address: string) {
@@ -15,18 +29,23 @@ export class OutcomeAdmission {
 		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`);
 	}
 
-	/** Like `AdmissionControl.admit`. Call `leave` once for each request that it has let start. */
-	enter(request: NewRequest): Promise<number> | undefined {
-		if (this.#waiting.length > 0 || this.#limit.room === 0) {
-			return this.#waiting.wait(request, this.#clock.monotonicMs());
+	/** Returns a place at once if there is one. The promise rejects with `FLOTILLA_OVERLOADED`. */
+	enter(request: NewRequest): OutcomePlace | Promise<OutcomePlace> {
+		if (this.#waiting.length === 0 && this.#limit.hasRoom) {
+			return this.#placeIn(this.#limit.started(), 0);
 		}
-		this.#limit.started();
-		return undefined;
+		return this.#waiting
+			.wait(request, this.#clock.monotonicMs())
+			.then((waitedMs) => this.#placeIn(this.#granted.shift() as Cohort, waitedMs));
 	}
 
-	/** @param outcomeMs The time from the result of the command to its outcome; `Infinity` if there was none to wait for, or none came. */
-	leave(outcomeMs: number): void {
-		this.#limit.ended(this.#clock.monotonicMs(), outcomeMs);
-		while (this.#limit.room > 0 && this.#waiting.startNext()) this.#limit.started();
+	#placeIn(cohort: Cohort, waitedMs: number): OutcomePlace {
+		const leave = (outcomeMs: number | undefined): void => {
+			this.#limit.ended(cohort, this.#clock.monotonicMs(), outcomeMs);
+			while (this.#limit.hasRoom && this.#waiting.startNext()) {
+				this.#granted.push(this.#limit.started());
+			}
+		};
+		return { waitedMs, leave };
 	}
 }

@@ -5,44 +5,55 @@ import { OutcomeLimit } from './outcome-limit.ts';
 const WAIT_MS = 5_000;
 
 /**
- * Offers 50 requests a second for 5 s, and then 500 for 35 s. Returns the times to the outcomes of those that start in the last 10 s.
+ * Offers 50 requests a second for 5 s, and then 500 for 35 s. Returns the times to the outcomes of those that start from `fromMs` on.
  *
- * @param outcomeAt Returns the time of the outcome of a request that starts now.
+ * @param tookMs Returns the time to the outcome of a request that starts now, and has this number.
  */
-function lastOutcomes(outcomeAt: (nowMs: number) => number): number[] {
+function outcomesFrom(fromMs: number, tookMs: (nowMs: number, n: number) => number): number[] {
 	const limit = new OutcomeLimit(500);
-	const ends = new Map<number, number[]>();
+	const ends = new Map<number, (() => void)[]>();
 	const outcomes: number[] = [];
-	for (let nowMs = 0; nowMs < 40_000; nowMs++) {
-		for (const outcomeMs of ends.get(nowMs) ?? []) limit.ended(nowMs, outcomeMs);
-		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || limit.room === 0) continue;
-		limit.started();
-		const tookMs = outcomeAt(nowMs) - nowMs;
-		const endMs = nowMs + Math.min(tookMs, WAIT_MS);
-		ends.set(endMs, [...(ends.get(endMs) ?? []), tookMs > WAIT_MS ? Infinity : tookMs]);
-		if (nowMs >= 30_000) outcomes.push(tookMs);
+	for (let nowMs = 0, n = 0; nowMs < 40_000; nowMs++) {
+		for (const end of ends.get(nowMs) ?? []) end();
+		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || !limit.hasRoom) continue;
+		const cohort = limit.started();
+		const outcomeMs = tookMs(nowMs, n++);
+		const endMs = nowMs + Math.min(outcomeMs, WAIT_MS);
+		const end = () => limit.ended(cohort, endMs, outcomeMs > WAIT_MS ? undefined : outcomeMs);
+		ends.set(endMs, [...(ends.get(endMs) ?? []), end]);
+		if (nowMs >= fromMs) outcomes.push(outcomeMs);
 	}
 	return outcomes;
 }
 
 test('a bottleneck behind the command stays busy, and its queue short', () => {
-	let freeMs = 0;
-	const outcomes = lastOutcomes((nowMs) => {
-		freeMs = Math.max(freeMs, nowMs) + 5;
-		return freeMs + 20;
-	});
-	assert.ok(outcomes.length >= 1_900, `${outcomes.length} of 2,000`);
-	assert.ok(Math.max(...outcomes) < 1_000);
+	for (const intervalMs of [3, 5, 8]) {
+		let freeMs = 0;
+		const outcomes = outcomesFrom(15_000, (nowMs) => {
+			freeMs = Math.max(freeMs, nowMs) + intervalMs;
+			return freeMs + 20 - nowMs;
+		});
+		assert.ok(outcomes.length >= (0.95 * 25_000) / intervalMs, `${outcomes.length} outcomes`);
+		assert.ok(Math.max(...outcomes) < 1_000, `${Math.max(...outcomes)} ms`);
+	}
 });
 
-test('outcomes that are slow without a queue, or stay away, limit nothing', () => {
-	const cases: Record<string, (nowMs: number) => number> = {
+test('outcomes that are slow without a queue, mixed or absent limit nothing', () => {
+	/** Scatters the numbers over 0 to 99. */
+	const percentOf = (n: number): number => (Math.imul(n + 1, 2_654_435_761) >>> 0) % 100;
+	const cases: Record<string, Parameters<typeof outcomesFrom>[1]> = {
 		'always slow': () => 3_000,
-		'every second one': (nowMs) => (nowMs % 40 < 20 ? 30 : Infinity),
+		'half are absent': (_, n) => (n % 2 === 0 ? 30 : Infinity),
+		'a few are quick': (_, n) => (percentOf(n) < 3 ? 20 : 2_000),
+		'half are quick': (_, n) => (percentOf(n) < 50 ? 20 : 2_000),
+		'a few are slow': (_, n) => (percentOf(n) < 10 ? 2_000 : 20),
 		outage: (nowMs) => (nowMs < 4_000 ? 30 : Infinity),
-		'slow from some time on': (nowMs) => (nowMs < 8_000 ? 30 : 1_500),
 	};
 	for (const [name, tookMs] of Object.entries(cases)) {
-		assert.equal(lastOutcomes((nowMs) => nowMs + tookMs(nowMs)).length, 5_000, name);
+		assert.equal(outcomesFrom(5_000, tookMs).length, 17_500, name);
 	}
+});
+
+test('outcomes that become slow for another reason limit requests for a few seconds', () => {
+	assert.equal(outcomesFrom(15_000, (nowMs) => (nowMs < 8_000 ? 30 : 1_500)).length, 12_500);
 });

@@ -1,13 +1,28 @@
 import { admissionLimits } from './limits.ts';
 
-const { outcomesMin, outcomeWindowMs } = admissionLimits;
+const { outcomesMin, usualOutcomeMs } = admissionLimits;
+
+/** Requests that have started one after another. Judging them together keeps quick ones, which end first, from setting the norm. */
+export interface Cohort {
+	started: number;
+	ended: number;
+	outcomes: number;
+	outcomesMs: number;
+	/** The most requests in flight when one of them started. */
+	inFlight: number;
+	/** The number of cuts of the limit before the first of them. */
+	readonly cuts: number;
+}
+
+/** A cohort is judged without its last few, which may never get an outcome. */
+const JUDGED_AT = outcomesMin - 3;
 
 /**
  * Limits the requests of one command that wait for its outcome, by the time that outcomes take. It has no clock.
  *
- * The work behind an outcome queues in other services, where this process cannot see it. But if even the fastest recent outcome
- * is much later than usual, a queue has formed, and the limit falls in proportion. Outcomes that stay away say nothing: commands
- * are still accepted during an outage. If they are late at the lowest limit too, that becomes their usual time.
+ * The work behind an outcome queues in other services, where this process cannot see it. But if outcomes are much later than usual,
+ * a queue may have formed, and the limit falls in proportion. If they stay as late with far fewer requests, there was no queue, and
+ * that becomes their usual time. Outcomes that stay away say nothing: commands are still accepted during an outage.
  *
  * @see https://github.com/Netflix/concurrency-limits, the gradient limit
  */
@@ -15,47 +30,83 @@ export class OutcomeLimit {
 	readonly #queueMs: number;
 	#limit = Infinity;
 	#inFlight = 0;
-	#usualMs = Infinity;
-	#fastestMs = Infinity;
-	#windowEndMs = Number.NEGATIVE_INFINITY;
+	#cuts = 0;
+	#cohort = newCohort(0);
+	#usualMs: number | undefined;
+	#judgedMs = 0;
+	/** The first of the late cohorts since the last one that was in time. */
+	#firstLate: { readonly meanMs: number; readonly inFlight: number } | undefined;
 
 	/** @param queueMs How long an outcome may take beyond twice its usual time. */
 	constructor(queueMs: number) {
 		this.#queueMs = queueMs;
 	}
 
-	/** How many more requests may start; 0 or more. */
-	get room(): number {
-		return Math.max(0, Math.ceil(this.#limit - this.#inFlight));
+	get hasRoom(): boolean {
+		return this.#inFlight < this.#limit;
 	}
 
-	started(): void {
-		this.#inFlight++;
+	/** Counts a request. Returns the argument for its `ended`. */
+	started(): Cohort {
+		if (this.#cohort.started === outcomesMin) this.#cohort = newCohort(this.#cuts);
+		const cohort = this.#cohort;
+		cohort.started++;
+		cohort.inFlight = Math.max(cohort.inFlight, ++this.#inFlight);
+		return cohort;
 	}
 
-	/** @param outcomeMs The time from the result of the command to its outcome; `Infinity` if there was none to wait for, or none came. */
-	ended(nowMs: number, outcomeMs: number): void {
-		this.#fastestMs = Math.min(this.#fastestMs, outcomeMs);
-		if (nowMs >= this.#windowEndMs) this.#adapt(nowMs);
+	/** @param outcomeMs The time from the result of the command to its outcome; `undefined` if there was none to wait for, or none came. */
+	ended(cohort: Cohort, nowMs: number, outcomeMs: number | undefined): void {
 		this.#inFlight--;
+		if (outcomeMs !== undefined) {
+			cohort.outcomes++;
+			cohort.outcomesMs += outcomeMs;
+		}
+		// The outcomes of a cohort from before the last cut cannot show its effect.
+		if (++cohort.ended === JUDGED_AT && cohort.cuts === this.#cuts) this.#judge(cohort, nowMs);
 	}
 
-	#adapt(nowMs: number): void {
-		const fastestMs = this.#fastestMs;
-		this.#fastestMs = Infinity;
-		this.#usualMs = Math.min(this.#usualMs, fastestMs);
-		const targetMs = 2 * this.#usualMs + this.#queueMs;
-		this.#windowEndMs = nowMs + outcomeWindowMs;
-		if (fastestMs <= targetMs || fastestMs === Infinity) {
-			this.#limit = this.#inFlight < this.#limit / 4 ? Infinity : this.#limit * 1.05;
-		} else if (this.#limit === outcomesMin) {
-			this.#usualMs = fastestMs;
-			this.#limit = Infinity;
-		} else {
-			const fitting = Math.min(this.#limit, this.#inFlight) * (targetMs / fastestMs);
-			this.#limit = Math.max(outcomesMin, fitting);
-			// The new limit shows only in the outcomes of later requests.
-			this.#windowEndMs = nowMs + 2 * fastestMs;
+	#judge({ outcomes, outcomesMs, inFlight }: Cohort, nowMs: number): void {
+		const elapsedMs = nowMs - this.#judgedMs;
+		this.#judgedMs = nowMs;
+		if (outcomes < JUDGED_AT / 2) {
+			this.#raise();
+			return;
 		}
+		const meanMs = outcomesMs / outcomes;
+		const usualMs = this.#usualMs ?? meanMs;
+		const targetMs = 2 * usualMs + this.#queueMs;
+		if (meanMs > targetMs) {
+			this.#cut(meanMs, inFlight, targetMs);
+			return;
+		}
+		// The usual time rises slowly, and not under a limit, so that it does not follow a growing queue.
+		const rise = this.#limit === Infinity ? Math.min(1, elapsedMs / usualOutcomeMs) : 0;
+		this.#usualMs = usualMs + (meanMs - usualMs) * (meanMs < usualMs ? 0.1 : rise);
+		this.#firstLate = undefined;
+		this.#raise();
 	}
+
+	#raise(): void {
+		this.#limit = this.#inFlight < this.#limit / 4 ? Infinity : this.#limit + outcomesMin / 8;
+	}
+
+	#cut(meanMs: number, inFlight: number, targetMs: number): void {
+		this.#firstLate ??= { meanMs, inFlight };
+		const first = this.#firstLate;
+		const isUnmoved = inFlight <= 0.6 * first.inFlight && Math.abs(meanMs / first.meanMs - 1) < 0.2;
+		if (isUnmoved || inFlight <= outcomesMin) {
+			this.#usualMs = meanMs;
+			this.#firstLate = undefined;
+			this.#limit = Infinity;
+			return;
+		}
+		const fitting = Math.min(this.#limit, inFlight) * Math.max(0.5, targetMs / meanMs);
+		this.#limit = Math.max(outcomesMin, fitting);
+		this.#cuts++;
+	}
+}
+
+function newCohort(cuts: number): Cohort {
+	return { started: 0, ended: 0, outcomes: 0, outcomesMs: 0, inFlight: 0, cuts };
 }

@@ -35,21 +35,16 @@ export class WaitingRoom {
 	readonly #parts: AdmissionParts;
 	readonly #clock: Clock;
 	readonly #resource: string;
-	readonly #onCheck: () => void;
 	readonly #queue: AdmissionQueue<Waiting>;
 	#delays: Histogram | undefined;
 	#isChecking = false;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
-	/**
-	 * @param resource Its name in errors, logs and metrics.
-	 * @param onCheck Called regularly while requests wait.
-	 */
-	constructor(parts: AdmissionParts, resource: string, onCheck: () => void = () => {}) {
+	/** @param resource Its name in errors, logs and metrics. */
+	constructor(parts: AdmissionParts, resource: string) {
 		this.#parts = parts;
 		this.#clock = parts.host.clock;
 		this.#resource = resource;
-		this.#onCheck = onCheck;
 		this.#queue = new AdmissionQueue(parts.limits.admissionDelayMs);
 	}
 
@@ -59,13 +54,24 @@ export class WaitingRoom {
 
 	/** Resolves with the time since `arrivedMs` when the request may start. Rejects with `FLOTILLA_OVERLOADED`. */
 	wait(request: NewRequest, arrivedMs: number): Promise<number> {
-		const { name, timeoutMs } = request;
-		const settlers = Promise.withResolvers<number>();
-		const waiting = { name, timeoutMs, arrivedMs, ...ownerOf(request), ...settlers };
-		if (this.#queue.offer(waiting, this.#clock.monotonicMs())) {
-			this.#parts.host.onState?.('admission.queued');
-			this.#checkSoon();
-		} else this.#reject(waiting);
+		const waiting = waitingOf(request, arrivedMs);
+		if (this.#queue.offer(waiting, this.#clock.monotonicMs())) this.#queued();
+		else this.#reject(waiting);
+		return waiting.promise;
+	}
+
+	/** The error of a request that would wait too long if it came now; `undefined` if it would not. */
+	rejectionOf(request: NewRequest): FlotillaError | undefined {
+		const nowMs = this.#clock.monotonicMs();
+		const queued = { ...ownerOf(request), arrivedMs: nowMs, timeoutMs: request.timeoutMs };
+		return this.#queue.accepts(queued, nowMs) ? undefined : this.#rejection(request.name);
+	}
+
+	/** Like `wait`, for a request whose handler has begun. It is rejected only after half of its timeout. */
+	resume(request: NewRequest): Promise<number> {
+		const waiting = waitingOf(request, this.#clock.monotonicMs());
+		this.#queue.resume(waiting, waiting.arrivedMs);
+		this.#queued();
 		return waiting.promise;
 	}
 
@@ -85,28 +91,35 @@ export class WaitingRoom {
 		return true;
 	}
 
+	#queued(): void {
+		this.#parts.host.onState?.('admission.queued');
+		this.#checkSoon();
+	}
+
 	#checkSoon(): void {
 		if (this.#isChecking || this.length === 0) return;
 		this.#isChecking = true;
 		this.#clock.setTimer(admissionLimits.checkMs, () => {
 			this.#isChecking = false;
 			for (const late of this.#queue.expire(this.#clock.monotonicMs())) this.#reject(late);
-			this.#onCheck();
 			this.#checkSoon();
 		});
 	}
 
-	readonly #reject = ({ name, reject }: Waiting): void => {
+	readonly #reject = ({ name, reject }: Waiting): void => reject(this.#rejection(name));
+
+	/** Reports a rejection, and returns its error. */
+	#rejection(name: string): FlotillaError {
 		const { host, telemetry } = this.#parts;
 		const resource = this.#resource;
 		host.onState?.('admission.rejected');
 		const help = 'Requests that were rejected because they could not start in time.';
 		telemetry.metrics.counter('flotilla.admission.rejected', help, { resource }).value++;
 		this.#warn();
-		const message = `${name} did not run: it would have waited too long for ${resource} (limit 'admissionDelayMs').`;
+		const message = `${name} was rejected: it would have waited too long for ${resource} (limit 'admissionDelayMs').`;
 		const details = { resource, retryAfterMs: admissionLimits.retryAfterMs };
-		reject(new FlotillaError('FLOTILLA_OVERLOADED', message, { details }));
-	};
+		return new FlotillaError('FLOTILLA_OVERLOADED', message, { details });
+	}
 
 	#warn(): void {
 		const nowMs = this.#clock.monotonicMs();
@@ -117,6 +130,11 @@ export class WaitingRoom {
 			this.#parts.telemetry.log('warn', 'the process is overloaded and rejects requests', fields),
 		);
 	}
+}
+
+function waitingOf(request: NewRequest, arrivedMs: number): Waiting {
+	const { name, timeoutMs } = request;
+	return { name, timeoutMs, arrivedMs, ...ownerOf(request), ...Promise.withResolvers<number>() };
 }
 
 /** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */

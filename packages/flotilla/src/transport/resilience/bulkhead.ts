@@ -9,6 +9,8 @@ import type { Priority } from '../../context/context.ts';
 export class Bulkhead {
 	readonly #concurrency: number;
 	#inFlight = 0;
+	/** The calls that each client has begun while more than half of the bound was in use. */
+	readonly #contended = new Map<string, number>();
 
 	/** @param concurrency The most calls at once. Background calls may use half of it. */
 	constructor(concurrency: number) {
@@ -26,6 +28,26 @@ export class Bulkhead {
 		if (this.#inFlight >= most) return false;
 		this.#inFlight++;
 		return true;
+	}
+
+	/** Whether the bound is scarce, so that a call which has just entered should `claim` its place. */
+	get isContended(): boolean {
+		return this.#inFlight > this.#concurrency / 2 + 1;
+	}
+
+	/**
+	 * Charges a call that has entered to the address of its client, which may have only as many such calls as places are left.
+	 * Returns a function for its end; `undefined` if the client has its share.
+	 */
+	claim(client: string): (() => void) | undefined {
+		const held = this.#contended.get(client) ?? 0;
+		if (held > this.#concurrency - this.#inFlight) return undefined;
+		this.#contended.set(client, held + 1);
+		return () => {
+			const left = (this.#contended.get(client) as number) - 1;
+			if (left === 0) this.#contended.delete(client);
+			else this.#contended.set(client, left);
+		};
 	}
 
 	leave(): void {

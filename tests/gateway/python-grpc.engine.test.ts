@@ -36,7 +36,9 @@ spell = channel.unary_stream('/greeter.v1.Greeter/Spell')
 ada = b'\\n\\x03ada'
 print(greet(ada, timeout=5))
 print(list(spell(ada, timeout=5)))
-for message, options in [(b'', {}), (ada * 200, {'compression': grpc.Compression.Gzip})]:
+long = b'\\n\\x78' + b'a' * 120
+print(len(greet(long, timeout=5, compression=grpc.Compression.Gzip)))
+for message, options in [(b'', {}), (long, {'compression': grpc.Compression.Deflate})]:
     try:
         greet(message, timeout=5, **options)
     except grpc.RpcError as error:
@@ -58,6 +60,7 @@ test('the gRPC client in C, from Python, calls and is rejected like other client
 		assert.deepEqual(stdout.trim().split('\n'), [
 			"b'\\n\\x08dear ada'",
 			"[b'\\n\\x01a', b'\\n\\x01d', b'\\n\\x01a']",
+			'127',
 			'INVALID_ARGUMENT',
 			'UNIMPLEMENTED',
 		]);

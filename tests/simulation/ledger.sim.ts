@@ -22,7 +22,13 @@ export const replicated: Simulation = simulation(
 	keepBooks,
 );
 
-export const paused: Simulation = simulation('a paused holder has a successor', app, calm, stall);
+export const paused: Simulation = simulation(
+	'a paused holder has a successor',
+	app,
+	// The call stays with the paused instance, so that its caller sees how the lock is lost.
+	{ ...calm, limits: { instanceStallMs: 30_000 } },
+	stall,
+);
 
 export const leaders: Simulation = simulation(
 	'each token has one leader',

@@ -2,7 +2,7 @@ import { admissionLimits } from './limits.ts';
 
 const { outcomesMin, usualOutcomeMs } = admissionLimits;
 
-/** Requests that have started one after another. Judging them together keeps quick ones, which end first, from setting the norm. */
+/** Requests that have started one after another. Evaluating them together keeps quick ones, which end first, from setting the norm. */
 export interface Cohort {
 	started: number;
 	ended: number;
@@ -14,8 +14,8 @@ export interface Cohort {
 	readonly cuts: number;
 }
 
-/** A cohort is judged without its last few, which may never get an outcome. */
-const JUDGED_AT = outcomesMin - 3;
+/** A cohort is evaluated without its last few, which may never get an outcome. */
+const EVALUATED_AT = outcomesMin - 3;
 
 /**
  * Limits the requests of one command that wait for its outcome, by the time that outcomes take. It has no clock.
@@ -33,7 +33,7 @@ export class OutcomeLimit {
 	#cuts = 0;
 	#cohort = newCohort(0);
 	#usualMs: number | undefined;
-	#judgedMs = 0;
+	#evaluatedMs = 0;
 	/** The first of the late cohorts since the last one that was in time. */
 	#firstLate: { readonly meanMs: number; readonly inFlight: number } | undefined;
 
@@ -63,13 +63,14 @@ export class OutcomeLimit {
 			cohort.outcomesMs += outcomeMs;
 		}
 		// The outcomes of a cohort from before the last cut cannot show its effect.
-		if (++cohort.ended === JUDGED_AT && cohort.cuts === this.#cuts) this.#judge(cohort, nowMs);
+		if (++cohort.ended === EVALUATED_AT && cohort.cuts === this.#cuts)
+			this.#evaluate(cohort, nowMs);
 	}
 
-	#judge({ outcomes, outcomesMs, inFlight }: Cohort, nowMs: number): void {
-		const elapsedMs = nowMs - this.#judgedMs;
-		this.#judgedMs = nowMs;
-		if (outcomes < JUDGED_AT / 2) {
+	#evaluate({ outcomes, outcomesMs, inFlight }: Cohort, nowMs: number): void {
+		const elapsedMs = nowMs - this.#evaluatedMs;
+		this.#evaluatedMs = nowMs;
+		if (outcomes < EVALUATED_AT / 2) {
 			this.#raise();
 			return;
 		}

@@ -7,9 +7,10 @@ const POLL_MS = 2;
 
 /**
  * Below the range that Linux uses for outgoing connections. One of those could take a port before
- * its server listens, or while the server restarts.
+ * its server listens, or while the server restarts. Above 10080, the highest of the ports to which
+ * `fetch` and browsers never connect (Fetch Standard, "Port blocking").
  */
-const PORT_MIN = 10_000;
+const PORT_MIN = 10_081;
 const PORT_MAX = 32_767;
 
 export async function freePort(): Promise<number> {

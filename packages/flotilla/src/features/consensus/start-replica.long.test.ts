@@ -22,8 +22,18 @@ async function compact(group: TestGroup, member: string, text: string): Promise<
 	const logs = () => globSync(`${group.directory}/${member}/log-*`);
 	const [before = ''] = logs();
 	group.running.get(member)?.replica.compact();
-	await until(() => !existsSync(before));
-	for (const path of logs()) assert.ok(!readFileSync(path).includes(text));
+	// A snapshot that the member has just fetched also replaces its log, by one that may have the text.
+	await until(() => !existsSync(before) && logs().every((path) => lacks(path, text)));
+}
+
+/** False also for a file that has just been replaced. */
+function lacks(path: string, text: string): boolean {
+	try {
+		return !readFileSync(path).includes(text);
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+		throw error;
+	}
 }
 
 for (const protocol of ['raft', 'paxos'] as const) {

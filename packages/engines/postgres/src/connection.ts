@@ -231,6 +231,7 @@ export class PostgresConnection implements ServerConnection {
 		}
 		if (local !== undefined) steps.push(new Step(local, 'inner'));
 		setLocal('statement_timeout', statementTimeoutMs);
+		setLocal('lock_timeout', start.lockTimeoutMs);
 		begin.isOptional =
 			start.endsAtOnce === true &&
 			start.readOnly &&

@@ -399,3 +399,67 @@ test('slow queries cannot occupy the reserved connection', { skip }, async () =>
 	await lock.release();
 	await slow;
 });
+
+type Opened = Awaited<ReturnType<typeof open>>;
+
+/** Locks the row of `counter` from another connection, and returns a function that releases it. */
+async function lockCounter(opened: AsyncDisposableStack, { rows }: Opened) {
+	const [{ schema } = {}] = await rows(sql`select current_schema()::text as schema`);
+	const holder = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
+	await holder`begin`;
+	await holder.unsafe(`update ${schema}.counter set value = 0`);
+	return () => holder`rollback`;
+}
+
+function hasTurn({ database }: Opened): Promise<boolean> {
+	return database.transaction(async (t) => {
+		const { rows } = await t.query(sql`
+			select 1 from pg_locks where pid = pg_backend_pid() and relation = 'flotilla_turn'::regclass`);
+		return rows.length > 0;
+	});
+}
+
+test('groups that have deadlocked take turns', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const one = await open(opened, "insert into notes values ('a', 0), ('b', 0)");
+	const lock = await holdLock(opened);
+	const count = (id: string) =>
+		one.database.transaction(async (t) => {
+			await write(t, sql`update notes set turn = turn + 1 where id = ${id}`);
+		});
+	const pause = () => {
+		let runs = 0;
+		return one.database.transaction(async (t) => {
+			await write(t, sql`select pg_sleep(${++runs === 1 ? 0.1 : 0.001})::text`);
+		});
+	};
+	// Opens connections. After the first run of a write, a group no longer waits for it.
+	const reads = times(3, () => one.rows(lock.waiting));
+	await lock.blocks(3);
+	await Promise.all([lock.release(), reads, count('none').then(pause)]);
+	assert.equal(await hasTurn(one), false);
+	// No transaction locks two rows, but each group does.
+	const first = [count('a'), times(4, pause), count('b')];
+	await setTimeout(20);
+	await Promise.all([...first, count('b'), times(4, pause), count('a')]);
+	assert.equal(await hasTurn(one), true);
+	assert.deepEqual(await one.rows(sql`select turn from notes`), [{ turn: 2 }, { turn: 2 }]);
+});
+
+test('groups do not keep taking turns because of a lock that no group holds', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const one = await open(opened);
+	const release = await lockCounter(opened, one);
+	const isAlone = Promise.withResolvers<void>();
+	const slow = one.database.transaction(async (t) => {
+		const { rows } = await t.query(sql`select current_setting('statement_timeout') as timeout`);
+		if (rows[0]?.timeout !== '250ms') isAlone.resolve();
+		await t.query(sql`update counter set value = 1`);
+	});
+	await Promise.all([one.database.transaction((t) => note(t, 'neighbor')), isAlone.promise]);
+	assert.equal(await hasTurn(one), false);
+	await release();
+	await slow;
+});

@@ -1,3 +1,4 @@
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlStatement } from '../../host/database.ts';
 import type { Failure } from './group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
@@ -6,10 +7,15 @@ import type { ServerConnection, TransactionStart } from './server-connection.ts'
 export type Origin = Omit<Failure, 'error'>;
 
 const ofGroup: Origin = { member: undefined, wasAssumed: false };
+const noDetails: FlotillaError['details'] = {};
 
 /** The requests of one group. None waits for another, so this remembers the first that fails. */
 export class GroupConnection {
 	failure: Failure | undefined;
+	/** Whether a statement has reached the short timeout for locks. That is a conflict, so all members run again. */
+	wasBlocked = false;
+	/** Whether a statement has reached its timeout. */
+	hasTimedOut = false;
 	readonly #connection: ServerConnection;
 	readonly #start: TransactionStart;
 	readonly #onResponse: () => void;
@@ -119,9 +125,17 @@ export class GroupConnection {
 						this.#succeeded();
 					};
 		request.then(succeeded, (error: unknown) => {
-			this.failure ??= { error, ...origin };
+			this.#failed(error, origin);
 			this.#completed();
 		});
+	}
+
+	#failed(error: unknown, origin: Origin): void {
+		if (this.failure !== undefined) return;
+		const { isLocked, isTimeout } = isFlotillaError(error) ? error.details : noDetails;
+		this.hasTimedOut ||= isTimeout === true;
+		this.wasBlocked = isLocked === true && this.#start.lockTimeoutMs !== undefined;
+		this.failure = { error: this.wasBlocked ? blocked(error) : error, ...origin };
 	}
 
 	readonly #succeeded = (): void => {
@@ -133,4 +147,9 @@ export class GroupConnection {
 		this.#onResponse();
 		if (--this.#inFlight === 0) this.#onSettled?.();
 	}
+}
+
+function blocked(cause: unknown): FlotillaError {
+	const message = 'A group of transactions waited for a lock, and was rolled back.';
+	return new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message, { cause });
 }

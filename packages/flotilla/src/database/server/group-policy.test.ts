@@ -47,3 +47,26 @@ test('after repeated conflicts groups take turns for a while, but do not wait tw
 	assert.deepEqual([policy.takesTurn(2), policy.mayStart(crowd, 2)], [false, false]);
 	assert.equal(policy.mayStart(crowd, 2_000), true);
 });
+
+test('a group that waits for a lock begins turns, which end if they do not help', () => {
+	const policy = new GroupPolicy(8);
+	assert.equal(policy.lockTimeoutMs(0), 100);
+	policy.blocked(0);
+	assert.deepEqual([policy.takesTurn(1), policy.mayStart(crowd, 1)], [true, false]);
+	policy.timedOutInTurn(300);
+	assert.deepEqual([policy.takesTurn(301), policy.lockTimeoutMs(301)], [false, undefined]);
+	assert.equal(policy.lockTimeoutMs(2_300), 100);
+});
+
+test('a slow statement does not end the turns on a hot row', () => {
+	const policy = new GroupPolicy(8);
+	policy.lost(2, 0);
+	policy.timedOutInTurn(300);
+	assert.equal(policy.takesTurn(301), true);
+});
+
+test('far from the server a group waits longer for a lock', () => {
+	const policy = new GroupPolicy(8);
+	policy.measured(21);
+	assert.equal(policy.lockTimeoutMs(0), 180);
+});

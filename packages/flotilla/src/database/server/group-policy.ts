@@ -6,6 +6,8 @@ export const groupLimits = {
 	membersBeforeSplit: 24,
 	/** How long one statement, one function or the functions before it may delay the members of a group. */
 	delayMs: 250,
+	/** How long a group waits for a lock before it suspects a deadlock with another group. */
+	lockMs: 100,
 	/** The time that a group may spend on round trips for its members, which wait for their reads one after another. */
 	roundTripsMs: 6,
 	/** Near the server, another group starts beside the running ones when this many transactions wait. */
@@ -40,7 +42,7 @@ export interface GroupProgress {
 
 /**
  * Decides when a group starts, and how large it gets. Near the server, one large group at a time is cheapest. Far from it,
- * many small ones are faster. On a hot row, groups take turns. Pure.
+ * many small ones are faster. On a hot row and after a deadlock, groups take turns. Pure.
  */
 export class GroupPolicy {
 	readonly #groupsMax: number;
@@ -48,6 +50,8 @@ export class GroupPolicy {
 	#roundTripMs = Infinity;
 	#turnsUntilMs = -Infinity;
 	#noLockUntilMs = -Infinity;
+	/** The end of the turns that a wait for a lock has begun. */
+	#blockedUntilMs = -Infinity;
 
 	/** @param groupsMax The number of groups that may run at once. */
 	constructor(groupsMax: number) {
@@ -66,6 +70,27 @@ export class GroupPolicy {
 	/** Notes a transaction that runs again after conflicts. */
 	lost(losses: number, nowMs: number): void {
 		if (losses >= groupLimits.lossesBeforeTurns) this.#turnsUntilMs = nowMs + groupLimits.turnsMs;
+	}
+
+	/**
+	 * Notes a group that has waited too long for a lock. Transactions that lock their rows in one order never deadlock, but
+	 * their groups can. The server would find that out only after a second.
+	 */
+	blocked(nowMs: number): void {
+		this.#blockedUntilMs = nowMs + groupLimits.turnsMs;
+		this.#turnsUntilMs = this.#blockedUntilMs;
+	}
+
+	/** Notes a statement that timed out although its group had the turn. So turns do not help against that lock. */
+	timedOutInTurn(nowMs: number): void {
+		if (nowMs < this.#blockedUntilMs) this.missedTurn(nowMs);
+	}
+
+	/** How long a group without the turn waits for a lock; `undefined` if it could not take turns instead. */
+	lockTimeoutMs(nowMs: number): number | undefined {
+		if (nowMs < this.#noLockUntilMs) return undefined;
+		// The text of a statement has the value, so it must not change with each measurement.
+		return groupLimits.lockMs + 20 * Math.floor(this.roundTripMs / 5);
 	}
 
 	/** Notes that another process has kept the turn for too long. It may be paused. */

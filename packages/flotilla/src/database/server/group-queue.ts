@@ -182,7 +182,9 @@ export class GroupQueue {
 		const takesTurn = contention !== undefined && policy.takesTurn(clock.monotonicMs());
 		const isShared = takesTurn || overflow !== undefined || (mayShare && this.#waiting.length > 1);
 		const statementTimeoutMs = isShared ? groupLimits.delayMs : undefined;
-		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs };
+		const mayDeadlock = isShared && !takesTurn && contention !== undefined;
+		const lockTimeoutMs = mayDeadlock ? policy.lockTimeoutMs(clock.monotonicMs()) : undefined;
+		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs, lockTimeoutMs };
 		const connection = new GroupConnection(server, start, () => void slot.responses++);
 		if (takesTurn) slot.hasTurn = await this.#takeTurn(connection);
 		// By then this group has taken all that it can without waiting.
@@ -193,6 +195,8 @@ export class GroupQueue {
 		const group = new TransactionGroup(connection, isShared, this.#parts);
 		const members = await this.#fill(group, isShared && mayShare);
 		const verdicts = await group.end();
+		if (connection.wasBlocked) policy.blocked(clock.monotonicMs());
+		if (slot.hasTurn && connection.hasTimedOut) policy.timedOutInTurn(clock.monotonicMs());
 		for (const [index, { resolve }] of members.entries()) resolve(verdicts[index] as Verdict);
 	}
 

@@ -98,6 +98,11 @@ export interface TransactionStart {
 	 * `details.isTimeout` is true.
 	 */
 	readonly statementTimeoutMs?: number | undefined;
+	/**
+	 * A shorter timeout for each lock that its statements wait for. The server rejects one that waits longer with an error
+	 * whose `details.isLocked` is true. A server without row locks may ignore it.
+	 */
+	readonly lockTimeoutMs?: number | undefined;
 	/** The number of conflicts that it has lost. A server may use it to avoid another one. */
 	readonly losses: number;
 }

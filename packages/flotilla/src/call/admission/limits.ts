@@ -18,6 +18,8 @@ export const admissionLimits = {
 	databaseWaitingFirst: 64,
 	/** Requests of one command that may always wait for its outcome. */
 	outcomesMin: 32,
+	/** Those that may start at once although no outcome has arrived lately. */
+	outcomesFirst: 128,
 	/** The time over which the usual time to an outcome rises. */
 	usualOutcomeMs: 60_000,
 	/** The recent time from which the rate of a queue is measured. */

@@ -1,5 +1,7 @@
 import type { Clock } from '../../host/clock.ts';
+import { admissionLimits } from './limits.ts';
 import { type Cohort, OutcomeLimit } from './outcome-limit.ts';
+import { SlowStart } from './slow-start.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
 
 /** The place of a request that waits for an outcome. */
@@ -18,34 +20,62 @@ export interface OutcomePlace {
 export class OutcomeAdmission {
 	readonly #clock: Clock;
 	readonly #limit: OutcomeLimit;
+	readonly #slowStart: SlowStart;
 	readonly #waiting: WaitingRoom;
 	/** The cohorts of the requests that have been let in, and are about to continue. */
 	readonly #granted: Cohort[] = [];
+	#isChecking = false;
 
 	/** @param address That of the command. */
 	constructor(parts: AdmissionParts, address: string) {
 		this.#clock = parts.host.clock;
 		this.#limit = new OutcomeLimit(parts.limits.admissionDelayMs / 2);
+		// Within `admissionDelayMs`, so that the hold alone rejects nothing.
+		this.#slowStart = new SlowStart(0.75 * parts.limits.admissionDelayMs);
 		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`);
 	}
 
 	/** Returns a place at once if there is one. The promise rejects with `FLOTILLA_OVERLOADED`. */
 	enter(request: NewRequest): OutcomePlace | Promise<OutcomePlace> {
-		if (this.#waiting.length === 0 && this.#limit.hasRoom) {
-			return this.#placeIn(this.#limit.started(), 0);
-		}
-		return this.#waiting
-			.wait(request, this.#clock.monotonicMs())
-			.then((waitedMs) => this.#placeIn(this.#granted.shift() as Cohort, waitedMs));
+		if (this.#waiting.length === 0 && this.#hasRoom) return this.#placeIn(this.#start(), 0);
+		const waited = this.#waiting.wait(request, this.#clock.monotonicMs());
+		this.#checkSoon();
+		return waited.then((waitedMs) => this.#placeIn(this.#granted.shift() as Cohort, waitedMs));
+	}
+
+	get #hasRoom(): boolean {
+		return this.#limit.hasRoom && this.#slowStart.hasRoom(this.#clock.monotonicMs());
+	}
+
+	#start(): Cohort {
+		this.#slowStart.started();
+		return this.#limit.started();
 	}
 
 	#placeIn(cohort: Cohort, waitedMs: number): OutcomePlace {
 		const leave = (outcomeMs: number | undefined): void => {
-			this.#limit.ended(cohort, this.#clock.monotonicMs(), outcomeMs);
-			while (this.#limit.hasRoom && this.#waiting.startNext()) {
-				this.#granted.push(this.#limit.started());
-			}
+			const nowMs = this.#clock.monotonicMs();
+			this.#limit.ended(cohort, nowMs, outcomeMs);
+			this.#slowStart.ended(nowMs, outcomeMs, this.#limit.targetMs);
+			this.#startWaiting();
 		};
 		return { waitedMs, leave };
+	}
+
+	#startWaiting(): void {
+		while (this.#waiting.length > 0 && this.#hasRoom && this.#waiting.startNext()) {
+			this.#granted.push(this.#start());
+		}
+	}
+
+	/** A hold ends by time, also if no request leaves. */
+	#checkSoon(): void {
+		if (this.#isChecking || this.#waiting.length === 0) return;
+		this.#isChecking = true;
+		this.#clock.setTimer(admissionLimits.checkMs, () => {
+			this.#isChecking = false;
+			this.#startWaiting();
+			this.#checkSoon();
+		});
 	}
 }

@@ -18,7 +18,7 @@ function outcomesFrom(fromMs: number, tookMs: (nowMs: number, n: number) => numb
 		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || !limit.hasRoom) continue;
 		const cohort = limit.started();
 		const outcomeMs = tookMs(nowMs, n++);
-		const endMs = nowMs + Math.min(outcomeMs, WAIT_MS);
+		const endMs = nowMs + Math.ceil(Math.min(outcomeMs, WAIT_MS));
 		const end = () => limit.ended(cohort, endMs, outcomeMs > WAIT_MS ? undefined : outcomeMs);
 		ends.set(endMs, [...(ends.get(endMs) ?? []), end]);
 		if (nowMs >= fromMs) outcomes.push(outcomeMs);
@@ -35,6 +35,20 @@ test('a bottleneck behind the command stays busy, and its queue short', () => {
 		});
 		assert.ok(outcomes.length >= (0.95 * 25_000) / intervalMs, `${outcomes.length} outcomes`);
 		assert.ok(Math.max(...outcomes) < 1_000, `${Math.max(...outcomes)} ms`);
+	}
+});
+
+test('a bottleneck that is slower for a moment does not make its queue the norm', () => {
+	for (let slowMs = 1_000; slowMs <= 3_000; slowMs += 100) {
+		let freeMs = 0;
+		const outcomes = outcomesFrom(20_000, (nowMs) => {
+			freeMs = Math.max(freeMs, nowMs);
+			// It slows down as the limit falls, so that fewer requests take as long as before.
+			const sinceMs = freeMs - 15_000;
+			freeMs += sinceMs > 0 && sinceMs < slowMs ? 4 + (4 * sinceMs) / slowMs : 3;
+			return freeMs + 20 - nowMs;
+		});
+		assert.ok(Math.max(...outcomes) < 1_000, `${slowMs} ms: ${Math.max(...outcomes)} ms`);
 	}
 });
 
@@ -55,5 +69,8 @@ test('outcomes that are slow without a queue, mixed or absent limit nothing', ()
 });
 
 test('outcomes that become slow for another reason limit requests for a few seconds', () => {
-	assert.equal(outcomesFrom(15_000, (nowMs) => (nowMs < 8_000 ? 30 : 1_500)).length, 12_500);
+	for (const slowMs of [600, 800, 1_500]) {
+		const outcomes = outcomesFrom(15_000, (nowMs) => (nowMs < 8_000 ? 30 : slowMs));
+		assert.equal(outcomes.length, 12_500, `${slowMs} ms`);
+	}
 });

@@ -46,6 +46,11 @@ export class OutcomeLimit {
 		return this.#inFlight < this.#limit;
 	}
 
+	/** The time after which an outcome is late. */
+	get targetMs(): number {
+		return 2 * (this.#usualMs ?? 0) + this.#queueMs;
+	}
+
 	/** Counts a request. Returns the argument for its `ended`. */
 	started(): Cohort {
 		if (this.#cohort.started === outcomesMin) this.#cohort = newCohort(this.#cuts);
@@ -93,17 +98,19 @@ export class OutcomeLimit {
 	}
 
 	#cut(meanMs: number, inFlight: number, targetMs: number): void {
-		this.#firstLate ??= { meanMs, inFlight };
 		const first = this.#firstLate;
-		const isUnmoved = inFlight <= 0.6 * first.inFlight && Math.abs(meanMs / first.meanMs - 1) < 0.2;
-		if (isUnmoved || inFlight <= outcomesMin) {
+		this.#firstLate ??= { meanMs, inFlight };
+		const isUnmoved = first !== undefined && Math.abs(meanMs / first.meanMs - 1) < 0.2;
+		// A machine that is slower for a moment can hide the effect of one cut, but hardly that of so deep a cut.
+		if ((isUnmoved && inFlight <= 0.3 * first.inFlight) || inFlight <= outcomesMin) {
 			this.#usualMs = meanMs;
 			this.#firstLate = undefined;
 			this.#limit = Infinity;
 			return;
 		}
-		const fitting = Math.min(this.#limit, inFlight) * Math.max(0.5, targetMs / meanMs);
-		this.#limit = Math.max(outcomesMin, fitting);
+		// If the cuts so far have changed nothing, a deep one shows soonest whether there is a queue.
+		const share = isUnmoved ? 0.5 : Math.max(0.5, targetMs / meanMs);
+		this.#limit = Math.max(outcomesMin, Math.min(this.#limit, inFlight) * share);
 		this.#cuts++;
 	}
 }

@@ -82,10 +82,11 @@ export class OperationHandler {
 
 	#preferencesOf({ request }: RequestContext) {
 		const { operation, http } = this.#route;
-		const { prefer, 'idempotency-key': key } = request.headers;
+		const { prefer, 'idempotency-key': key, 'content-length': length } = request.headers;
 		return {
 			idempotencyKey: recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined,
 			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),
+			bodyBytes: length === undefined ? undefined : Number(length),
 		};
 	}
 

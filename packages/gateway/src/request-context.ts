@@ -136,12 +136,13 @@ export class RequestContext<
 
 	/** The request as the pipeline takes it, with what its protocol adds. */
 	gatewayRequest(
-		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'>,
+		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs' | 'bodyBytes'>,
 	): GatewayRequest {
 		return {
 			idempotencyKey: more?.idempotencyKey,
 			timeoutMs: more?.timeoutMs,
 			waitMs: more?.waitMs,
+			bodyBytes: more?.bodyBytes,
 			credentials: credentialsOf(this.request, this.#crossOrigin),
 			address: this.#address,
 			trace: this.trace,

@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { Principal } from 'flotilla';
 import { FlotillaError } from 'flotilla';
@@ -121,5 +121,5 @@ function firstOf(verifiers: readonly ((credential: string) => Promise<Verified |
 }
 
 function sha256(text: string): Buffer {
-	return createHash('sha256').update(text).digest();
+	return hash('sha256', text, 'buffer');
 }

@@ -8,7 +8,7 @@ import { Credentials } from '../credentials/credentials.ts';
 import { resolveGatewayLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
 import { Rates } from '../rates/rates.ts';
-import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
+import { openTestGateway, type TestGateway, testTokens } from '../testing-gateway.ts';
 import {
 	type GatewayRequest,
 	OperationPipeline,
@@ -64,6 +64,48 @@ test('a client can shorten the time of an operation, but not extend it', async (
 		await assert.rejects(response, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 		gateway.handlers.release(name === 'held' ? 'held' : 'ada');
 	}
+});
+
+/** A pipeline whose process is saturated: the turns that requests ask for never come. */
+function saturated() {
+	const asked: string[] = [];
+	const own = new OperationPipeline({
+		fleet: gateway.fleet,
+		admission: {
+			admit: ({ name }) => {
+				asked.push(name);
+				return new Promise(() => {});
+			},
+			connectionAccepted: () => {},
+		},
+		limits: resolveGatewayLimits(),
+		verify: testTokens,
+		rates: new Rates([], new LocalRateCounter(gateway.fleet.host.clock)),
+	});
+	return { own, asked };
+}
+
+test('a command with an awaited outcome waits for the CPU before its body only if that may be large', async () => {
+	for (const [bodyBytes, turns] of [
+		[4_096, 0],
+		[4_097, 1],
+		[undefined, 1],
+	] as const) {
+		const { own, asked } = saturated();
+		const credentials = new Credentials({ authorization: 'Bearer user-token-ada' });
+		void own.admit(operation('start'), guest({ credentials, bodyBytes }));
+		await new Promise(setImmediate);
+		assert.equal(asked.length, turns, `${bodyBytes} bytes`);
+	}
+});
+
+test('a command with an awaited outcome still waits for its turn before it runs', async () => {
+	const { own, asked } = saturated();
+	const credentials = new Credentials({ authorization: 'Bearer user-token-ada' });
+	const admission = await own.admit(operation('start'), guest({ credentials, bodyBytes: 10 }));
+	void own.invoke(operation('start'), { id: 'a' }, admission);
+	await new Promise(setImmediate);
+	assert.deepEqual(asked, ['jobs@1/start']);
 });
 
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };

@@ -1,11 +1,17 @@
 import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
-import type { AdmissionControl, Cancellation, Operation, TraceContext } from 'flotilla/gateway';
+import type {
+	AdmissionControl,
+	Cancellation,
+	NewRequest,
+	Operation,
+	TraceContext,
+} from 'flotilla/gateway';
 import { admissionLimits } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
-import type { GatewayLimits } from '../limits.ts';
+import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { RateRecord, Rates } from '../rates/rates.ts';
 import type { Reachable } from '../reachable.ts';
 import { unauthenticated } from '../rejections.ts';
@@ -26,6 +32,8 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 	readonly timeoutMs?: number | undefined;
 	/** How long to wait for the outcome of a command, 0 to 30_000. Default: as its contract says. */
 	readonly waitMs?: number | undefined;
+	/** The length of the body, if it is known before the body is read. */
+	readonly bodyBytes?: number | undefined;
 	/** Cancelled when the client has left. */
 	readonly gone: Cancellation;
 	/** Receives notes about the call, even if it fails. */
@@ -79,7 +87,7 @@ export class OperationPipeline {
 	#rates: Rates;
 	readonly #attempts: Attempts;
 	readonly #streams: OpenStreams;
-	readonly #outcomeWaits: ReadonlyMap<Operation, OutcomeWait>;
+	readonly #outcomeWaits: ReadonlyMap<Reachable, OutcomeWait>;
 
 	constructor({ fleet, admission, limits, verify, rates }: PipelineParts) {
 		this.#fleet = fleet;
@@ -119,9 +127,28 @@ export class OperationPipeline {
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
-		const turn = this.awaitTurn(operation, request);
+		const turn = this.#awaitFirstTurn(operation, request, hasExpired);
 		if (turn !== undefined) await turn;
 		return { request, principal, expiresAtMs, hasExpired };
+	}
+
+	/**
+	 * A command whose outcome is awaited waits for a place among the outcomes, and then for its turn. A further queue before these
+	 * two would hide a flood from the first, so it only gets one if its body is large enough to need it.
+	 */
+	#awaitFirstTurn(operation: Reachable, request: GatewayRequest, hasExpired: boolean) {
+		const wait = hasExpired ? undefined : this.#outcomeWaits.get(operation);
+		if (wait === undefined) return this.awaitTurn(operation, request);
+		const rejection = wait.admission.rejectionOf(this.#newRequest(operation, request));
+		if (rejection !== undefined) throw rejection;
+		const { bodyBytes = Infinity } = request;
+		return bodyBytes <= fixedLimits.unchargedBytes ? undefined : this.awaitTurn(operation, request);
+	}
+
+	#newRequest(operation: Reachable, request: GatewayRequest): NewRequest {
+		const { record, address: source } = request;
+		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits) - record.waitedMs;
+		return { name: operation.address, principal: record.payer, source, timeoutMs };
 	}
 
 	/**
@@ -131,13 +158,11 @@ export class OperationPipeline {
 	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`, `FLOTILLA_CANCELLED`; by rejecting.
 	 */
 	awaitTurn(operation: Reachable, request: GatewayRequest): Promise<void> | undefined {
-		const { record, address: source, gone } = request;
+		const { record, gone } = request;
 		const { clock } = this.#fleet.host;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < record.turnEndMs) return undefined;
-		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits) - record.waitedMs;
-		const name = operation.address;
-		const admitted = this.#cpu.admit({ name, principal: record.payer, source, timeoutMs });
+		const admitted = this.#cpu.admit(this.#newRequest(operation, request));
 		if (admitted === undefined) record.turnEndMs = nowMs + admissionLimits.turnMs;
 		return admitted?.then((waitedMs) => {
 			if (gone.reason !== undefined) throw gone.reason;
@@ -195,16 +220,9 @@ export class OperationPipeline {
 		wait: OutcomeWait,
 	): Promise<unknown> {
 		const { limits, host } = this.#fleet;
-		const { request, principal } = admission;
+		const { request } = admission;
 		const { record, waitMs = wait.condition.waitMs } = request;
-		const timeoutMs = timeoutOf(operation, request, limits) - record.waitedMs;
-		const name = operation.address;
-		const place = await wait.admission.enter({
-			name,
-			principal,
-			source: request.address,
-			timeoutMs,
-		});
+		const place = await wait.admission.enter(this.#newRequest(operation, request));
 		record.waitedMs += place.waitedMs;
 		let outcomeMs: number | undefined;
 		try {

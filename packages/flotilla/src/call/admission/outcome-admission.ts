@@ -1,3 +1,4 @@
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import { admissionLimits } from './limits.ts';
 import { type Cohort, OutcomeLimit } from './outcome-limit.ts';
@@ -41,6 +42,11 @@ export class OutcomeAdmission {
 		const waited = this.#waiting.wait(request, this.#clock.monotonicMs());
 		this.#checkSoon();
 		return waited.then((waitedMs) => this.#placeIn(this.#granted.shift() as Cohort, waitedMs));
+	}
+
+	/** The error of a request that `enter` would reject on arrival now; `undefined` if it would not. */
+	rejectionOf(request: NewRequest): FlotillaError | undefined {
+		return this.#waiting.rejectionOf(request);
 	}
 
 	get #hasRoom(): boolean {

@@ -37,6 +37,7 @@ export class WaitingRoom {
 	readonly #resource: string;
 	readonly #queue: AdmissionQueue<Waiting>;
 	#delays: Histogram | undefined;
+	#rejections: { value: number } | undefined;
 	#isChecking = false;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
@@ -62,8 +63,10 @@ export class WaitingRoom {
 
 	/** The error of a request that would wait too long if it came now; `undefined` if it would not. */
 	rejectionOf(request: NewRequest): FlotillaError | undefined {
+		if (this.length === 0) return undefined;
 		const nowMs = this.#clock.monotonicMs();
-		const queued = { ...ownerOf(request), arrivedMs: nowMs, timeoutMs: request.timeoutMs };
+		const { group, member } = ownerOf(request);
+		const queued = { group, member, arrivedMs: nowMs, timeoutMs: request.timeoutMs };
 		return this.#queue.accepts(queued, nowMs) ? undefined : this.#rejection(request.name);
 	}
 
@@ -113,12 +116,21 @@ export class WaitingRoom {
 		const { host, telemetry } = this.#parts;
 		const resource = this.#resource;
 		host.onState?.('admission.rejected');
-		const help = 'Requests that were rejected because they could not start in time.';
-		telemetry.metrics.counter('flotilla.admission.rejected', help, { resource }).value++;
+		this.#rejections ??= telemetry.metrics.counter(
+			'flotilla.admission.rejected',
+			'Requests that were rejected because they could not start in time.',
+			{ resource },
+		);
+		this.#rejections.value++;
 		this.#warn();
 		const message = `${name} was rejected: it would have waited too long for ${resource} (limit 'admissionDelayMs').`;
 		const details = { resource, retryAfterMs: admissionLimits.retryAfterMs };
-		return new FlotillaError('FLOTILLA_OVERLOADED', message, { details });
+		// The stack would show only this queue, and capturing it is the most expensive part of a rejection.
+		const { stackTraceLimit } = Error;
+		Reflect.set(Error, 'stackTraceLimit', 0);
+		const error = new FlotillaError('FLOTILLA_OVERLOADED', message, { details });
+		Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+		return error;
 	}
 
 	#warn(): void {
@@ -134,7 +146,9 @@ export class WaitingRoom {
 
 function waitingOf(request: NewRequest, arrivedMs: number): Waiting {
 	const { name, timeoutMs } = request;
-	return { name, timeoutMs, arrivedMs, ...ownerOf(request), ...Promise.withResolvers<number>() };
+	const { group, member } = ownerOf(request);
+	const { promise, resolve, reject } = Promise.withResolvers<number>();
+	return { name, timeoutMs, arrivedMs, group, member, promise, resolve, reject };
 }
 
 /** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */

@@ -9,6 +9,8 @@ export interface Load {
 	readonly inFlight?: number;
 	/** Requests before the measurement. Default: 5,000. */
 	readonly warmUp?: number;
+	/** In flight during the warm-up. A burst in a new process makes V8 pretenure literals. Default: `inFlight`. */
+	readonly burst?: number;
 	/** Measured requests. Default: 20,000. */
 	readonly count?: number;
 }
@@ -21,9 +23,9 @@ export interface Load {
  */
 export async function bytesPerRequest(
 	request: (number: number) => Promise<unknown>,
-	{ inFlight = 64, warmUp = 5_000, count = 20_000 }: Load = {},
+	{ inFlight = 64, warmUp = 5_000, burst = inFlight, count = 20_000 }: Load = {},
 ): Promise<HeapBytes> {
-	await send(request, warmUp, inFlight);
+	await send(request, warmUp, burst);
 	const counted = countHeapBytes();
 	await send(request, count, inFlight);
 	return bytesOfEach(counted(), count);

@@ -38,8 +38,8 @@ after(async () => {
 	await rm(directory, { recursive: true });
 });
 
-test('a remote query promotes under 300 bytes, in caller and callee together', async (t) => {
-	const bytes = await bytesPerRequest((number) => client.read({ number }));
+test('a remote query promotes under 300 bytes, in caller and callee together, also after a burst', async (t) => {
+	const bytes = await bytesPerRequest((number) => client.read({ number }), { burst: 512 });
 	t.diagnostic(JSON.stringify(bytes));
 	assert.ok(bytes.promoted < 300, `${bytes.promoted} bytes of each call reach the old generation`);
 });

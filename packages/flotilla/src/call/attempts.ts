@@ -119,7 +119,8 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 			return;
 		}
 		const attempt = new Attempt(this, target, connection, nowMs);
-		this.#parallel = this.#parallel === none ? [attempt] : [...this.#parallel, attempt];
+		// Not a literal, which V8 may pretenure.
+		this.#parallel = this.#parallel.toSpliced(this.#parallel.length, 0, attempt);
 		this.#watchSilence(nowMs);
 		this.call.command?.on('begin');
 		attempt.send();

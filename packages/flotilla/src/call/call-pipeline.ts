@@ -37,7 +37,7 @@ import { JobCalls } from './job-calls.ts';
 import type { Logger } from './logger.ts';
 import { isUnique } from './made-keys.ts';
 import { isAdmissionRejection } from './retry.ts';
-import { type SentInput, upcastError, upcastInput } from './sent-input.ts';
+import { SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
 
 /** An operation that this process can run. */
@@ -157,7 +157,7 @@ export class CallPipeline {
 	): Promise<unknown> {
 		const target = this.#targetOf(operation);
 		const startMs = this.#host.clock.monotonicMs();
-		const sent = { input, schemaVersion: options?.schemaVersion ?? schemaVersionOf(operation) };
+		const sent = new SentInput(input, options?.schemaVersion ?? schemaVersionOf(operation));
 		const inner = innerCommandOf(operation, parent, input, options);
 		const opened =
 			inner?.rejection ??
@@ -194,7 +194,7 @@ export class CallPipeline {
 		const opened =
 			this.#rejection(operation, target, parent) ??
 			this.#tooManyStreams(operation) ??
-			this.#open(target as Registered, parent, { input, schemaVersion: 1 }, startMs, options);
+			this.#open(target as Registered, parent, new SentInput(input, 1), startMs, options);
 		if (opened instanceof FlotillaError) {
 			this.#rejected(target, parent, startMs, options, opened);
 			throw opened;
@@ -370,16 +370,15 @@ export class CallPipeline {
 			host: this.#host,
 			logger: target.logger,
 		});
-		const { wire = false, onReplay } = options ?? {};
 		const activity = target.activities.of(call.peer, options);
-		if (cause === undefined) return { call, activity, wire, onReplay, release: followed?.release };
+		if (cause === undefined) return new OpenedCall(call, activity, options, followed?.release);
 		const listener = (reason: FlotillaError): void => cancellation.cancel(reason);
 		cause.subscribe(listener);
 		const release = (): void => {
 			followed?.release();
 			cause.unsubscribe(listener);
 		};
-		return { call, activity, wire, onReplay, release };
+		return new OpenedCall(call, activity, options, release);
 	}
 
 	get deadlines(): Deadlines {
@@ -532,7 +531,11 @@ function branchOf(
 	return parent instanceof CallContext ? parent.command?.atomic?.branch : options?.remote?.branch;
 }
 
-interface OpenedCall {
+/**
+ * What lives as long as a call is an instance of a class. If a burst makes most objects of one literal survive a collection,
+ * V8 allocates them in the old generation from then on, where each keeps its finished call alive (pretenuring).
+ */
+class OpenedCall {
 	readonly call: CallContext;
 	readonly activity: Activity;
 	/** Whether the result is returned in wire form. */
@@ -540,6 +543,19 @@ interface OpenedCall {
 	readonly onReplay: (() => void) | undefined;
 	/** Unsubscribes from the parent's cancellation and the caller's signal. */
 	readonly release: (() => void) | undefined;
+
+	constructor(
+		call: CallContext,
+		activity: Activity,
+		options: InvokeOptions | undefined,
+		release: (() => void) | undefined,
+	) {
+		this.call = call;
+		this.activity = activity;
+		this.wire = options?.wire ?? false;
+		this.onReplay = options?.onReplay;
+		this.release = release;
+	}
 }
 
 /** A call between its start and its single result. */

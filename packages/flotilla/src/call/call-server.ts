@@ -39,7 +39,7 @@ export class CallServer {
 		const cancel = (code: string): void => cancellation.cancel(cancelled(operation, code));
 		incoming.onCancel = cancel;
 		if (operation.streaming) void this.#stream(operation, request, cancellation, incoming);
-		else void this.#respond(operation, request, cancellation, incoming);
+		else this.#respond(operation, request, cancellation, incoming);
 	}
 
 	#checkClaims(peer: Peer, request: CallRequest, operation: Operation | undefined): void {
@@ -51,24 +51,32 @@ export class CallServer {
 		this.#caller.mesh?.checkClaims(peer.certified, request, operation);
 	}
 
-	async #respond(
+	/** It is not async, which would keep the request and the options until the response: see `OpenedCall`. */
+	#respond(
 		operation: Operation,
 		request: CallRequest,
 		cancellation: Cancellation,
 		incoming: IncomingRequest,
-	): Promise<void> {
+	): void {
 		let isReplayed = false;
 		const onReplay = (): void => {
 			isReplayed = true;
 		};
+		const fail = (error: unknown): void => reject(operation, error, incoming, isReplayed);
+		const reply = (result: unknown): void => {
+			try {
+				const body = result === undefined ? '' : JSON.stringify(result);
+				if (isReplayed) incoming.replay(body);
+				else incoming.reply(body);
+			} catch (error) {
+				fail(error);
+			}
+		};
 		try {
 			const options = optionsOf(request, cancellation, incoming, onReplay);
-			const result = await this.#caller.invoke(operation, request.input, options);
-			const body = result === undefined ? '' : JSON.stringify(result);
-			if (isReplayed) incoming.replay(body);
-			else incoming.reply(body);
+			this.#caller.invoke(operation, request.input, options).then(reply, fail);
 		} catch (error) {
-			reject(operation, error, incoming, isReplayed);
+			fail(error);
 		}
 	}
 

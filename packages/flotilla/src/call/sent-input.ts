@@ -4,9 +4,14 @@ import { schemaVersionOf, type Upcast, upcast } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /** The input of a call as its caller or its job has it, which may be in another schema version than the callee's. */
-export interface SentInput {
+export class SentInput {
 	readonly input: unknown;
 	readonly schemaVersion: number;
+
+	constructor(input: unknown, schemaVersion: number) {
+		this.input = input;
+		this.schemaVersion = schemaVersion;
+	}
 }
 
 /** Converts an input to the schema version of an operation, and leaves the original as it is. */

@@ -532,7 +532,7 @@ function branchOf(
 }
 
 /**
- * What lives as long as a call is an instance of a class. If a burst makes most objects of one literal survive a collection,
+ * Objects that live as long as a call are instances of classes. If a burst makes most objects of one literal survive a collection,
  * V8 allocates them in the old generation from then on, where each keeps its finished call alive (pretenuring).
  */
 class OpenedCall {

@@ -7,7 +7,7 @@ import type { ServerConnection, TransactionStart } from './server-connection.ts'
 export type Origin = Omit<Failure, 'error'>;
 
 const ofGroup: Origin = { member: undefined, wasAssumed: false };
-const noDetails: FlotillaError['details'] = {};
+const noDetails: FlotillaError['details'] = Object.freeze({});
 
 /** The requests of one group. None waits for another, so this remembers the first that fails. */
 export class GroupConnection {

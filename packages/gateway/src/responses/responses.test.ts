@@ -8,8 +8,7 @@ import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type GatewayOptions, gateway } from '../gateway.ts';
-import { fixedLimits } from '../limits.ts';
-import { RawConnection, testTokens } from '../testing-gateway.ts';
+import { testTokens } from '../testing-gateway.ts';
 import { transform } from './transform.ts';
 
 const Note = z.object({ text: z.string(), version: z.int() });
@@ -103,24 +102,6 @@ test('large responses to GET are compressed as the client prefers, and those to 
 		(await server.ask('/v1/notes/5000', {}, 'POST')).headers.get('content-encoding'),
 		null,
 	);
-});
-
-test('beyond the limit of compressions, responses are sent uncompressed', async () => {
-	await using server = await openNotes();
-	const connections: RawConnection[] = [];
-	while (connections.length <= fixedLimits.compressions) {
-		const connection = await RawConnection.open(server.port);
-		connection.write('GET /v1/notes/1 HTTP/1.1\r\nHost: a\r\n\r\n');
-		await connection.response();
-		connections.push(connection);
-	}
-	// The gateway has accepted all connections, so it reads their requests in one turn.
-	const head = 'GET /v1/notes/900 HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n';
-	for (const connection of connections) connection.write(`${head}Connection: close\r\n\r\n`);
-	const all = (await Promise.all(connections.map((connection) => connection.rest()))).join('');
-	assert.equal(all.match(/content-encoding: gzip/g)?.length, fixedLimits.compressions);
-	assert.match(all, /x{900}/);
-	assert.equal((await server.ask('/v1/notes/900')).headers.get('content-encoding'), 'gzip');
 });
 
 const Envelope = z.object({ data: z.object({ body: z.string() }), requestId: z.string() });

@@ -40,7 +40,12 @@ test('a GraphQL request promotes under 300 bytes, with a link and a charged resp
 		assert.ok(response.body.endsWith(`"next":{"number":${number + 1}}}}}`));
 		idle.push(connection);
 	};
-	const bytes = await bytesPerRequest(request, { inFlight: 16, warmUp: 4_000, count: 10_000 });
+	const bytes = await bytesPerRequest(request, {
+		inFlight: 16,
+		burst: 500,
+		warmUp: 4_000,
+		count: 10_000,
+	});
 	t.diagnostic(JSON.stringify(bytes));
 	assert.ok(
 		bytes.promoted < 300,

@@ -204,6 +204,8 @@ export const fixedLimits = {
 	expiryCheckMs: 60_000,
 	/** Bytes of a body or a response that no budget counts. The number of requests in flight bounds them. */
 	unchargedBytes: 4_096,
+	/** Bytes of a body that a saturated process parses without a turn of its request. */
+	parsedAtOnceBytes: 4_096,
 	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
 	lastingBodyBytes: 16_384,
 	/** How long a rejected body is read and dropped, so that the client can read the response. */

@@ -53,6 +53,8 @@ export class OperationHandler {
 		if (hasBody(request)) {
 			checkContent(request);
 			body = await bodies.receive(context, this.#largestBody.bytes);
+			const turn = pipeline.awaitTurnToParse(operation, admission, body);
+			if (turn !== undefined) await turn;
 		}
 		const input = this.#inputOf(context, fields, body);
 		if (operation.streaming) return this.#stream(context, input, admission);
@@ -82,11 +84,10 @@ export class OperationHandler {
 
 	#preferencesOf({ request }: RequestContext) {
 		const { operation, http } = this.#route;
-		const { prefer, 'idempotency-key': key, 'content-length': length } = request.headers;
+		const { prefer, 'idempotency-key': key } = request.headers;
 		return {
 			idempotencyKey: recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined,
 			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),
-			bodyBytes: length === undefined ? undefined : Number(length),
 		};
 	}
 

@@ -136,13 +136,12 @@ export class RequestContext<
 
 	/** The request as the pipeline takes it, with what its protocol adds. */
 	gatewayRequest(
-		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs' | 'bodyBytes'>,
+		more?: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'>,
 	): GatewayRequest {
 		return {
 			idempotencyKey: more?.idempotencyKey,
 			timeoutMs: more?.timeoutMs,
 			waitMs: more?.waitMs,
-			bodyBytes: more?.bodyBytes,
 			credentials: credentialsOf(this.request, this.#crossOrigin),
 			address: this.#address,
 			trace: this.trace,

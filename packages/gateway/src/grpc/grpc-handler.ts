@@ -113,6 +113,8 @@ export class GrpcHandler {
 		context.route = exchange.url;
 		const admission = await this.#admit(operation, context, exchange.call.timeoutMs());
 		const message = await receiveMessage(context, bodies, limits.grpcMessageBytes);
+		const turn = pipeline.awaitTurnToParse(operation, admission, message);
+		if (turn !== undefined) await turn;
 		const input = inputOf(method, decodeMessage(request.type, message, method.decoding));
 		if (!operation.streaming) {
 			const result = await pipeline.invoke(operation, input, admission);
@@ -141,6 +143,7 @@ export class GrpcHandler {
 		if (operation.streaming) unsupported('A streaming result needs gRPC.');
 		checkContent(context.request);
 		const body = await this.#parts.bodies.receive(context, size.bytes);
+		await this.#parts.pipeline.awaitTurnToParse(operation, admission, body);
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
 		const reply = await this.#parts.pipeline.invoke(operation, input, admission);
 		endWithJson(context, wrapped(response, reply));

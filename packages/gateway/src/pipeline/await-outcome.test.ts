@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { FlotillaError } from 'flotilla';
+import { OutcomeAdmission } from 'flotilla/gateway';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 
 let gateway: TestGateway;
@@ -104,6 +106,16 @@ test('two principals can use the same key', async () => {
 	await start('mine', key);
 	const bob = { ...key, authorization: 'Bearer user-token-bob' };
 	assert.equal((await start('theirs', bob)).response.status, 201);
+});
+
+test('a command that would get no place among the outcomes is rejected before its body', async (t) => {
+	const rejection = new FlotillaError('FLOTILLA_OVERLOADED', 'It would wait too long.');
+	t.mock.method(OutcomeAdmission.prototype, 'rejectionOf', () => rejection);
+	using connection = await gateway.connect();
+	connection.write(
+		'POST /v1/jobs HTTP/1.1\r\nhost: a\r\nauthorization: Bearer user-token-ada\r\ncontent-type: application/json\r\ncontent-length: 20\r\n\r\n',
+	);
+	assert.equal((await connection.response()).status, 503);
 });
 
 /** Follows a job's events until it has been written. */

@@ -85,27 +85,20 @@ function saturated() {
 	return { own, asked };
 }
 
-test('a command with an awaited outcome waits for the CPU before its body only if that may be large', async () => {
-	for (const [bodyBytes, turns] of [
-		[4_096, 0],
-		[4_097, 1],
-		[undefined, 1],
-	] as const) {
-		const { own, asked } = saturated();
-		const credentials = new Credentials({ authorization: 'Bearer user-token-ada' });
-		void own.admit(operation('start'), guest({ credentials, bodyBytes }));
-		await new Promise(setImmediate);
-		assert.equal(asked.length, turns, `${bodyBytes} bytes`);
-	}
-});
+const ada = () =>
+	guest({ credentials: new Credentials({ authorization: 'Bearer user-token-ada' }) });
 
-test('a command with an awaited outcome still waits for its turn before it runs', async () => {
+test('a command with an awaited outcome waits for the CPU only to parse a large body, and to run', async () => {
 	const { own, asked } = saturated();
-	const credentials = new Credentials({ authorization: 'Bearer user-token-ada' });
-	const admission = await own.admit(operation('start'), guest({ credentials, bodyBytes: 10 }));
-	void own.invoke(operation('start'), { id: 'a' }, admission);
+	const start = operation('start');
+	const admission = await own.admit(start, ada());
+	assert.equal(own.awaitTurnToParse(start, admission, new Uint8Array(4_096)), undefined);
+	assert.deepEqual(asked, []);
+	void own.awaitTurnToParse(start, admission, new Uint8Array(4_097));
+	assert.equal(asked.length, 1);
+	void own.invoke(start, { id: 'a' }, admission);
 	await new Promise(setImmediate);
-	assert.deepEqual(asked, ['jobs@1/start']);
+	assert.deepEqual(asked, ['jobs@1/start', 'jobs@1/start']);
 });
 
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };

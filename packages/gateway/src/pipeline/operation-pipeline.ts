@@ -32,8 +32,6 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 	readonly timeoutMs?: number | undefined;
 	/** How long to wait for the outcome of a command, 0 to 30_000. Default: as its contract says. */
 	readonly waitMs?: number | undefined;
-	/** The length of the body, if it is known before the body is read. */
-	readonly bodyBytes?: number | undefined;
 	/** Cancelled when the client has left. */
 	readonly gone: Cancellation;
 	/** Receives notes about the call, even if it fails. */
@@ -78,7 +76,7 @@ interface PipelineParts {
 
 /**
  * The path of every call from outside, whatever its protocol: REST, GraphQL and gRPC only translate. Call `admit`
- * before a body is read, then `invoke` or `stream`.
+ * before a body is read, `awaitTurnToParse` when it has arrived, and then `invoke` or `stream`.
  */
 export class OperationPipeline {
 	readonly #fleet: Fleet;
@@ -133,16 +131,25 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * A command whose outcome is awaited waits for a place among the outcomes, and then for its turn. A further queue before these
-	 * two would hide a flood from the first, so it only gets one if its body is large enough to need it.
+	 * A command whose outcome is awaited waits for a place among the outcomes, and only then for its turn. A queue before these two
+	 * would hide a flood from the first.
 	 */
 	#awaitFirstTurn(operation: Reachable, request: GatewayRequest, hasExpired: boolean) {
 		const wait = hasExpired ? undefined : this.#outcomeWaits.get(operation);
 		if (wait === undefined) return this.awaitTurn(operation, request);
 		const rejection = wait.admission.rejectionOf(this.#newRequest(operation, request));
 		if (rejection !== undefined) throw rejection;
-		const { bodyBytes = Infinity } = request;
-		return bodyBytes <= fixedLimits.unchargedBytes ? undefined : this.awaitTurn(operation, request);
+		return undefined;
+	}
+
+	/** As `awaitTurn`, before a body is parsed. A small one needs no turn: to parse it costs less than to queue its request. */
+	awaitTurnToParse(
+		operation: Reachable,
+		{ request }: Admission,
+		body: Uint8Array,
+	): Promise<void> | undefined {
+		if (body.length <= fixedLimits.parsedAtOnceBytes) return undefined;
+		return this.awaitTurn(operation, request);
 	}
 
 	#newRequest(operation: Reachable, request: GatewayRequest): NewRequest {

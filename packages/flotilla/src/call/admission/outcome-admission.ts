@@ -1,6 +1,5 @@
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import { admissionLimits } from './limits.ts';
 import { type Cohort, OutcomeLimit } from './outcome-limit.ts';
 import { SlowStart } from './slow-start.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
@@ -25,7 +24,6 @@ export class OutcomeAdmission {
 	readonly #waiting: WaitingRoom;
 	/** The cohorts of the requests that have been let in, and are about to continue. */
 	readonly #granted: Cohort[] = [];
-	#isChecking = false;
 
 	/** @param address That of the command. */
 	constructor(parts: AdmissionParts, address: string) {
@@ -33,14 +31,16 @@ export class OutcomeAdmission {
 		this.#limit = new OutcomeLimit(parts.limits.admissionDelayMs / 2);
 		// Within `admissionDelayMs`, so that the hold alone rejects nothing.
 		this.#slowStart = new SlowStart(0.75 * parts.limits.admissionDelayMs);
-		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`);
+		// A hold ends by time, also if no request leaves.
+		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`, () =>
+			this.#startWaiting(),
+		);
 	}
 
 	/** Returns a place at once if there is one. The promise rejects with `FLOTILLA_OVERLOADED`. */
 	enter(request: NewRequest): OutcomePlace | Promise<OutcomePlace> {
 		if (this.#waiting.length === 0 && this.#hasRoom) return this.#placeIn(this.#start(), 0);
 		const waited = this.#waiting.wait(request, this.#clock.monotonicMs());
-		this.#checkSoon();
 		return waited.then((waitedMs) => this.#placeIn(this.#granted.shift() as Cohort, waitedMs));
 	}
 
@@ -72,16 +72,5 @@ export class OutcomeAdmission {
 		while (this.#waiting.length > 0 && this.#hasRoom && this.#waiting.startNext()) {
 			this.#granted.push(this.#start());
 		}
-	}
-
-	/** A hold ends by time, also if no request leaves. */
-	#checkSoon(): void {
-		if (this.#isChecking || this.#waiting.length === 0) return;
-		this.#isChecking = true;
-		this.#clock.setTimer(admissionLimits.checkMs, () => {
-			this.#isChecking = false;
-			this.#startWaiting();
-			this.#checkSoon();
-		});
 	}
 }

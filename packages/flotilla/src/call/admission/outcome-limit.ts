@@ -48,7 +48,11 @@ export class OutcomeLimit {
 
 	/** The time after which an outcome is late. */
 	get targetMs(): number {
-		return 2 * (this.#usualMs ?? 0) + this.#queueMs;
+		return this.#targetFor(this.#usualMs ?? 0);
+	}
+
+	#targetFor(usualMs: number): number {
+		return 2 * usualMs + this.#queueMs;
 	}
 
 	/** Counts a request. Returns the argument for its `ended`. */
@@ -81,7 +85,7 @@ export class OutcomeLimit {
 		}
 		const meanMs = outcomesMs / outcomes;
 		const usualMs = this.#usualMs ?? meanMs;
-		const targetMs = 2 * usualMs + this.#queueMs;
+		const targetMs = this.#targetFor(usualMs);
 		if (meanMs > targetMs) {
 			this.#cut(meanMs, inFlight, targetMs);
 			return;

@@ -36,13 +36,18 @@ export class WaitingRoom {
 	readonly #clock: Clock;
 	readonly #resource: string;
 	readonly #queue: AdmissionQueue<Waiting>;
+	readonly #onCheck: (() => void) | undefined;
 	#delays: Histogram | undefined;
 	#rejections: { value: number } | undefined;
 	#isChecking = false;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
-	/** @param resource Its name in errors, logs and metrics. */
-	constructor(parts: AdmissionParts, resource: string) {
+	/**
+	 * @param resource Its name in errors, logs and metrics.
+	 * @param onCheck Called every `checkMs` while requests wait, for a resource that can become free by time alone.
+	 */
+	constructor(parts: AdmissionParts, resource: string, onCheck?: () => void) {
+		this.#onCheck = onCheck;
 		this.#parts = parts;
 		this.#clock = parts.host.clock;
 		this.#resource = resource;
@@ -104,6 +109,7 @@ export class WaitingRoom {
 		this.#isChecking = true;
 		this.#clock.setTimer(admissionLimits.checkMs, () => {
 			this.#isChecking = false;
+			this.#onCheck?.();
 			for (const late of this.#queue.expire(this.#clock.monotonicMs())) this.#reject(late);
 			this.#checkSoon();
 		});

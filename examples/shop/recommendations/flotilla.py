@@ -18,8 +18,10 @@ REPLY, REJECTION, ERROR, ITEM, END, REPLAY = range(32, 38)
 
 WIRE = 2
 CALL_HEAD = struct.Struct(">16s8sdBBHI")
-CALL_FLAGS = {"sampled": 1, "internal": 2, "background": 4}
-CALL_OPTIONS = ("from", "principal", "principalToken")
+CALL_FLAGS = {"sampled": 1, "internal": 2, "background": 4, "accepted": 32}
+CALL_OPTIONS = ("from", "principal", "principalToken", "clientAddress", "tracestate", "schemaVersion")
+# A nested call inherits these from the call that is being served.
+PASSED_ON = ("principal", "principalToken", "clientAddress", "background", "accepted", "traceId", "sampled", "tracestate")
 
 FRAME_BYTES = 16_777_216
 HANDSHAKE_BYTES = 16_384
@@ -96,6 +98,8 @@ def decode_call(content):
     if input_at > len(content) or not timeout >= 0:
         raise malformed("its head has a wrong size or timeout")
     options = fields_of(content[options_at:input_at] or b"{}")
+    if not isinstance(options.get("from", ""), str):
+        raise malformed("its option 'from' is not a string")
     return {
         **{name: options[name] for name in CALL_OPTIONS if name in options},
         **{name: bool(flags & bit) for name, bit in CALL_FLAGS.items()},
@@ -321,8 +325,7 @@ class Call:
     async def __call__(self, address, value):
         """Calls `products@1/get`. Raises `Rejection` for a declared error, and `FlotillaError`."""
         seconds = self.ends_at - asyncio.get_running_loop().time()
-        names = ("principal", "principalToken", "background", "traceId", "sampled")
-        passed_on = {name: self.request[name] for name in names if name in self.request}
+        passed_on = {name: self.request[name] for name in PASSED_ON if name in self.request}
         call = {
             **{"to": address, "input": value, "timeoutMs": max(1, int(seconds * 1_000))},
             **{"from": self.caller, "internal": True, "depth": self.request["depth"] + 1, **passed_on},
@@ -470,6 +473,8 @@ class Service:
             self.member.mesh.check_call(peer["certified"], request)
         if request["to"] not in self.queries:
             raise FlotillaError("FLOTILLA_UNAVAILABLE", f"{request['to']} does not run here.")
+        if request.get("schemaVersion", 1) != 1:
+            raise FlotillaError("FLOTILLA_UNAVAILABLE", f"{request['to']} reads only schema version 1 here.")
         handler, auth = self.queries[request["to"]]
         if auth != "public" and not request.get("internal"):
             check_scope(request.get("principal"), auth)
@@ -487,6 +492,8 @@ class Service:
             self.member.mesh.check_event(self.name, emitter)
         if event["event"] not in self.subscribers:
             raise FlotillaError("FLOTILLA_NOT_LISTENING", f"{self.name} does not subscribe to {event['event']}.")
+        if event.get("schemaVersion", 1) != 1:
+            raise FlotillaError("FLOTILLA_EVENT_UNREADABLE", f"{self.name} reads only schema version 1 of {event['event']}.")
         self.subscribers[event["event"]](event)
 
 

@@ -32,6 +32,13 @@ async def secret(value, call):
     return "secret"
 
 
+@echo.query("origin", auth="public")
+async def origin(value, call):
+    if value == "nest":
+        return await call("echo@2/origin", None)
+    return {name: call.request.get(name) for name in ("accepted", "clientAddress", "tracestate")}
+
+
 @echo.query("slow", auth="public")
 async def slow(value, call):
     await asyncio.sleep(60)
@@ -70,6 +77,15 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         await self.rejected("FLOTILLA_HANDLER_FAILED", self.ask("same", "fail"))
         await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("absent"))
         await self.rejected("FLOTILLA_DEADLINE_EXCEEDED", self.ask("slow", timeoutMs=1))
+
+    async def test_a_nested_call_keeps_the_origin_of_its_call(self):
+        sent = {"accepted": True, "clientAddress": "192.0.2.1", "tracestate": "a=b"}
+        self.assertEqual(await self.ask("origin", "nest", **sent), sent)
+
+    async def test_a_newer_schema_version_is_not_misread(self):
+        await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("same", schemaVersion=2))
+        event = {"subscriber": "echo", "id": "2", "event": "orders@1/placed", "data": {}, "schemaVersion": 2}
+        await self.rejected("FLOTILLA_EVENT_UNREADABLE", self.fleet.ask("echo", "event", event))
 
     async def test_a_user_needs_the_scope_of_the_contract(self):
         await self.rejected("FLOTILLA_UNAUTHENTICATED", self.ask("secret"))

@@ -143,6 +143,7 @@ export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	/**
 	 * Whether running the command twice has the same effect as once. Its results are then not recorded.
 	 * Required for services without a database, and for results that must not be stored, such as tokens.
+	 * A repetition may come after later commands, so it does not suit a command that overwrites a value.
 	 */
 	readonly idempotent?: boolean;
 	/**

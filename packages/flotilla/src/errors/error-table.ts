@@ -538,7 +538,7 @@ export const errorTable = {
 		when: 'The content type of the body is not supported.',
 		effect: 'none',
 		status: 415,
-		remedy: 'Send application/json.',
+		remedy: 'Send application/json; over gRPC, protobuf that is uncompressed or in gzip.',
 	},
 	FLOTILLA_EXPECTATION_FAILED: {
 		when: 'The Expect header asks for something other than `100-continue`.',

@@ -118,6 +118,17 @@ test('a command that would get no place among the outcomes is rejected before it
 	assert.equal((await connection.response()).status, 503);
 });
 
+test('a repeated command gives up its place while it waits for the outcome', async (t) => {
+	const key = { 'idempotency-key': 'once-5' };
+	await start('repeated', key);
+	const left = Promise.withResolvers<number | undefined>();
+	t.mock.method(OutcomeAdmission.prototype, 'enter', () => ({ waitedMs: 0, leave: left.resolve }));
+	const repeated = start('repeated', { ...key, prefer: 'wait=10' });
+	assert.equal(await left.promise, undefined);
+	await gateway.advance('repeated', true);
+	assert.equal((await repeated).job.status, 'done');
+});
+
 /** Follows a job's events until it has been written. */
 async function jobExists(id: string): Promise<void> {
 	for (;;) {

@@ -234,14 +234,15 @@ export class OperationPipeline {
 		let outcomeMs: number | undefined;
 		try {
 			const first = await this.#call(operation, input, admission);
+			// A replay causes no work, and its outcome may have been there for a long time.
+			if (record.isReplay) place.leave(undefined);
 			const resultMs = host.clock.monotonicMs();
 			const caller = callerOf(operation, admission, limits);
 			// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
 			const watcher = { ...caller, timeoutMs: request.timeoutMs && caller.timeoutMs };
 			const last = await awaitOutcome(this.#fleet, wait, first, watcher, waitMs);
 			const pending = wait.condition.while;
-			// After a replay, the outcome may have been there for a long time.
-			if (isPending(first, pending) && !isPending(last, pending) && !record.isReplay) {
+			if (isPending(first, pending) && !isPending(last, pending)) {
 				outcomeMs = host.clock.monotonicMs() - resultMs;
 			}
 			return last;

@@ -43,8 +43,19 @@ test('a flood starts slowly, and all of it starts by time alone if no outcome is
 test('each outcome in time lets two further requests start', async () => {
 	const { places, pass } = await flooded(500);
 	for (const place of places.slice(0, 10)) place.leave(20);
+	places[0]?.leave(20);
 	await pass(0);
 	assert.equal(places.length, outcomesFirst + 20);
+});
+
+test('requests that wait in vain under a cut limit do not lock other clients out', async () => {
+	const { admission, places, pass } = await flooded(64);
+	for (const [n, place] of places.entries()) place.leave(n < 32 ? 50 : 1_800);
+	const entered = Array.from({ length: 60 }, () => admission.enter(requestFrom('flood')));
+	assert.ok(entered.at(-1) instanceof Promise, 'the limit was not cut');
+	const other = admission.enter(requestFrom('calm'));
+	await pass(1_000);
+	assert.ok((await Promise.race([other, setImmediate()])) !== undefined);
 });
 
 test('behind slow outcomes, the flood is rejected on arrival, and another address is not', async () => {

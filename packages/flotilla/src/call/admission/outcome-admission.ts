@@ -9,7 +9,7 @@ export interface OutcomePlace {
 	/** How long it has waited for this place. */
 	readonly waitedMs: number;
 	/**
-	 * Gives the place back. Call it once.
+	 * Gives the place back. Further calls do nothing.
 	 *
 	 * @param outcomeMs The time from the result of the command to its outcome; `undefined` if there was none to wait for, or none came.
 	 */
@@ -31,7 +31,7 @@ export class OutcomeAdmission {
 		this.#limit = new OutcomeLimit(parts.limits.admissionDelayMs / 2);
 		// Within `admissionDelayMs`, so that the hold alone rejects nothing.
 		this.#slowStart = new SlowStart(0.75 * parts.limits.admissionDelayMs);
-		// A hold ends by time, also if no request leaves.
+		// Room also comes with time, even if no request leaves.
 		this.#waiting = new WaitingRoom(parts, `the outcomes of ${address}`, () =>
 			this.#startWaiting(),
 		);
@@ -50,7 +50,8 @@ export class OutcomeAdmission {
 	}
 
 	get #hasRoom(): boolean {
-		return this.#limit.hasRoom && this.#slowStart.hasRoom(this.#clock.monotonicMs());
+		const nowMs = this.#clock.monotonicMs();
+		return this.#limit.hasRoom(nowMs) && this.#slowStart.hasRoom(nowMs);
 	}
 
 	#start(): Cohort {
@@ -59,7 +60,10 @@ export class OutcomeAdmission {
 	}
 
 	#placeIn(cohort: Cohort, waitedMs: number): OutcomePlace {
+		let hasLeft = false;
 		const leave = (outcomeMs: number | undefined): void => {
+			if (hasLeft) return;
+			hasLeft = true;
 			const nowMs = this.#clock.monotonicMs();
 			this.#limit.ended(cohort, nowMs, outcomeMs);
 			this.#slowStart.ended(nowMs, outcomeMs, this.#limit.targetMs);

@@ -15,7 +15,7 @@ function outcomesFrom(fromMs: number, tookMs: (nowMs: number, n: number) => numb
 	const outcomes: number[] = [];
 	for (let nowMs = 0, n = 0; nowMs < 40_000; nowMs++) {
 		for (const end of ends.get(nowMs) ?? []) end();
-		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || !limit.hasRoom) continue;
+		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || !limit.hasRoom(nowMs)) continue;
 		const cohort = limit.started();
 		const outcomeMs = tookMs(nowMs, n++);
 		const endMs = nowMs + Math.ceil(Math.min(outcomeMs, WAIT_MS));
@@ -73,4 +73,18 @@ test('outcomes that become slow for another reason limit requests for a few seco
 		const outcomes = outcomesFrom(15_000, (nowMs) => (nowMs < 8_000 ? 30 : slowMs));
 		assert.equal(outcomes.length, 12_500, `${slowMs} ms`);
 	}
+});
+
+test('no length of slow outcomes keeps the limit down for good', () => {
+	for (let slowMs = 1_000; slowMs < WAIT_MS; slowMs += 250) {
+		const outcomes = outcomesFrom(32_000, (nowMs) => (nowMs < 8_000 ? 30 : slowMs));
+		assert.equal(outcomes.length, 4_000, `${slowMs} ms`);
+	}
+});
+
+test('a cut does not keep commands out when outcomes stop coming', () => {
+	// The subscriber first slows down, and then dies. Its requests wait in vain for 5 s each.
+	const tookMs = (nowMs: number): number => (nowMs < 8_000 ? 30 : nowMs < 9_000 ? 1_800 : Infinity);
+	assert.ok(outcomesFrom(9_000, tookMs).length < 15_500, 'the limit was not cut');
+	assert.equal(outcomesFrom(15_000, tookMs).length, 12_500);
 });

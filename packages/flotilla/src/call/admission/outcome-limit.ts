@@ -16,13 +16,16 @@ export interface Cohort {
 
 /** A cohort is evaluated without its last few, which may never get an outcome. */
 const EVALUATED_AT = outcomesMin - 3;
+/** The time without an outcome in which the limit doubles, as a multiple of the time after which an outcome is late. */
+const SILENCE_FACTOR = 1.5;
 
 /**
  * Limits the requests of one command that wait for its outcome, by the time that outcomes take. It has no clock.
  *
  * The work behind an outcome queues in other services, where this process cannot see it. But if outcomes are much later than usual,
  * a queue may have formed, and the limit falls in proportion. If they stay as late with far fewer requests, there was no queue, and
- * that becomes their usual time. Outcomes that stay away say nothing: commands are still accepted during an outage.
+ * that becomes their usual time. A queue still delivers outcomes, so until the next one arrives, the limit keeps doubling. Neither
+ * an outage nor requests that wait in vain keep commands out.
  *
  * @see https://github.com/Netflix/concurrency-limits, the gradient limit
  */
@@ -34,6 +37,7 @@ export class OutcomeLimit {
 	#cohort = newCohort(0);
 	#usualMs: number | undefined;
 	#evaluatedMs = 0;
+	#lastOutcomeMs = 0;
 	/** The first of the late cohorts since the last one that was in time. */
 	#firstLate: { readonly meanMs: number; readonly inFlight: number } | undefined;
 
@@ -42,8 +46,9 @@ export class OutcomeLimit {
 		this.#queueMs = queueMs;
 	}
 
-	get hasRoom(): boolean {
-		return this.#inFlight < this.#limit;
+	hasRoom(nowMs: number): boolean {
+		const doublings = Math.floor((nowMs - this.#lastOutcomeMs) / (SILENCE_FACTOR * this.targetMs));
+		return this.#inFlight < this.#limit * 2 ** doublings;
 	}
 
 	/** The time after which an outcome is late. */
@@ -68,6 +73,7 @@ export class OutcomeLimit {
 	ended(cohort: Cohort, nowMs: number, outcomeMs: number | undefined): void {
 		this.#inFlight--;
 		if (outcomeMs !== undefined) {
+			this.#lastOutcomeMs = nowMs;
 			cohort.outcomes++;
 			cohort.outcomesMs += outcomeMs;
 		}
@@ -105,8 +111,9 @@ export class OutcomeLimit {
 		const first = this.#firstLate;
 		this.#firstLate ??= { meanMs, inFlight };
 		const isUnmoved = first !== undefined && Math.abs(meanMs / first.meanMs - 1) < 0.2;
+		const allowed = Math.min(this.#limit, inFlight);
 		// A machine that is slower for a moment can hide the effect of one cut, but hardly that of so deep a cut.
-		if ((isUnmoved && inFlight <= 0.3 * first.inFlight) || inFlight <= outcomesMin) {
+		if ((isUnmoved && inFlight <= 0.3 * first.inFlight) || allowed <= outcomesMin) {
 			this.#usualMs = meanMs;
 			this.#firstLate = undefined;
 			this.#limit = Infinity;
@@ -114,7 +121,7 @@ export class OutcomeLimit {
 		}
 		// If the cuts so far have changed nothing, a deep one shows soonest whether there is a queue.
 		const share = isUnmoved ? 0.5 : Math.max(0.5, targetMs / meanMs);
-		this.#limit = Math.max(outcomesMin, Math.min(this.#limit, inFlight) * share);
+		this.#limit = Math.max(outcomesMin, allowed * share);
 		this.#cuts++;
 	}
 }

@@ -70,7 +70,8 @@ export function bearerToken(
 		| { readonly digest: string }
 	),
 ): Verifier {
-	const wanted = 'token' in options ? sha256(options.token) : Buffer.from(options.digest, 'hex');
+	const digest = 'token' in options ? hash('sha256', options.token) : options.digest;
+	const wanted = Buffer.from(digest, 'hex');
 	if (('token' in options && options.token.length < 16) || wanted.length !== 32) {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
@@ -78,7 +79,12 @@ export function bearerToken(
 		);
 	}
 	const { principal } = options;
-	return async (token) => (timingSafeEqual(sha256(token), wanted) ? principal : undefined);
+	// A new buffer for each digest would cost more than the hash.
+	const given = Buffer.alloc(wanted.length);
+	return async (token) => {
+		given.write(hash('sha256', token), 'hex');
+		return timingSafeEqual(given, wanted) ? principal : undefined;
+	};
 }
 
 /**
@@ -118,8 +124,4 @@ function firstOf(verifiers: readonly ((credential: string) => Promise<Verified |
 		if (failure !== undefined) throw failure.cause;
 		return undefined;
 	};
-}
-
-function sha256(text: string): Buffer {
-	return hash('sha256', text, 'buffer');
 }

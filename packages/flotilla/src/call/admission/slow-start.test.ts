@@ -8,14 +8,20 @@ const TIMEOUT_MS = 5_000;
  * Offers 50 requests a second for 2 s, and then 1,000 for 8 s. Those without room wait in order.
  *
  * @param tookMs Returns the time to the outcome of a request that starts now, and has this number.
+ * @param options.afterResult The part of that time which follows the result of the command.
  */
-function flood(tookMs: (nowMs: number, n: number) => number, holdMs = 750) {
+function flood(
+	tookMs: (nowMs: number, n: number) => number,
+	{ holdMs = 750, afterResult = 1 } = {},
+) {
 	const slowStart = new SlowStart(holdMs);
 	const ends = new Map<number, (number | undefined)[]>();
 	const arrivals: number[] = [];
 	const seen = { started: 0, longestWaitMs: 0, longestOutcomeMs: 0 };
 	for (let nowMs = 0; nowMs < 10_000; nowMs++) {
-		for (const outcomeMs of ends.get(nowMs) ?? []) slowStart.ended(nowMs, outcomeMs, 550);
+		for (const outcomeMs of ends.get(nowMs) ?? []) {
+			slowStart.ended(nowMs, outcomeMs && outcomeMs * afterResult, 550);
+		}
 		if (nowMs >= 2_000 || nowMs % 20 === 0) arrivals.push(nowMs);
 		while (seen.started < arrivals.length && slowStart.hasRoom(nowMs)) {
 			slowStart.started();
@@ -44,6 +50,11 @@ test('a sudden flood keeps a bottleneck busy, and builds no long queue before it
 	assert.ok(longestOutcomeMs < 1_200, `${longestOutcomeMs} ms`);
 });
 
+test('a queue is noticed also if commands spend a part of their time in it before their result', () => {
+	const { longestOutcomeMs } = flood(bottleneck(), { afterResult: 0.6 });
+	assert.ok(longestOutcomeMs < 1_200, `${longestOutcomeMs} ms`);
+});
+
 test('a flood that is served at once does not wait', () => {
 	assert.deepEqual(
 		flood(() => 25),
@@ -64,5 +75,5 @@ test('outcomes that stay away hold requests back only briefly', () => {
 });
 
 test('it holds nothing back if admission control is off', () => {
-	assert.equal(flood(bottleneck(), Infinity).longestWaitMs, 0);
+	assert.equal(flood(bottleneck(), { holdMs: Infinity }).longestWaitMs, 0);
 });

@@ -4,7 +4,7 @@ import { admissionLimits } from './limits.ts';
  * Lets the requests that wait for an outcome grow only as fast as outcomes arrive, as in the slow start of TCP. It has no clock.
  *
  * `OutcomeLimit` learns of a queue from outcomes that have passed through it. A sudden flood would make that queue seconds long
- * before the first of them arrives. If holding requests back brings no late outcome, there is no queue, and they may all start.
+ * before the first of them arrives. If the outcomes stay quick while it holds requests back, there is no queue, and they may all start.
  */
 export class SlowStart {
 	readonly #holdMs: number;
@@ -16,7 +16,7 @@ export class SlowStart {
 	/** When it stops holding requests back; `undefined` if it has had room to spare since it last held one. */
 	#heldUntilMs: number | undefined;
 
-	/** @param holdMs How long it holds requests back without a late outcome. */
+	/** @param holdMs How long it holds requests back without a slow outcome. */
 	constructor(holdMs: number) {
 		this.#holdMs = holdMs;
 	}
@@ -44,7 +44,8 @@ export class SlowStart {
 		this.#servedMs = nowMs;
 		this.#windowMs = targetMs;
 		const isHolding = nowMs < (this.#heldUntilMs ?? -Infinity);
-		if (isHolding && outcomeMs > targetMs) this.#heldUntilMs = nowMs + this.#holdMs;
+		// Half of that time shows a queue already. The first late outcome may come only after the hold.
+		if (isHolding && outcomeMs > targetMs / 2) this.#heldUntilMs = nowMs + this.#holdMs;
 	}
 
 	#servedAt(nowMs: number): number {

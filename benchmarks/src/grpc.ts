@@ -25,7 +25,8 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 9, roundMs: 1_000, warmUpMs: 10_000 },
+	// The speed of a shared machine drifts within seconds. With 9 rounds of a second, the ratio ranged from 0.79x to 1.26x.
+	plan: { rounds: 41, roundMs: 250, warmUpMs: 10_000 },
 	engines: ['grpc-peers'],
 	subjects: [
 		{

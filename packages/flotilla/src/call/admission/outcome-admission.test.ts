@@ -48,7 +48,7 @@ test('each outcome in time lets two further requests start', async () => {
 	assert.equal(places.length, outcomesFirst + 20);
 });
 
-test('requests that wait in vain under a cut limit do not lock other clients out', async () => {
+test('under a cut limit, requests whose outcomes never come do not lock other clients out', async () => {
 	const { admission, places, pass } = await flooded(64);
 	for (const [n, place] of places.entries()) place.leave(n < 32 ? 50 : 1_800);
 	const entered = Array.from({ length: 60 }, () => admission.enter(requestFrom('flood')));

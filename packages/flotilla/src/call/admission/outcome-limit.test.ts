@@ -83,7 +83,7 @@ test('no length of slow outcomes keeps the limit down for good', () => {
 });
 
 test('a cut does not keep commands out when outcomes stop coming', () => {
-	// The subscriber first slows down, and then dies. Its requests wait in vain for 5 s each.
+	// The subscriber first slows down, and then dies. Its requests time out after 5 s each.
 	const tookMs = (nowMs: number): number => (nowMs < 8_000 ? 30 : nowMs < 9_000 ? 1_800 : Infinity);
 	assert.ok(outcomesFrom(9_000, tookMs).length < 15_500, 'the limit was not cut');
 	assert.equal(outcomesFrom(15_000, tookMs).length, 12_500);

@@ -25,7 +25,7 @@ const SILENCE_FACTOR = 1.5;
  * The work behind an outcome queues in other services, where this process cannot see it. But if outcomes are much later than usual,
  * a queue may have formed, and the limit falls in proportion. If they stay as late with far fewer requests, there was no queue, and
  * that becomes their usual time. A queue still delivers outcomes, so until the next one arrives, the limit keeps doubling. Neither
- * an outage nor requests that wait in vain keep commands out.
+ * an outage nor results that stay pending keep commands out.
  *
  * @see https://github.com/Netflix/concurrency-limits, the gradient limit
  */

@@ -66,7 +66,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 	});
 
 	test('the search finds by any word, by keyboard alone', async () => {
-		await using tab = await api.open('users.keys');
+		await using tab = await api.open('users.keys', { hasSlowFrames: true });
 		const { page } = tab;
 		await titled(page, 'users.keys');
 		await page.keyboard.press('/');

@@ -54,7 +54,7 @@ async function headingHasFocus(page: Page, heading: string | RegExp): Promise<vo
 test('everything can be done by the keyboard alone', { skip: noBrowser }, async () => {
 	await using shop = await openTestedShop();
 	await using browser = await openBrowser();
-	await using tab = await browser.open(shop.url);
+	await using tab = await browser.open(shop.url, { hasSlowFrames: true });
 	const { page } = tab;
 	const { keyboard } = page;
 	const person = somebody();

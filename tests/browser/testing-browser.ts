@@ -56,6 +56,8 @@ export interface TabOptions {
 	readonly clipboard?: boolean;
 	/** Whether the test makes the gateway unreachable. Failed requests are no errors then. */
 	readonly losesRequests?: boolean;
+	/** Whether frames come late, as on a busy machine. Input then arrives before the effects that wait for a frame. */
+	readonly hasSlowFrames?: boolean;
 }
 
 /** A page in a new browser profile. */
@@ -96,6 +98,14 @@ export async function openBrowser(): Promise<TestBrowser> {
 	};
 }
 
+/** Preact runs its effects after a frame or a short timer, so both are delayed. */
+const slowFrames = `{
+	const { setTimeout } = globalThis;
+	globalThis.setTimeout = (run, ms = 0, ...rest) => setTimeout(run, Math.max(ms, 150), ...rest);
+	globalThis.requestAnimationFrame = (run) => setTimeout(() => run(performance.now()), 150);
+	globalThis.cancelAnimationFrame = (id) => clearTimeout(id);
+}`;
+
 async function openTab(browser: Browser, url: string, options: TabOptions = {}): Promise<Tab> {
 	const { viewport = viewports.desktop, colourScheme = 'light', clipboard = false } = options;
 	const context = await browser.newContext({
@@ -111,6 +121,7 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 	const { origin } = new URL(url);
 	const complaints: string[] = [];
 	await rejectOtherOrigins(context, origin, complaints);
+	if (options.hasSlowFrames) await context.addInitScript(slowFrames);
 	const page = await context.newPage();
 	noteErrors(page, complaints, options.losesRequests ?? false);
 	await page.goto(url);

@@ -1,6 +1,6 @@
 import { computed, type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type Api, type Operation, searched } from '../../document/api.ts';
 import { addressOf, GRAPHQL, isGraphql, loaded, selected } from '../state/loaded-api.ts';
 import { Method } from './method.tsx';
@@ -16,15 +16,21 @@ const found = computed(() =>
 /** All operations with a search field. The key `/` moves the focus there. */
 export function OperationList({ api }: { readonly api: Api }): JSX.Element {
 	const search = useRef<HTMLInputElement>(null);
-	useEffect(() => {
+	const [searches, setSearches] = useState(0);
+	// A closed list can take the focus only after it is shown.
+	useLayoutEffect(() => {
+		if (searches === 0) return;
+		search.current?.focus();
+		search.current?.select();
+	}, [searches]);
+	// `useEffect` would wait for a frame, and lose the keys that come before it.
+	useLayoutEffect(() => {
 		const focusSearch = (event: KeyboardEvent): void => {
 			if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey) return;
 			if (isEditable(event.target)) return;
 			event.preventDefault();
 			isListOpen.value = true;
-			search.current?.select();
-			// A closed list can take the focus only after it is shown.
-			requestAnimationFrame(() => search.current?.focus());
+			setSearches((count) => count + 1);
 		};
 		addEventListener('keydown', focusSearch);
 		return () => removeEventListener('keydown', focusSearch);

@@ -1,6 +1,6 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { colourScheme, toggleColourScheme } from '../state/colour-scheme.ts';
 import { isGraphql, loadApi, loaded, selected } from '../state/loaded-api.ts';
 import { isAskingForToken, token } from '../state/token.ts';
@@ -122,7 +122,7 @@ function useTitleAndFocus(main: { readonly current: HTMLElement | null }): void 
 	const title = value.state === 'ready' ? value.api.title : 'API';
 	const isReady = value.state === 'ready' && (!isGraphql.value || graphqlPage.value !== undefined);
 	const shown = isGraphql.value ? 'GraphQL' : (selected.value?.id ?? '');
-	useEffect(() => {
+	useLayoutEffect(() => {
 		if (!isReady) return;
 		document.title = shown === '' ? title : `${shown} - ${title}`;
 		if (wasShown.current !== undefined && wasShown.current !== shown) {

@@ -1,13 +1,13 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { isAskingForToken, token } from '../state/token.ts';
 
 /** A dialog to enter, change or remove the bearer token. */
 export function TokenDialog(): JSX.Element {
 	const dialog = useRef<HTMLDialogElement>(null);
 	const isShown = useSignal(false);
-	useEffect(() => {
+	useLayoutEffect(() => {
 		if (isAskingForToken.value) dialog.current?.showModal();
 		else dialog.current?.close();
 	}, [isAskingForToken.value]);

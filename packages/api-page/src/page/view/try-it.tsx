@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Api, Operation } from '../../document/api.ts';
 import { curlLine, flotillaLine } from '../request/command-lines.ts';
 import { inputOf, keyOf, problemsOf, requestOf } from '../request/request.ts';
@@ -19,6 +19,10 @@ export interface OperationProps {
 export function TryIt({ operation, api }: OperationProps): JSX.Element {
 	const trial = trialOf(operation, api);
 	const form = useRef<HTMLFormElement>(null);
+	const [rejections, setRejections] = useState(0);
+	useLayoutEffect(() => {
+		if (rejections > 0) focusFirstProblem(form.current);
+	}, [rejections]);
 	const inputs = trial.inputs.value;
 	const problems = problemsOf(operation, inputs);
 	const request = requestOf(operation, inputs, api.document);
@@ -26,7 +30,7 @@ export function TryIt({ operation, api }: OperationProps): JSX.Element {
 		event.preventDefault();
 		trial.wasTried.value = true;
 		if (problems.size === 0) void trial.sender.send(request, operation.scopes !== undefined);
-		else requestAnimationFrame(() => focusFirstProblem(form.current));
+		else setRejections((count) => count + 1);
 	};
 	return (
 		<section class="try-it" aria-labelledby="try-it">

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { change, parameters } from '../state/location.ts';
 
 interface FilterProps {
@@ -40,7 +40,7 @@ export function Choice({ name, label, options, usual = '' }: ChoiceProps) {
 export function Search({ name, label, hint }: FilterProps & { readonly hint: string }) {
 	const applied = parameters.value[name] ?? '';
 	const [text, setText] = useState(applied);
-	useEffect(() => setText(applied), [applied]);
+	useLayoutEffect(() => setText(applied), [applied]);
 	return (
 		<label class="field">
 			{label}

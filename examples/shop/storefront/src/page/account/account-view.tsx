@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { newKey } from '../basket/place-order.ts';
 import { users } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
@@ -24,7 +24,7 @@ function Account({ isNew, next }: { readonly isNew: boolean; readonly next: stri
 	const form = useRef<HTMLFormElement>(null);
 	/** Stays the same until an input changes, so that submitting the form twice is safe. */
 	const idempotencyKey = useRef(newKey());
-	useEffect(() => {
+	useLayoutEffect(() => {
 		form.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus();
 	}, [failure]);
 

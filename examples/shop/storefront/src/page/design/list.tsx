@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { address, go } from '../layout/navigation.ts';
 
 /** The beginning of a list. `nextCursor` is absent if there are no more items. */
@@ -34,7 +34,7 @@ export async function loadList<Item>(
 export function ShowMore({ list }: { readonly list: List<unknown> | undefined }) {
 	const length = list?.items.length ?? 0;
 	const firstNew = useRef(-1);
-	useEffect(() => {
+	useLayoutEffect(() => {
 		document.querySelectorAll<HTMLElement>('main li h2 a')[firstNew.current]?.focus();
 		firstNew.current = -1;
 	}, [length]);

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { address, firstAddress } from './navigation.ts';
 
 interface PageProps {
@@ -11,10 +11,10 @@ interface PageProps {
 /** One view. After a navigation its heading gets the focus, so that screen readers start there. */
 export function Page({ title, class: name = '', children }: PageProps) {
 	const headingRef = useRef<HTMLHeadingElement>(null);
-	useEffect(() => {
+	useLayoutEffect(() => {
 		document.title = `${title} · Quayside`;
 	}, [title]);
-	useEffect(() => {
+	useLayoutEffect(() => {
 		const isSearching = document.activeElement?.closest('search') != null;
 		const hasNavigated = address.peek() !== firstAddress;
 		if (hasNavigated && !isSearching) headingRef.current?.focus({ preventScroll: true });

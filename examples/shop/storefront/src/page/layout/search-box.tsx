@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { catalogueAddress } from '../catalogue/catalogue-view.tsx';
 import { address, go } from './navigation.ts';
 
@@ -15,12 +15,12 @@ export function SearchBox() {
 	const lastSearch = useRef(query);
 
 	// Going back shows the earlier search. The field's own searches leave the text as it is.
-	useEffect(() => {
+	useLayoutEffect(() => {
 		if (query !== lastSearch.current) setTyped(query);
 		lastSearch.current = query;
 	}, [query]);
 
-	useEffect(() => {
+	useLayoutEffect(() => {
 		const timer = setTimeout(() => {
 			const wanted = typed.trim();
 			if (wanted === query) return;

@@ -19,6 +19,10 @@ export const databaseLimits = {
 	snapshotsPerTurn: 256,
 	/** Turns of the event loop that a growing batch of SQLite transactions or snapshots may wait. More gain little. */
 	batchDelayTurns: 2,
+	/** Further turns that a group of SQLite transactions may wait while it is much smaller than the recent ones. */
+	commitDelayTurns: 12,
+	/** The time after which such a group waits for no further turn. */
+	commitDelayMs: 10,
 	/** Delay between attempts to purge erased data from a write-ahead log that another process reads. */
 	purgeRetryDelayMs: 10_000,
 	/** How long one attempt of a migration waits for a lock on PostgreSQL, and so delays the queries behind it. */

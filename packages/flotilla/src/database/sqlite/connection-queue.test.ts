@@ -42,7 +42,7 @@ async function batchesOf(arrivals: readonly string[]): Promise<readonly string[]
 		{ defer: (callback) => void deferred.push(callback) },
 		() => {},
 	);
-	const batches = new BatchQueue<string>(turns, 5, (jobs) => note(jobs.join('')));
+	const batches = new BatchQueue<string>(turns, { sizeMax: 5, run: (jobs) => note(jobs.join('')) });
 	while (turn < arrivals.length || deferred.length > 0) {
 		for (const one of arrivals[turn++] ?? '') {
 			if (one === '!') turns.take(() => note('task'));

@@ -1,5 +1,6 @@
 import type { Clock } from '../../host/clock.ts';
 import { databaseLimits } from '../limits.ts';
+import type { CommitDelay } from './commit-delay.ts';
 
 /** A task that uses a connection until its promise resolves. It must not reject. */
 export type Task = () => Promise<void>;
@@ -60,29 +61,35 @@ export class ConnectionQueue {
 	};
 }
 
+interface BatchOptions<Job> {
+	readonly sizeMax: number;
+	readonly run: (jobs: readonly Job[]) => Promise<void>;
+	/** Also lets a batch wait that does not grow. */
+	readonly delay?: CommitDelay | undefined;
+}
+
 /**
  * Collects jobs while the connection is in use, then passes on as many as one batch may have.
  *
  * Concurrent callers reach a database a turn or two apart, depending on what they did before. So a batch waits while each turn
- * adds to it. The callers then leave together, and share their next commits too. A job that stays alone waits one turn at
- * most, and only after a batch of several. A job that joins a batch runs with it, before tasks that were queued in between.
+ * adds to it. The callers then leave together, and share their next commits too. Without a `delay`, a job that stays alone
+ * waits one turn at most, and only after a batch of several.
+ * A job that joins a batch runs with it, before tasks that were queued in between.
  */
 export class BatchQueue<Job> {
 	readonly #turns: ConnectionQueue;
 	readonly #sizeMax: number;
 	readonly #run: (jobs: readonly Job[]) => Promise<void>;
+	readonly #delay: CommitDelay | undefined;
 	readonly #waiting: Job[] = [];
 	#planned = false;
 	#previousSize = 0;
 
-	constructor(
-		turns: ConnectionQueue,
-		sizeMax: number,
-		run: (jobs: readonly Job[]) => Promise<void>,
-	) {
+	constructor(turns: ConnectionQueue, { sizeMax, run, delay }: BatchOptions<Job>) {
 		this.#turns = turns;
 		this.#sizeMax = sizeMax;
 		this.#run = run;
+		this.#delay = delay;
 	}
 
 	/** The number of jobs that are not in a batch yet. */
@@ -113,6 +120,7 @@ export class BatchQueue<Job> {
 		let size = this.#previousSize > 1 ? 0 : 1;
 		return () => {
 			const { length } = this.#waiting;
+			if (this.#delay?.holds(length)) return true;
 			const hasGrown = length > size;
 			size = length;
 			return hasGrown && length < this.#sizeMax && turnsLeft-- > 0;
@@ -123,6 +131,7 @@ export class BatchQueue<Job> {
 		this.#planned = false;
 		const jobs = this.#waiting.splice(0, this.#sizeMax);
 		this.#previousSize = jobs.length;
+		this.#delay?.started(jobs.length);
 		if (this.#waiting.length > 0) this.#plan();
 		if (jobs.length > 0) await this.#run(jobs);
 	}

@@ -24,6 +24,17 @@ test('transactions of one turn share a COMMIT, and none resolves before it has r
 	assert.deepEqual(world.log, ['begin', 'commit', 'result 1', 'result 2', 'result 3']);
 });
 
+test('callers that have drifted some turns apart share a COMMIT again', async () => {
+	await using world = openWorld();
+	const insertAll = (...ids: number[]) =>
+		Promise.all(ids.map((id) => world.database.transaction((t) => insert(t, id))));
+	await insertAll(1, 2, 3, 4, 5, 6);
+	const early = insertAll(7, 8);
+	for (let turn = 0; turn < 6; turn++) await new Promise(setImmediate);
+	await Promise.all([early, insertAll(9, 10, 11, 12)]);
+	assert.deepEqual(world.log, ['begin', 'commit', 'begin', 'commit']);
+});
+
 test('a rejection is not reported before the COMMIT either', async () => {
 	await using world = openWorld();
 	const first = world.database.transaction((t) => insert(t, 1));

@@ -6,6 +6,7 @@ import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-run.ts';
 import type { Agreement, WriteTurn } from './agreement.ts';
+import { CommitDelay } from './commit-delay.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
 import {
 	deletePrepared,
@@ -84,7 +85,6 @@ export class GroupCommit {
 		readonly connection: SqliteConnection;
 		readonly detector: ExternalAwaitDetector;
 		readonly turns: ConnectionQueue;
-		/** Ends the wait for a prepared transaction. */
 		readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 		readonly rerun?: () => boolean;
 		readonly diskFailed?: (error: FlotillaError) => void;
@@ -97,9 +97,12 @@ export class GroupCommit {
 		this.#detector = options.detector;
 		this.#turns = options.turns;
 		this.#rerun = options.rerun;
-		this.#jobs = new BatchQueue(options.turns, databaseLimits.transactionsPerCommit, (jobs) =>
-			this.#runBatch(jobs),
-		);
+		this.#jobs = new BatchQueue(options.turns, {
+			sizeMax: databaseLimits.transactionsPerCommit,
+			run: (jobs) => this.#runBatch(jobs),
+			// A replicated group fills while it waits for the agreement.
+			delay: options.agreement === undefined ? new CommitDelay(options.clock) : undefined,
+		});
 		this.#control = controlOf(options.connection);
 		this.#standstill = new Standstill({
 			database: options.database,

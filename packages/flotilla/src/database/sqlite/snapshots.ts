@@ -32,8 +32,11 @@ export class Snapshots {
 		this.#database = options.database;
 		this.#connection = connection;
 		this.#detector = options.detector;
-		this.#reads = new BatchQueue(options.turns, databaseLimits.snapshotsPerTurn, async (reads) => {
-			for (const read of reads) await read();
+		this.#reads = new BatchQueue(options.turns, {
+			sizeMax: databaseLimits.snapshotsPerTurn,
+			run: async (reads) => {
+				for (const read of reads) await read();
+			},
 		});
 		const cache = new StatementCache(connection, { rejectsWrites: writable });
 		this.#execute = (statement) => {

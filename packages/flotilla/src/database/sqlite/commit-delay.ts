@@ -1,0 +1,39 @@
+import type { Clock } from '../../host/clock.ts';
+import { databaseLimits } from '../limits.ts';
+
+/** The share of the usual size at which a group has waited enough. */
+const ENOUGH = 0.7;
+/** The share of the usual size that is left after each smaller group. */
+const DECAY = 0.95;
+
+/**
+ * Lets a group that is much smaller than the recent ones wait for their callers, like PostgreSQL's `commit_delay`.
+ *
+ * Callers that pass through several databases of a process drift apart into cohorts, and each cohort pays for its own commits.
+ * The delay counts turns of the event loop, so the process does its other work meanwhile, and an idle one loses microseconds.
+ */
+export class CommitDelay {
+	readonly #clock: Pick<Clock, 'monotonicMs'>;
+	#usualSize = 0;
+	#turns = 0;
+	#sinceMs = 0;
+
+	constructor(clock: Pick<Clock, 'monotonicMs'>) {
+		this.#clock = clock;
+	}
+
+	/** Whether a group of this size waits for another turn. Call it once in each. */
+	holds(size: number): boolean {
+		if (size + 1 > this.#usualSize * ENOUGH) return false;
+		const nowMs = this.#clock.monotonicMs();
+		if (this.#turns++ === 0) this.#sinceMs = nowMs;
+		const { commitDelayTurns, commitDelayMs } = databaseLimits;
+		return this.#turns <= commitDelayTurns && nowMs - this.#sinceMs < commitDelayMs;
+	}
+
+	/** Called when the group starts. */
+	started(size: number): void {
+		this.#usualSize = Math.max(size, this.#usualSize * DECAY);
+		this.#turns = 0;
+	}
+}

@@ -4,6 +4,7 @@ import type {
 	Dialect,
 	SavepointOperation,
 	SqlResult,
+	SqlRow,
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
@@ -238,7 +239,7 @@ export class TransactionGroup {
 
 	#execute(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
 		rejectUnportableValues(statement);
-		const { batch, strings, savepoint } = statement;
+		const { batch, strings, savepoint, expectedRow } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
 			this.#rows.add(batch, statement.values);
 			return oneInsert;
@@ -249,6 +250,7 @@ export class TransactionGroup {
 		this.#protect(run, statement);
 		if (savepoint !== undefined) return this.#nest(run, statement, savepoint);
 		this.#write(this.#rows.before(statement));
+		if (expectedRow !== undefined) return this.#executeExpected(run, statement, expectedRow);
 		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
 	}
 
@@ -275,14 +277,44 @@ export class TransactionGroup {
 	#executeWrite(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
 		const { history } = this.#parts;
 		const { strings } = statement;
-		const mayAssume =
-			!run.member.isCautious && this.#connection.inFlight < groupLimits.statementsAhead;
-		if (mayAssume && history.isIgnored(strings)) return this.#assume(run, statement);
-		// The check takes a round trip before the COMMIT, which pays only if members share it.
-		const changes = mayAssume && this.#isShared ? history.usualChanges(strings) : undefined;
-		return changes === undefined
-			? this.#observe(run, statement)
-			: this.#predict(run, statement, changes);
+		if (this.#mayAssume(run) && history.isIgnored(strings)) return this.#assume(run, statement);
+		const changes = this.#mayPredict(run) ? history.usualChanges(strings) : undefined;
+		if (changes === undefined) return this.#observe(run, statement);
+		this.#predict(run, statement, (result) => {
+			history.changed(strings, result.changes);
+			return result.changes === changes;
+		});
+		return { rows: [], changes };
+	}
+
+	/** Runs a statement whose caller knows the likely result, and trusts a caller that has been right lately. */
+	#executeExpected(
+		run: MemberRun,
+		statement: SqlStatement,
+		expected: SqlRow,
+	): SqlResult | Promise<SqlResult> {
+		const { history } = this.#parts;
+		const check = ({ rows }: SqlResult): boolean => {
+			const isRight = isOnlyRow(rows, expected);
+			history.returned(statement.strings, isRight);
+			return isRight;
+		};
+		if (this.#mayPredict(run) && history.returnsExpected(statement.strings)) {
+			this.#predict(run, statement, check);
+			return { rows: [expected], changes: 1 };
+		}
+		const result = this.#await(run, statement);
+		result.then(check, ignore);
+		return result;
+	}
+
+	#mayAssume({ member }: MemberRun): boolean {
+		return !member.isCautious && this.#connection.inFlight < groupLimits.statementsAhead;
+	}
+
+	/** The check of a prediction takes a round trip before the COMMIT, which pays only if members share it. */
+	#mayPredict(run: MemberRun): boolean {
+		return this.#isShared && this.#mayAssume(run);
 	}
 
 	/** Makes the statements of a member undoable. Reads always are, because their savepoint costs little. */
@@ -346,15 +378,13 @@ export class TransactionGroup {
 		});
 	}
 
-	/** Sends a write, and lets its function continue with the usual result. The group commits only if that was right. */
-	#predict(run: MemberRun, statement: SqlStatement, changes: number): SqlResult {
+	/** Sends a write whose function continues with a predicted result. The group commits only if that passes the check. */
+	#predict(run: MemberRun, statement: SqlStatement, check: (result: SqlResult) => boolean): void {
 		this.#hasPredicted = true;
 		this.#sendAhead(run, statement, (result) => {
-			if (result.changes === changes) return;
-			this.#parts.history.changed(statement.strings, result.changes);
+			if (check(result)) return;
 			this.#connection.failure ??= wrongAssumption(run, 'got an unusual result');
 		});
-		return { rows: [], changes };
 	}
 
 	#sendAhead(run: MemberRun, statement: SqlStatement, onResult: (result: SqlResult) => void): void {
@@ -373,6 +403,12 @@ export class TransactionGroup {
 			void this.#connection.execute(statement, { member: undefined, wasAssumed: true }, onResult);
 		}
 	}
+}
+
+function isOnlyRow(rows: readonly SqlRow[], expected: SqlRow): boolean {
+	return (
+		rows.length === 1 && Object.keys(expected).every((name) => rows[0]?.[name] === expected[name])
+	);
 }
 
 /** Returns an error that ends a function early. Whatever the function does with it, it runs again. */

@@ -4,7 +4,7 @@ type Template = SqlStatement['strings'];
 
 /** How often a write that has failed or was slow must succeed before its function stops waiting for it again. */
 const successesAfterFailure = 32;
-/** How often in a row a write must change the same number of rows before that number is predicted. */
+/** How often in a row a write must change the same number of rows, or return the expected row, before that is predicted. */
 const equalResults = 128;
 /** How many functions must succeed after a write before it needs no savepoint: at first, and after one has failed. */
 const successesAtFirst = 16;
@@ -19,6 +19,7 @@ class Past {
 	owedByFunctions = successesAtFirst;
 	changes = 0;
 	equalResults = 0;
+	expectedResults = 0;
 }
 
 /**
@@ -41,6 +42,11 @@ export class WriteHistory {
 		return past.equalResults >= equalResults ? past.changes : undefined;
 	}
 
+	/** Whether the write has always returned its `expectedRow` lately. */
+	returnsExpected(template: Template): boolean {
+		return this.#pastOf(template).expectedResults >= equalResults;
+	}
+
 	needsSavepoint(firstWrite: Template): boolean {
 		return this.#pastOf(firstWrite).owedByFunctions > 0;
 	}
@@ -50,6 +56,12 @@ export class WriteHistory {
 		const past = this.#pastOf(template);
 		past.equalResults = changes === past.changes ? past.equalResults + 1 : 1;
 		past.changes = changes;
+	}
+
+	/** Called with the result of a write that has an `expectedRow`. */
+	returned(template: Template, wasExpected: boolean): void {
+		const past = this.#pastOf(template);
+		past.expectedResults = wasExpected ? past.expectedResults + 1 : 0;
 	}
 
 	/** Called when a function that has waited for the write has returned. */
@@ -62,6 +74,7 @@ export class WriteHistory {
 		const past = this.#pastOf(template);
 		past.owedSuccesses = successesAfterFailure;
 		past.equalResults = 0;
+		past.expectedResults = 0;
 	}
 
 	wasRead(template: Template): void {

@@ -15,8 +15,8 @@ test('long turns end the wait sooner', () => {
 	assert.deepEqual(turnsOf([16, 4, 4], databaseLimits.commitDelayMs / 2), [0, 2, 2]);
 });
 
-test('a burst is forgotten', () => {
-	assert.equal(turnsOf([16, ...Array(40).fill(1)]).at(-1), 0);
+test('after the largest burst, a single caller waits only a few times', () => {
+	assert.equal(turnsOf([256, ...Array(40).fill(1)]).filter((turns) => turns > 0).length, 7);
 });
 
 /** Returns the turns that each group waits, if nothing joins it. */

@@ -5,6 +5,8 @@ import { databaseLimits } from '../limits.ts';
 const ENOUGH = 0.7;
 /** The share of the usual size that is left after each smaller group. */
 const DECAY = 0.95;
+/** The same after a wait in which no transaction has joined: the other callers have probably left. */
+const DECAY_IF_ALONE = 0.5;
 
 /**
  * Lets a group that is much smaller than the recent ones wait for their callers, like PostgreSQL's `commit_delay`.
@@ -16,7 +18,9 @@ export class CommitDelay {
 	readonly #clock: Pick<Clock, 'monotonicMs'>;
 	#usualSize = 0;
 	#turns = 0;
+	/** The time and the size of the group when it began to wait. */
 	#sinceMs = 0;
+	#firstSize = 0;
 
 	constructor(clock: Pick<Clock, 'monotonicMs'>) {
 		this.#clock = clock;
@@ -26,14 +30,18 @@ export class CommitDelay {
 	holds(size: number): boolean {
 		if (size + 1 > this.#usualSize * ENOUGH) return false;
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#turns++ === 0) this.#sinceMs = nowMs;
+		if (this.#turns++ === 0) {
+			this.#sinceMs = nowMs;
+			this.#firstSize = size;
+		}
 		const { commitDelayTurns, commitDelayMs } = databaseLimits;
 		return this.#turns <= commitDelayTurns && nowMs - this.#sinceMs < commitDelayMs;
 	}
 
 	/** Called when the group starts. */
 	started(size: number): void {
-		this.#usualSize = Math.max(size, this.#usualSize * DECAY);
+		const decay = this.#turns > 0 && size === this.#firstSize ? DECAY_IF_ALONE : DECAY;
+		this.#usualSize = Math.max(size, this.#usualSize * decay);
 		this.#turns = 0;
 	}
 }

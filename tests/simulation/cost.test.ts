@@ -45,7 +45,8 @@ test('an event makes one of three instances read the log, and the others once a 
 	});
 	assert.deepEqual(failures, []);
 	const { length: reads } = entries.filter(
-		({ atMs, kind, text }) => atMs >= fromMs && kind === 'sql' && text.startsWith('select newest.position'),
+		({ atMs, kind, text }) =>
+			atMs >= fromMs && kind === 'sql' && text.startsWith('select newest.position'),
 	);
 	t.diagnostic(`${reads} reads`);
 	assert.ok(reads > 0 && reads <= events + 3 * seconds, `${reads} reads`);

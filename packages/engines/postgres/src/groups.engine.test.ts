@@ -124,6 +124,38 @@ test('functions that share commits behave as if each ran alone, in some order', 
 	await fc.assert(property, { numRuns: examples.length + 8, examples });
 });
 
+/** A statement for each way in which a group runs one. */
+const followers = {
+	'a read': (t: SqlSession) => t.query(sql`select value from counter`),
+	'an ignored write': (t: SqlSession) => write(t, sql`update counter set value = 0`).then(() => {}),
+	'a predicted write': (t: SqlSession) => steps.count(t, true),
+	'an expected row': (t: SqlSession) =>
+		t.query({ ...sql`update counter set value = 0 returning value`, expectedRow: { value: 0 } }),
+};
+
+for (const [name, follow] of Object.entries(followers)) {
+	test(`${name} that was sent behind a failing write gets its error, and no result`, {
+		skip,
+	}, async () => {
+		for (const isNested of [false, true]) {
+			await using opened = new AsyncDisposableStack();
+			const { database } = await open(opened, "insert into notes values ('taken', null)");
+			const neighbor = () => database.transaction<unknown>(follow);
+			await times(200, neighbor);
+			const failing = database.transaction(async (t) => {
+				await t.query({ ...sql`savepoint own`, savepoint: { action: 'create', depth: 0 } });
+				const [, second] = await Promise.allSettled([note(t, 'taken'), follow(t)]);
+				const seen = second.status === 'rejected' ? second.reason.code : 'a result';
+				if (!isNested) throw new Error(seen);
+				await t.query({ ...sql`rollback to own`, savepoint: { action: 'rollback', depth: 0 } });
+				return seen;
+			});
+			const [seen] = await Promise.all([failing.catch(({ message }) => message), neighbor()]);
+			assert.equal(seen, 'FLOTILLA_DATABASE_CONSTRAINT');
+		}
+	});
+}
+
 test('each member of a group may await a tick', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database } = await open(opened);

@@ -77,6 +77,15 @@ export class GroupConnection {
 		return result;
 	}
 
+	/** Notes a failure. The first one counts, but a later one may show that its function has continued with a wrong result. */
+	fail(failure: Failure): void {
+		const { member, wasAssumed } = failure;
+		this.failure ??= failure;
+		if (wasAssumed && member !== undefined && member === this.failure.member) {
+			this.failure = { ...this.failure, wasAssumed };
+		}
+	}
+
 	savepoint(): void {
 		this.#watch(this.#connection.savepoint(), ofGroup);
 	}
@@ -131,7 +140,10 @@ export class GroupConnection {
 	}
 
 	#failed(error: unknown, origin: Origin): void {
-		if (this.failure !== undefined) return;
+		if (this.failure !== undefined) {
+			this.fail({ error, ...origin });
+			return;
+		}
 		const { isLocked, isTimeout } = isFlotillaError(error) ? error.details : noDetails;
 		this.hasTimedOut ||= isTimeout === true;
 		this.wasBlocked = isLocked === true && this.#start.lockTimeoutMs !== undefined;

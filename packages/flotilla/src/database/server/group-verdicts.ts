@@ -21,7 +21,7 @@ export interface Failure {
 	readonly error: unknown;
 	/** The index of the member whose statement it was; `undefined` for deferred rows and for COMMIT. */
 	readonly member: number | undefined;
-	/** Whether a function has continued as if the request had succeeded. */
+	/** Whether a function has continued as if the request, or one of its later ones, had succeeded. */
 	readonly wasAssumed: boolean;
 }
 

@@ -303,9 +303,10 @@ export class TransactionGroup {
 			this.#predict(run, statement, check);
 			return { rows: [expected], changes: 1 };
 		}
-		const result = this.#await(run, statement);
-		result.then(check, ignore);
-		return result;
+		return this.#await(run, statement, (result) => {
+			check(result);
+			return result;
+		});
 	}
 
 	#mayAssume({ member }: MemberRun): boolean {
@@ -340,27 +341,37 @@ export class TransactionGroup {
 		return clock.monotonicMs() - startMs > groupLimits.delayMs + 16 * policy.roundTripMs;
 	}
 
-	#await({ index }: MemberRun, statement: SqlStatement): Promise<SqlResult> {
+	/**
+	 * Waits for a statement.
+	 *
+	 * @param read Converts its result. A further promise would let the errors of skipped statements overtake their cause.
+	 */
+	#await(
+		{ index }: MemberRun,
+		statement: SqlStatement,
+		read?: (result: SqlResult) => SqlResult,
+	): Promise<SqlResult> {
 		const { clock, policy } = this.#parts;
 		const sentAtMs = clock.monotonicMs();
-		const result = this.#connection.execute(statement, { member: index, wasAssumed: false });
-		const measure = (): void => {
+		const response = this.#connection.execute(statement, { member: index, wasAssumed: false });
+		return response.then((result) => {
 			// Statements that were sent together count once.
 			if (this.#connection.inFlight === 0) this.#roundTrips++;
 			policy.measured(clock.monotonicMs() - sentAtMs);
-		};
-		result.then(measure, ignore);
-		return result;
+			return read?.(result) ?? result;
+		});
 	}
 
 	/** Waits for a write, and finds out whether its function needs to. */
-	async #observe(run: MemberRun, statement: SqlStatement): Promise<SqlResult> {
-		const { changes } = await this.#await(run, statement);
-		run.awaited.push(statement.strings);
-		this.#parts.history.changed(statement.strings, changes);
-		return new LazyResult(() => {
-			this.#parts.history.wasRead(statement.strings);
-			return changes;
+	#observe(run: MemberRun, statement: SqlStatement): Promise<SqlResult> {
+		const { history } = this.#parts;
+		return this.#await(run, statement, ({ changes }) => {
+			run.awaited.push(statement.strings);
+			history.changed(statement.strings, changes);
+			return new LazyResult(() => {
+				history.wasRead(statement.strings);
+				return changes;
+			});
 		});
 	}
 
@@ -382,8 +393,7 @@ export class TransactionGroup {
 	#predict(run: MemberRun, statement: SqlStatement, check: (result: SqlResult) => boolean): void {
 		this.#hasPredicted = true;
 		this.#sendAhead(run, statement, (result) => {
-			if (check(result)) return;
-			this.#connection.failure ??= wrongAssumption(run, 'got an unusual result');
+			if (!check(result)) this.#connection.fail(wrongAssumption(run, 'got an unusual result'));
 		});
 	}
 
@@ -435,5 +445,3 @@ function unknownChanges(): FlotillaError {
 		'`changes` was read by code that its transaction did not await.',
 	);
 }
-
-function ignore(): void {}

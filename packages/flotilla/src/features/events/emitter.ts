@@ -88,7 +88,7 @@ export class Emitter implements TransactionPart {
 		this.changes.changed(keys);
 		this.#parts.unit.onAppended();
 		if (wasPrepared) this.dispatcher?.number();
-		else this.dispatcher?.wake(log.stored, keys);
+		else this.dispatcher?.wake(log.stored);
 		this.#parts.unit.database.notify(messageOf(keys));
 	}
 
@@ -96,10 +96,9 @@ export class Emitter implements TransactionPart {
 	#notified(message: string): void {
 		// Other features send their own messages.
 		if (message !== '' && !message.startsWith('[')) return;
-		const keys = message === '' ? undefined : (JSON.parse(message) as string[]);
-		this.changes.changed(keys);
+		this.changes.changed(message === '' ? undefined : (JSON.parse(message) as string[]));
 		if (message === '') this.dispatcher?.readersChanged();
-		this.dispatcher?.wake([], keys);
+		this.dispatcher?.wake();
 	}
 }
 

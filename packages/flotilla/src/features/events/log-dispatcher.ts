@@ -113,11 +113,10 @@ export class LogDispatcher {
 	 * Called when events may have been committed.
 	 *
 	 * @param events Committed events that have positions, which saves reading them.
-	 * @param keys The ordering keys of the commit, if they are known.
 	 */
-	wake(events: readonly StoredEvent[] = [], keys: readonly string[] = []): void {
+	wake(events: readonly StoredEvent[] = []): void {
 		if (this.#isReplicated) this.number();
-		else this.#offer(events, keys);
+		else this.#offer(events);
 	}
 
 	/** Called when events may have been committed without positions. */
@@ -162,7 +161,7 @@ export class LogDispatcher {
 		if (poll.hasPending) this.number();
 		if (last === undefined) this.#readers.start();
 		else if (!isSameShare(last.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
-		else for (const queue of this.#queues.values()) queue.polled(poll.head);
+		else if (last.head !== poll.head) this.#offer([]);
 		this.#hasLostClaim = false;
 	}
 
@@ -182,8 +181,8 @@ export class LogDispatcher {
 		await queue?.close();
 	}
 
-	#offer(events: readonly StoredEvent[], keys: readonly string[] = []): void {
-		for (const queue of this.#queues.values()) queue.offer(events, keys);
+	#offer(events: readonly StoredEvent[]): void {
+		for (const queue of this.#queues.values()) queue.offer(events);
 	}
 
 	/** Assigns positions to pending events, and hands them to the readers. */

@@ -12,7 +12,7 @@ const DECAY_IF_ALONE = 0.5;
  * Lets a group that is much smaller than the recent ones wait for their callers, like PostgreSQL's `commit_delay`.
  *
  * Callers that pass through several databases of a process drift apart into cohorts, and each cohort pays for its own commits.
- * The delay counts turns of the event loop, so the process does its other work meanwhile, and an idle one loses microseconds.
+ * The delay counts turns of the event loop, so the process continues with its other work, and an idle one loses microseconds.
  */
 export class CommitDelay {
 	readonly #clock: Pick<Clock, 'monotonicMs'>;

@@ -41,9 +41,11 @@ function start(sum: string, ...args: string[]) {
 			filter,
 		});
 	}
+	// Not all of node_modules: this runner would empty the compile cache of the run around it.
+	mkdirSync(join(root.path, 'node_modules'));
 	symlinkSync(
-		join(import.meta.dirname, '../node_modules'),
-		join(root.path, 'node_modules'),
+		join(import.meta.dirname, '../node_modules/fast-check'),
+		join(root.path, 'node_modules/fast-check'),
 		'junction',
 	);
 	save('package.json', '{ "type": "module" }');

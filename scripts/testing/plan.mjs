@@ -16,7 +16,7 @@ const GROUPS = {
 	quick: { timeoutMs: 300_000, seconds: 5 },
 	system: { timeoutMs: 300_000, seconds: 5 },
 	engine: { timeoutMs: 300_000, seconds: 10 },
-	long: { timeoutMs: 1_800_000, seconds: 15 },
+	long: { timeoutMs: 900_000, seconds: 15 },
 };
 
 /** Returns the paths of all test files, relative to `root`. */

@@ -18,6 +18,8 @@ const POLL_MS = 500;
  * cannot write while synchronous tests run, and those of many files may follow each other.
  */
 const GRACE_MS = { process: 15_000, none: 180_000 };
+/** The longest that a job may take. Without it, a file whose tests all hang takes the sum of their timeouts. */
+const LIMIT_MS = 1_200_000;
 const KILL_MS = 5_000;
 const LINES_SHOWN = 30;
 
@@ -40,12 +42,12 @@ process.once('exit', () => {
  * each file, and `transcript` a line for each test, with the output in between.
  */
 export async function runJob({ files, isolation, timeoutMs }, options) {
-	const { root, flags = [], graceMs = GRACE_MS[isolation] } = options;
+	const { root, flags = [], graceMs = GRACE_MS[isolation], limitMs = LIMIT_MS } = options;
 	const paths = files.map((file) => join(root, file));
 	const args = ['--import', fixedSeeds, '--test', `--test-reporter=${reporter}`];
 	args.push(`--test-isolation=${isolation}`, `--test-timeout=${timeoutMs}`, ...flags, ...paths);
 	const startedMs = performance.now();
-	const { exit, output } = await runNode(args, root, timeoutMs + graceMs);
+	const { exit, output } = await runNode(args, root, { idleLimitMs: timeoutMs + graceMs, limitMs });
 	const wallMs = performance.now() - startedMs;
 	const events = eventsOf(output, paths);
 	const isPartial = flags.some((flag) => /^--test-(?:name|skip)-pattern/.test(flag));
@@ -132,8 +134,8 @@ function transcribe({ event, name, ms, reason, text }) {
 	return [`${event === 'passed' ? '✔' : '✖'} ${name} (${Math.round(ms)} ms)`];
 }
 
-/** Resolves with the exit code and all output. Kills the process if no test ends for `idleLimitMs`. */
-async function runNode(args, root, idleLimitMs) {
+/** Resolves with the exit code and all output. Kills the process after `limitMs`, or if no test ends for `idleLimitMs`. */
+async function runNode(args, root, { idleLimitMs, limitMs }) {
 	using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-test-'));
 	// A file, because a process that a test leaves behind would keep a pipe open.
 	const path = join(directory.path, 'output');
@@ -150,12 +152,13 @@ async function runNode(args, root, idleLimitMs) {
 	};
 	stops.add(stop);
 	const progress = { position: 0, atMs: performance.now() };
+	const deadlineMs = progress.atMs + limitMs;
 	const poll = setInterval(() => {
 		const added = Buffer.alloc(fstatSync(log).size - progress.position);
 		progress.position += readSync(log, added, 0, added.length, progress.position);
 		if (added.includes(ENDED)) progress.atMs = performance.now();
-		const idleMs = performance.now() - progress.atMs;
-		if (idleMs > idleLimitMs) child.kill(idleMs > idleLimitMs + KILL_MS ? 'SIGKILL' : 'SIGTERM');
+		const overdueMs = performance.now() - Math.min(progress.atMs + idleLimitMs, deadlineMs);
+		if (overdueMs > 0) child.kill(overdueMs > KILL_MS ? 'SIGKILL' : 'SIGTERM');
 	}, POLL_MS);
 	try {
 		const [code, signal] = await once(child, 'close');

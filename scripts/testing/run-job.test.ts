@@ -81,3 +81,13 @@ test('a file that leaves a timer running is stopped and fails, even if it keeps 
 	const { failures } = await runJob(job, { root: root.path, graceMs: 0 });
 	assert.match(failures.at(-1)?.headline ?? '', /^leaks\.test\.mjs: the run did not finish/);
 });
+
+test('a file whose tests time out one after another is stopped at the limit of a job', async () => {
+	using root = mkdtempDisposableSync(join(tmpdir(), 'flotilla-run-job-'));
+	const source = `setInterval(() => {}, 50);
+		for (let n = 0; n < 1_000; n++) test('hangs', { timeout: 100 }, () => new Promise(() => {}));`;
+	writeFileSync(join(root.path, 'hangs.test.mjs'), IMPORT + source);
+	const job = { files: ['hangs.test.mjs'], isolation: 'process', timeoutMs: 20_000 };
+	const { failures, wallMs } = await runJob(job, { root: root.path, limitMs: 1_000 });
+	assert.ok(failures.length > 0 && wallMs < 20_000, `${failures.length} in ${wallMs} ms`);
+});

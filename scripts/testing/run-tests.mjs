@@ -9,6 +9,8 @@ import { progressOf, summaryOf } from './summary.mjs';
 /** Seconds of the slow files, by path. They only order the jobs, so stale entries do no harm. */
 const DURATIONS = 'scripts/testing/durations.json';
 const RECORDED_FROM_S = 20;
+/** How often a job that is still running is named, so that the log of a run that was cut off shows it. */
+const REMINDER_MS = 300_000;
 
 /** Runs test files, and prints the progress and a summary. Resolves with whether all tests passed. */
 export async function runTests({ files, leftOut }, { root, flags, jobs, record, verbose }) {
@@ -20,6 +22,7 @@ export async function runTests({ files, leftOut }, { root, flags, jobs, record, 
 	const startedMs = performance.now();
 	console.log(`${files.length} test files in ${queue.length} jobs`);
 	const run = async (job) => {
+		using _reminder = setInterval(() => console.log(`Still running: ${job.name}`), REMINDER_MS);
 		const result = { ...job, ...(await runJob(job, { root, flags })) };
 		results.push(result);
 		console.log(progressOf(result, { done: results.length, total: queue.length, verbose }));

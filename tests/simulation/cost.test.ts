@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runBatch, simulate } from '@flotilla/simulator';
+import { Tallies } from './tallies/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
 const options = { seed: 1, instances: 3, faults: 'none', forMs: 70_000, entries: 100_000 } as const;
@@ -25,6 +26,30 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 		assert.ok(statements.length > 0 && statements.length <= statementsMax, counts);
 		assert.ok(events.length <= eventsMax, counts);
 	}
+});
+
+test('an event makes one of three instances read the log, and the others once a second', async (t) => {
+	const [events, seconds] = [100, 10];
+	let fromMs = 0;
+	const tallies = import.meta.resolve('./tallies/app.ts');
+	const { failures, entries } = await simulate(tallies, options, async (world) => {
+		await world.sleep(5_000);
+		fromMs = world.nowMs();
+		await world.times(events, async (index) => {
+			await world.sleep((index * seconds * 1_000) / events);
+			await world.client(Tallies).add({ key: `k${index}`, isRejected: false });
+		});
+		// Too short for a poll to deliver what a notification has not.
+		await world.sleep(100);
+		assert.equal(world.rows('mirror')`select count from counts`.length, events);
+	});
+	assert.deepEqual(failures, []);
+	const { length: reads } = entries.filter(
+		({ atMs, kind, text }) =>
+			atMs >= fromMs && kind === 'sql' && text.startsWith('select newest.position'),
+	);
+	t.diagnostic(`${reads} reads`);
+	assert.ok(reads > 0 && reads <= events + 3 * seconds, `${reads} reads`);
 });
 
 test('a process of the shop evaluates none of its contracts, and few other modules', async (t) => {

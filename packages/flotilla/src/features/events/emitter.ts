@@ -88,7 +88,7 @@ export class Emitter implements TransactionPart {
 		this.changes.changed(keys);
 		this.#parts.unit.onAppended();
 		if (wasPrepared) this.dispatcher?.number();
-		else this.dispatcher?.wake(log.stored);
+		else this.dispatcher?.wake(log.stored, keys);
 		this.#parts.unit.database.notify(messageOf(keys));
 	}
 
@@ -96,9 +96,10 @@ export class Emitter implements TransactionPart {
 	#notified(message: string): void {
 		// Other features send their own messages.
 		if (message !== '' && !message.startsWith('[')) return;
-		this.changes.changed(message === '' ? undefined : (JSON.parse(message) as string[]));
+		const keys = message === '' ? undefined : (JSON.parse(message) as string[]);
+		this.changes.changed(keys);
 		if (message === '') this.dispatcher?.readersChanged();
-		this.dispatcher?.wake();
+		this.dispatcher?.wake([], keys);
 	}
 }
 

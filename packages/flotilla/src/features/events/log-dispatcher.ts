@@ -113,10 +113,11 @@ export class LogDispatcher {
 	 * Called when events may have been committed.
 	 *
 	 * @param events Committed events that have positions, which saves reading them.
+	 * @param keys The ordering keys of the commit, if they are known.
 	 */
-	wake(events: readonly StoredEvent[] = []): void {
+	wake(events: readonly StoredEvent[] = [], keys: readonly string[] = []): void {
 		if (this.#isReplicated) this.number();
-		else this.#offer(events);
+		else this.#offer(events, keys);
 	}
 
 	/** Called when events may have been committed without positions. */
@@ -161,7 +162,7 @@ export class LogDispatcher {
 		if (poll.hasPending) this.number();
 		if (last === undefined) this.#readers.start();
 		else if (!isSameShare(last.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
-		else if (last.head !== poll.head) this.#offer([]);
+		else for (const queue of this.#queues.values()) queue.polled(poll.head);
 		this.#hasLostClaim = false;
 	}
 
@@ -181,8 +182,8 @@ export class LogDispatcher {
 		await queue?.close();
 	}
 
-	#offer(events: readonly StoredEvent[]): void {
-		for (const queue of this.#queues.values()) queue.offer(events);
+	#offer(events: readonly StoredEvent[], keys: readonly string[] = []): void {
+		for (const queue of this.#queues.values()) queue.offer(events, keys);
 	}
 
 	/** Assigns positions to pending events, and hands them to the readers. */

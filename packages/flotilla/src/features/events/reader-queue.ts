@@ -138,6 +138,8 @@ export class ReaderQueue {
 	#parkedDueMs = 0;
 	/** When the events that met an outage are retried, on the monotonic clock. */
 	#outageRetryAtMs = Number.NEGATIVE_INFINITY;
+	/** When the log must be read again, on the monotonic clock. */
+	#readDueMs = Number.NEGATIVE_INFINITY;
 	#savedPosition: number;
 	#savedAtMs: number;
 	readonly #task: BackgroundTask;
@@ -193,11 +195,13 @@ export class ReaderQueue {
 	/**
 	 * Takes committed events, which saves reading them. Reads the log instead if other events come before them,
 	 * or if some of their keys may be parked.
+	 *
+	 * @param keys The ordering keys of the commit; empty if they are unknown. Those of other shares are no reason to read.
 	 */
-	offer(events: readonly StoredEvent[]): void {
+	offer(events: readonly StoredEvent[], keys: readonly string[]): void {
 		const last = events.at(-1)?.position ?? 0;
 		if (!this.#canTake(events)) {
-			this.#task.wake();
+			if (keys.length === 0 || keys.some((key) => isInShare(this.claim, key))) this.#readSoon();
 			return;
 		}
 		const wasIdle = !this.#isBusy;
@@ -209,6 +213,16 @@ export class ReaderQueue {
 			),
 		);
 		if (wasIdle) this.#task.wakeIn(this.#idleMs());
+	}
+
+	/** Called with the newest position of the log after each poll of a database server. */
+	polled(head: number): void {
+		if (head > this.#progress.read) this.#readSoon();
+	}
+
+	#readSoon(): void {
+		this.#readDueMs = Number.NEGATIVE_INFINITY;
+		this.#task.wake();
 	}
 
 	#canTake(events: readonly StoredEvent[]): boolean {
@@ -261,10 +275,14 @@ export class ReaderQueue {
 	}
 
 	async #readLog(): Promise<void> {
-		const { database, subscriber, faults } = this.#parts;
+		const { database, subscriber, faults, clock } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		if (nowMs < this.#readDueMs) return;
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
 		const count = Math.min(most, eventLimits.readAhead - this.#held);
 		if (count <= 0) return;
+		// Polls tell a share of new events, so it reads unasked only to notice that it has lost its claim.
+		if (this.claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
 		const range = {
 			reader: subscriber.service,
 			events: this.events,
@@ -276,7 +294,7 @@ export class ReaderQueue {
 			readEvents(session, range),
 		);
 		this.#take(position, events);
-		if (isFull) this.#task.wake();
+		if (isFull) this.#readSoon();
 	}
 
 	/** Takes the wanted events of the log up to `position`. */

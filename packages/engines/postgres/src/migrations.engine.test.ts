@@ -111,6 +111,26 @@ test("an index of the platform does not divide a version's transaction", { skip 
 	assert.deepEqual(await subject.validity(), [true]);
 });
 
+test('jobs can be written while an upgrade builds their indexes', { skip }, async () => {
+	await using subject = await open(false);
+	// The checksum is that of the releases in which this migration built the indexes itself.
+	await subject.query(`
+		update flotilla_migrations set checksum = '18a2887b0c6ff1bec2cbc52b5c339ef5ce20c1351a021a7d2a858b0525925a54'
+			where name = 'flotilla-0040-job-lanes';
+		delete from flotilla_migrations where name = 'flotilla-0041-job-lane-indexes';
+		alter index flotilla_jobs_by_ordering_key rename to flotilla_jobs_by_key`);
+	const writer = await subject.hold('delete from flotilla_jobs');
+	const starting = subject.start([table]);
+	assert.equal((await subject.warning).migration, 'flotilla-0041-job-lane-indexes');
+	await subject.query('begin; lock table flotilla_jobs in row exclusive mode nowait; commit');
+	await writer.end();
+	await starting;
+	const indexes = await subject.query(`
+		select indexrelid::regclass::text as name from pg_index
+		where indisvalid and indexrelid::regclass::text ~ 'jobs_by_(ordering_)?key'`);
+	assert.deepEqual(indexes, [{ name: 'flotilla_jobs_by_ordering_key' }]);
+});
+
 /** A service with its first migration, in a separate database: an index build waits for all its snapshots. */
 async function open(isPooled: boolean) {
 	const opened = new AsyncDisposableStack();

@@ -300,6 +300,11 @@ async function columnsOf(session: SqlSession, database: Database): Promise<reado
 	return rows.map(({ name }) => name);
 }
 
+/** Migrations of the platform whose index builds have moved to a later one, with the checksums that they had before. */
+const formerChecksums: ReadonlyMap<unknown, string> = new Map([
+	['flotilla-0040-job-lanes', '18a2887b0c6ff1bec2cbc52b5c339ef5ce20c1351a021a7d2a858b0525925a54'],
+]);
+
 function rejectChanged(
 	database: Database,
 	owner: Owner,
@@ -307,7 +312,8 @@ function rejectChanged(
 	checksum: unknown,
 	wanted: Step | undefined,
 ): void {
-	if (wanted?.name === name && wanted?.checksum === checksum) return;
+	const isSame = wanted?.checksum === checksum || formerChecksums.get(name) === checksum;
+	if (wanted?.name === name && isSame) return;
 	if (owner === 'flotilla' && wanted === undefined) {
 		const message = `The database '${database.name}' has tables of a newer version ('${name}').`;
 		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);

@@ -38,6 +38,7 @@ const retryPolicies: Migration = {
 /** See `job-rows.ts`. Jobs of earlier releases have no place, so they are timed, and get one when they are due. */
 const lanes: Migration = {
 	name: 'flotilla-0040-job-lanes',
+	compatible: false,
 	sql: `
 alter table flotilla_jobs add column place bigint;
 alter table flotilla_jobs add column worker text;
@@ -49,28 +50,41 @@ alter table flotilla_jobs add column group_key text not null default '';
 alter table flotilla_jobs add column job_key text;
 alter table flotilla_jobs add column is_cancelled bigint not null default 0;
 alter table flotilla_jobs add column schedule text;
-drop index flotilla_jobs_by_time;
-drop index flotilla_jobs_by_key;
-create index flotilla_jobs_by_key on flotilla_jobs (service, ordering_key, state, entry)
-	where ordering_key is not null;
-create index flotilla_jobs_timed on flotilla_jobs (due_ms, entry)
-	where state in ('waiting', 'delayed') and place is null and started_ms is null;
-create index flotilla_jobs_in_line on flotilla_jobs (operation, priority, place, entry)
-	where state = 'waiting' and place is not null and started_ms is null;
-create index flotilla_jobs_by_group on flotilla_jobs (operation, priority, group_key, place, entry)
-	where state = 'waiting' and place is not null and started_ms is null;
-create index flotilla_jobs_started on flotilla_jobs (operation, started_ms) where started_ms is not null;
-create index flotilla_jobs_by_worker on flotilla_jobs (worker) where worker is not null;
-create index flotilla_jobs_awaiting on flotilla_jobs (check_ms) where check_ms is not null and worker is null;
-create index flotilla_jobs_rejected on flotilla_jobs (due_ms) where state = 'refused'; -- Stored spelling
-create unique index flotilla_jobs_started_keys on flotilla_jobs (service, ordering_key)
-	where started_ms is not null and ordering_key is not null;
-create unique index flotilla_jobs_by_job_key on flotilla_jobs (job_key) where job_key is not null;
 create table flotilla_job_lanes (
 	operation text primary key,
 	is_paused bigint not null default 0,
 	next_start_us bigint not null default 0
 );
+`,
+};
+
+/** The table may hold millions of delayed jobs. The earlier indexes go last, because a running version still uses them. */
+const laneIndexes: Migration = {
+	name: 'flotilla-0041-job-lane-indexes',
+	transaction: false,
+	sql: `
+create index concurrently if not exists flotilla_jobs_by_ordering_key on flotilla_jobs (service, ordering_key, state, entry)
+	where ordering_key is not null;
+create index concurrently if not exists flotilla_jobs_timed on flotilla_jobs (due_ms, entry)
+	where state in ('waiting', 'delayed') and place is null and started_ms is null;
+create index concurrently if not exists flotilla_jobs_in_line on flotilla_jobs (operation, priority, place, entry)
+	where state = 'waiting' and place is not null and started_ms is null;
+create index concurrently if not exists flotilla_jobs_by_group on flotilla_jobs (operation, priority, group_key, place, entry)
+	where state = 'waiting' and place is not null and started_ms is null;
+create index concurrently if not exists flotilla_jobs_started on flotilla_jobs (operation, started_ms)
+	where started_ms is not null;
+create index concurrently if not exists flotilla_jobs_by_worker on flotilla_jobs (worker)
+	where worker is not null;
+create index concurrently if not exists flotilla_jobs_awaiting on flotilla_jobs (check_ms)
+	where check_ms is not null and worker is null;
+create index concurrently if not exists flotilla_jobs_rejected on flotilla_jobs (due_ms)
+	where state = 'refused'; -- Stored spelling
+create unique index concurrently if not exists flotilla_jobs_started_keys on flotilla_jobs (service, ordering_key)
+	where started_ms is not null and ordering_key is not null;
+create unique index concurrently if not exists flotilla_jobs_by_job_key on flotilla_jobs (job_key)
+	where job_key is not null;
+drop index concurrently if exists flotilla_jobs_by_time;
+drop index concurrently if exists flotilla_jobs_by_key;
 `,
 };
 
@@ -80,6 +94,7 @@ export const jobsMigrations: readonly Migration[] = [
 	schemaVersions,
 	retryPolicies,
 	lanes,
+	laneIndexes,
 ];
 
 function jobsTable(entry: string): string {

@@ -1,6 +1,7 @@
 import { DatabaseSync } from 'node:sqlite';
 import { callHandler } from '../../admin/testing-handlers.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
+import { withoutConcurrently } from '../../database/portable-sql.ts';
 import { sql } from '../../database/sql.ts';
 import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
 import type { SqlSession } from '../../host/database.ts';
@@ -33,14 +34,14 @@ export class Store {
 	#sent = 0;
 	#memory: LaneMemory = {};
 
-	/** @param before Runs before the last migration. */
+	/** @param before Runs before the migration that adds lanes. */
 	constructor(before = '') {
 		const driver = new DatabaseSync(':memory:');
 		driver.function('seen', () => ++this.#rowsSeen);
 		driver.exec('create table flotilla_leases (name text primary key)');
 		for (const { name, sql: text } of jobsMigrations) {
 			if (name.endsWith('job-lanes')) driver.exec(before);
-			driver.exec(typeof text === 'string' ? text : text.sqlite);
+			driver.exec(withoutConcurrently(typeof text === 'string' ? text : text.sqlite));
 		}
 		driver.exec('create view counted_jobs as select * from flotilla_jobs where seen()');
 		const writer = new NodeSqliteConnection(driver);

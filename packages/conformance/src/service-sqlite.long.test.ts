@@ -2,11 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Clock, NodeDatabases, type RandomSource } from 'flotilla/engine';
+import { NodeDatabases, nodeHost } from 'flotilla/engine';
 import { serviceSuite } from './service-suite.ts';
 
-const clock = { defer: (callback: () => void) => void setImmediate(callback) } as Clock;
-const random = { next: () => 0.5 } as RandomSource;
+const { clock, random } = nodeHost();
 
 serviceSuite('SQLite', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'flotilla-services-'));

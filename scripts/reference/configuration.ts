@@ -17,6 +17,7 @@ const HEAD = `// Generated from options.ts and the tables of limits by \`npm run
 
 import type {
 	CorsOptions,
+	ErrorFormat,
 	GatewayOptions,
 	GatewayRoute,
 	Link,

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'vite';
 
-const GZIP_BYTES_MAX = 10_000;
+const GZIP_BYTES_MAX = 11_000;
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 

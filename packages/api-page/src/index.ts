@@ -1,4 +1,4 @@
-export { type Api, type Operation, readApi } from './document/api.ts';
+export { type Api, type Operation, type Parameter, readApi } from './document/api.ts';
 export { exampleOf } from './document/example.ts';
 export type { Json, JsonObject } from './document/json.ts';
 

@@ -20,7 +20,7 @@ import {
 	SagaSummary,
 	TransactionInDoubt,
 } from 'flotilla/admin';
-import { type Contract, contract, error } from 'flotilla/client';
+import { contract, error } from 'flotilla/client';
 import { z } from 'zod';
 import { limits } from './limits.ts';
 
@@ -138,143 +138,127 @@ const change = <Fields extends z.ZodRawShape>(path: string, description: string,
 		timeoutMs: 2 * limits.changeMs,
 	}) as const;
 
-/** Moves all routes below `/api`: on the port of a collector, `/v1` belongs to OTLP. */
-function belowApi<C extends Contract>(plain: C): C {
-	const moved = [...plain.operations].map(
-		([key, { http, ...operation }]) =>
-			[key, { ...operation, http: http && { ...http, path: `/api${http.path}` } }] as const,
-	);
-	return { ...plain, operations: new Map(moved) };
-}
-
 /** Each operation has the route `/api/v1/` and its name. Times are milliseconds since 1970. */
-export const Console = belowApi(
-	contract('console', {
-		version: 1,
-		description: 'Kept telemetry, waiting work, and the changes of operators.',
-		queries: {
-			map: stored(
-				'map',
-				'Lists services, external processes, databases and the calls between them.',
-			),
-			traces: stored('traces', 'Searches the kept traces, newest first.'),
-			trace: {
-				...get('trace', 'Returns a trace with its spans and log lines, if it is kept.'),
-				input: queries.trace.input,
-				output: z.object({ trace: Trace.nullable() }),
-			},
-			logs: stored('logs', 'Searches the logs, newest first.'),
-			operations: stored('operations', 'Lists rate, errors and duration of each operation.'),
-			history: stored('history', 'Returns rate, errors and duration over time.'),
-			metrics: stored('metrics', 'Lists the metrics.'),
-			metric: stored('metric', 'Returns the series of a metric.'),
-			processes: stored('processes', 'Lists the processes that have sent telemetry.'),
-			runs: stored('runs', 'Lists the starts of apps.'),
-			marks: stored('marks', 'Lists deploys and faults.'),
-			slos: stored('slos', 'Lists the SLOs of operations.'),
-			alerts: stored('alerts', 'Lists missed SLOs.'),
-			status: stored('status', 'Returns the size of the store and its warnings.'),
-			work: {
-				...get('work', 'Lists waiting events, jobs, sagas, transactions, locks and members.'),
-				input: z.object({}),
-				output: Work,
-			},
-			sagas: {
-				...get('sagas', 'Searches the sagas, newest first.'),
-				input: SagaFilter.and(Place),
-				output: pageOf(SagaSummary),
-				errors: { failed: error(Reason, { status: 424 }) },
-			},
-			jobs: {
-				...get('jobs', 'Searches the jobs, oldest first.'),
-				input: JobFilter.and(Place),
-				output: pageOf(JobSummary),
-				errors: { failed: error(Reason, { status: 424 }) },
-			},
-			bulk: {
-				...get('bulk', 'Lists the latest bulk actions with their progress, newest first.'),
-				input: z.object({}),
-				output: z.object({ rows: z.array(BulkAction) }),
-			},
-			saga: {
-				...get('saga', 'Returns a saga with its journal, if a process has it.'),
-				input: z.object({ id: name, service: name.optional() }),
-				output: z.object({ saga: SagaJournal.nullable() }),
-			},
-			mesh: {
-				...get('mesh', 'Returns the rules, calls and certificates of the mesh, if there is one.'),
-				input: z.object({}),
-				output: z.object({ mesh: MeshStatusSchema.nullable(), unreachable: z.array(z.string()) }),
-			},
-			faults: {
-				...get('faults', 'Lists the processes that can be broken, each with its present fault.'),
-				input: z.object({}),
-				output: z.object({
-					rows: z.array(
-						z.object({
-							process: z.string(),
-							processId: z.int(),
-							fault: z.object({ kind: FaultKind, untilMs: z.number() }).optional(),
-						}),
-					),
-				}),
-			},
-			audit: {
-				...get('audit', 'Lists the changes of operators, newest first.'),
-				input: z.object({
-					cursor: z
-						.string()
-						.regex(/^\d{1,15}$/)
-						.optional(),
-				}),
-				output: z.object({ rows: z.array(AuditEntry), next: z.string().optional() }),
-			},
+export const Console = contract('console', {
+	version: 1,
+	// On the port of a collector, `/v1` belongs to OTLP.
+	http: { prefix: '/api' },
+	description: 'Kept telemetry, waiting work, and the changes of operators.',
+	queries: {
+		map: stored('map', 'Lists services, external processes, databases and the calls between them.'),
+		traces: stored('traces', 'Searches the kept traces, newest first.'),
+		trace: {
+			...get('trace', 'Returns a trace with its spans and log lines, if it is kept.'),
+			input: queries.trace.input,
+			output: z.object({ trace: Trace.nullable() }),
 		},
-		commands: {
-			decideWork: change('decide-work', 'Retries failed work now, or discards it.', {
-				service: name,
-				kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
-				id: name,
-				action: z.enum(['retry', 'discard']),
-			}),
-			decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
-				service: name,
-				id: name,
-				action: z.enum(['retry', 'discard']),
-			}),
-			decideSaga: change('decide-saga', 'Resumes a saga now, compensates it, or terminates it.', {
-				service: name,
-				id: name,
-				action: z.enum(['retry', 'compensate', 'terminate']),
-			}),
-			prepareBulk: {
-				description: 'Begins to count the items of a bulk action. It changes nothing.',
-				auth,
-				http: 'POST /prepare-bulk',
-				input: BulkProposal,
-				output: z.object({ id: z.string() }),
-				errors: { busy: error(Reason, { status: 409 }) },
-			},
-			startBulk: change(
-				'start-bulk',
-				'Begins to change the items that a bulk action has counted.',
-				{
-					id: name,
-					perSecond: z.int().min(1),
-					all: z.boolean().optional().describe('Must be true if the filter is empty.'),
-				},
-			),
-			stopBulk: change('stop-bulk', 'Stops a bulk action after its present batch.', { id: name }),
-			beginFault: change('begin-fault', 'Breaks a process for a while.', {
-				process: processName,
-				kind: FaultKind,
-				forSeconds: z
-					.int()
-					.min(1)
-					.max(limits.faultSeconds)
-					.describe('A kill lasts until the successor is ready.'),
-			}),
-			endFault: change('end-fault', 'Ends the fault of a process early.', { process: processName }),
+		logs: stored('logs', 'Searches the logs, newest first.'),
+		operations: stored('operations', 'Lists rate, errors and duration of each operation.'),
+		history: stored('history', 'Returns rate, errors and duration over time.'),
+		metrics: stored('metrics', 'Lists the metrics.'),
+		metric: stored('metric', 'Returns the series of a metric.'),
+		processes: stored('processes', 'Lists the processes that have sent telemetry.'),
+		runs: stored('runs', 'Lists the starts of apps.'),
+		marks: stored('marks', 'Lists deploys and faults.'),
+		slos: stored('slos', 'Lists the SLOs of operations.'),
+		alerts: stored('alerts', 'Lists missed SLOs.'),
+		status: stored('status', 'Returns the size of the store and its warnings.'),
+		work: {
+			...get('work', 'Lists waiting events, jobs, sagas, transactions, locks and members.'),
+			input: z.object({}),
+			output: Work,
 		},
-	}),
-);
+		sagas: {
+			...get('sagas', 'Searches the sagas, newest first.'),
+			input: SagaFilter.and(Place),
+			output: pageOf(SagaSummary),
+			errors: { failed: error(Reason, { status: 424 }) },
+		},
+		jobs: {
+			...get('jobs', 'Searches the jobs, oldest first.'),
+			input: JobFilter.and(Place),
+			output: pageOf(JobSummary),
+			errors: { failed: error(Reason, { status: 424 }) },
+		},
+		bulk: {
+			...get('bulk', 'Lists the latest bulk actions with their progress, newest first.'),
+			input: z.object({}),
+			output: z.object({ rows: z.array(BulkAction) }),
+		},
+		saga: {
+			...get('saga', 'Returns a saga with its journal, if a process has it.'),
+			input: z.object({ id: name, service: name.optional() }),
+			output: z.object({ saga: SagaJournal.nullable() }),
+		},
+		mesh: {
+			...get('mesh', 'Returns the rules, calls and certificates of the mesh, if there is one.'),
+			input: z.object({}),
+			output: z.object({ mesh: MeshStatusSchema.nullable(), unreachable: z.array(z.string()) }),
+		},
+		faults: {
+			...get('faults', 'Lists the processes that can be broken, each with its present fault.'),
+			input: z.object({}),
+			output: z.object({
+				rows: z.array(
+					z.object({
+						process: z.string(),
+						processId: z.int(),
+						fault: z.object({ kind: FaultKind, untilMs: z.number() }).optional(),
+					}),
+				),
+			}),
+		},
+		audit: {
+			...get('audit', 'Lists the changes of operators, newest first.'),
+			input: z.object({
+				cursor: z
+					.string()
+					.regex(/^\d{1,15}$/)
+					.optional(),
+			}),
+			output: z.object({ rows: z.array(AuditEntry), next: z.string().optional() }),
+		},
+	},
+	commands: {
+		decideWork: change('decide-work', 'Retries failed work now, or discards it.', {
+			service: name,
+			kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
+			id: name,
+			action: z.enum(['retry', 'discard']),
+		}),
+		decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
+			service: name,
+			id: name,
+			action: z.enum(['retry', 'discard']),
+		}),
+		decideSaga: change('decide-saga', 'Resumes a saga now, compensates it, or terminates it.', {
+			service: name,
+			id: name,
+			action: z.enum(['retry', 'compensate', 'terminate']),
+		}),
+		prepareBulk: {
+			description: 'Begins to count the items of a bulk action. It changes nothing.',
+			auth,
+			http: 'POST /prepare-bulk',
+			input: BulkProposal,
+			output: z.object({ id: z.string() }),
+			errors: { busy: error(Reason, { status: 409 }) },
+		},
+		startBulk: change('start-bulk', 'Begins to change the items that a bulk action has counted.', {
+			id: name,
+			perSecond: z.int().min(1),
+			all: z.boolean().optional().describe('Must be true if the filter is empty.'),
+		}),
+		stopBulk: change('stop-bulk', 'Stops a bulk action after its present batch.', { id: name }),
+		beginFault: change('begin-fault', 'Breaks a process for a while.', {
+			process: processName,
+			kind: FaultKind,
+			forSeconds: z
+				.int()
+				.min(1)
+				.max(limits.faultSeconds)
+				.describe('A kill lasts until the successor is ready.'),
+		}),
+		endFault: change('end-fault', 'Ends the fault of a process early.', { process: processName }),
+	},
+});

@@ -16,6 +16,7 @@ export { uuidV7 } from './context/identifiers.ts';
 export { identityOf, isTenant, tenantLengthMax } from './context/principal.ts';
 export { TraceContext } from './context/trace-context.ts';
 export { asyncApiDocument } from './contract/asyncapi.ts';
+export { accountPathOf, checkHttp, isAppHeader } from './contract/check-http.ts';
 export {
 	type ContractChange,
 	compareLocks,
@@ -38,11 +39,20 @@ export { type ProtocolKind, protocolKind } from './contract/compatibility/protoc
 export type { LockedUpcasters } from './contract/compatibility/upcasters.ts';
 export type { HttpOperation, Operation } from './contract/compile-operations.ts';
 export type { ContractDocument, DocumentOptions } from './contract/document.ts';
+export { type FieldPlace, placeOf } from './contract/http-places.ts';
+export { basePathOf, contractMediaType } from './contract/http-shape.ts';
 export { jsonSchemaDocument } from './contract/json-schema.ts';
-export { cookieName, openApiDocument, successStatus } from './contract/openapi.ts';
+export {
+	cookieName,
+	type OpenApiOptions,
+	openApiDocument,
+	responseBodyOf,
+} from './contract/openapi.ts';
+export { tokenSourcesOfAll } from './contract/openapi-security.ts';
 export { type Issue, type JsonSchema, resolveReference, wireSchema } from './contract/schema.ts';
 export {
 	allowedTypes,
+	deleteUnknownFields,
 	itemSchemas,
 	type KnownField,
 	knownFields,

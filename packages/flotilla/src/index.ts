@@ -27,6 +27,7 @@ export {
 	stream,
 	type Upcaster,
 } from './contract/definition.ts';
+export type { HttpShape, TokenSource } from './contract/http-shape.ts';
 export type { InputOf, OutputOf, Schema } from './contract/schema.ts';
 
 // Services and apps.

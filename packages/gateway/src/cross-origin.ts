@@ -1,5 +1,6 @@
 import type { RequestHead } from '@flotilla/http';
-import { FlotillaError } from 'flotilla';
+import { type Contract, FlotillaError } from 'flotilla';
+import type { TokenSources } from './credentials/token-sources.ts';
 import { fixedLimits } from './limits.ts';
 import { throwInvalidOptions } from './rejections.ts';
 
@@ -21,13 +22,48 @@ const taken =
 const exposed =
 	'etag, flotilla-seen, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
 
+/** The names of headers that pages may send and read, beside those of every gateway. */
+export interface FurtherHeaders {
+	readonly taken: readonly string[];
+	readonly exposed: readonly string[];
+}
+
+/** The headers that carry fields, versions and tokens. */
+export function headersOfContracts(
+	contracts: readonly Contract[],
+	tokens: TokenSources,
+): FurtherHeaders {
+	const bindings = contracts
+		.flatMap(({ operations }) => [...operations.values()])
+		.flatMap(({ http }) => http ?? []);
+	return {
+		taken: [
+			...tokens.headerNames,
+			...bindings.flatMap(({ headerNames }) => [...headerNames.values()]),
+			...bindings.flatMap(({ versionHeader }) => versionHeader?.[0] ?? []),
+		],
+		exposed: bindings.flatMap(({ responseHeaderNames }) => [...responseHeaderNames.values()]),
+	};
+}
+
+function listOf(always: string, further: readonly string[]): string {
+	return [...new Set([...always.split(', '), ...further.map((name) => name.toLowerCase())])].join(
+		', ',
+	);
+}
+
 /** Cross-origin resource sharing on the server side. @see https://fetch.spec.whatwg.org/#http-cors-protocol */
 export class CrossOrigin {
 	readonly #origins: ReadonlySet<string>;
 	readonly #credentials: boolean;
+	readonly #taken: string;
+	readonly #exposed: string;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an origin is invalid, or there are too many. */
-	constructor({ origins, credentials = false }: CorsOptions) {
+	constructor(
+		{ origins, credentials = false }: CorsOptions,
+		...further: readonly FurtherHeaders[]
+	) {
 		if (origins.length > fixedLimits.corsOrigins) {
 			throwInvalidOptions(
 				`cors has ${origins.length} origins, but the limit is ${fixedLimits.corsOrigins}`,
@@ -42,6 +78,14 @@ export class CrossOrigin {
 		}
 		this.#origins = new Set(origins);
 		this.#credentials = credentials;
+		this.#taken = listOf(
+			taken,
+			further.flatMap((one) => one.taken),
+		);
+		this.#exposed = listOf(
+			exposed,
+			further.flatMap((one) => one.exposed),
+		);
 	}
 
 	/** Whether the pages of this origin may call the operations. */
@@ -56,7 +100,7 @@ export class CrossOrigin {
 		return {
 			vary: 'origin',
 			'access-control-allow-origin': origin,
-			'access-control-expose-headers': exposed,
+			'access-control-expose-headers': this.#exposed,
 			...(this.#credentials && { 'access-control-allow-credentials': 'true' }),
 		};
 	}
@@ -67,7 +111,7 @@ export class CrossOrigin {
 		if (origin === undefined || wanted === undefined || !this.#origins.has(origin)) return {};
 		return {
 			'access-control-allow-methods': allow,
-			'access-control-allow-headers': taken,
+			'access-control-allow-headers': this.#taken,
 			'access-control-max-age': String(fixedLimits.preflightSeconds),
 		};
 	}

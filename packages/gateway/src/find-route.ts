@@ -10,7 +10,7 @@ import type { ProxyRoute } from './proxy-route.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
 import type { Reachable } from './reachable.ts';
 import { RouteTable } from './route-table.ts';
-import { AllowedMethods, routesOf } from './routes.ts';
+import { AllowedMethods, endpointsOf } from './routes.ts';
 
 /** The way that a request would take through a gateway. */
 export interface FoundRoute {
@@ -29,7 +29,7 @@ export interface FoundRoute {
 /** A route with everything that a report about it needs. */
 interface Entry {
 	readonly path: string;
-	readonly reachable?: Reachable;
+	readonly reachable?: Reachable | undefined;
 	readonly auth?: string;
 	readonly targets: readonly string[];
 }
@@ -51,8 +51,10 @@ export async function findRoute(
 ): Promise<FoundRoute | undefined> {
 	const table = new RouteTable<Entry>(path.length);
 	const add = (methods: readonly string[], entry: Entry) => table.add(methods, entry.path, entry);
-	for (const { operation, http } of routesOf(contracts)) {
-		add([http.method], { path: http.path, reachable: operation, targets: [operation.address] });
+	for (const endpoint of endpointsOf(contracts)) {
+		const operations = endpoint.routes.map(({ operation }) => operation);
+		const targets = operations.map(({ address }) => address);
+		add([endpoint.method], { path: endpoint.path, reachable: operations[0], targets });
 	}
 	for (const route of options.routes ?? []) {
 		if (route.type === 'custom') {

@@ -11,7 +11,8 @@ import type { Rates } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
 import { respondWithProblem } from './responses/problem-response.ts';
 import { RouteTable, type Serve } from './route-table.ts';
-import { AllowedMethods, type Route, routesOf } from './routes.ts';
+import { serveVersions } from './route-versions.ts';
+import { AllowedMethods, type Endpoint, endpointsOf, type Route } from './routes.ts';
 
 /** The part of a gateway that a changed configuration replaces. */
 export interface RouterRules extends HandlerRules, ApiTitles {
@@ -28,17 +29,24 @@ export class GatewayRouter {
 	readonly options: RouterRules & LastingParts;
 	readonly allowed: AllowedMethods;
 	readonly #table: RouteTable<Serve>;
-	readonly #routes: readonly Route[];
+	readonly #endpoints: readonly Endpoint[];
 	readonly #pages: PageRoutes;
 
-	/** @throws {FlotillaError} What `routesOf` and `PageRoutes` throw. */
+	/** @throws {FlotillaError} What `endpointsOf` and `PageRoutes` throw. */
 	constructor(options: RouterRules & LastingParts) {
 		this.options = options;
 		const { fleet, limits } = options;
-		this.#routes = routesOf(fleet.contracts);
-		this.allowed = new AllowedMethods(this.#routes, ownPaths);
-		if (options.graphql !== undefined) this.allowed.addPaths([graphqlPath], 'GET', 'POST');
-		this.#pages = new PageRoutes(options.pages, this.allowed);
+		this.#endpoints = endpointsOf(fleet.contracts);
+		const allowedOf = (endpoints: readonly Endpoint[]): AllowedMethods => {
+			const allowed = new AllowedMethods(endpoints, ownPaths);
+			if (options.graphql !== undefined) allowed.addPaths([graphqlPath], 'GET', 'POST');
+			return allowed;
+		};
+		this.allowed = allowedOf(this.#endpoints);
+		// A route such as `/{name}` would leave no path for pages, so they come before it.
+		const taken = allowedOf(this.#endpoints.filter(({ path }) => !path.startsWith('/{')));
+		const prefixes = fleet.contracts.flatMap(({ definition }) => definition.http?.prefix || []);
+		this.#pages = new PageRoutes(options.pages, taken, prefixes);
 		this.allowed.addPaths(this.#pages.paths);
 		this.#table = new RouteTable(limits.headerBytes);
 	}
@@ -47,10 +55,12 @@ export class GatewayRouter {
 	async start(): Promise<void> {
 		const { options } = this;
 		const table = this.#table;
-		for (const route of this.#routes) {
+		const serverOf = (route: Route): Serve => {
 			const handler = new OperationHandler(route, options);
-			table.add([route.http.method], route.http.path, handler.serve.bind(handler));
-		}
+			return handler.serve.bind(handler);
+		};
+		for (const { method, path, routes } of this.#endpoints)
+			table.add([method], path, serveVersions(routes, serverOf));
 		const graphql = options.graphql?.(options);
 		if (graphql !== undefined) table.add(['GET', 'POST'], graphqlPath, graphql.serve.bind(graphql));
 		addOwnRoutes(table, options, graphql !== undefined);

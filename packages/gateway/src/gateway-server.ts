@@ -142,7 +142,9 @@ export class GatewayServer {
 			const error = new FlotillaError('FLOTILLA_EXPECTATION_FAILED', message);
 			this.#receive(request, response, error);
 		});
-		server.on('clientError', (error, socket) => rejectConnection(fleet, error, socket as Socket));
+		server.on('clientError', (error, socket) =>
+			rejectConnection(this.#router.options, error, socket as Socket),
+		);
 		server.on('connect', (request: HttpRequest) => this.#rejectTunnel(request));
 		// Before Node.js 24.9, a listener would get every offer to upgrade, and lose the body of its request.
 		if (Object.hasOwn(server, 'shouldUpgradeCallback')) {

@@ -4,8 +4,9 @@ import type { Databases, RateStore } from 'flotilla/engine';
 import type { ContractsLock } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
+import { TokenSources } from './credentials/token-sources.ts';
 import type { Verifier } from './credentials/verifier.ts';
-import { type CorsOptions, CrossOrigin } from './cross-origin.ts';
+import { type CorsOptions, CrossOrigin, headersOfContracts } from './cross-origin.ts';
 import type { RouterRules } from './gateway-router.ts';
 import type { GatewayRoute } from './gateway-routes.ts';
 import { GatewayServer, type ServerOptions } from './gateway-server.ts';
@@ -19,6 +20,7 @@ import { Rates } from './rates/rates.ts';
 import { countedRates, type RequestRate } from './rates/request-rate.ts';
 import { SharedRateCounter } from './rates/shared-rate-counter.ts';
 import { throwInvalidOptions } from './rejections.ts';
+import { type ErrorFormat, ErrorFormatter } from './responses/error-format.ts';
 import type { Transform } from './responses/transform.ts';
 
 /** The address, the access and the limits of a gateway. */
@@ -81,6 +83,8 @@ export interface GatewayOptions {
 	readonly routes?: readonly GatewayRoute[];
 	/** Other forms for the REST responses of operations, made by `transform`. Default: none. */
 	readonly transforms?: readonly Transform[];
+	/** Another form for errors. Default: problem details (RFC 9457). */
+	readonly errors?: ErrorFormat;
 }
 
 /** The options that can change while a gateway runs. The others need a restart. */
@@ -190,13 +194,17 @@ async function loadRules(
 		const message = 'Another authority of client certificates needs a restart of the gateway.';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
+	const tokens = new TokenSources(fleet.contracts);
 	return {
 		verify: auth,
+		tokens,
+		errors: new ErrorFormatter(rules.errors, fleet.telemetry),
 		title: rules.title ?? fleet.name,
 		version: rules.version ?? '1.0.0',
 		description: rules.description,
 		pages: await Promise.all((await pagesOf(fleet, rules)).map(loadPages)),
-		crossOrigin: rules.cors && new CrossOrigin(rules.cors),
+		crossOrigin:
+			rules.cors && new CrossOrigin(rules.cors, headersOfContracts(fleet.contracts, tokens)),
 		routes,
 		transforms: rules.transforms ?? [],
 		addresses: new ClientAddresses(rules.trustedProxies ?? [], (address) =>

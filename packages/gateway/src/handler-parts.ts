@@ -2,10 +2,12 @@ import type { Forwarder } from '@flotilla/http/proxy';
 import type { Fleet } from 'flotilla/run';
 import type { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import type { ClientAddresses } from './client-address.ts';
+import type { TokenSources } from './credentials/token-sources.ts';
 import type { CrossOrigin } from './cross-origin.ts';
 import type { GatewayLimits } from './limits.ts';
 import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import type { RequestBodies } from './request-bodies.ts';
+import type { ErrorFormatter } from './responses/error-format.ts';
 import type { JsonResponses } from './responses/json-responses.ts';
 import type { Transform } from './responses/transform.ts';
 
@@ -26,6 +28,8 @@ export interface LastingParts {
 export interface HandlerRules {
 	readonly addresses: ClientAddresses;
 	readonly crossOrigin: CrossOrigin | undefined;
+	readonly tokens: TokenSources;
+	readonly errors: ErrorFormatter;
 	readonly transforms: readonly Transform[];
 }
 

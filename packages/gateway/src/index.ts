@@ -47,6 +47,12 @@ export { type ProxyOptions, type ProxyRoute, proxy } from './proxy-route.ts';
 export type { RequestRate } from './rates/request-rate.ts';
 // Responses.
 export {
+	type ErrorFormat,
+	errorSchemaOf,
+	type FailedRequest,
+	type FormattedError,
+} from './responses/error-format.ts';
+export {
 	type Transform,
 	type TransformCall,
 	transform,

@@ -12,7 +12,7 @@ import { type Gateway, gateway } from './gateway.ts';
 import { OperationCookie } from './operation-cookie.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
 import { proxy } from './proxy-route.ts';
-import { routesOf } from './routes.ts';
+import { endpointsOf } from './routes.ts';
 
 const Kept = z.object({ secret: z.string().optional(), seen: z.string().optional() });
 const Keeper = contract('keeper', {
@@ -187,7 +187,9 @@ test('the cookie of an operation is an optional string of a command that records
 	const open = (definition: object) => {
 		const http = { route: 'POST /a', cookie: 'kept' } as const;
 		const a = { http, auth: 'public', idempotent: true, ...definition };
-		const [route] = routesOf([contract('keeper', { version: 1, commands: { a } })]);
+		const [route] = endpointsOf([contract('keeper', { version: 1, commands: { a } })]).flatMap(
+			({ routes }) => routes,
+		);
 		assert.ok(route);
 		return OperationCookie.of(route, undefined);
 	};

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Contract, FlotillaError } from 'flotilla';
 import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/gateway';
+import { cookieValue } from './cookies.ts';
 import { type CrossOrigin, rejectForged } from './cross-origin.ts';
 import type { Route } from './routes.ts';
 
@@ -47,10 +48,8 @@ export class OperationCookie {
 	}
 
 	/** Returns the value of the cookie. */
-	read({ headers: { cookie = '' } }: IncomingMessage): string | undefined {
-		const start = `${this.#name}=`;
-		const pair = cookie.split(/; */).find((one) => one.startsWith(start));
-		return pair?.slice(start.length);
+	read({ headers }: IncomingMessage): string | undefined {
+		return cookieValue(headers.cookie, this.#name);
 	}
 
 	/** Sets the cookie to the field of the result, or deletes it. Returns the rest of the result. */
@@ -61,7 +60,7 @@ export class OperationCookie {
 			throw new TypeError(`The field '${this.#field}' of ${this.#address} cannot be a cookie.`);
 		}
 		const end = kept === '' ? '; Max-Age=0' : '';
-		response.setHeader(
+		response.appendHeader(
 			'set-cookie',
 			`${this.#name}=${kept}; Path=/; Secure; HttpOnly; SameSite=Strict${end}`,
 		);

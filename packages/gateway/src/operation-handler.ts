@@ -1,24 +1,26 @@
-import { hasBody, traversalOf } from '@flotilla/http';
+import { hasBody, malformed, traversalOf } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { successStatus } from 'flotilla/gateway';
 import { type BodySize, largestBody } from './body-size.ts';
 import { reportDeprecation } from './deprecation.ts';
-import { eventText, writeEvents } from './event-stream.ts';
+import { writeEvents } from './event-stream.ts';
+import { parseForm } from './form-body.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { idempotencyKeyOf } from './idempotency-key.ts';
 import { OperationCookie } from './operation-cookie.ts';
 import { type Admission, recordsResults } from './pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
-import { parseQuery } from './query-string.ts';
+import { parseQuery, type Query } from './query-string.ts';
 import type { RequestContext, ResponseHeaders } from './request-context.ts';
 import { checkContent } from './request-head.ts';
+import { BoundOutput } from './responses/bound-output.ts';
 import { entityTag } from './responses/entity-tag.ts';
+import { wantsContractForm } from './responses/error-format.ts';
 import { jsonType } from './responses/json-responses.ts';
 import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';
 import type { PathFields } from './route-table.ts';
-import type { Route } from './routes.ts';
+import { patternOf, type Route } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
 
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
@@ -29,32 +31,53 @@ export class OperationHandler {
 	/** `undefined` for an operation without a cookie. */
 	readonly #cookie: OperationCookie | undefined;
 	readonly #transform: Transform | undefined;
+	readonly #output: BoundOutput | undefined;
+	/** The request headers on which its responses depend; `''` for none. */
+	readonly #vary: string;
+	/** Matches its URLs, if a segment has more than a field, as in `{id}:cancel`. */
+	readonly #exactPath: RegExp | undefined;
 
 	constructor(route: Route, parts: HandlerParts) {
 		const { limits, crossOrigin, transforms } = parts;
 		checkResumption(route);
 		this.#route = route;
 		this.#parts = parts;
-		this.#largestBody = largestBody(route.operation.input?.json, limits);
+		const { operation, http } = route;
+		// The schema does not bound fields that are ignored, nor the heads of the parts of a form.
+		const isUnbounded = http.shape.unknownFields === 'ignore' || http.acceptsForms;
+		this.#largestBody = largestBody(isUnbounded ? {} : operation.input?.json, limits);
+		this.#output = BoundOutput.of(route);
+		this.#vary = [...http.headerNames.values(), http.versionHeader?.[0], this.#output && 'accept']
+			.filter(Boolean)
+			.join(', ');
+		this.#exactPath = /:|[^/]\{|\}[^/]/.test(http.path)
+			? new RegExp(`^${patternOf(http.path.replace(/\/$/, ''))}/?$`)
+			: undefined;
 		this.#cookie = OperationCookie.of(route, crossOrigin);
-		this.#transform = transforms.find(({ address }) => address === route.operation.address);
+		this.#transform = transforms.find(({ address }) => address === operation.address);
 	}
 
 	/** Admits a request, reads its body, calls the operation and sends the response. */
 	async serve(context: RequestContext, fields: PathFields): Promise<void> {
-		const { operation } = this.#route;
+		const { operation, http } = this.#route;
 		const { pipeline, bodies } = this.#parts;
 		const { request, response } = context;
 		this.#checkHead(context, fields);
 		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
 		const admission = await pipeline.admit(operation, gatewayRequest);
 		context.admission = admission;
-		let body: Buffer | undefined;
+		let body: Buffer | Query | undefined;
 		if (hasBody(request)) {
-			checkContent(request);
+			const type = checkContent(request, http.acceptsForms);
 			body = await bodies.receive(context, this.#largestBody.bytes);
 			const turn = pipeline.awaitTurnToParse(operation, admission, body);
 			if (turn !== undefined) await turn;
+			if (type === 'form')
+				body = await parseForm(
+					body,
+					request.headers['content-type'] ?? '',
+					this.#largestBody.entries,
+				);
 		}
 		const input = this.#inputOf(context, fields, body);
 		if (operation.streaming) return this.#stream(context, input, admission);
@@ -76,7 +99,14 @@ export class OperationHandler {
 			}
 		}
 		const traversal = traversalOf(request.url ?? '');
-		if (traversal !== undefined) throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', traversal);
+		if (traversal !== undefined) malformed(traversal);
+		if (this.#exactPath !== undefined) checkExactPath(request.url ?? '', this.#exactPath, fields);
+		if (request.method === 'HEAD' && operation.kind === 'command') {
+			const message = `${operation.address} is a command, which HEAD does not run.`;
+			throw new FlotillaError('FLOTILLA_METHOD_NOT_ALLOWED', message, {
+				details: { allow: 'GET' },
+			});
+		}
 		reportDeprecation(operation, context.response);
 		context.operation = operation;
 		this.#cookie?.rejectForged(request);
@@ -91,16 +121,17 @@ export class OperationHandler {
 		};
 	}
 
-	#inputOf(context: RequestContext, path: PathFields, bytes: Buffer | undefined): unknown {
-		const { url = '' } = context.request;
+	#inputOf(context: RequestContext, path: PathFields, body: Buffer | Query | undefined): unknown {
+		const { url = '', headers } = context.request;
 		const mark = url.indexOf('?');
 		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#parts.limits.queryLength);
+		const isJson = Buffer.isBuffer(body);
 		return this.#route.input.read({
 			path,
 			query,
-			body: bytes?.length ? parseStrictJson(bytes, this.#largestBody) : undefined,
-			ifMatch: context.request.headers['if-match'],
-			lastEventId: context.request.headers['last-event-id'] as string | undefined,
+			body: isJson && body.length > 0 ? parseStrictJson(body, this.#largestBody) : undefined,
+			form: isJson ? undefined : body,
+			headers,
 			cookie: this.#cookie?.read(context.request),
 		});
 	}
@@ -115,17 +146,35 @@ export class OperationHandler {
 		const { operation, http } = this.#route;
 		const hasOutput = this.#hasOutput(context, result);
 		const isOther = hasOutput !== (operation.output !== undefined);
-		const status = isOther ? (hasOutput ? 200 : 204) : successStatus(operation, http);
+		const status = isOther ? (hasOutput ? 200 : 204) : http.status;
 		const headers = this.#headersOf(context.admission as Admission);
 		if (!hasOutput) return context.respond(status, headers);
+		const { etag } = entityTag(http, result);
+		if (etag !== undefined) headers.etag = etag;
+		if (this.#output === undefined) return this.#sendJson(context, shown, { status, headers });
+		const bound = divided(this.#output, shown, context);
+		for (const cookie of bound.cookies) context.response.appendHeader('set-cookie', cookie);
+		if (bound.cookies.length > 0) headers['cache-control'] = 'no-store';
+		Object.assign(headers, bound.headers);
+		if (bound.body === undefined) return context.respond(bound.status, headers);
+		return this.#sendJson(context, bound.body, { status: bound.status, headers });
+	}
+
+	#sendJson(
+		context: RequestContext,
+		body: unknown,
+		{ status, headers }: { readonly status: number; readonly headers: ResponseHeaders },
+	): Promise<void> | void {
+		const { operation, http } = this.#route;
+		const { responses } = this.#parts;
 		headers['content-type'] = jsonType;
-		const json = JSON.stringify(shown) ?? 'null';
-		const { etag: tag } = entityTag(http, result);
-		if (http.method === 'GET') {
+		const json = JSON.stringify(body) ?? 'null';
+		if (operation.kind === 'query') {
+			if (http.method !== 'GET' || status >= 300)
+				return responses.sendUntagged(context, json, { status, headers });
 			const mayDiffer = this.#versionMayDiffer(context);
-			return this.#parts.responses.send(context, json, { status, headers, tag, mayDiffer });
+			return responses.send(context, json, { status, headers, tag: headers.etag, mayDiffer });
 		}
-		if (tag !== undefined) headers.etag = tag;
 		// Commands return secrets beside their input, which the size of a compressed body would reveal (BREACH).
 		context.respond(status, headers, json);
 	}
@@ -135,14 +184,15 @@ export class OperationHandler {
 		if (this.#route.operation.kind === 'command' || principal !== undefined) {
 			headers['cache-control'] = 'no-store';
 		}
+		if (this.#vary !== '') headers.vary = this.#vary;
 		if (waitMs !== undefined && !hasExpired)
 			headers['preference-applied'] = `wait=${waitMs / 1_000}`;
 		return headers;
 	}
 
-	/** Whether the client may have another body of the same version: in an earlier form, or from its time as a guest. */
+	/** Whether the client may have another body of the same version: in another form, or from its time as a guest. */
 	#versionMayDiffer({ admission }: RequestContext): boolean {
-		if (this.#transform !== undefined) return true;
+		if (this.#transform !== undefined || this.#vary !== '') return true;
 		return this.#route.operation.auth === 'public' && admission?.principal !== undefined;
 	}
 
@@ -175,9 +225,30 @@ export class OperationHandler {
 			ofError: (error) => {
 				const problem = problemOf(error, context.id, operation);
 				context.problemCode = problem.code;
-				return eventText(problem, 'problem');
+				const { body } = context.errors.responseOf(problem, context.request, operation.address);
+				return `event: problem\ndata: ${body.replaceAll(/\r\n?|\n/g, '\ndata: ')}\n\n`;
 			},
 			end: '',
 		});
+	}
+}
+
+/** The router decodes a path before it matches it, so the id `7%3Acancel` would reach `{id}:cancel`. */
+function checkExactPath(url: string, exact: RegExp, fields: PathFields): void {
+	if (!exact.test(url.split('?', 1)[0] ?? '')) {
+		malformed('The path is ambiguous: it percent-encodes a fixed part of its route.');
+	}
+	for (const value of Object.values(fields)) {
+		const traversal = traversalOf(`/${encodeURIComponent(value)}`);
+		if (traversal !== undefined) malformed(traversal);
+	}
+}
+
+function divided(output: BoundOutput, result: unknown, context: RequestContext) {
+	try {
+		return output.divide(result, wantsContractForm(context.request));
+	} catch (error) {
+		context.hiddenCause = error;
+		throw error;
 	}
 }

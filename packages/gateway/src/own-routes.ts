@@ -1,6 +1,7 @@
 import { openApiDocument } from 'flotilla/gateway';
 import type { HandlerParts } from './handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from './request-context.ts';
+import { errorSchemaOf } from './responses/error-format.ts';
 import { jsonType } from './responses/json-responses.ts';
 import { transformedContracts } from './responses/transform.ts';
 import type { RouteTable, Serve } from './route-table.ts';
@@ -30,6 +31,7 @@ export function addOwnRoutes(
 			title,
 			version,
 			contracts,
+			errorSchema: errorSchemaOf(options.errors.given),
 			...(description !== undefined && { description }),
 		}),
 		// The page at /docs looks for it.

@@ -83,20 +83,21 @@ export function isBug(status: number): boolean {
 export function problemHeaders(
 	{ status, code, data }: Problem,
 	reached: (Reachable & Partial<Pick<Operation, 'http'>>) | undefined,
-	hadToken: boolean,
+	{ scheme, hadToken }: { readonly scheme: string | undefined; readonly hadToken: boolean },
 ): Readonly<Record<string, string>> {
 	switch (status) {
 		case 401:
+			if (scheme === undefined) return {};
 			return {
 				'www-authenticate':
 					hadToken && code === 'FLOTILLA_UNAUTHENTICATED'
-						? 'Bearer error="invalid_token"'
-						: 'Bearer',
+						? `${scheme} error="invalid_token"`
+						: scheme,
 			};
 		case 403:
-			if (code !== 'FLOTILLA_FORBIDDEN') return {};
+			if (code !== 'FLOTILLA_FORBIDDEN' || scheme === undefined) return {};
 			return {
-				'www-authenticate': `Bearer error="insufficient_scope", scope="${reached?.auth ?? ''}"`,
+				'www-authenticate': `${scheme} error="insufficient_scope", scope="${reached?.auth ?? ''}"`,
 			};
 		case 412:
 			return entityTag(reached?.http, data);

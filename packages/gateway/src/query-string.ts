@@ -21,15 +21,20 @@ export function parseQuery(text: string, lengthMax: number): Query {
 			`The query string has ${text.length} characters; the limit is ${lengthMax}.`,
 		);
 	}
+	return parsePairs(text, 'The query');
+}
+
+/** Like `parseQuery`, without a limit. @param subject Its name in errors. */
+export function parsePairs(text: string, subject: string): Query {
 	const query = new Map<string, string[]>();
 	for (const pair of text.split('&')) {
 		if (pair === '') continue;
 		const equals = pair.indexOf('=');
-		const key = decode(equals < 0 ? pair : pair.slice(0, equals));
+		const key = decode(equals < 0 ? pair : pair.slice(0, equals), subject);
 		if (/^__proto__(?:$|[.[])|^constructor(?:\.|\[)prototype/.test(key)) {
-			malformed(`The query has the key '${shortened(key)}', which is not allowed.`);
+			malformed(`${subject} has the key '${shortened(key)}', which is not allowed.`);
 		}
-		const value = equals < 0 ? '' : decode(pair.slice(equals + 1));
+		const value = equals < 0 ? '' : decode(pair.slice(equals + 1), subject);
 		const values = query.get(key);
 		if (values === undefined) query.set(key, [value]);
 		else values.push(value);
@@ -37,13 +42,13 @@ export function parseQuery(text: string, lengthMax: number): Query {
 	return query;
 }
 
-function decode(text: string): string {
+function decode(text: string, subject: string): string {
 	if (!/[%+\0]/.test(text)) return text;
 	let decoded: string;
 	try {
 		decoded = decodeURIComponent(text.replaceAll('+', ' '));
 	} catch {
-		return malformed('The query has invalid percent-encoding.');
+		return malformed(`${subject} has invalid percent-encoding.`);
 	}
-	return decoded.includes('\0') ? malformed('The query has U+0000.') : decoded;
+	return decoded.includes('\0') ? malformed(`${subject} has U+0000.`) : decoded;
 }

@@ -2,7 +2,7 @@ import { type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ErrorCode, FlotillaError } from 'flotilla';
 import { uuidV7 } from 'flotilla/gateway';
-import type { Fleet } from 'flotilla/run';
+import type { HandlerParts } from './handler-parts.ts';
 import { fixedLimits } from './limits.ts';
 import { problemOf } from './problem.ts';
 import type { HttpRequest } from './request-context.ts';
@@ -12,7 +12,12 @@ import type { HttpRequest } from './request-context.ts';
  *
  * @param error The error of node:http.
  */
-export function rejectConnection(fleet: Fleet, error: NodeJS.ErrnoException, socket: Socket): void {
+export function rejectConnection(
+	parts: HandlerParts,
+	error: NodeJS.ErrnoException,
+	socket: Socket,
+): void {
+	const { fleet, errors } = parts;
 	const response = (socket as { _httpMessage?: ServerResponse })._httpMessage;
 	if (!socket.writable || error.code === 'ECONNRESET' || response?.headersSent === true) {
 		socket.destroy();
@@ -22,7 +27,7 @@ export function rejectConnection(fleet: Fleet, error: NodeJS.ErrnoException, soc
 	if (request?.complete === true) {
 		// An earlier request is in progress, and the client expects its response next. It would mistake this
 		// one for it, although that request may be changing something.
-		response?.once('close', () => rejectConnection(fleet, error, socket));
+		response?.once('close', () => rejectConnection(parts, error, socket));
 		return;
 	}
 	const { clock, random } = fleet.host;
@@ -33,10 +38,14 @@ export function rejectConnection(fleet: Fleet, error: NodeJS.ErrnoException, soc
 	];
 	const id = context?.id ?? uuidV7(clock, random);
 	const problem = problemOf(new FlotillaError(code, message), id, undefined);
-	const body = JSON.stringify(problem);
+	const { status, headers, body } = errors.responseOf(
+		problem,
+		request,
+		context?.operation?.address,
+	);
 	const head = [
-		`HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status]}`,
-		'content-type: application/problem+json',
+		`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`,
+		...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
 		`content-length: ${Buffer.byteLength(body)}`,
 		`x-request-id: ${id}`,
 		'x-content-type-options: nosniff',
@@ -50,12 +59,12 @@ export function rejectConnection(fleet: Fleet, error: NodeJS.ErrnoException, soc
 	if (context === undefined) {
 		fleet.telemetry.log('info', 'request', {
 			request_id: id,
-			http_response_status_code: problem.status,
+			http_response_status_code: status,
 			outcome: problem.code,
 		});
 	} else {
 		context.problemCode = problem.code;
-		context.status = problem.status;
+		context.status = status;
 	}
 }
 

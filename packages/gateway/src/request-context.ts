@@ -14,6 +14,7 @@ import type { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
+import type { TokenSources } from './credentials/token-sources.ts';
 import type { CrossOrigin } from './cross-origin.ts';
 import type { Incoming, Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
@@ -23,6 +24,7 @@ import { isBug, type Problem, problemOf } from './problem.ts';
 import { rateHeaders, type UsedRates } from './rates/rates.ts';
 import type { Reachable } from './reachable.ts';
 import { takenRequestId } from './request-head.ts';
+import type { ErrorFormatter } from './responses/error-format.ts';
 import { noRoomForResponse, UnsentBytes } from './responses/unsent-bytes.ts';
 
 /** The headers of a response, by their names in lower case. */
@@ -39,6 +41,8 @@ interface ContextParts {
 	readonly fleet: Fleet;
 	readonly budgets: GatewayBudgets;
 	readonly addresses: ClientAddresses;
+	readonly tokens: TokenSources;
+	readonly errors: ErrorFormatter;
 	readonly crossOrigin: CrossOrigin | undefined;
 }
 
@@ -56,6 +60,8 @@ export class RequestContext<
 	readonly trace: TraceContext;
 	/** Cancelled when the client disconnects before its response is complete. */
 	readonly gone: Cancellation = new Cancellation();
+	readonly tokens: TokenSources;
+	readonly errors: ErrorFormatter;
 	readonly #headers: Readonly<Record<string, string>>;
 	/** The permission to call its operation, once it has it. */
 	admission: Admission | undefined = undefined;
@@ -98,10 +104,12 @@ export class RequestContext<
 	constructor(
 		request: In,
 		response: Out,
-		{ fleet: { host }, budgets, addresses, crossOrigin }: ContextParts,
+		{ fleet: { host }, budgets, addresses, crossOrigin, tokens, errors }: ContextParts,
 	) {
 		this.request = request;
 		this.response = response;
+		this.tokens = tokens;
+		this.errors = errors;
 		this.unsent = new UnsentBytes(budgets.responseBytes, this);
 		this.#address = addresses.of(request);
 		this.#crossOrigin = crossOrigin;
@@ -142,7 +150,7 @@ export class RequestContext<
 			idempotencyKey: more?.idempotencyKey,
 			timeoutMs: more?.timeoutMs,
 			waitMs: more?.waitMs,
-			credentials: credentialsOf(this.request, this.#crossOrigin),
+			credentials: this.#credentials(more?.idempotencyKey),
 			address: this.#address,
 			trace: this.trace,
 			gone: this.gone,
@@ -150,6 +158,21 @@ export class RequestContext<
 			seen: sessionOf(this.request, this.response),
 			record: this,
 		};
+	}
+
+	#credentials(idempotencyKey: string | undefined): Credentials {
+		const { method, headers, socket, url = '' } = this.request;
+		return new Credentials({
+			tokens: this.tokens,
+			isSafe: (method === 'GET' || method === 'HEAD') && this.operation?.kind !== 'command',
+			// In GraphQL the keys are not known yet.
+			hasNoKey: idempotencyKey === undefined && (this.operation ?? this.reachable) !== undefined,
+			apiKey: headers['x-api-key'] as string | undefined,
+			socket,
+			headers,
+			crossOrigin: this.#crossOrigin,
+			hasKeyInUrl: /[?&](?:x-)?api[-_]?key=/i.test(url),
+		});
 	}
 
 	/**
@@ -279,20 +302,6 @@ export type AnyContext = RequestContext<Incoming, Outgoing>;
 function sentForm(body: string | Uint8Array | undefined): string | Uint8Array | undefined {
 	const isLong = typeof body === 'string' && body.length > fixedLimits.lastingBodyBytes;
 	return isLong ? Buffer.from(body) : body;
-}
-
-function credentialsOf(
-	{ headers, socket, url = '' }: Incoming,
-	crossOrigin: CrossOrigin | undefined,
-): Credentials {
-	return new Credentials({
-		authorization: headers.authorization,
-		apiKey: headers['x-api-key'] as string | undefined,
-		socket,
-		headers,
-		crossOrigin,
-		hasKeyInUrl: /[?&](?:x-)?api[-_]?key=/i.test(url),
-	});
 }
 
 /** Methods that may become a label of a metric. Clients could send any number of others. */

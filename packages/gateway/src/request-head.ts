@@ -1,17 +1,20 @@
 import { type RequestHead, unsupported } from '@flotilla/http';
 
-/** Rejects a body whose content type or encoding is not that of plain JSON. */
-export function checkContent({ headers }: RequestHead): void {
+/** Rejects a body whose content type or encoding is not that of plain JSON, or of a form if it may be one. */
+export function checkContent({ headers }: RequestHead, acceptsForms = false): 'json' | 'form' {
 	const encoding = headers['content-encoding'];
 	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {
 		unsupported('The body is compressed, which is not supported.');
 	}
 	const type = headers['content-type'];
-	if (type === 'application/json') return;
+	if (type === 'application/json') return 'json';
 	if (type === undefined) unsupported('The body has no content type.');
 	const match = /^([a-z]+\/[\w.+-]+)[\t ]*((?:;.*)?)$/i.exec(type);
 	const [, media = '', parameters = ''] = match ?? [];
-	if (!/^application\/(?:json|[\w.-]+\+json)$/i.test(media)) unsupported('The body is not JSON.');
+	const isForm =
+		acceptsForms && /^(?:application\/x-www-form-urlencoded|multipart\/form-data)$/i.test(media);
+	if (!isForm && !/^application\/(?:json|[\w.-]+\+json)$/i.test(media))
+		unsupported(acceptsForms ? 'The body is neither JSON nor a form.' : 'The body is not JSON.');
 	for (const [, name = '', value = ''] of parameters.matchAll(
 		/;[\t ]*([^=;\s]+)=("[^"]*"|[^;\s]*)/g,
 	)) {
@@ -19,6 +22,7 @@ export function checkContent({ headers }: RequestHead): void {
 		if (!/^"?utf-?8"?$/i.test(value))
 			unsupported(`The charset ${value.slice(0, 32)} is not UTF-8.`);
 	}
+	return isForm ? 'form' : 'json';
 }
 
 /** Rejects a request that may have a body, if its content type is no media type (RFC 9110, section 8.3.1). */

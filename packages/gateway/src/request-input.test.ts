@@ -26,7 +26,12 @@ function read(
 	const run = made.operations.get('run');
 	assert.ok(run?.http);
 	const query = parseQuery(parts.query ?? '', 1_000);
-	return new RequestInput(run, run.http).read({ path: parts.path ?? {}, query, body: parts.body });
+	return new RequestInput(run, run.http).read({
+		path: parts.path ?? {},
+		query,
+		body: parts.body,
+		headers: {},
+	});
 }
 
 function pathsOf(attempt: () => unknown): readonly string[] {

@@ -1,18 +1,20 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import {
-	allowedTypes,
+	deleteUnknownFields,
+	type FieldPlace,
 	type HttpOperation,
 	type Issue,
-	itemSchemas,
 	type JsonSchema,
-	type KnownField,
 	knownFields,
 	type Operation,
+	placeOf,
 	unknownFields,
 } from 'flotilla/gateway';
 import type { Query } from './query-string.ts';
 import { isObject, shortened } from './strict-json.ts';
+import { TextField, valueOfKey } from './text-fields.ts';
 
 /** The parts of a request that become the input of an operation. */
 export interface RequestParts {
@@ -21,68 +23,81 @@ export interface RequestParts {
 	readonly query: Query;
 	/** The parsed body; `undefined` when there is none. */
 	readonly body: unknown;
-	/** The header `If-Match`. */
-	readonly ifMatch?: string | undefined;
-	/** The header `Last-Event-ID`. */
-	readonly lastEventId?: string | undefined;
+	/** The body, if it is a form. */
+	readonly form?: Query | undefined;
+	readonly headers: IncomingHttpHeaders;
 	/** The value of the operation's cookie. */
 	readonly cookie?: string | undefined;
 }
 
+type Input = Record<string, unknown>;
+
+const noFields: JsonSchema = { properties: {} };
+const UNKNOWN = 'This field is unknown';
+
 /**
- * Builds the input of an operation from requests: from path and query for GET, from path and body otherwise.
- * Converts strings to the types in the JSON Schema.
+ * Builds the input of an operation from requests. Converts strings to the types in the JSON Schema.
  *
- * Each field has exactly one source, and the schema must know it. The call itself validates the
- * values.
+ * Each field has exactly one place. A field in another place, or one that the schema does not know, is rejected or ignored as
+ * the contract says. The call itself validates the values.
  */
 export class RequestInput {
 	readonly #operation: Operation;
 	readonly #http: HttpOperation;
 	readonly #json: JsonSchema;
-	readonly #fields: ReadonlyMap<string, TextReader>;
-	/** The field that comes from the cookie; the operation that makes the cookie takes none. */
-	readonly #cookieField: string | undefined;
+	/** The places of the fields that the schema names. */
+	readonly #places = new Map<string, FieldPlace>();
+	readonly #texts = new Map<string, TextField>();
+	/** The fields in the query, by the names of their parameters. */
+	readonly #queryFields = new Map<string, string>();
+	readonly #headerFields: readonly (readonly [field: string, header: string])[];
 
-	/**
-	 * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: a field of the path or query can only be an
-	 *   object.
-	 */
+	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: a field that arrives as text can only be an object. */
 	constructor(operation: Operation, http: HttpOperation) {
 		this.#operation = operation;
 		this.#http = http;
-		this.#json = operation.input?.json ?? {};
-		const known = operation.input === undefined ? noFields : knownFields(this.#json);
-		const { cookieField } = http;
-		this.#cookieField =
-			cookieField !== undefined && known.has(cookieField) ? cookieField : undefined;
-		const texts = [...known].filter(
-			([name]) => http.method === 'GET' || http.pathFields.includes(name),
-		);
-		this.#fields = new Map(
-			texts.map(([name, field]) => [name, this.#readerOf(name, field)] as const),
-		);
+		this.#json = operation.input?.json ?? noFields;
+		const textPlaces = ['path', 'query', 'header', ...(http.acceptsForms ? ['body'] : [])];
+		for (const field of knownFields(this.#json).keys()) {
+			const place = placeOf(http, field);
+			this.#places.set(field, place);
+			if (textPlaces.includes(place)) this.#texts.set(field, new TextField(operation, field));
+			if (place === 'query') this.#queryFields.set(http.queryNames.get(field) ?? field, field);
+		}
+		this.#headerFields = [...http.headerNames].map(([field, name]) => [field, name.toLowerCase()]);
 	}
 
 	/**
-	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: `details.issues` names fields that are unknown or come
-	 *   from the wrong source; `FLOTILLA_IF_MATCH_MISSING`; `FLOTILLA_REQUEST_MALFORMED`: a query key occurs
-	 *   twice, or `If-Match` has no version.
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: `details.issues` names fields that are unknown or in the wrong
+	 *   place; `FLOTILLA_IF_MATCH_MISSING`; `FLOTILLA_REQUEST_MALFORMED`: a key occurs twice, or `If-Match` has no version.
 	 */
-	read({ path, query, body, ifMatch, lastEventId, cookie }: RequestParts): unknown {
-		const input: Record<string, unknown> =
-			this.#http.method === 'GET' ? this.#fromQuery(query) : this.#fromBody(query, body);
-		for (const name of this.#http.pathFields) {
-			input[name] = this.#fields.get(name)?.one(path[name] ?? '');
+	read(parts: RequestParts): unknown {
+		const { query, form, body } = parts;
+		const issues: Issue[] = [];
+		const input = this.#fromBody(form === undefined ? body : this.#fromForm(form), issues);
+		if (query.size > 0) this.#addQuery(input, query, issues);
+		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
+		this.#addHead(input, parts);
+		if (this.#http.shape.unknownFields === 'ignore') deleteUnknownFields(this.#json, input);
+		else rejectUnknownFields(this.#operation, input);
+		return this.#operation.input === undefined ? undefined : input;
+	}
+
+	#addHead(input: Input, { path, headers, cookie }: RequestParts): void {
+		const { pathFields, matchField, resumeField, cookieField } = this.#http;
+		for (const field of pathFields)
+			input[field] = this.#texts.get(field)?.convert(path[field] ?? '');
+		for (const [field, name] of this.#headerFields) {
+			const value = headers[name];
+			if (value !== undefined) input[field] = this.#texts.get(field)?.fromHeader(String(value));
 		}
-		const { matchField, resumeField } = this.#http;
+		const lastEventId = headers['last-event-id'];
 		// A browser reconnects to the same URL, whose token is older.
 		if (resumeField !== undefined && lastEventId) input[resumeField] = lastEventId;
-		if (matchField !== undefined) input[matchField] = this.#versionIn(ifMatch);
-		if (this.#cookieField !== undefined && cookie !== undefined) input[this.#cookieField] = cookie;
-		if (this.#operation.input === undefined) return undefined;
-		rejectUnknownFields(this.#operation, input);
-		return input;
+		if (matchField !== undefined) input[matchField] = this.#versionIn(headers['if-match']);
+		// The operation that makes the cookie takes none.
+		const takesCookie = cookieField !== undefined && this.#places.has(cookieField);
+		if (takesCookie && cookie !== undefined) input[cookieField] = cookie;
 	}
 
 	/** The version in an entity tag. Proxies that compress make it a weak one, which means the same here. */
@@ -99,68 +114,64 @@ export class RequestInput {
 		);
 	}
 
-	#fromQuery(query: Query): Record<string, unknown> {
-		const input: Record<string, unknown> = {};
-		const issues: Issue[] = [];
-		for (const [name, values] of query) {
-			const path = pointer(name);
-			if (this.#http.pathFields.includes(name)) {
-				issues.push({ path, message: 'This field comes from the path' });
-			} else if (this.#operation.input === undefined) {
-				issues.push({ path, message: 'This field is unknown' });
-			} else input[name] = this.#textsOf(name, values);
+	#addQuery(input: Input, query: Query, issues: Issue[]): void {
+		const { otherFields, shape } = this.#http;
+		for (const [key, texts] of query) {
+			const field =
+				this.#queryFields.get(key) ??
+				(otherFields === 'query' && this.#isFurther(key) ? key : undefined);
+			if (field !== undefined) input[field] = valueOfKey(this.#texts.get(field), key, texts);
+			else if (shape.unknownQueryParameters !== 'ignore') issues.push(this.#misplaced(key));
 		}
-		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
-		return input;
 	}
 
-	#textsOf(name: string, values: readonly string[]): unknown {
-		const reader = this.#fields.get(name);
-		if (reader?.many !== undefined) return values.map(reader.many);
-		if (values.length > 1) {
-			malformed(`The query has the key '${shortened(name)}' twice, but the field is not a list.`);
-		}
-		const [value = ''] = values;
-		return reader === undefined ? value : reader.one(value);
+	/** Whether the schema allows a field that it does not name. */
+	#isFurther(key: string): boolean {
+		return !this.#places.has(key) && unknownFields(this.#json, { [key]: '' }).length === 0;
 	}
 
-	#fromBody(query: Query, body: unknown): Record<string, unknown> {
-		const issues: Issue[] = [];
-		for (const name of query.keys()) {
-			const message = 'Send this field in the body; only GET has query parameters';
-			issues.push({ path: pointer(name), message });
+	#fromForm(form: Query): Input {
+		const body: Input = {};
+		for (const [key, texts] of form) {
+			const field = this.#texts.get(key);
+			// A browser also sends the inputs that were left empty.
+			if (field?.takesStrings === false && texts.join() === '') continue;
+			const isWanted = this.#places.get(key) === 'body' || this.#isFurther(key);
+			body[key] = isWanted ? valueOfKey(field, key, texts) : texts;
 		}
-		if (body !== undefined && !isObject(body)) {
+		return body;
+	}
+
+	#fromBody(body: unknown, issues: Issue[]): Input {
+		const { bodyField, shape } = this.#http;
+		if (body === undefined) return {};
+		if (bodyField !== undefined) return { [bodyField]: body };
+		if (!isObject(body)) {
 			throwInvalidInput(this.#operation, [{ path: '', message: 'The body must be an object' }]);
 		}
-		const input = (body ?? {}) as Record<string, unknown>;
-		for (const name of Object.keys(input)) {
-			if (this.#http.pathFields.includes(name)) {
-				issues.push({ path: pointer(name), message: 'This field comes from the path' });
-			} else if (name === this.#http.matchField) {
-				issues.push({ path: pointer(name), message: 'Send this field as the header If-Match' });
-			} else if (name === this.#cookieField) {
-				issues.push({ path: pointer(name), message: 'This field comes from a cookie' });
-			} else if (this.#operation.input === undefined) {
-				issues.push({ path: pointer(name), message: 'This field is unknown' });
-			}
+		const input = body as Input;
+		for (const key of Object.keys(input)) {
+			if ((this.#places.get(key) ?? 'body') === 'body') continue;
+			if (shape.unknownFields === 'ignore') delete input[key];
+			else issues.push(this.#misplaced(key));
 		}
-		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
 		return input;
 	}
 
-	#readerOf(name: string, { schemas }: KnownField): TextReader {
-		const types = allowedTypes(schemas, this.#json);
-		const one = textReader(types);
-		const takesList = types?.has('array') === true && !this.#http.pathFields.includes(name);
-		if (types !== undefined && !takesList && [...types].every(isComposite)) {
-			throw new FlotillaError(
-				'FLOTILLA_CONTRACT_INVALID',
-				`${this.#operation.address} is invalid: its field '${name}' comes from the path or query, which can only contain strings, numbers and booleans.`,
-			);
-		}
-		if (!takesList) return { one, many: undefined };
-		return { one, many: textReader(allowedTypes(itemSchemas(schemas, this.#json), this.#json)) };
+	#misplaced(key: string): Issue {
+		const { queryNames, headerNames } = this.#http;
+		const place = this.#places.get(key);
+		if (place === undefined) return { path: pointer(key), message: UNKNOWN };
+		const messages: Readonly<Record<FieldPlace, string>> = {
+			path: 'This field comes from the path',
+			query: `Send this field as the query parameter ${queryNames.get(key) ?? key}`,
+			header: `Send this field as the header ${headerNames.get(key)}`,
+			'If-Match': 'Send this field as the header If-Match',
+			cookie: 'This field comes from a cookie',
+			'whole body': 'Send the value of this field as the body',
+			body: 'Send this field in the body',
+		};
+		return { path: pointer(key), message: messages[place] };
 	}
 }
 
@@ -170,11 +181,11 @@ export class RequestInput {
  * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`
  */
 export function rejectUnknownFields(operation: Operation, input: unknown): void {
-	const unknown = unknownFields(operation.input?.json ?? {}, input);
+	const unknown = unknownFields(operation.input?.json ?? noFields, input);
 	if (unknown.length === 0) return;
 	throwInvalidInput(
 		operation,
-		unknown.map((path) => ({ path, message: 'This field is unknown' })),
+		unknown.map((path) => ({ path, message: UNKNOWN })),
 	);
 }
 
@@ -185,38 +196,6 @@ function throwInvalidInput({ address }: Operation, issues: readonly Issue[]): ne
 		`The input of ${address} is invalid: ${named.join('; ')}.`,
 		{ details: { issues } },
 	);
-}
-
-interface TextReader {
-	readonly one: (text: string) => unknown;
-	/** Converts each value of a list; `undefined` when the field is not a list. */
-	readonly many: ((text: string) => unknown) | undefined;
-}
-
-const noFields: ReadonlyMap<string, KnownField> = new Map();
-
-/**
- * Converts a string to the type in its schema. It stays a string where the schema allows one, or where it
- * does not fit: the validation then reports the problem.
- *
- * @param types The types that the schema allows; `undefined` for all.
- */
-function textReader(types: ReadonlySet<string> | undefined): (text: string) => unknown {
-	if (types === undefined || types.has('string')) return (text) => text;
-	const takesNumber = types.has('number') || types.has('integer');
-	const takesBoolean = types.has('boolean');
-	const takesNull = types.has('null');
-	return (text) => {
-		if (takesNumber && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(text)) {
-			return Number(text);
-		}
-		if (takesBoolean && (text === 'true' || text === 'false')) return text === 'true';
-		return takesNull && text === 'null' ? null : text;
-	};
-}
-
-function isComposite(type: string): boolean {
-	return type === 'object' || type === 'array' || type === 'null';
 }
 
 function pointer(name: string): string {

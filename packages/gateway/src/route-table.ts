@@ -32,7 +32,11 @@ export class RouteTable<Target> {
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the route is already in use.
 	 */
 	add(methods: readonly string[], path: string, target: Target): void {
-		const pattern = path.replaceAll(/\{([^}]+)\}/g, ':$1');
+		// The router reads `::` as a colon, and needs an expression to find the end of a field within a segment.
+		const pattern = path
+			.replaceAll(':', '::')
+			.replaceAll(/\{([^}]+)\}(?=[^/])/g, ':$1(^[^]+)')
+			.replaceAll(/\{([^}]+)\}/g, ':$1');
 		for (const method of new Set(methods.includes('GET') ? [...methods, 'HEAD'] : methods)) {
 			try {
 				this.#router.on(method as findMyWay.HTTPMethod, pattern, () => {}, target);

@@ -1,6 +1,6 @@
 import type { Contract } from 'flotilla';
 import { FlotillaError } from 'flotilla';
-import type { HttpOperation, Operation } from 'flotilla/gateway';
+import { checkHttp, type HttpOperation, type Operation } from 'flotilla/gateway';
 import { reachableOperations } from './pipeline/operation-pipeline.ts';
 import { RequestInput } from './request-input.ts';
 
@@ -11,32 +11,67 @@ export interface Route {
 	readonly input: RequestInput;
 }
 
+/** A method and a path, with the versions that a header chooses among. */
+export interface Endpoint {
+	readonly method: string;
+	readonly path: string;
+	/** At least one, the oldest first. */
+	readonly routes: Route[];
+}
+
 /**
  * Collects the routes of all contracts.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: two operations have the same route.
- *   `FLOTILLA_CONTRACT_INVALID`: a path or query cannot represent the input of an operation.
+ *   `FLOTILLA_CONTRACT_INVALID`: HTTP cannot carry an operation as its binding says.
  */
-export function routesOf(contracts: readonly Contract[]): readonly Route[] {
-	const owners = new Map<string, Operation>();
-	const routes: Route[] = [];
-	for (const contract of contracts) {
-		for (const operation of reachableOperations(contract)) {
-			const { http } = operation;
-			if (http === undefined) continue;
-			const place = `${http.method} ${http.path.replaceAll(/\{[^}]+\}/g, '{}')}`;
-			const owner = owners.get(place);
-			if (owner !== undefined) {
-				throw new FlotillaError(
-					'FLOTILLA_CONFIGURATION',
-					`${owner.address} and ${operation.address} have the same route ${http.method} ${http.path}.`,
-				);
-			}
-			owners.set(place, operation);
-			routes.push({ operation, http, input: new RequestInput(operation, http) });
+export function endpointsOf(contracts: readonly Contract[]): readonly Endpoint[] {
+	const endpoints = new Map<string, Endpoint>();
+	const oldestFirst = contracts.toSorted((one, other) => one.version - other.version);
+	for (const operation of oldestFirst.flatMap(reachableOperations)) {
+		const { http } = operation;
+		if (http === undefined) continue;
+		checkHttp(operation, http);
+		const route = { operation, http, input: new RequestInput(operation, http) };
+		for (const path of pathsOf(http)) {
+			const place = `${http.method} ${path.replaceAll(/\{[^}]+\}/g, '{}')}`;
+			const endpoint = endpoints.get(place) ?? { method: http.method, path, routes: [] };
+			for (const other of endpoint.routes) rejectConflict(other, route);
+			endpoint.routes.push(route);
+			endpoints.set(place, endpoint);
 		}
 	}
-	return routes;
+	return [...endpoints.values()];
+}
+
+function pathsOf({ path, shape }: HttpOperation): readonly string[] {
+	if (shape.trailingSlash !== 'ignore' || path === '/') return [path];
+	return [path, path.endsWith('/') ? path.slice(0, -1) : `${path}/`];
+}
+
+function rejectConflict(first: Route, { operation, http }: Route): void {
+	const [name, value] = http.versionHeader ?? [];
+	const [firstName, firstValue] = first.http.versionHeader ?? [];
+	const isSameService = first.operation.service === operation.service;
+	if (isSameService && name === firstName && value !== firstValue && http.path === first.http.path)
+		return;
+	const rule =
+		isSameService && first.operation.version !== operation.version
+			? ' Versions can share a route if one header names them, and their paths have the same fields.'
+			: '';
+	throw new FlotillaError(
+		'FLOTILLA_CONFIGURATION',
+		`${first.operation.address} and ${operation.address} have the same route ${http.method} ${http.path}.${rule}`,
+	);
+}
+
+/** The source of a regular expression for the paths that a template such as `/orders/{id}` or `/files/*` stands for. */
+export function patternOf(path: string): string {
+	return path
+		.split(/\{[^}]+\}/)
+		.map((part) => RegExp.escape(part))
+		.join('[^/]+')
+		.replace(/\\\*$/, '.*');
 }
 
 /** The methods of each path, for requests without a matching route. */
@@ -49,9 +84,9 @@ export class AllowedMethods {
 	>();
 
 	/** @param more Further paths, which support GET. */
-	constructor(routes: readonly Route[], more: readonly string[]) {
+	constructor(endpoints: readonly Endpoint[], more: readonly string[]) {
 		this.addPaths(more);
-		for (const { http } of routes) this.#add(http.method, http.path);
+		for (const { method, path } of endpoints) this.#add(method, path);
 	}
 
 	/** Adds paths that support these methods; GET when there are none. */
@@ -85,11 +120,7 @@ export class AllowedMethods {
 			this.#plain.set(path, (this.#plain.get(path) ?? new Set()).add(method));
 			return;
 		}
-		const source = path
-			.split(/\{[^}]+\}/)
-			.map((part) => RegExp.escape(part))
-			.join('[^/]+')
-			.replace(/\\\*$/, '.*');
+		const source = patternOf(path);
 		const entry = this.#patterns.get(source) ?? {
 			pattern: new RegExp(`^${source}$`),
 			methods: new Set<string>(),

@@ -1,3 +1,4 @@
+import type { TokenSource } from 'flotilla/client';
 import { dereference, type Json, type JsonObject, textOf } from './json.ts';
 
 /** The members of the gateway's OpenAPI document that its readers need. */
@@ -5,13 +6,24 @@ type GatewayDocument = JsonObject & {
 	readonly info: Described & { readonly title: string; readonly version: string };
 	readonly tags: readonly (Described & { readonly name: string })[];
 	readonly paths: { readonly [path: string]: { readonly [method: string]: GatewayOperation } };
+	readonly components?: { readonly securitySchemes?: { readonly [name: string]: SecurityScheme } };
 	/** The path of GraphQL. */
 	readonly 'x-graphql'?: string;
 };
 
 type Described = { readonly description?: string };
 
+type SecurityScheme =
+	| { readonly type: 'http'; readonly scheme: string }
+	| {
+			readonly type: 'apiKey';
+			readonly in: 'header' | 'cookie';
+			readonly name: string;
+			readonly 'x-scheme'?: string;
+	  };
+
 type GatewayOperation = {
+	readonly 'x-kind'?: Operation['kind'];
 	readonly operationId: string;
 	readonly tags: readonly string[];
 	readonly summary: string;
@@ -24,7 +36,11 @@ type GatewayOperation = {
 		readonly example?: Json;
 		readonly 'x-field'?: string;
 	})[];
-	readonly requestBody?: { readonly required: boolean; readonly content: Content };
+	readonly requestBody?: {
+		readonly required: boolean;
+		readonly content: Content;
+		readonly 'x-field'?: string;
+	};
 	readonly responses: {
 		readonly [status: string]: {
 			readonly description: string;
@@ -45,6 +61,8 @@ export interface Api {
 	readonly tags: readonly Tag[];
 	/** The path of GraphQL, where the gateway serves it; empty elsewhere. */
 	readonly graphql: string;
+	/** Where a token goes. The gateway reads each of its sources for every request. */
+	readonly tokenSource: TokenSource;
 	/** The whole document, to resolve references. */
 	readonly document: JsonObject;
 }
@@ -58,6 +76,7 @@ export interface Tag {
 export interface Operation {
 	/** `orders.place` */
 	readonly id: string;
+	readonly kind: 'query' | 'command';
 	readonly method: string;
 	readonly path: string;
 	readonly summary: string;
@@ -75,14 +94,18 @@ export interface Parameter {
 	readonly description: string;
 	readonly schema: Json;
 	readonly example: Json | undefined;
-	/** The field of the input that a header carries. */
+	/** The field of the input that a header carries, or a query parameter with another name. */
 	readonly field: string | undefined;
+	/** The only value of a header that carries no field, such as the version of the API. */
+	readonly constant?: string | undefined;
 }
 
 /** A JSON body. */
 export interface Body {
 	readonly isRequired: boolean;
 	readonly schema: Json;
+	/** The field of the input whose value it is. By default it has the remaining fields. */
+	readonly field?: string | undefined;
 }
 
 export interface PossibleResponse {
@@ -116,18 +139,38 @@ export function readApi(json: JsonObject): Api {
 		document,
 		tags: tags.filter((tag) => tag.operations.length > 0),
 		graphql: document['x-graphql'] ?? '',
+		tokenSource: tokenSourceOf(document),
 	};
+}
+
+/** Prefers a header, because scripts cannot send a cookie of their choice. */
+function tokenSourceOf({ components }: GatewayDocument): TokenSource {
+	const sources = Object.values(components?.securitySchemes ?? {}).map((one): TokenSource => {
+		if (one.type === 'http') return { scheme: one.scheme === 'basic' ? 'Basic' : 'Bearer' };
+		if (one.in === 'cookie') return { cookie: one.name };
+		return { header: one.name, ...(one['x-scheme'] && { scheme: one['x-scheme'] }) };
+	});
+	return sources.find(({ cookie }) => cookie === undefined) ?? sources[0] ?? { scheme: 'Bearer' };
 }
 
 function readOperation(
 	method: string,
 	path: string,
-	{ operationId, summary, security, parameters, requestBody, responses }: GatewayOperation,
+	{
+		operationId,
+		summary,
+		security,
+		parameters,
+		requestBody,
+		responses,
+		'x-kind': kind,
+	}: GatewayOperation,
 	document: JsonObject,
 ): Operation {
 	const [way] = security;
 	return {
 		id: operationId,
+		kind: kind ?? (method === 'get' ? 'query' : 'command'),
 		method: method.toUpperCase(),
 		path,
 		summary,
@@ -141,6 +184,11 @@ function readOperation(
 						description,
 						isRequired: required,
 						field: parameter['x-field'],
+						constant:
+							(place === 'header' &&
+								!parameter['x-field'] &&
+								textOf(dereference(parameter.schema, document).const)) ||
+							undefined,
 						name: parameter.name,
 						schema: parameter.schema,
 						example: parameter.example,
@@ -148,6 +196,7 @@ function readOperation(
 		),
 		body: requestBody && {
 			isRequired: requestBody.required,
+			...(requestBody['x-field'] && { field: requestBody['x-field'] }),
 			schema: Object.values(requestBody.content)[0]?.schema ?? {},
 		},
 		responses: Object.entries(responses).map(([status, { description, headers, content = {} }]) => {

@@ -149,7 +149,7 @@ function parsed(text: string): unknown {
 
 /** Whether the request may have arrived and changed something. */
 function mayHaveTakenEffect(operation: DescribedOperation | undefined): boolean {
-	return operation !== undefined && operation.method !== 'GET';
+	return operation?.kind === 'command';
 }
 
 function failureText(

@@ -1,19 +1,27 @@
-import { type JsonObject, type Operation, readApi } from '@flotilla/api-page';
+import { type JsonObject, type Operation, type Parameter, readApi } from '@flotilla/api-page';
 import { UsageError } from '@flotilla/server/cli';
+import type { TokenSource } from 'flotilla/client';
 
 /** An operation of an OpenAPI document, and where each field of its input goes. */
 export interface DescribedOperation {
 	/** `orders.place`. */
 	readonly id: string;
+	readonly kind: Operation['kind'];
 	readonly method: string;
 	/** Contains `{field}` for each field of the path. */
 	readonly path: string;
 	readonly pathFields: readonly string[];
-	readonly queryFields: readonly string[];
+	/** The names of query parameters, by field. */
+	readonly queryNames: ReadonlyMap<string, string>;
+	/** The names of headers, by field. */
+	readonly headerNames: ReadonlyMap<string, string>;
+	/** The headers of every request, such as the version of the API. */
+	readonly constantHeaders: Readonly<Record<string, string>>;
 	readonly hasBody: boolean;
+	/** The field that is the whole body. */
+	readonly bodyField: string | undefined;
 	readonly takesIdempotencyKey: boolean;
-	/** The field that is sent as `If-Match`. */
-	readonly matchField?: string | undefined;
+	readonly tokenSource: TokenSource;
 }
 
 /**
@@ -23,8 +31,8 @@ export interface DescribedOperation {
  */
 export function operationsOf(document: unknown, url: string): readonly DescribedOperation[] {
 	try {
-		const { tags } = readApi(document as JsonObject);
-		return tags.flatMap(({ operations }) => operations.map(describe));
+		const { tags, tokenSource } = readApi(document as JsonObject);
+		return tags.flatMap(({ operations }) => operations.map((one) => describe(one, tokenSource)));
 	} catch {
 		throw new UsageError(
 			`${url} did not return an OpenAPI document. Check that the address is that of a Flotilla gateway.`,
@@ -32,18 +40,29 @@ export function operationsOf(document: unknown, url: string): readonly Described
 	}
 }
 
-function describe({ id, method, path, parameters, body }: Operation): DescribedOperation {
-	const namesIn = (wanted: string): readonly string[] =>
-		parameters.filter(({ place }) => place === wanted).map(({ name }) => name);
+function describe(
+	{ id, kind, method, path, parameters, body }: Operation,
+	tokenSource: TokenSource,
+): DescribedOperation {
+	const allIn = (wanted: Parameter['place']) => parameters.filter(({ place }) => place === wanted);
+	const namesOf = (some: readonly Parameter[]) =>
+		new Map(some.map(({ name, field = name }) => [field, name]));
+	const headers = allIn('header');
 	return {
 		id,
+		kind,
 		method,
 		path,
-		pathFields: namesIn('path'),
-		queryFields: namesIn('query'),
+		pathFields: allIn('path').map(({ name }) => name),
+		queryNames: namesOf(allIn('query')),
+		headerNames: namesOf(headers.filter(({ field }) => field !== undefined)),
+		constantHeaders: Object.fromEntries(
+			headers.flatMap(({ name, constant }) => (constant ? [[name, constant]] : [])),
+		),
 		hasBody: body !== undefined,
-		matchField: parameters.find(({ field }) => field !== undefined)?.field,
-		takesIdempotencyKey: namesIn('header').includes('Idempotency-Key'),
+		bodyField: body?.field,
+		takesIdempotencyKey: headers.some(({ name }) => name === 'Idempotency-Key'),
+		tokenSource,
 	};
 }
 

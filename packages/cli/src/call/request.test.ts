@@ -8,7 +8,12 @@ const rename: DescribedOperation = {
 	method: 'PUT',
 	path: '/v1/orders/{id}/names/{kind}',
 	pathFields: ['id', 'kind'],
-	queryFields: [],
+	kind: 'command',
+	queryNames: new Map(),
+	headerNames: new Map(),
+	constantHeaders: {},
+	bodyField: undefined,
+	tokenSource: { scheme: 'Bearer' },
 	hasBody: true,
 	takesIdempotencyKey: true,
 };
@@ -18,7 +23,7 @@ const list: DescribedOperation = {
 	method: 'GET',
 	path: '/v1/orders',
 	pathFields: [],
-	queryFields: ['tag', 'limit', 'open'],
+	queryNames: new Map(['tag', 'limit', 'open'].map((name) => [name, name])),
 	hasBody: false,
 	takesIdempotencyKey: false,
 };
@@ -37,7 +42,11 @@ test('fields go into the path and the body, encoded', () => {
 
 test('a version goes into If-Match', () => {
 	const input = { id: 'a', kind: 'b', name: 'x', version: 7 };
-	const request = requestOf({ ...rename, matchField: 'version' }, input, options);
+	const request = requestOf(
+		{ ...rename, headerNames: new Map([['version', 'If-Match']]) },
+		input,
+		options,
+	);
 	assert.equal(request.headers['if-match'], '"7"');
 	assert.deepEqual(JSON.parse(request.body ?? ''), { name: 'x' });
 });
@@ -54,7 +63,7 @@ test('what has no place, or would change the path, is rejected', () => {
 		assert.throws(() => requestOf(operation, { ...input }, options), pattern);
 	};
 	rejected(list, { limits: 5, x: 1 }, /does not take 'limits', 'x'\. It takes: tag, limit, open/);
-	rejected({ ...list, queryFields: [] }, { a: 1 }, /It takes nothing/);
+	rejected({ ...list, queryNames: new Map() }, { a: 1 }, /It takes nothing/);
 	rejected(rename, { id: 'a' }, /lacks 'kind'/);
 	for (const id of ['', '.', '..']) rejected(rename, { id, kind: 'a' }, /cannot be/);
 	rejected(rename, { id: {}, kind: 'a' }, /must be a string, a number or a boolean/);
@@ -97,9 +106,13 @@ test('the document of a gateway specifies where each field goes', () => {
 			method: 'GET',
 			path: '/a/{id}',
 			pathFields: ['id'],
-			queryFields: ['q'],
+			queryNames: new Map([['q', 'q']]),
 			hasBody: false,
-			matchField: 'version',
+			headerNames: new Map([['version', 'If-Match']]),
+			kind: 'query',
+			constantHeaders: {},
+			bodyField: undefined,
+			tokenSource: { scheme: 'Bearer' },
 			takesIdempotencyKey: true,
 		},
 	]);

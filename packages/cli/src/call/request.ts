@@ -1,4 +1,5 @@
 import { UsageError } from '@flotilla/server/cli';
+import { contractMediaType, tokenHeader } from 'flotilla/client';
 import type { DescribedOperation } from './openapi-operations.ts';
 
 /** The arguments for `fetch`. */
@@ -17,7 +18,7 @@ export interface CallOptions {
 }
 
 /**
- * Puts the fields of an input into the path, the query and the body of a request. The app validates
+ * Puts the fields of an input into the path, the query, the headers and the body of a request. The app validates
  * the values.
  *
  * @throws {UsageError} The operation has no such field, or the input lacks a field of the path.
@@ -27,38 +28,61 @@ export function requestOf(
 	input: Readonly<Record<string, unknown>>,
 	{ url, token, idempotencyKey }: CallOptions,
 ): CallRequest {
-	const { id, method, pathFields, queryFields, hasBody, matchField } = operation;
-	const isInBody = (name: string): boolean =>
-		hasBody && !pathFields.includes(name) && !queryFields.includes(name) && name !== matchField;
-	const homeless = Object.keys(input).filter(
-		(name) =>
-			!pathFields.includes(name) && !queryFields.includes(name) && name !== matchField && !hasBody,
-	);
-	if (homeless.length > 0) {
-		const known = [...pathFields, ...queryFields];
+	const { id, method, pathFields, queryNames, headerNames, hasBody, bodyField } = operation;
+	const known = [
+		...pathFields,
+		...queryNames.keys(),
+		...headerNames.keys(),
+		bodyField ?? [],
+	].flat();
+	const others = Object.keys(input).filter((name) => !known.includes(name));
+	if (others.length > 0 && (!hasBody || bodyField !== undefined)) {
 		const hint = known.length === 0 ? 'It takes nothing.' : `It takes: ${known.join(', ')}.`;
-		throw new UsageError(`${id} does not take '${homeless.join("', '")}'. ${hint}`);
+		throw new UsageError(`${id} does not take '${others.join("', '")}'. ${hint}`);
 	}
 	if (idempotencyKey !== undefined && !operation.takesIdempotencyKey) {
 		throw new UsageError(
 			`${id} takes no idempotency key, because it is safe to repeat. Leave out --idempotency-key.`,
 		);
 	}
-	const version = matchField && input[matchField];
 	const query = queryOf(operation, input);
-	const body = Object.fromEntries(Object.entries(input).filter(([name]) => isInBody(name)));
+	const body =
+		bodyField === undefined
+			? Object.fromEntries(others.map((name) => [name, input[name]]))
+			: input[bodyField];
 	return {
 		url: `${url}${pathOf(operation, input)}${query === '' ? '' : `?${query}`}`,
 		method,
 		headers: {
-			accept: 'application/json, text/event-stream, application/problem+json',
+			accept: `${contractMediaType}, application/json, text/event-stream, application/problem+json`,
 			...(hasBody && { 'content-type': 'application/json' }),
-			...(token !== undefined && { authorization: `Bearer ${token}` }),
-			...(version !== undefined && { 'if-match': `"${version}"` }),
+			...(token !== undefined && Object.fromEntries([tokenHeader(operation.tokenSource, token)])),
+			...headersOf(operation, input),
 			...(idempotencyKey !== undefined && { 'idempotency-key': idempotencyKey }),
 		},
 		...(hasBody && { body: JSON.stringify(body) }),
 	};
+}
+
+function headersOf(
+	{ id, headerNames, constantHeaders }: DescribedOperation,
+	input: Readonly<Record<string, unknown>>,
+): Readonly<Record<string, string>> {
+	const headers = { ...constantHeaders };
+	for (const [name, header] of headerNames) {
+		if (!Object.hasOwn(input, name)) continue;
+		const value = input[name];
+		const texts = [value].flat().map((one) => textOf(id, name, one));
+		const changing = Array.isArray(value) ? /[^ -~]|^ | $|,/ : /[^ -~]|^ | $/;
+		if (texts.some((text) => changing.test(text))) {
+			throw new UsageError(
+				`'${name}' of ${id} is the header ${header}, which cannot contain this value.`,
+			);
+		}
+		const isVersion = header === 'If-Match' && /^\d+$/.test(texts.join());
+		headers[header.toLowerCase()] = isVersion ? `"${value}"` : texts.join();
+	}
+	return headers;
 }
 
 function pathOf(
@@ -77,18 +101,18 @@ function pathOf(
 }
 
 function queryOf(
-	{ id, queryFields }: DescribedOperation,
+	{ id, queryNames }: DescribedOperation,
 	input: Readonly<Record<string, unknown>>,
 ): string {
 	const query = new URLSearchParams();
-	for (const name of queryFields) {
+	for (const [name, parameter] of queryNames) {
 		if (!Object.hasOwn(input, name)) continue;
 		const value = input[name];
 		if (Array.isArray(value) && value.length === 0) {
 			throw new UsageError(`A query cannot carry an empty list: leave out '${name}'.`);
 		}
 		for (const one of Array.isArray(value) ? value : [value]) {
-			query.append(name, textOf(id, name, one));
+			query.append(parameter, textOf(id, name, one));
 		}
 	}
 	return query.toString();
@@ -98,6 +122,6 @@ function textOf(id: string, name: string, value: unknown): string {
 	// The app would get the text 'null'.
 	if (typeof value !== 'object') return String(value);
 	throw new UsageError(
-		`'${name}' of ${id} is part of the path or query, so it must be a string, a number or a boolean.`,
+		`'${name}' of ${id} is part of the URL or a header, so it must be a string, a number or a boolean.`,
 	);
 }

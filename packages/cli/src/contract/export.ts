@@ -6,6 +6,7 @@ import {
 	asyncApiDocument,
 	type DocumentOptions,
 	jsonSchemaDocument,
+	type OpenApiOptions,
 	openApiDocument,
 } from 'flotilla/gateway';
 import { findContracts } from './find-contracts.ts';
@@ -41,7 +42,8 @@ export async function exportContracts(
 	const document = documents[format]({
 		title: title ?? found.name,
 		version: version ?? VERSION,
-		contracts: format === 'openapi' ? await asServed(found.contracts, path) : found.contracts,
+		contracts: found.contracts,
+		...(format === 'openapi' && (await asServed(found.contracts, path))),
 	});
 	if (check !== undefined) return compare(check, document);
 	const text = `${JSON.stringify(document, undefined, 2)}\n`;
@@ -50,21 +52,21 @@ export async function exportContracts(
 	return exitCodes.ok;
 }
 
-/** The contracts with the outputs that the gateway of the project gives them. */
+/** The contracts with the outputs and errors that the gateway of the project gives them. */
 async function asServed(
 	contracts: readonly Contract[],
 	path: string | undefined,
-): Promise<readonly Contract[]> {
+): Promise<Pick<OpenApiOptions, 'contracts' | 'errorSchema'>> {
 	const project = findProject(path);
-	if (project.configFile === undefined) return contracts;
-	const { transforms = [] } = await readSettings(project, {});
+	if (project.configFile === undefined) return { contracts };
+	const { transforms = [], errors } = await readSettings(project, {});
 	// A module may export only some contracts of the app.
 	const own = transforms.filter(({ address }) =>
 		contracts.some(({ name, version }) => address.startsWith(`${name}@${version}/`)),
 	);
-	if (own.length === 0) return contracts;
-	const { transformedContracts } = await import('@flotilla/gateway');
-	return transformedContracts(contracts, own);
+	if (own.length === 0 && errors === undefined) return { contracts };
+	const { errorSchemaOf, transformedContracts } = await import('@flotilla/gateway');
+	return { contracts: transformedContracts(contracts, own), errorSchema: errorSchemaOf(errors) };
 }
 
 /** Resolves when the text has been written to standard output. */

@@ -1,6 +1,7 @@
 import { findRoute } from '@flotilla/gateway';
 import { details, exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
+import { basePathOf } from 'flotilla/gateway';
 import { findContracts } from '../contract/find-contracts.ts';
 
 interface Asked {
@@ -23,7 +24,9 @@ export async function printRoute(
 	const found = await findRoute(contracts, settings, request);
 	if (found === undefined) {
 		let hint = '';
-		for (const prefix of new Set(contracts.map(({ version }) => `/v${version}`))) {
+		for (const prefix of new Set(
+			contracts.map(({ definition, version }) => basePathOf(definition.http ?? {}, version)),
+		)) {
 			const path = `${prefix}${request.path}`;
 			if (await findRoute(contracts, settings, { ...request, path })) {
 				hint = ` There is one for ${path}.`;

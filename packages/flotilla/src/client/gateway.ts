@@ -2,6 +2,7 @@ import type { Invoker } from '../call/client.ts';
 import { isRetried } from '../call/retry.ts';
 import type { CallOptions } from '../contract/client.ts';
 import type { HttpOperation, Operation } from '../contract/compile-operations.ts';
+import { contractMediaType, tokenSourcesOf } from '../contract/http-shape.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import type { CodedError } from '../errors/coded-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
@@ -11,6 +12,7 @@ import { serverEvents } from './event-stream.ts';
 import { failure, isPlatformError, lost, tooLarge, uncertain } from './failure.ts';
 import { type HttpRequest, httpRequestOf } from './request.ts';
 import { checked, decode, decodeError, jsonOf, openEvents, problemError } from './response.ts';
+import { tokenHeader } from './token-header.ts';
 import type { Web } from './web.ts';
 
 const RETRY_FIRST_MS = 200;
@@ -25,7 +27,7 @@ export interface HttpClientOptions {
 	/** The URL of the gateway, such as `https://shop.example`. Default: the origin of the page. */
 	readonly baseUrl?: string;
 	/**
-	 * Returns the bearer token for a call; `undefined` or `null` for an anonymous one. Runs for each call.
+	 * Returns the token for a call; `undefined` or `null` for an anonymous one. Runs for each call.
 	 * If it throws, the call rejects with that error.
 	 */
 	readonly token?: () => Token | Promise<Token>;
@@ -158,23 +160,25 @@ export class Gateway implements Invoker<HttpCallOptions> {
 	/** @throws {TypeError} A header cannot contain the token. */
 	async #headersOf(
 		call: ClientCall,
-		{ body, ifMatch }: HttpRequest,
+		{ body, headers: ofFields = [] }: HttpRequest,
 		{ idempotencyKey, awaitOutcomeMs, consistency }: HttpCallOptions,
 	): Promise<Headers> {
 		const { operation } = call;
 		const token = await call.whileOpen(this.#token?.());
 		const isRecorded = operation.kind === 'command' && !operation.idempotent;
 		if (idempotencyKey !== undefined) checkKey(operation, idempotencyKey);
-		return new Headers({
-			accept: 'application/json, text/event-stream, application/problem+json',
+		const headers = new Headers({
+			accept: `${contractMediaType}, application/json, text/event-stream, application/problem+json`,
 			...(body !== undefined && { 'content-type': 'application/json' }),
-			...(ifMatch !== undefined && { 'if-match': ifMatch }),
-			...(typeof token === 'string' && { authorization: `Bearer ${token}` }),
 			// Without a time, unlike within the fleet, because a visitor's clock may be years off.
 			...(isRecorded && { 'idempotency-key': idempotencyKey ?? this.#web.uniqueName() }),
 			...(consistency !== undefined && { 'flotilla-consistency': consistency }),
 			...(awaitOutcomeMs !== undefined && { prefer: `wait=${Math.ceil(awaitOutcomeMs / 1_000)}` }),
 		});
+		for (const [name, value] of ofFields) headers.set(name, value);
+		const [source] = tokenSourcesOf((operation.http as HttpOperation).shape);
+		if (typeof token === 'string') headers.set(...tokenHeader(source, token));
+		return headers;
 	}
 
 	#waitMs(attempts: number, retryAfterMs: number): number {

@@ -1,4 +1,5 @@
 import type { HttpOperation, Operation } from '../contract/compile-operations.ts';
+import { placeOf } from '../contract/http-places.ts';
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, itemSchemas, knownFields } from '../contract/unknown-fields.ts';
 import { failure } from './failure.ts';
@@ -10,34 +11,49 @@ export interface HttpRequest {
 	readonly target: string;
 	/** A JSON body; absent when there is no data. */
 	readonly body?: string;
-	/** The version that the change is based on, as an entity tag. */
-	readonly ifMatch?: string;
+	/** The headers that carry fields, or the version of the contract; absent when there are none. */
+	readonly headers?: readonly (readonly [name: string, value: string])[];
 }
 
 /**
- * Creates the request of a call: path fields, then a query (GET) or a JSON body (other methods).
+ * Creates the request of a call, with each field of the input in its place.
  *
- * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a field of the path is missing or empty, or a URL
+ * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a field of the path is missing or empty, or a URL or header
  *   cannot represent a value, so the service would get another one.
  */
 export function httpRequestOf(
 	operation: Operation,
-	{ method, path, pathFields, matchField }: HttpOperation,
+	http: HttpOperation,
 	input: unknown,
 ): HttpRequest {
 	const fields = new Map(Object.entries((input ?? {}) as Record<string, unknown>));
-	const filled = path.replaceAll(/\{([^}]+)\}/g, (_, name: string) =>
+	const path = http.path.replaceAll(/\{([^}]+)\}/g, (_, name: string) =>
 		pathPart(operation, name, fields.get(name)),
 	);
-	for (const name of pathFields) fields.delete(name);
-	if (method === 'GET') return { method, target: filled + queryOf(operation, fields) };
-	const version = matchField && fields.get(matchField);
-	if (matchField !== undefined) fields.delete(matchField);
+	const query = new URLSearchParams();
+	const headers = http.versionHeader ? [http.versionHeader] : [];
+	let body: unknown;
+	for (const [field, value] of fields) {
+		const place = placeOf(http, field);
+		if (value === undefined || place === 'path') continue;
+		if (place === 'query') {
+			const name = http.queryNames.get(field) ?? field;
+			for (const text of textsOf(operation, field, value)) query.append(name, text);
+		} else if (place === 'header') {
+			headers.push([http.headerNames.get(field) as string, headerOf(operation, field, value)]);
+		} else if (place === 'If-Match') headers.push([place, `"${value}"`]);
+		else
+			body =
+				place === 'whole body'
+					? value
+					: Object.assign(body ?? Object.create(null), { [field]: value });
+	}
+	const search = query.toString();
 	return {
-		method,
-		target: filled,
-		...(version !== undefined && { ifMatch: `"${version}"` }),
-		...(fields.size > 0 && { body: JSON.stringify(Object.fromEntries(fields)) }),
+		method: http.method,
+		target: search === '' ? path : `${path}?${search}`,
+		...(headers.length > 0 && { headers }),
+		...(body !== undefined && { body: JSON.stringify(body) }),
 	};
 }
 
@@ -50,28 +66,27 @@ function pathPart(operation: Operation, name: string, value: unknown): string {
 	return encodeURIComponent(text);
 }
 
-/** Encodes a query. A list repeats its key for each value. */
-function queryOf(operation: Operation, fields: ReadonlyMap<string, unknown>): string {
-	const query = new URLSearchParams();
-	for (const [name, value] of fields) {
-		if (value === undefined) continue;
-		const isList = Array.isArray(value);
-		if (isList && value.length === 0) {
-			reject(operation, name, 'a query string cannot contain an empty list; omit the field');
-		}
-		for (const one of isList ? value : [value]) {
-			query.append(name, textOf(operation, name, one, isList));
-		}
-	}
-	const text = query.toString();
-	return text === '' ? '' : `?${text}`;
+function headerOf(operation: Operation, name: string, value: unknown): string {
+	const texts = textsOf(operation, name, value);
+	const changing = Array.isArray(value) ? /[^ -~]|^ | $|,|^$/ : /[^ -~]|^ | $/;
+	if (texts.some((text) => changing.test(text)))
+		reject(operation, name, 'a header cannot contain this value');
+	return texts.join();
+}
+
+/** Converts a value, or each item of a list, to text. */
+function textsOf(operation: Operation, name: string, value: unknown): readonly string[] {
+	if (!Array.isArray(value)) return [textOf(operation, name, value, false)];
+	if (value.length === 0)
+		reject(operation, name, 'a URL or header cannot contain an empty list; omit the field');
+	return value.map((item) => textOf(operation, name, item, true));
 }
 
 /** Converts a value to text. Rejects values that the service would read as another type. */
 function textOf(operation: Operation, name: string, value: unknown, isItem: boolean): string {
 	if (typeof value === 'string') return value;
 	if (typeof value === 'object' && value !== null) {
-		reject(operation, name, 'a URL cannot contain an object or a nested list');
+		reject(operation, name, 'a URL or header cannot contain an object or a nested list');
 	}
 	const json = operation.input?.json as JsonSchema;
 	const schemas = knownFields(json).get(name)?.schemas ?? [];

@@ -11,6 +11,7 @@ import type {
 	StreamOf,
 	Upcaster,
 } from './definition.ts';
+import { basePathOf, type HttpShape } from './http-shape.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
 import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 import { type JsonSchema, resolveReference, type Schema, type WireSchema } from './schema.ts';
@@ -54,10 +55,28 @@ export interface DeclaredErrorType {
 
 export interface HttpOperation {
 	readonly method: string;
-	/** The path with the version: `/v1/orders/{id}`. */
+	/** The whole path: `/v1/orders/{id}`. */
 	readonly path: string;
 	/** The fields of the input that are in the path. */
 	readonly pathFields: readonly string[];
+	/** The conventions of its contract. */
+	readonly shape: HttpShape;
+	/** The header that names the version of its contract. */
+	readonly versionHeader: readonly [name: string, value: string] | undefined;
+	/** The names of the query parameters that the binding lists, by field of the input. */
+	readonly queryNames: ReadonlyMap<string, string>;
+	/** The names of request headers, by field of the input. */
+	readonly headerNames: ReadonlyMap<string, string>;
+	/** The field of the input that is the whole body. */
+	readonly bodyField: string | undefined;
+	/** The place of the fields that the binding does not name. */
+	readonly otherFields: 'query' | 'body';
+	readonly acceptsForms: boolean;
+	/** The names of response headers, by field of the output. */
+	readonly responseHeaderNames: ReadonlyMap<string, string>;
+	/** The field of the output that is the whole body. */
+	readonly responseBodyField: string | undefined;
+	/** The status of a successful response. */
 	readonly status: number;
 	readonly awaitOutcome: Required<AwaitOutcome> | undefined;
 	/** The field of the input that names an account whose attempts are limited. */
@@ -100,6 +119,23 @@ export const laneKeys: readonly string[] = [
 	'fair',
 	'concurrencyPerGroup',
 ];
+const bindingKeys = [
+	'route',
+	'query',
+	'headers',
+	'body',
+	'form',
+	'status',
+	'responseHeaders',
+	'responseBody',
+	'awaitOutcome',
+	'limitAttemptsBy',
+	'version',
+	'cookie',
+	'resume',
+];
+/** No segment is empty but the last, and each has at most one field. */
+const ROUTE = /^(GET|POST|PUT|PATCH|DELETE) ((?:\/(?!\/)[\w.~:@-]*(?:\{\w+\}[\w.~:@-]*)?)+)$/;
 const commandKeys = ['idempotent', ...laneKeys, 'from'];
 
 /** Validates and compiles every operation of a contract. */
@@ -116,7 +152,7 @@ export function compileOperations(
 		if (operations.has(name)) reject(address, 'a query and a command have the same name');
 		const { deprecated } = definition;
 		const whole = deprecated === undefined ? given : { deprecated, ...given };
-		operations.set(name, compileOperation(kind, service, definition.version, name, whole));
+		operations.set(name, compileOperation(kind, service, definition, name, whole));
 	};
 	for (const [name, given] of Object.entries(definition.queries ?? {})) add('query', name, given);
 	for (const [name, given] of Object.entries(definition.commands ?? {}))
@@ -129,11 +165,11 @@ export function compileOperations(
 function compileOperation(
 	kind: Operation['kind'],
 	service: string,
-	version: number,
+	contract: ContractDefinition,
 	name: string,
 	given: OperationDefinition & CommandDefinition,
 ): Operation {
-	const address = `${service}@${version}/${name}`;
+	const address = `${service}@${contract.version}/${name}`;
 	const known = kind === 'command' ? [...knownKeys, ...commandKeys] : knownKeys;
 	rejectUnknownKeys(address, given, known);
 	const streaming = isStream(given.output);
@@ -154,7 +190,7 @@ function compileOperation(
 		kind,
 		name,
 		service,
-		version,
+		version: contract.version,
 		address,
 		description: given.description,
 		input,
@@ -162,7 +198,7 @@ function compileOperation(
 		output,
 		streaming,
 		errors: compileErrors(address, given.errors ?? {}),
-		http: compileHttp(address, kind, version, given, { input, output }),
+		http: compileHttp(address, kind, contract, given, { input, output }),
 		auth: given.auth,
 		slo: given.slo,
 		timeoutMs,
@@ -215,7 +251,7 @@ function compileErrors(
 function compileHttp(
 	address: string,
 	kind: Operation['kind'],
-	version: number,
+	{ version, http: shape = {} }: ContractDefinition,
 	given: OperationDefinition,
 	{ input, output }: Readonly<Record<'input' | 'output', WireSchema | undefined>>,
 ): HttpOperation | undefined {
@@ -224,34 +260,14 @@ function compileHttp(
 		reject(address, "it has `http` but no `auth`: set `auth` to 'public' or a scope");
 	}
 	const binding: HttpBinding = typeof given.http === 'string' ? { route: given.http } : given.http;
-	rejectUnknownKeys(`${address}, http`, binding, [
-		'route',
-		'status',
-		'awaitOutcome',
-		'limitAttemptsBy',
-		'version',
-		'cookie',
-		'resume',
-	]);
-	const match =
-		/^(GET|POST|PUT|PATCH|DELETE) (\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\})(?:\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\}))*)$/.exec(
-			binding.route,
-		);
+	rejectUnknownKeys(`${address}, http`, binding, bindingKeys);
+	const match = ROUTE.exec(binding.route);
 	if (match === null) reject(address, `the route '${binding.route}' must be METHOD /path/{field}`);
 	const [, method = '', path = ''] = match;
-	if ((method === 'GET') !== (kind === 'query')) {
-		reject(address, `a ${kind} cannot use ${method}: only queries use GET`);
-	}
 	const pathFields = [...path.matchAll(/\{([^}]+)\}/g)].map(([, field = '']) => field);
 	checkPathFields(address, pathFields, input);
-	const { status = 200, awaitOutcome, limitAttemptsBy } = binding;
-	checkRange(address, 'its HTTP status', status, 200, 299);
-	if (limitAttemptsBy !== undefined) {
-		const isRequired = fieldsOf(input).get(limitAttemptsBy)?.required;
-		if (!isRequired)
-			reject(address, `limitAttemptsBy '${limitAttemptsBy}' is not a required input field`);
-		if (isStream(given.output)) reject(address, 'streaming results cannot have `limitAttemptsBy`');
-	}
+	const { status = output ? 200 : 204, awaitOutcome, limitAttemptsBy } = binding;
+	checkRange(address, 'its HTTP status', status, 200, 308);
 	const versionField = binding.version;
 	const matchField = kind === 'command' ? versionField : undefined;
 	if (versionField !== undefined) {
@@ -265,8 +281,20 @@ function compileHttp(
 	}
 	return {
 		method,
-		path: `/v${version}${path}`,
+		path: basePathOf(shape, version) + path,
 		pathFields,
+		shape,
+		versionHeader:
+			typeof shape.version === 'object'
+				? [shape.version.header, shape.version.value ?? `${version}`]
+				: undefined,
+		queryNames: namesOf(binding.query),
+		headerNames: namesOf(binding.headers),
+		bodyField: binding.body,
+		otherFields: method === 'GET' || binding.body !== undefined ? 'query' : 'body',
+		acceptsForms: binding.form === true,
+		responseHeaderNames: namesOf(binding.responseHeaders),
+		responseBodyField: binding.responseBody,
 		status,
 		awaitOutcome: awaitOutcome && { waitMs: 2_000, ...awaitOutcome },
 		limitAttemptsBy,
@@ -275,6 +303,12 @@ function compileHttp(
 		cookieField: binding.cookie,
 		resumeField: binding.resume,
 	};
+}
+
+function namesOf(given: HttpBinding['query'] = []): ReadonlyMap<string, string> {
+	return new Map(
+		Array.isArray(given) ? given.map((field) => [field, field]) : Object.entries(given),
+	);
 }
 
 function checkVersion(

@@ -223,15 +223,13 @@ test('an operation with a route must have `auth`', () => {
 	contract('orders', { version: 1, queries: { get: { http: 'GET /a', auth: 'orders:read' } } });
 });
 
-test('a route is a method, fitting its kind, and a path', () => {
-	const routes = ['/a', 'GET a', 'get /a', 'GET  /a', 'GET /a/', 'GET /', 'HEAD /a', 'GET /a?b=c'];
-	for (const http of [...routes, 'GET /{a', 'GET /a b', 'GET /a/{b}c', 'GET /{a-b}', 'GET //a']) {
+test('a route is a method and a path', () => {
+	const routes = ['/a', 'GET a', 'get /a', 'GET  /a', 'HEAD /a', 'GET /a?b=c'];
+	for (const http of [...routes, 'GET /{a', 'GET /a b', 'GET /a/{b}{c}', 'GET /{a-b}', 'GET //a']) {
 		query({ http, auth: 'public' }, /METHOD \/path/);
 	}
-	query({ http: 'POST /a', auth: 'public' }, /query cannot use POST/);
-	command({ http: 'GET /a', auth: 'public' }, /command cannot use GET/);
-	for (const status of [199, 300, 200.5]) {
-		query({ http: { route: 'GET /a', status }, auth: 'public' }, /must be 200 to 299/);
+	for (const status of [199, 400, 200.5]) {
+		query({ http: { route: 'GET /a', status }, auth: 'public' }, /must be 200 to 308/);
 	}
 });
 

@@ -1,3 +1,4 @@
+import type { HttpShape } from './http-shape.ts';
 import type { Schema } from './schema.ts';
 
 /** Marks the output of a query as a streaming result: any number of values, one after another. */
@@ -37,17 +38,35 @@ export type HttpRoute = `${Method} /${string}`;
 
 /** The HTTP binding of an operation. */
 export interface HttpBinding {
-	/** Method and path, such as `POST /orders`. Queries use GET, commands any other method. */
+	/**
+	 * Method and path: `POST /orders`, `POST /orders/{id}:cancel`. A segment has at most one field. The fields of the input
+	 * that are bound to no other place are query parameters with GET or `body`, and otherwise the fields of a JSON body.
+	 */
 	readonly route: HttpRoute;
-	/** The status of a successful response. Default: 200. */
+	/** Fields of the input that are query parameters: `['dryRun']`, or `{ dryRun: 'dry_run' }` for other names. */
+	readonly query?: readonly string[] | Readonly<Record<string, string>>;
+	/** Fields of the input that are headers: `{ locale: 'Accept-Language' }`. Commas separate the items of a list. */
+	readonly headers?: Readonly<Record<string, string>>;
+	/** The field of the input whose value is the whole body, such as a list. */
+	readonly body?: string;
+	/** Whether the body may also be a form without files: `application/x-www-form-urlencoded` or `multipart/form-data`. */
+	readonly form?: boolean;
+	/**
+	 * The status of a successful response: 200 to 299, or a redirect (301, 302, 303, 307, 308) with `Location` among its
+	 * `responseHeaders`. Default: 200, or 204 without an output.
+	 */
 	readonly status?: number;
+	/** Fields of the output that are headers instead of fields of the body: `{ url: 'Location' }`. Their values must be ASCII. */
+	readonly responseHeaders?: Readonly<Record<string, string>>;
+	/** The field of the output whose value is the whole body. All others must be `responseHeaders`. */
+	readonly responseBody?: string;
 	/**
 	 * For a command whose result is not final yet, such as a pending order: the gateway waits for the
 	 * outcome before it responds, within a limit (RFC 7240, `Prefer: wait`).
 	 */
 	readonly awaitOutcome?: AwaitOutcome;
 	/**
-	 * The field of the input that names an account, for operations that check or hash a password: `email`. The
+	 * The field of the input that names an account, for operations that check or hash a password: `email`, `user.email`. The
 	 * gateway limits the attempts for each account and each client address, before it calls the service.
 	 */
 	readonly limitAttemptsBy?: string;
@@ -200,6 +219,8 @@ export interface ContractDefinition {
 	readonly description?: string;
 	/** Set when callers should move all operations to another version or service. */
 	readonly deprecated?: Deprecation;
+	/** The conventions of its HTTP API, if they differ from the default: paths, credentials and strictness. */
+	readonly http?: HttpShape;
 	/** Operations that change nothing. */
 	readonly queries?: Readonly<Record<string, QueryDefinition>>;
 	/** Operations that change state. */

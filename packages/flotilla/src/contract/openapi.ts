@@ -1,35 +1,47 @@
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
+import { checkHttp } from './check-http.ts';
 import type { HttpOperation, Operation } from './compile-operations.ts';
 import type { Contract } from './contract.ts';
 import type { ContractDocument, DocumentOptions } from './document.ts';
+import { placeOf } from './http-places.ts';
+import { securityOf, securitySchemesOf } from './openapi-security.ts';
 import { compareText, inOrder } from './order.ts';
 import { type JsonSchema, resolveReference } from './schema.ts';
 import { Components } from './schema-components.ts';
 import { type KnownField, knownFields } from './unknown-fields.ts';
 
+/** The contracts of an OpenAPI document, and the form of their errors. */
+export interface OpenApiOptions extends DocumentOptions {
+	/** The body of errors, if the gateway formats them. Default: problem details. */
+	readonly errorSchema?: JsonSchema | undefined;
+}
+
 /**
  * Describes the operations that have an HTTP binding, as an OpenAPI 3.1 document.
  *
  * A pure function of the contracts: the same contracts, in any order, give the same document, so that
- * it can be kept in version control and compared.
+ * it can be kept in version control and compared. Of the versions that share a route, it describes the newest.
  *
+ * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: HTTP cannot carry an operation as its binding says.
  * @example
  * const document = openApiDocument({ title: 'Shop', version: '1.0.0', contracts: [Orders, Products] });
  */
-export function openApiDocument(options: DocumentOptions): ContractDocument {
-	const { title, version, description } = options;
+export function openApiDocument(options: OpenApiOptions): ContractDocument {
+	const { title, version, description, errorSchema } = options;
 	const contracts = inOrder(options.contracts);
 	const components = new Components('#/components/schemas/', { Problem: problemSchema });
+	const formatted = errorSchema && formattedErrors(components.adopt(errorSchema, 'Error'));
 	const paths = new Map<string, Map<string, unknown>>();
 	for (const contract of contracts) {
 		const service = groupOf(contract, contracts);
 		for (const operation of contract.operations.values()) {
 			const { http } = operation;
 			if (http === undefined) continue;
+			checkHttp(operation, http);
 			const path = paths.get(http.path) ?? new Map<string, unknown>();
 			path.set(
 				http.method.toLowerCase(),
-				describeOperation({ ...operation, service }, http, components),
+				describeOperation({ ...operation, service }, components, formatted),
 			);
 			paths.set(http.path, path);
 		}
@@ -52,7 +64,7 @@ export function openApiDocument(options: DocumentOptions): ContractDocument {
 		components: {
 			schemas: components.schemas(),
 			headers: { RequestId: requestIdHeader },
-			securitySchemes: { bearer: { type: 'http', scheme: 'bearer' } },
+			securitySchemes: securitySchemesOf(contracts),
 		},
 	};
 }
@@ -63,37 +75,61 @@ function groupOf({ name, version }: Contract, all: readonly Contract[]): string 
 	return isOlder ? `${name}.v${version}` : name;
 }
 
+/** @param formatted The responses for errors, if the gateway formats them. */
 function describeOperation(
 	operation: Operation,
-	http: HttpOperation,
 	components: Components,
+	formatted: object | undefined,
 ): unknown {
-	const { service, name, description, auth, input } = operation;
+	const { service, name, description, input } = operation;
+	const http = operation.http as HttpOperation;
 	const prefix = `${service}.${name}`;
 	const fields = input === undefined ? noFields : knownFields(input.json);
-	const body = http.method === 'GET' ? undefined : bodyOf(operation, http, fields);
+	const adopt = (schema: JsonSchema) => components.adopt(schema, `${prefix}.input`, input?.json);
+	const body = bodyOf(operation, http, fields);
+	const parameters = parametersOf(operation, http, fields, adopt);
+	const requestBody = body && requestBodyOf(http, adopt(body.schema), body.required);
+	const errors = formatted ?? problemsOf(operation, http, body !== undefined, components);
+	const isUsual = (operation.kind === 'query') === (http.method === 'GET');
 	return {
 		operationId: prefix,
 		tags: [service],
 		summary: description ?? sentenceOf(name),
 		...(operation.deprecated && { deprecated: true }),
-		security: auth === 'public' ? [] : [{ bearer: [auth] }],
-		parameters: parametersOf(operation, http, fields, (schema) =>
-			components.adopt(schema, `${prefix}.input`, input?.json),
-		),
-		...(body === undefined
-			? {}
-			: {
-					requestBody: {
-						required: body.required,
-						content: {
-							'application/json': {
-								schema: components.adopt(body.schema, `${prefix}.input`, input?.json),
-							},
-						},
-					},
-				}),
-		responses: responsesOf(operation, http, body !== undefined, components),
+		...(!isUsual && { 'x-kind': operation.kind }),
+		security: securityOf(operation),
+		parameters,
+		...(requestBody && { requestBody }),
+		responses: {
+			[http.status]: successOf(operation, http, components),
+			...(isConditional(operation, http) && { 304: notModified }),
+			...errors,
+		},
+	};
+}
+
+function requestBodyOf(
+	{ acceptsForms, bodyField }: HttpOperation,
+	schema: JsonSchema,
+	required: boolean,
+): object {
+	const forms = acceptsForms ? ['application/x-www-form-urlencoded', 'multipart/form-data'] : [];
+	return {
+		required,
+		content: Object.fromEntries(['application/json', ...forms].map((type) => [type, { schema }])),
+		...(bodyField !== undefined && { 'x-field': bodyField }),
+	};
+}
+
+/** The function that formats errors also chooses their statuses. */
+function formattedErrors(schema: JsonSchema): object {
+	const response = {
+		headers: { 'X-Request-Id': requestIdReference },
+		content: { 'application/json': { schema } },
+	};
+	return {
+		'4XX': { description: 'The request was rejected.', ...response },
+		'5XX': { description: 'The request has failed.', ...response },
 	};
 }
 
@@ -105,22 +141,21 @@ function parametersOf(
 	fields: ReadonlyMap<string, KnownField>,
 	adopt: (schema: JsonSchema) => JsonSchema,
 ): readonly unknown[] {
-	const parameter = (name: string, place: 'path' | 'query', field: KnownField): unknown => ({
-		name,
-		in: place,
-		required: place === 'path' || field.required,
-		schema: adopt(oneSchema(field.schemas)),
-	});
 	const parameters: unknown[] = [];
-	for (const name of http.pathFields) {
-		const field = fields.get(name);
-		if (field !== undefined) parameters.push(parameter(name, 'path', field));
+	for (const field of new Set([...http.pathFields, ...fields.keys()])) {
+		const place = placeOf(http, field);
+		if (place !== 'path' && place !== 'query' && place !== 'header') continue;
+		const { required, schemas } = fields.get(field) as KnownField;
+		const name = http.headerNames.get(field) ?? http.queryNames.get(field) ?? field;
+		parameters.push({
+			name,
+			in: place,
+			required: place === 'path' || required,
+			schema: adopt(oneSchema(schemas)),
+			...((place === 'header' || name !== field) && { 'x-field': field }),
+		});
 	}
-	if (http.method === 'GET') {
-		for (const [name, field] of fields) {
-			if (!http.pathFields.includes(name)) parameters.push(parameter(name, 'query', field));
-		}
-	}
+	if (http.versionHeader !== undefined) parameters.push(apiVersion(...http.versionHeader));
 	if (http.resumeField !== undefined) parameters.push(lastEventId(http.resumeField));
 	if (http.matchField !== undefined) parameters.push(ifMatch(http.matchField));
 	if (http.cookieField !== undefined && fields.has(http.cookieField)) {
@@ -131,14 +166,16 @@ function parametersOf(
 	return parameters;
 }
 
-/** The part of the input that the body carries; `undefined` when the path carries all of it. */
+/** The part of the input that the body carries; `undefined` when other places carry all of it. */
 function bodyOf(
 	{ input }: Operation,
-	{ pathFields, matchField, cookieField }: HttpOperation,
+	http: HttpOperation,
 	fields: ReadonlyMap<string, KnownField>,
 ): { readonly schema: JsonSchema; readonly required: boolean } | undefined {
-	if (input === undefined) return undefined;
-	const elsewhere = [...pathFields, matchField, cookieField].filter((name) => name !== undefined);
+	const whole = http.bodyField === undefined ? undefined : fields.get(http.bodyField);
+	if (whole !== undefined) return { schema: oneSchema(whole.schemas), required: whole.required };
+	if (input === undefined || http.otherFields !== 'body') return undefined;
+	const elsewhere = [...fields.keys()].filter((name) => placeOf(http, name) !== 'body');
 	const left = [...fields].filter(([name]) => !elsewhere.includes(name));
 	if (left.length === 0 && elsewhere.length > 0) return undefined;
 	return {
@@ -168,12 +205,12 @@ function withoutFields(json: JsonSchema, names: readonly string[], root: JsonSch
 	return without;
 }
 
-function responsesOf(
+function problemsOf(
 	operation: Operation,
 	http: HttpOperation,
 	hasBody: boolean,
 	components: Components,
-): unknown {
+): object {
 	const { auth, errors, input, kind, service, name } = operation;
 	const platform = [...always];
 	if (auth !== 'public') platform.push('FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_FORBIDDEN');
@@ -204,42 +241,35 @@ function responsesOf(
 		reject(status, code, declaredProblem(code, schema));
 	}
 	for (const code of platform) reject(errorTable[code].status, code, { $ref: problemReference });
-	return {
-		[successStatus(operation, http)]: successOf(operation, http, components),
-		...(isConditional(operation, http) && { 304: notModified }),
-		...Object.fromEntries(
-			[...rejections].map(([status, { codes, schemas }]) => [
-				status,
-				problemOf(status, codes, oneSchema(schemas)),
-			]),
-		),
-	};
+	return Object.fromEntries(
+		[...rejections].map(([status, { codes, schemas }]) => [
+			status,
+			problemOf(status, codes, oneSchema(schemas)),
+		]),
+	);
 }
 
-/** The status of a successful response: 204 when there is no output, unless the contract sets one. */
-export function successStatus(operation: Operation, http: HttpOperation): number {
-	return operation.output === undefined && http.status === 200 ? 204 : http.status;
-}
-
-function isConditional({ output, streaming }: Operation, { method }: HttpOperation): boolean {
-	return method === 'GET' && output !== undefined && !streaming;
+function isConditional(operation: Operation, http: HttpOperation): boolean {
+	const isRead = operation.kind === 'query' && http.method === 'GET' && !operation.streaming;
+	return isRead && http.status < 300 && responseBodyOf(operation, http) !== undefined;
 }
 
 function successOf(operation: Operation, http: HttpOperation, components: Components): unknown {
 	const { output, streaming, service, name } = operation;
+	const adopt = (schema: JsonSchema) =>
+		components.adopt(schema, `${service}.${name}.output`, output?.json);
 	const headers = {
 		'X-Request-Id': requestIdReference,
 		...(http.awaitOutcome === undefined ? {} : { 'Preference-Applied': preferenceApplied }),
 		...(isConditional(operation, http) && { ETag: contentTag }),
 		...(http.versionField === undefined || output === undefined ? {} : { ETag: entityTag }),
 		...(http.cookieField !== undefined && { 'Set-Cookie': setCookie }),
+		...outputHeadersOf(operation, http, adopt),
 	};
-	if (output === undefined) return { description: 'Done.', headers };
-	const body =
-		http.cookieField === undefined
-			? output.json
-			: withoutFields(output.json, [http.cookieField], output.json);
-	const schema = components.adopt(body, `${service}.${name}.output`, output.json);
+	const body = responseBodyOf(operation, http);
+	if (body === undefined)
+		return { description: http.status < 300 ? 'Done.' : 'A redirect.', headers };
+	const schema = adopt(body);
 	if (streaming) {
 		return {
 			description: 'Server-sent events; the `data` of each is one JSON value of this schema.',
@@ -248,6 +278,33 @@ function successOf(operation: Operation, http: HttpOperation, components: Compon
 		};
 	}
 	return { description: 'The result.', headers, content: { 'application/json': { schema } } };
+}
+
+function outputHeadersOf(
+	{ output }: Operation,
+	{ responseHeaderNames }: HttpOperation,
+	adopt: (schema: JsonSchema) => JsonSchema,
+): object {
+	const headers = [...responseHeaderNames].map(([field, name]) => {
+		const { required, schemas } = knownFields(output?.json ?? {}).get(field) as KnownField;
+		return [name, { required, schema: adopt(oneSchema(schemas)), 'x-field': field }];
+	});
+	return Object.fromEntries(headers);
+}
+
+/** The part of the output that the body of a response carries; `undefined` when headers carry all of it. */
+export function responseBodyOf({ output }: Operation, http: HttpOperation): JsonSchema | undefined {
+	if (output === undefined) return undefined;
+	const { json } = output;
+	const { responseHeaderNames, responseBodyField, cookieField } = http;
+	const fields = knownFields(json);
+	if (responseBodyField !== undefined)
+		return oneSchema(fields.get(responseBodyField)?.schemas ?? []);
+	const elsewhere = [...responseHeaderNames.keys(), cookieField ?? []].flat();
+	const isEmpty =
+		!json.additionalProperties && fields.keys().every((name) => elsewhere.includes(name));
+	if (isEmpty && responseHeaderNames.size > 0) return undefined;
+	return elsewhere.length === 0 ? json : withoutFields(json, elsewhere, json);
 }
 
 function problemOf(status: number, codes: readonly string[], schema: JsonSchema): unknown {
@@ -344,6 +401,12 @@ const idempotencyKey = {
 	),
 	schema: { type: 'string', minLength: 1, maxLength: 255 },
 };
+
+function apiVersion(name: string, value: string): unknown {
+	const description =
+		'The version of the API. Without it, the oldest version of this route responds.';
+	return { ...header(name, description), required: true, schema: { type: 'string', const: value } };
+}
 
 function ifMatch(field: string): unknown {
 	const description = 'The `ETag` of the state that the change is based on.';

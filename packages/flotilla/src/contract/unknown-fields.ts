@@ -21,13 +21,29 @@ export interface KnownField {
  * @param value JSON. The recursion is as deep as the value: limit its depth first.
  */
 export function unknownFields(json: JsonSchema, value: unknown): readonly string[] {
+	const found = planOf(json).unknownIn(value);
+	return found === undefined ? none : pointersOf(found, '');
+}
+
+/** Deletes the fields that `unknownFields` would find. */
+export function deleteUnknownFields(json: JsonSchema, value: unknown): void {
+	deleteAll(planOf(json).unknownIn(value) ?? [], value as object);
+}
+
+function deleteAll(findings: readonly Finding[], value: object): void {
+	for (const { key, below } of findings) {
+		if (below.length === 0) Reflect.deleteProperty(value, key);
+		else deleteAll(below, Reflect.get(value, key));
+	}
+}
+
+function planOf(json: JsonSchema): Plan {
 	let plan = planOfRoot.get(json);
 	if (plan === undefined) {
 		plan = new Plans(json).of([json]);
 		planOfRoot.set(json, plan);
 	}
-	const found = plan.unknownIn(value);
-	return found === undefined ? none : pointersOf(found, '');
+	return plan;
 }
 
 /**

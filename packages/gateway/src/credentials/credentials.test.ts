@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { openTestGateway } from '../testing-gateway.ts';
 import { apiKeys } from './api-keys.ts';
-import { bearerTokenOf, Credentials } from './credentials.ts';
+import { Credentials } from './credentials.ts';
+import { TokenSources } from './token-sources.ts';
 import { bearerToken, credentials, type Verifier } from './verifier.ts';
 
 const operator = { subject: 'op', issuer: 'local', scopes: ['user'] };
@@ -34,13 +35,13 @@ for (const [header, expected] of [
 	[undefined, undefined],
 ] as const) {
 	test(`the header '${header?.slice(0, 30)}' has the token '${expected}'`, () => {
-		assert.equal(bearerTokenOf(header), expected);
+		assert.equal(new TokenSources([]).inHeaders({ authorization: header }) || undefined, expected);
 	});
 }
 
 test('the sender of a bearer token is its principal, and nobody becomes a guest by a wrong one', async () => {
 	const senderOf = (authorization: string | undefined, verify: Verifier | undefined) =>
-		new Credentials({ authorization }).sender(verify);
+		new Credentials({ tokens: new TokenSources([]), headers: { authorization } }).sender(verify);
 	assert.deepEqual((await senderOf(`Bearer ${token}`, knows))?.principal, operator);
 	for (const header of [undefined, 'Basic abc'])
 		assert.equal(await senderOf(header, knows), undefined);
@@ -53,7 +54,10 @@ test('the sender of a bearer token is its principal, and nobody becomes a guest 
 test('an expired token still stands for its holder', async () => {
 	const expired: Verifier = Object.assign(async () => undefined, { expired: knows });
 	for (const verify of [expired, credentials(knowsNobody, expired)]) {
-		const sender = await new Credentials({ authorization: `Bearer ${token}` }).sender(verify);
+		const sender = await new Credentials({
+			tokens: new TokenSources([]),
+			headers: { authorization: `Bearer ${token}` },
+		}).sender(verify);
 		assert.deepEqual([sender?.principal, sender?.hasExpired], [operator, true]);
 	}
 });
@@ -64,7 +68,10 @@ test('the credentials of a request are verified once', async () => {
 		count++;
 		return operator;
 	};
-	const given = new Credentials({ authorization: `Bearer ${token}` });
+	const given = new Credentials({
+		tokens: new TokenSources([]),
+		headers: { authorization: `Bearer ${token}` },
+	});
 	await Promise.all([given.sender(counting), given.sender(counting)]);
 	await given.sender(counting);
 	assert.equal(count, 1);

@@ -7,12 +7,17 @@ import { identityOf, isTenant, tenantLengthMax } from 'flotilla/gateway';
 import { type CrossOrigin, rejectForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../rejections.ts';
+import type { TokenSources } from './token-sources.ts';
 import type { Verified, Verifier } from './verifier.ts';
 
 /** The credentials of a request, as its protocol transports them. */
 interface Given {
-	/** The `Authorization` header. */
-	readonly authorization?: string | undefined;
+	/** Where `headers` may have a token. */
+	readonly tokens?: TokenSources;
+	/** Whether the request is known to change nothing, so that a link on another site may use a cookie. */
+	readonly isSafe?: boolean;
+	/** Whether it is known to have no idempotency key, and so repeats no command. */
+	readonly hasNoKey?: boolean;
 	/** The `X-API-Key` header. */
 	readonly apiKey?: string | undefined;
 	/** Whether the URL has an API key, where it would reach logs. */
@@ -49,7 +54,8 @@ export class Credentials {
 	 * still get the result of a command that it sent before.
 	 *
 	 * Credentials that cannot be verified never count as none, not even for a public operation: the sender may
-	 * repeat a command that it sent when they were valid, and as a guest it would take effect again.
+	 * repeat a command that it sent when they were valid, and as a guest it would take effect again. The exception is a
+	 * cookie on a request without an idempotency key.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_NOT_ALLOWED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
 	 */
@@ -72,8 +78,9 @@ export class Credentials {
 	async #verified(verify: Verifier | undefined): Promise<Sender | undefined> {
 		// A gateway without a verifier knows no principals, whatever a proxy adds to the request.
 		if (verify === undefined) return undefined;
-		const { authorization = '', apiKey, hasKeyInUrl, socket, headers = {} } = this.#given;
-		const hasToken = /^bearer\b/i.test(authorization);
+		const { tokens, apiKey, hasKeyInUrl, socket, headers = {} } = this.#given;
+		const token = tokens?.inHeaders(headers);
+		const hasToken = token !== undefined;
 		const hasKey = verify.apiKey !== undefined && apiKey !== undefined;
 		if (verify.apiKey !== undefined && hasKeyInUrl) {
 			unauthenticated('The API key is in the URL, which reaches logs. Send it as X-API-Key.');
@@ -91,16 +98,27 @@ export class Credentials {
 				rejectForged({ headers }, 'the gateway with a certificate', this.#given.crossOrigin);
 			return senderOf(principal, {});
 		}
-		if (hasToken) return senderOfToken(authorization, verify);
+		if (hasToken) return senderOfToken(token, verify);
 		if (hasKey) return senderOfKey(apiKey, verify);
+		// Browsers send cookies unasked, so every other credential comes first.
+		const cookie = tokens?.inCookies(headers);
+		if (cookie !== undefined) return this.#senderOfCookie(cookie, verify);
 		const principal = verify.guest?.({ address: socket?.remoteAddress ?? '', headers });
 		return principal && senderOf(principal, {});
 	}
+
+	/** A browser keeps sending a cookie that is no longer valid. Its user must still be able to sign in, as a guest. */
+	async #senderOfCookie(token: string, verify: Verifier): Promise<Sender | undefined> {
+		const { headers = {}, crossOrigin, isSafe, hasNoKey } = this.#given;
+		if (!isSafe) rejectForged({ headers }, 'the gateway with a cookie', crossOrigin);
+		if (!hasNoKey) return senderOfToken(token, verify);
+		const verified = token === '' ? undefined : await verify(token).catch(unavailable);
+		return verified && senderOf(verified, {});
+	}
 }
 
-async function senderOfToken(authorization: string, verify: Verifier): Promise<Sender> {
-	const token = bearerTokenOf(authorization);
-	if (token === undefined) unauthenticated('The request has no well-formed bearer token.');
+async function senderOfToken(token: string, verify: Verifier): Promise<Sender> {
+	if (token === '') unauthenticated('The request has no well-formed bearer token.');
 	const valid = await verify(token).catch(unavailable);
 	const verified = valid ?? (await verify.expired?.(token).catch(unavailable));
 	if (verified === undefined) unauthenticated('The bearer token is invalid or has expired.');
@@ -126,13 +144,6 @@ function senderOf(
 		);
 	}
 	return { principal, expiresAtMs, hasExpired, apiKey };
-}
-
-/** The token of an `Authorization: Bearer` header (RFC 6750); `undefined` when there is none. */
-export function bearerTokenOf(authorization: string | undefined): string | undefined {
-	if (authorization === undefined) return undefined;
-	const token = /^bearer +([A-Za-z0-9._~+/-]+=*) *$/i.exec(authorization)?.[1];
-	return token === undefined || token.length > fixedLimits.tokenLength ? undefined : token;
 }
 
 function unavailable(cause: unknown): never {

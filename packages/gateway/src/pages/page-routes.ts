@@ -20,13 +20,20 @@ export interface Served {
  */
 export class PageRoutes {
 	readonly #pages: readonly LoadedPages[];
+	readonly #apiPrefixes: readonly string[];
 	readonly #places = new Map<string, Place>();
 
 	/**
 	 * @param taken The paths that are already in use.
+	 * @param apiPrefixes The prefixes of contracts, below which there is no fallback page.
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: two files have the same path, or one is in use.
 	 */
-	constructor(pages: readonly LoadedPages[], taken: AllowedMethods) {
+	constructor(
+		pages: readonly LoadedPages[],
+		taken: AllowedMethods,
+		apiPrefixes: readonly string[] = [],
+	) {
+		this.#apiPrefixes = apiPrefixes;
 		// Deepest path first, so that each path belongs to the closest pages.
 		this.#pages = pages.toSorted((a, b) => b.at.length - a.at.length);
 		for (const { at, files } of pages) {
@@ -63,7 +70,8 @@ export class PageRoutes {
 		// A client that accepts anything is not a browser, and needs the 404.
 		if (!/(?:^|[,\s])text\/html\b/i.test(headers.accept ?? '')) return undefined;
 		const path = url.split('?', 1)[0] ?? '';
-		if (isOfTheInterface(path)) return undefined;
+		if (isOfTheInterface(path) || this.#apiPrefixes.some((prefix) => path.startsWith(`${prefix}/`)))
+			return undefined;
 		const { at, fallback } = this.#pages.find((pages) => path.startsWith(pages.at)) ?? {};
 		if (at === undefined || fallback === undefined) return undefined;
 		return { file: fallback, route: routeBelow(at) };

@@ -5,6 +5,7 @@ import type { Operation } from 'flotilla/gateway';
 import { Cancellation, ProcessAdmission, TraceContext } from 'flotilla/gateway';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
+import { TokenSources } from '../credentials/token-sources.ts';
 import { resolveGatewayLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
 import { Rates } from '../rates/rates.ts';
@@ -86,7 +87,12 @@ function saturated() {
 }
 
 const ada = () =>
-	guest({ credentials: new Credentials({ authorization: 'Bearer user-token-ada' }) });
+	guest({
+		credentials: new Credentials({
+			tokens: new TokenSources([]),
+			headers: { authorization: 'Bearer user-token-ada' },
+		}),
+	});
 
 test('a command with an awaited outcome waits for the CPU only to parse a large body, and to run', async () => {
 	const { own, asked } = saturated();

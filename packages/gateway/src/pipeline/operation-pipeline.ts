@@ -7,7 +7,7 @@ import type {
 	Operation,
 	TraceContext,
 } from 'flotilla/gateway';
-import { admissionLimits } from 'flotilla/gateway';
+import { accountPathOf, admissionLimits } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -327,8 +327,12 @@ export function recordsResults({ kind, idempotent }: Reachable): boolean {
 
 /** The account as the handler gets it. A schema may trim or normalise it, and each spelling would get its own guesses. */
 async function accountIn(input: unknown, operation: Operation, field: string): Promise<unknown> {
-	const fieldOf = (value: unknown) =>
-		(value as Readonly<Record<string, unknown>> | undefined)?.[field];
+	const path = accountPathOf(operation, field);
+	const fieldOf = (whole: unknown) =>
+		path.reduce(
+			(value, name) => (value as Readonly<Record<string, unknown>> | undefined)?.[name],
+			whole,
+		);
 	const checked = await operation.input?.check(input);
 	const name = fieldOf(checked?.issues === undefined ? checked?.value : input) ?? fieldOf(input);
 	return typeof name === 'object' ? JSON.stringify(name) : name;

@@ -6,8 +6,10 @@ import type { ForwardedFrom } from '../client-address.ts';
 /** The facts about a request that the gateway sends to the external service. */
 export interface ForwardedClient {
 	readonly from: ForwardedFrom;
-	/** The names of the cookies of operations, such as that of a refresh token. */
+	/** The names of the cookies that the service must not see, such as that of a refresh token. */
 	readonly ownCookies: ReadonlySet<string>;
+	/** The names of the headers that may have credentials. */
+	readonly credentialHeaders: readonly string[];
 	readonly principal: Principal | undefined;
 	readonly requestId: string;
 	readonly traceparent: string;
@@ -34,8 +36,7 @@ export function requestHeaders(
 	}
 	if (principal !== undefined) {
 		// The service could use them to call the operations in the name of the client.
-		delete headers.authorization;
-		delete headers['x-api-key'];
+		for (const name of client.credentialHeaders) delete headers[name];
 		headers['x-forwarded-user'] = printable(principal.subject);
 		headers['x-forwarded-issuer'] = printable(principal.issuer);
 		headers['x-forwarded-scopes'] = principal.scopes

@@ -26,6 +26,9 @@ export class ProxyHandler {
 	readonly #mirror: Mirror | undefined;
 	readonly #bodyBytes: number;
 	readonly #ownCookies: ReadonlySet<string>;
+	/** Those, and the cookies with tokens. */
+	readonly #credentialCookies: ReadonlySet<string>;
+	readonly #credentialHeaders: readonly string[];
 
 	constructor(route: ProxyRoute, parts: ProxyParts) {
 		const { mirror: origin } = route;
@@ -36,6 +39,10 @@ export class ProxyHandler {
 		this.#mirror = origin === undefined ? undefined : new Mirror({ ...parts, origin, route });
 		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
 		this.#ownCookies = cookieNames(parts.fleet.contracts);
+		this.#credentialCookies = new Set([...this.#ownCookies, ...parts.tokens.cookieNames]);
+		this.#credentialHeaders = [
+			...new Set(['authorization', 'x-api-key', ...parts.tokens.headerNames]),
+		];
 	}
 
 	/** Passes an admitted request on. Resolves when the response begins. */
@@ -108,7 +115,8 @@ export class ProxyHandler {
 		const { method = '', url = '', headers } = request;
 		const client = {
 			from: this.#parts.addresses.clientOf(request),
-			ownCookies: this.#ownCookies,
+			ownCookies: admission?.principal ? this.#credentialCookies : this.#ownCookies,
+			credentialHeaders: this.#credentialHeaders,
 			principal: admission?.principal,
 			requestId: id,
 			traceparent: trace.traceparent,
@@ -127,7 +135,8 @@ export class ProxyHandler {
 		headers['set-cookie'] &&= otherCookies([headers['set-cookie']].flat(), this.#ownCookies);
 		if (context.admission?.principal !== undefined) {
 			// The service varies by X-Forwarded-User or -Tenant, which no cache in front of the gateway sees.
-			headers.vary = [headers.vary ?? [], 'authorization', 'x-api-key'].flat().join(', ');
+			const cookie = context.tokens.cookieNames.length > 0 ? 'cookie' : [];
+			headers.vary = [headers.vary ?? [], this.#credentialHeaders, cookie].flat().join(', ');
 		}
 		return headers;
 	}

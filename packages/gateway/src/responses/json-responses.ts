@@ -39,7 +39,7 @@ export class JsonResponses {
 		const coding = negotiateCoding(context, json, headers);
 		const tag = head.tag ?? `"${hash('sha256', json, 'base64url').slice(0, 22)}"`;
 		// A strong tag stands for exact bytes.
-		headers.etag = coding === undefined ? tag : `W/${tag}`;
+		headers.etag = coding === undefined || tag.startsWith('W/') ? tag : `W/${tag}`;
 		const provesBody = head.tag === undefined || !head.mayDiffer;
 		if (provesBody && namesTag(context.request.headers['if-none-match'], tag)) {
 			const { 'content-type': _type, ...others } = headers;
@@ -79,7 +79,8 @@ function negotiateCoding(
 	headers: ResponseHeaders,
 ): ContentCoding | undefined {
 	if (json.length < SMALLEST_COMPRESSED_BYTES) return undefined;
-	headers.vary = 'accept-encoding';
+	headers.vary =
+		headers.vary === undefined ? 'accept-encoding' : `${headers.vary}, accept-encoding`;
 	return contentCodingFor(request.headers['accept-encoding']);
 }
 

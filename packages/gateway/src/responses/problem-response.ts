@@ -1,30 +1,29 @@
 import { isFlotillaError } from 'flotilla';
-import { bearerTokenOf } from '../credentials/credentials.ts';
 import { problemHeaders } from '../problem.ts';
 import type { RequestContext, ResponseHeaders } from '../request-context.ts';
 
-/** Responds to an error with a problem document, or breaks off a response that has begun. Never throws. */
+/** Responds to an error with a problem document or in the form of the app, or breaks off a response that has begun. Never throws. */
 export function respondWithProblem(context: RequestContext, error: unknown): void {
 	const problem = context.recordProblem(error);
-	const { operation, reachable, request, response } = context;
+	const { operation, reachable, request, response, tokens, errors } = context;
 	if (response.headersSent) {
 		// The client must not take a part for the whole.
 		response.destroy();
 		return;
 	}
-	const hadToken = bearerTokenOf(request.headers.authorization) !== undefined;
+	const hadToken = Boolean(tokens.inHeaders(request.headers));
 	const { allow, retryAfterMs } = isFlotillaError(error) ? error.details : {};
 	const headers: ResponseHeaders = {
-		'content-type': 'application/problem+json',
 		'cache-control': 'no-store',
-		...problemHeaders(problem, operation ?? reachable, hadToken),
+		...problemHeaders(problem, operation ?? reachable, { scheme: tokens.scheme, hadToken }),
 	};
 	if (typeof allow === 'string') headers.allow = allow;
 	if (typeof retryAfterMs === 'number') {
 		headers['retry-after'] = String(Math.ceil(retryAfterMs / 1_000));
 	}
 	try {
-		context.respond(problem.status, headers, JSON.stringify(problem));
+		const shown = errors.responseOf(problem, request, operation?.address);
+		context.respond(shown.status, Object.assign(headers, shown.headers), shown.body);
 	} catch (cause) {
 		// For example, a scope that no header can hold.
 		context.hiddenCause = cause;

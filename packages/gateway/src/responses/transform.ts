@@ -61,6 +61,15 @@ export function transform<
 			'it needs an operation with `http` and an `output` that is no stream',
 		);
 	}
+	if (
+		operation.http.responseHeaderNames.size > 0 ||
+		operation.http.responseBodyField !== undefined
+	) {
+		reject(
+			operation.address,
+			'its binding has `responseHeaders` or `responseBody`, which shape the response already',
+		);
+	}
 	return { address: operation.address, output: wireSchema(form.output), map: form.map };
 }
 

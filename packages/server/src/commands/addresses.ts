@@ -1,4 +1,5 @@
 import type { Contract } from 'flotilla';
+import { basePathOf } from 'flotilla/gateway';
 import type { Settings } from '../config/config.ts';
 
 /** The addresses of a gateway. */
@@ -25,10 +26,11 @@ export function gatewayAddresses(
 }
 
 function apiPaths(contracts: readonly Contract[]): readonly string[] {
-	const versions = contracts.flatMap(({ operations, version }) =>
-		[...operations.values()].some(({ http }) => http !== undefined) ? [version] : [],
-	);
-	return [...new Set(versions)].toSorted((a, b) => a - b).map((version) => `/v${version}`);
+	const paths = contracts
+		.filter(({ operations }) => operations.values().some(({ http }) => http !== undefined))
+		.toSorted((one, other) => one.version - other.version)
+		.map(({ definition, version }) => basePathOf(definition.http ?? {}, version));
+	return [...new Set(paths)];
 }
 
 /** Formats the addresses of a gateway, one per line. */

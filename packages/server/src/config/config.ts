@@ -2,6 +2,7 @@
 
 import type {
 	CorsOptions,
+	ErrorFormat,
 	GatewayOptions,
 	GatewayRoute,
 	Link,
@@ -74,6 +75,7 @@ export interface Config {
 	readonly routes?: readonly GatewayRoute[] | undefined;
 	/** Changes the REST responses of operations. */
 	readonly transforms?: readonly Transform[] | undefined;
+	readonly errors?: ErrorFormat | undefined;
 	/** Directories of static files that the gateway serves. */
 	readonly pages?: readonly Pages[] | undefined;
 	/** Whether `/docs` serves the API page: public or false. Default: `public`. Variable: `FLOTILLA_DOCS`. */

@@ -265,6 +265,19 @@ const gateway: Options = {
 		description: 'Changes the REST responses of operations.',
 		isReloadable: true,
 	},
+	errors: {
+		type: object(
+			'ErrorFormat',
+			{
+				format: callback("ErrorFormat['format']", '(problem) => ({ body })'),
+				schema: either(anyObject, callback('Schema', 'a schema')),
+			},
+			['format'],
+		),
+		description:
+			'[Another form for errors](../how-to/serve-an-existing-api.md#errors) than problem details.',
+		isReloadable: true,
+	},
 	pages: {
 		type: list(page, `a list of ${page.expected}`),
 		description: 'Directories of static files that the gateway serves.',

@@ -6,12 +6,12 @@ import { defined } from './defined.ts';
 
 /** Returns the options of the gateway that can change while it runs. */
 export async function gatewayRulesOf(settings: Settings, fleet: Fleet): Promise<GatewayRules> {
-	const { pages, cors, routes, transforms, rates, trustedProxies } = settings;
+	const { pages, cors, routes, transforms, errors, rates, trustedProxies } = settings;
 	const { docs, graphql, title, version, description } = settings;
 	const auth = await verifierOf(settings, fleet);
 	if (auth === undefined) warnOfClosedOperations(fleet);
 	return {
-		...defined({ auth, pages, cors, routes, transforms, rates, trustedProxies }),
+		...defined({ auth, pages, cors, routes, transforms, errors, rates, trustedProxies }),
 		...defined({ title, version, description }),
 		...(docs === false && { docs }),
 		...(graphql && { graphql }),

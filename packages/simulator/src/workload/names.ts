@@ -20,7 +20,9 @@ function split(name: string): readonly string[] {
 
 /** The words that may name the thing that an operation is about. */
 export function topicOf({ service, name, http }: Operation): readonly string[] {
-	const path = (http?.path ?? '').replaceAll(/^\/v\d+|\{[^}]*\}/g, '');
+	const path = (http?.path ?? '')
+		.slice(http?.shape.prefix?.length)
+		.replaceAll(/^\/v\d+|\{[^}]*\}/g, '');
 	return [...wordsOf(name).slice(1), ...wordsOf(path), ...wordsOf(service)];
 }
 

@@ -1,3 +1,4 @@
+import { type TokenSource, tokenHeader } from 'flotilla/client';
 import type { Operation } from '../../document/api.ts';
 import type { JsonObject } from '../../document/json.ts';
 import { laidOut } from '../../document/json.ts';
@@ -8,16 +9,19 @@ function quoted(text: string): string {
 	return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/**
- * Takes the bearer token from a variable, so that it is not in the shell history or on the screen.
- */
-const TOKEN = '"authorization: Bearer $TOKEN"';
+/** Takes the token from a variable, so that it is not in the shell history or on the screen. */
+function tokenWord(source: TokenSource): string {
+	return `"${tokenHeader(source, '').join(': ').replaceAll(/[$`]/g, '\\$&')}$TOKEN"`;
+}
 
 /** Formats a request as a curl command. */
 export function curlLine(
 	{ method, path, headers, body }: PreparedRequest,
 	origin: string,
-	{ withToken, isStream }: { readonly withToken: boolean; readonly isStream: boolean },
+	{
+		tokenSource,
+		isStream,
+	}: { readonly tokenSource: TokenSource | undefined; readonly isStream: boolean },
 ): string {
 	const words = ['curl'];
 	if (isStream) words.push('-N');
@@ -26,7 +30,7 @@ export function curlLine(
 	words.push(quoted(`${origin}${path}`));
 	for (const [name, value] of Object.entries(headers))
 		words.push('-H', quoted(`${name}: ${value}`));
-	if (withToken) words.push('-H', TOKEN);
+	if (tokenSource !== undefined) words.push('-H', tokenWord(tokenSource));
 	if (body !== undefined) words.push('-d', quoted(laidOut(body, 0)));
 	return words.join(' ');
 }

@@ -19,6 +19,7 @@ function parameter(name: string, place: Parameter['place'], schema: Json): Param
 
 const rename: Operation = {
 	id: 'things.rename',
+	kind: 'command',
 	method: 'PUT',
 	path: '/things/{id}',
 	summary: 'Rename',
@@ -73,7 +74,7 @@ test('a value that cannot be sent is reported at its field', () => {
 test('the line for curl is what any shell sends', () => {
 	const origin = 'http://127.0.0.1:8080';
 	const line = curlLine(requestOf(rename, filled, {}), origin, {
-		withToken: true,
+		tokenSource: { scheme: 'Bearer' },
 		isStream: false,
 	});
 	assert.equal(
@@ -85,7 +86,7 @@ test('the line for curl is what any shell sends', () => {
 	const watching = { ...rename, method: 'GET', path: '/watch', parameters: [], body: undefined };
 	const watch = requestOf(watching, { values: {}, body: '' }, {});
 	assert.equal(
-		curlLine(watch, origin, { withToken: false, isStream: true }),
+		curlLine(watch, origin, { tokenSource: undefined, isStream: true }),
 		'curl -N http://127.0.0.1:8080/watch',
 	);
 });

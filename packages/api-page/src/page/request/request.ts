@@ -33,8 +33,9 @@ export function problemsOf(
 		else if (parameter.place === 'path' && isDots(value)) {
 			problems.set(key, 'A path cannot contain this value.');
 		}
-		// A line break would end the header; browsers reject it without an explanation.
-		if (parameter.place === 'header' && /[^\t -~\u0080-\u00ff]/.test(value)) {
+		// A line break would end the header; browsers reject it without an explanation. That of a list becomes a comma.
+		const sent = objectOf(parameter.schema).type === 'array' ? value.replaceAll('\n', ',') : value;
+		if (parameter.place === 'header' && /[^\t -~\u0080-\u00ff]/.test(sent)) {
 			problems.set(key, 'A header cannot contain these characters.');
 		}
 	}
@@ -86,7 +87,8 @@ export function requestOf(
 			for (const one of severalOf(parameter, value, document)) {
 				query.push(`${encodeURIComponent(name)}=${encodeURIComponent(one)}`);
 			}
-		} else if (value !== '') headers[name.toLowerCase()] = value;
+		} else if (value !== '')
+			headers[name.toLowerCase()] = severalOf(parameter, value, document).join(', ');
 	}
 	const sent = body === undefined || inputs.body.trim() === '' ? undefined : inputs.body;
 	if (sent !== undefined) headers['content-type'] = 'application/json';
@@ -106,20 +108,26 @@ function severalOf(parameter: Parameter, value: string, document: JsonObject): s
 
 /** Returns the whole input of an operation as one object, as `flotilla call` takes it. */
 export function inputOf(
-	{ parameters }: Operation,
+	{ parameters, body }: Operation,
 	inputs: Inputs,
 	document: JsonObject,
 ): JsonObject {
 	const fields: Record<string, Json> = {};
 	for (const parameter of parameters) {
 		const value = inputs.values[keyOf(parameter)] ?? '';
-		if (parameter.place === 'header' || value === '') continue;
-		const types = typesOf(flatten(parameter.schema, document));
-		fields[parameter.name] = types.includes('array')
-			? severalOf(parameter, value, document)
+		const { place, name, field = place === 'header' ? undefined : name } = parameter;
+		if (field === undefined || name === 'If-Match' || value === '') continue;
+		const schema = flatten(parameter.schema, document);
+		const types = typesOf(schema);
+		fields[field] = types.includes('array')
+			? severalOf(parameter, value, document).map((item) =>
+					typed(item, typesOf(flatten(schema.items ?? {}, document))),
+				)
 			: typed(value, types);
 	}
-	return { ...fields, ...objectOf(parsed(inputs.body)) };
+	const json = parsed(inputs.body);
+	if (body?.field === undefined) return { ...fields, ...objectOf(json) };
+	return json === undefined ? fields : { ...fields, [body.field]: json };
 }
 
 function typed(text: string, types: readonly string[]): Json {

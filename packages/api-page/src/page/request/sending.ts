@@ -1,4 +1,4 @@
-import { type ServerEvent, serverEvents } from 'flotilla/client';
+import { type ServerEvent, serverEvents, type TokenSource, tokenHeader } from 'flotilla/client';
 import type { PreparedRequest } from './request.ts';
 
 /** The progress of a request. */
@@ -26,6 +26,9 @@ export interface HttpResult {
 	readonly body: string;
 }
 
+const REDIRECTED =
+	'The server responded with a redirect, which browsers hide from pages. `flotilla call` shows its target.';
+
 /** Events of a stream that are kept. */
 const EVENTS_KEPT = 200;
 
@@ -37,10 +40,13 @@ export async function send(
 	request: PreparedRequest,
 	{
 		token,
+		tokenSource = { scheme: 'Bearer' },
 		signal,
 		report,
 	}: {
 		readonly token: string;
+		/** With a cookie, the browser sends the one that it has. */
+		readonly tokenSource?: TokenSource | undefined;
 		readonly signal: AbortSignal;
 		readonly report: (progress: Progress) => void;
 	},
@@ -50,12 +56,18 @@ export async function send(
 	try {
 		const response = await fetch(request.path, {
 			method: request.method,
-			headers: { ...request.headers, ...(token !== '' && { authorization: `Bearer ${token}` }) },
+			headers: {
+				...request.headers,
+				...(token !== '' && Object.fromEntries([tokenHeader(tokenSource, token)])),
+			},
 			...(request.body !== undefined && { body: request.body }),
 			signal,
 			cache: 'no-store',
-			credentials: 'omit',
+			credentials: tokenSource.cookie === undefined ? 'omit' : 'same-origin',
+			// Following it would show the response of another request, and could take the token to another server.
+			redirect: 'manual',
 		});
+		if (response.type === 'opaqueredirect') return report({ state: 'failed', reason: REDIRECTED });
 		const mediaType = response.headers.get('content-type') ?? '';
 		const isStream = mediaType.startsWith('text/event-stream');
 		const body = isStream ? '' : await response.text();

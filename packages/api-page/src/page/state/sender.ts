@@ -1,6 +1,7 @@
 import { type Signal, signal } from '@preact/signals';
 import type { PreparedRequest } from '../request/request.ts';
 import { type Progress, send } from '../request/sending.ts';
+import { loaded } from './loaded-api.ts';
 import { token } from './token.ts';
 
 /** Sends the requests of one form, one at a time. */
@@ -15,6 +16,7 @@ export class Sender {
 		this.#current = current;
 		await send(request, {
 			token: withToken ? token.value : '',
+			tokenSource: loaded.value.state === 'ready' ? loaded.value.api.tokenSource : undefined,
 			signal: current.signal,
 			report: (progress) => {
 				if (this.#current === current) this.progress.value = progress;

@@ -1,7 +1,7 @@
 import { type Signal, signal } from '@preact/signals';
 import type { Api, Operation } from '../../document/api.ts';
 import { exampleOf } from '../../document/example.ts';
-import type { Inputs } from '../request/request.ts';
+import { type Inputs, keyOf } from '../request/request.ts';
 import { Sender } from './sender.ts';
 
 /** The form of an operation and its last response. Kept while the page is open. */
@@ -14,10 +14,12 @@ export class Trial {
 	readonly example: string;
 
 	constructor(operation: Operation, api: Api) {
-		const { body } = operation;
+		const { body, parameters } = operation;
 		const example = body && exampleOf(body.schema, api.document);
 		this.example = example === undefined ? '' : JSON.stringify(example, null, 2);
-		this.inputs = signal({ values: {}, body: this.example });
+		const constants = parameters.filter(({ constant }) => constant !== undefined);
+		const values = Object.fromEntries(constants.map((one) => [keyOf(one), one.constant ?? '']));
+		this.inputs = signal({ values, body: this.example });
 	}
 
 	set(key: string, value: string): void {

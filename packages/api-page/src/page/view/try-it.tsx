@@ -48,7 +48,9 @@ export function TryIt({ operation, api }: OperationProps): JSX.Element {
 					/>
 				))}
 				{operation.body !== undefined && <BodyField trial={trial} problem={problems.get('body')} />}
-				{operation.scopes !== undefined && token.value === '' && <TokenWanted />}
+				{operation.scopes !== undefined &&
+					api.tokenSource.cookie === undefined &&
+					token.value === '' && <TokenWanted />}
 				<SendButtons sender={trial.sender} />
 			</form>
 			<Outcome progress={trial.sender.progress} />
@@ -83,7 +85,10 @@ function CommandLines({ operation, api }: OperationProps): JSX.Element {
 	const request = requestOf(operation, inputs, api.document);
 	const withToken = operation.scopes !== undefined;
 	const isStream = operation.responses.some(({ mediaType }) => mediaType === 'text/event-stream');
-	const curl = curlLine(request, location.origin, { withToken, isStream });
+	const curl = curlLine(request, location.origin, {
+		tokenSource: withToken ? api.tokenSource : undefined,
+		isStream,
+	});
 	const flotilla = flotillaLine(operation, inputOf(operation, inputs, api.document), request);
 	return (
 		<section class="lines" aria-labelledby="terminal">

@@ -1,6 +1,8 @@
 import { compareText } from '../order.ts';
 import type { JsonSchema } from '../schema.ts';
+import { knownFields } from '../unknown-fields.ts';
 import { type Difference, differencesOf, type Versions } from './differences.ts';
+import { bindingChanges } from './http-binding.ts';
 import type {
 	ContractsLock,
 	LockedAggregate,
@@ -217,6 +219,7 @@ function* operationFindings(
 	}
 	yield* accessFindings(name, old, now);
 	yield* routeFindings(name, old, now);
+	yield* bindingFindings(versions, name, old, now);
 	yield* upcasterFindings(name, upcasterChanges(old, now), 'services');
 	yield* inputFindings(versions, `${name}.input`, old, now);
 	const isRecorded = old.kind === 'command' && !old.idempotent && !now.idempotent;
@@ -251,6 +254,22 @@ function* accessFindings(
 		// Callers with one scope may have the other one, too.
 		const verdict = old.auth === 'public' || now.auth === undefined ? 'breaking' : 'undecidable';
 		yield { verdict, place, text, affects: gatewayOf(callersOf(old)) };
+	}
+}
+
+function* bindingFindings(
+	{ old, now }: Versions,
+	name: string,
+	{ http: before }: LockedOperation,
+	{ http: after }: LockedOperation,
+): Iterable<Finding> {
+	if (before === undefined || after === undefined) return;
+	const isInBoth = (side: string, field: string): boolean =>
+		[old, now].every(({ $defs }) =>
+			knownFields($defs[`${name}.${side}`] ?? {}, { $defs }).has(field),
+		);
+	for (const { text, isBreaking } of bindingChanges(before, after, isInBoth)) {
+		yield isBreaking ? breaking(name, text, ['REST']) : { ...isNew(name), text };
 	}
 }
 

@@ -3,11 +3,11 @@ import type { HttpOperation, Operation } from '../compile-operations.ts';
 import type { Contract } from '../contract.ts';
 import { DATA, MAPS } from '../draft-07.ts';
 import { travellingSchemas } from '../json-schema.ts';
-import { successStatus } from '../openapi.ts';
 import { inOrder } from '../order.ts';
 import type { JsonSchema } from '../schema.ts';
 import { Components } from '../schema-components.ts';
 import { type FieldTable, numberFields, numbersOf } from './field-numbers.ts';
+import { type LockedBinding, lockBinding } from './http-binding.ts';
 import { type LockedUpcasters, lockUpcasters } from './upcasters.ts';
 
 /**
@@ -50,16 +50,17 @@ export interface LockedOperation extends LockedUpcasters {
 	/** The results of the command are not recorded. */
 	readonly idempotent?: true;
 	readonly auth?: string;
-	readonly http?: Pick<HttpOperation, 'status'> & {
-		/** `POST /v1/orders` */
-		readonly route: string;
-		/** The field that `ETag` and `If-Match` stand for. */
-		readonly version?: string;
-		/** The field that travels in a cookie. */
-		readonly cookie?: string;
-		/** The field from which a stream resumes. */
-		readonly resume?: string;
-	};
+	readonly http?: Pick<HttpOperation, 'status'> &
+		LockedBinding & {
+			/** `POST /v1/orders` */
+			readonly route: string;
+			/** The field that `ETag` and `If-Match` stand for. */
+			readonly version?: string;
+			/** The field that travels in a cookie. */
+			readonly cookie?: string;
+			/** The field from which a stream resumes. */
+			readonly resume?: string;
+		};
 	/** The HTTP status of each declared error. */
 	readonly errors?: Readonly<Record<string, number>>;
 }
@@ -207,10 +208,11 @@ function lockedOperation(operation: Operation): LockedOperation {
 		...(http && {
 			http: {
 				route: `${http.method} ${http.path}`,
-				status: successStatus(operation, http),
+				status: http.status,
 				...(http.versionField !== undefined && { version: http.versionField }),
 				...(http.cookieField !== undefined && { cookie: http.cookieField }),
 				...(http.resumeField !== undefined && { resume: http.resumeField }),
+				...lockBinding(http),
 			},
 		}),
 		...(errors.size > 0 && {

@@ -204,6 +204,20 @@ export class Connections {
 		for (const socket of this.#sockets) socket.destroy();
 	}
 
+	/** Waits for the responses in progress, and cuts off the rest after `timeoutMs`. Leaves idle connections to their server. */
+	async drainRequests(timeoutMs: number): Promise<void> {
+		const over = Promise.withResolvers<void>();
+		const timer = this.#clock.setTimer(timeoutMs, over.resolve);
+		this.#changed = () => {
+			if (this.#inFlight.size === 0) over.resolve();
+		};
+		this.#changed();
+		await over.promise;
+		timer.cancel();
+		this.#stallCheck.stop();
+		for (const response of this.#inFlight.values()) response.destroy();
+	}
+
 	#warn(address: string): void {
 		if (this.#warnings.take(address, this.#clock.monotonicMs()) > 0) return;
 		this.#fleet.telemetry.log(

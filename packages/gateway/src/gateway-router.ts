@@ -68,6 +68,15 @@ export class GatewayRouter {
 		await addGatewayRoutes(table, this.allowed, options);
 	}
 
+	/** Whether a request has a route. One whose path cannot be decoded has none. */
+	has(method: string, url: string): boolean {
+		try {
+			return this.#table.find(method, url) !== undefined;
+		} catch {
+			return false;
+		}
+	}
+
 	/** Responds to a request. Never rejects. */
 	async serve(context: RequestContext): Promise<void> {
 		const { method = '', url = '' } = context.request;

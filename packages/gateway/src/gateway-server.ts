@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { isHandshake, malformedHead } from '@flotilla/http';
+import type { Duplex } from 'node:stream';
+import { hasBody, isHandshake, malformedHead } from '@flotilla/http';
 import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import { ProcessAdmission } from 'flotilla/gateway';
@@ -50,6 +51,8 @@ export class GatewayServer {
 	#router: GatewayRouter;
 	#forwarder: Forwarder | undefined;
 	#closing = false;
+	/** Whether new requests are rejected. A mounted gateway cannot keep them away by closing its port. */
+	#isShut = false;
 
 	/** @throws {FlotillaError} What `GatewayRouter` throws. */
 	constructor(options: ServerOptions, rules: RouterRules) {
@@ -106,6 +109,49 @@ export class GatewayServer {
 		await listener.close();
 		this.#parts.pipeline.endStreams();
 		await this.connections.drain(this.#options.limits.drainMs);
+		await this.#release();
+	}
+
+	/** Like `close`, for a gateway whose connections belong to another server. */
+	async closeMounted(): Promise<void> {
+		this.#closing = true;
+		this.#isShut = true;
+		this.connections.beginDraining();
+		this.#parts.pipeline.endStreams();
+		await this.connections.drainRequests(this.#options.limits.drainMs);
+		await this.#release();
+	}
+
+	/** @param preflighted The method for which a preflight asks. */
+	handles(method: string, url: string, preflighted: string | undefined): boolean {
+		const isPreflight = method === 'OPTIONS' && this.#router.options.crossOrigin !== undefined;
+		return this.#router.has(isPreflight ? (preflighted ?? method) : method, url);
+	}
+
+	/** Serves a request that another server has parsed. */
+	receiveMounted(request: IncomingMessage, response: ServerResponse): void {
+		if (request.httpVersionMajor === 2 && 'stream' in request) {
+			throw new TypeError(
+				'The listener of a gateway takes HTTP/1.1. In a server of node:http2, use its `fetch`.',
+			);
+		}
+		// The client may have left during the middleware of the host. No event would end the request.
+		if (response.destroyed) return;
+		const wasRead = request.readableDidRead || (request.readableEnded && hasBody(request));
+		const mistake = wasRead
+			? new TypeError(
+					'The body of the request has been read already. Mount the gateway before body parsers such as express.json().',
+				)
+			: undefined;
+		this.#receive(request as HttpRequest, response, mistake);
+	}
+
+	/** Serves a connection within this process, which counts towards no limit of connections. */
+	acceptInMemory(socket: Duplex): void {
+		this.#server.emit('connection', socket);
+	}
+
+	async #release(): Promise<void> {
 		await this.#forwarder?.[Symbol.asyncDispose]();
 		await this.#router.options.rates.close();
 		this.#options.tls?.close();
@@ -160,13 +206,14 @@ export class GatewayServer {
 	}
 
 	/** @param rejection The response to a request that is not malformed. Default: that of its route. */
-	#receive(request: HttpRequest, response: ServerResponse, rejection?: FlotillaError): void {
+	#receive(request: HttpRequest, response: ServerResponse, rejection?: Error): void {
 		if (response.socket === null) {
 			this.connections.queue(response, () => this.#receive(request, response, rejection));
 			return;
 		}
 		const context = this.#begin(request, response);
-		request.context = context;
+		// The request of another server may have its own member of this name.
+		if (request instanceof HttpRequest) request.context = context;
 		response.on('close', () => {
 			if (!request.complete && response.writableFinished) this.#dropBody(request);
 			this.#end(context);
@@ -174,6 +221,11 @@ export class GatewayServer {
 		const malformed = malformedHead(request);
 		if (malformed === undefined) {
 			if (rejection !== undefined) respondWithProblem(context, rejection);
+			else if (this.#isShut)
+				respondWithProblem(
+					context,
+					new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway has closed.'),
+				);
 			else if (this.#grpc?.takesJson(request)) void this.#grpc.serveJson(context);
 			else void this.#router.serve(context);
 			return;

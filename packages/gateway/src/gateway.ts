@@ -135,10 +135,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	if (options.listener !== undefined && (options.port ?? options.host) !== undefined) {
 		throw new TypeError('gateway() takes either `listener`, or `port` and `host`.');
 	}
-	const limits = resolveGatewayLimits({
-		...options.limits,
-		drainMs: options.limits?.drainMs ?? fleet.limits.drainMs,
-	});
+	const limits = limitsOf(fleet, options);
 	await using opened = new AsyncDisposableStack();
 	const listener =
 		options.listener ??
@@ -149,6 +146,34 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 				limits: { connections: limits.connections, connectionsWaiting: limits.connectionsWaiting },
 			}),
 		);
+	const { server, reconfigure } = await openServer(fleet, limits, options);
+	listener.attach((socket) => fleet.host.clock.detach(() => server.connections.accept(socket)));
+	opened.move();
+	let closed: Promise<void> | undefined;
+	const close = (): Promise<void> => {
+		closed ??= server.close(listener);
+		return closed;
+	};
+	return {
+		address: listener.address,
+		url: options.tls === undefined ? listener.url : listener.url.replace(/^http:/, 'https:'),
+		reconfigure,
+		close,
+		[Symbol.asyncDispose]: close,
+	};
+}
+
+export function limitsOf(fleet: Fleet, { limits }: GatewayOptions): GatewayLimits {
+	return resolveGatewayLimits({ ...limits, drainMs: limits?.drainMs ?? fleet.limits.drainMs });
+}
+
+/** Starts the part of a gateway that needs no port. */
+export async function openServer(
+	fleet: Fleet,
+	limits: GatewayLimits,
+	options: GatewayOptions,
+): Promise<{ readonly server: GatewayServer } & Pick<Gateway, 'reconfigure'>> {
+	await using opened = new AsyncDisposableStack();
 	const tls = await openTls(fleet, limits, options);
 	opened.defer(() => tls?.close());
 	const rates = await openRates(fleet, options);
@@ -157,24 +182,15 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	const fixed = { fleet, rates, authority: options.auth?.certificate?.authority };
 	const server = new GatewayServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
 	await server.start();
-	listener.attach((socket) => fleet.host.clock.detach(() => server.connections.accept(socket)));
 	opened.move();
 	let lastChange = Promise.resolve();
-	let closed: Promise<void> | undefined;
-	const close = (): Promise<void> => {
-		closed ??= server.close(listener);
-		return closed;
-	};
 	return {
-		address: listener.address,
-		url: tls === undefined ? listener.url : listener.url.replace(/^http:/, 'https:'),
+		server,
 		reconfigure(rules) {
 			const change = lastChange.then(async () => server.replace(await loadRules(rules, fixed)));
 			lastChange = change.catch(() => {});
 			return change;
 		},
-		close,
-		[Symbol.asyncDispose]: close,
 	};
 }
 

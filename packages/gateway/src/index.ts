@@ -39,6 +39,11 @@ export {
 	resolveGatewayLimits,
 } from './limits.ts';
 export { type GatewayListener, type ListenOptions, listen } from './listener.ts';
+export {
+	type GatewayHandler,
+	type GatewayHandlerOptions,
+	gatewayHandler,
+} from './mounted/gateway-handler.ts';
 export type { Pages } from './pages/page-directory.ts';
 // Errors.
 export type { Problem } from './problem.ts';

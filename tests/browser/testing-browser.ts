@@ -56,6 +56,8 @@ export interface TabOptions {
 	readonly clipboard?: boolean;
 	/** Whether the test makes the gateway unreachable. Failed requests are no errors then. */
 	readonly losesRequests?: boolean;
+	/** Whether the page may call other origins. Its requests are not intercepted then, so its preflights are real. */
+	readonly callsOtherOrigins?: boolean;
 	/** Whether frames come late, as on a busy machine. Input then arrives before the effects that wait for a frame. */
 	readonly hasSlowFrames?: boolean;
 }
@@ -120,7 +122,7 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 	context.setDefaultTimeout(STEP_LIMIT_MS);
 	const { origin } = new URL(url);
 	const complaints: string[] = [];
-	await rejectOtherOrigins(context, origin, complaints);
+	if (!options.callsOtherOrigins) await rejectOtherOrigins(context, origin, complaints);
 	if (options.hasSlowFrames) await context.addInitScript(slowFrames);
 	const page = await context.newPage();
 	noteErrors(page, complaints, options.losesRequests ?? false);

@@ -80,6 +80,14 @@ export class ReflectingClient implements Disposable {
 		);
 	}
 
+	/** Describes a method, such as `probe.v1.Probe/Find`. */
+	describe(name: string): DescMethod {
+		const [service = '', method] = name.split('/');
+		const found = this.#registry.getService(service)?.methods.find((one) => one.name === method);
+		if (found === undefined) throw new Error(`no method ${name}`);
+		return found;
+	}
+
 	/** Decodes a message, such as a detail of an error. */
 	decode(type: string, bytes: Uint8Array): JsonValue {
 		const message = this.#registry.getMessage(type);
@@ -88,10 +96,7 @@ export class ReflectingClient implements Disposable {
 	}
 
 	#method(name: string) {
-		const [service = '', method] = name.split('/');
-		const found = this.#registry.getService(service)?.methods.find((one) => one.name === method);
-		if (found === undefined) throw new Error(`no method ${name}`);
-		return { path: `/${name}`, ...codecOf(found) };
+		return { path: `/${name}`, ...codecOf(this.describe(name)) };
 	}
 
 	[Symbol.dispose](): void {

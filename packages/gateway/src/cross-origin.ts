@@ -17,13 +17,13 @@ export interface CorsOptions {
 
 /** The request headers that pages of other origins may send. */
 const taken =
-	'authorization, content-type, flotilla-consistency, flotilla-seen, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id';
+	'authorization, connect-protocol-version, connect-timeout-ms, content-type, flotilla-consistency, flotilla-seen, grpc-timeout, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-grpc-web, x-request-id, x-user-agent';
 /** The response headers that pages of other origins may read. */
 const exposed =
 	'etag, flotilla-seen, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
 
 /** The names of headers that pages may send and read, beside those of every gateway. */
-export interface FurtherHeaders {
+interface FurtherHeaders {
 	readonly taken: readonly string[];
 	readonly exposed: readonly string[];
 }
@@ -60,10 +60,7 @@ export class CrossOrigin {
 	readonly #exposed: string;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an origin is invalid, or there are too many. */
-	constructor(
-		{ origins, credentials = false }: CorsOptions,
-		...further: readonly FurtherHeaders[]
-	) {
+	constructor({ origins, credentials = false }: CorsOptions, further: FurtherHeaders) {
 		if (origins.length > fixedLimits.corsOrigins) {
 			throwInvalidOptions(
 				`cors has ${origins.length} origins, but the limit is ${fixedLimits.corsOrigins}`,
@@ -78,14 +75,8 @@ export class CrossOrigin {
 		}
 		this.#origins = new Set(origins);
 		this.#credentials = credentials;
-		this.#taken = listOf(
-			taken,
-			further.flatMap((one) => one.taken),
-		);
-		this.#exposed = listOf(
-			exposed,
-			further.flatMap((one) => one.exposed),
-		);
+		this.#taken = listOf(taken, further.taken);
+		this.#exposed = listOf(exposed, further.exposed);
 	}
 
 	/** Whether the pages of this origin may call the operations. */

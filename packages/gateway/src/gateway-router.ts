@@ -2,6 +2,7 @@ import { FlotillaError } from 'flotilla';
 import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
+import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
 import { type ApiTitles, addOwnRoutes, graphqlPath, ownPaths } from './own-routes.ts';
@@ -52,7 +53,7 @@ export class GatewayRouter {
 	}
 
 	/** Prepares the router for requests. */
-	async start(): Promise<void> {
+	async start(grpc: GrpcHandler | undefined): Promise<void> {
 		const { options } = this;
 		const table = this.#table;
 		const serverOf = (route: Route): Serve => {
@@ -61,6 +62,10 @@ export class GatewayRouter {
 		};
 		for (const { method, path, routes } of this.#endpoints)
 			table.add([method], path, serveVersions(routes, serverOf));
+		for (const path of grpc?.paths ?? []) {
+			table.add(['POST'], path, (context) => grpc?.serveWeb(path, context));
+			this.allowed.addPaths([path], 'POST');
+		}
 		const graphql = options.graphql?.(options);
 		if (graphql !== undefined) table.add(['GET', 'POST'], graphqlPath, graphql.serve.bind(graphql));
 		addOwnRoutes(table, options, graphql !== undefined);

@@ -87,7 +87,7 @@ export class GatewayServer {
 
 	/** Prepares the server for connections. */
 	async start(): Promise<void> {
-		await this.#router.start();
+		await this.#router.start(this.#grpc);
 		// node:http enforces its time limits only after this event.
 		this.#server.emit('listening');
 	}
@@ -95,7 +95,7 @@ export class GatewayServer {
 	/** Serves new requests by other rules. If it rejects, nothing has changed. */
 	async replace(rules: RouterRules): Promise<void> {
 		const router = new GatewayRouter({ ...rules, ...this.#parts });
-		await router.start();
+		await router.start(this.#grpc);
 		this.#router = router;
 		this.#parts.pipeline.replace(rules);
 	}
@@ -226,7 +226,6 @@ export class GatewayServer {
 					context,
 					new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway has closed.'),
 				);
-			else if (this.#grpc?.takesJson(request)) void this.#grpc.serveJson(context);
 			else void this.#router.serve(context);
 			return;
 		}

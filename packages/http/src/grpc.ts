@@ -6,7 +6,13 @@
  */
 
 export { GrpcCall, type GrpcCallOptions } from './grpc/call.ts';
-export { FRAME_HEAD_BYTES } from './grpc/frames.ts';
+export { FRAME_HEAD_BYTES, framed, onlyFrame } from './grpc/frames.ts';
 export { type GrpcMethod, type GrpcServerOptions, grpcServer } from './grpc/server.ts';
-export { fitsTrailers, type GrpcStatus, statusCodeOf, statusCodes } from './grpc/status.ts';
-export { connectTimeoutMs } from './grpc/timeout.ts';
+export {
+	fitsTrailers,
+	type GrpcStatus,
+	statusCodeOf,
+	statusCodes,
+	trailersOf,
+} from './grpc/status.ts';
+export { connectTimeoutMs, grpcTimeoutMs } from './grpc/timeout.ts';

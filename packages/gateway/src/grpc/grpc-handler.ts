@@ -1,5 +1,5 @@
 import { unsupported } from '@flotilla/http';
-import { connectTimeoutMs, type GrpcStatus } from '@flotilla/http/grpc';
+import type { GrpcStatus } from '@flotilla/http/grpc';
 import { decodeMessage, encodeMessage, messageOfJson } from '@flotilla/http/protobuf';
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/gateway';
@@ -9,11 +9,9 @@ import type { RequestStream } from '../http2/request-stream.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { type Admission, recordsResults } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
-import type { AnyContext, HttpRequest, RequestContext } from '../request-context.ts';
-import { checkContent } from '../request-head.ts';
+import type { AnyContext, RequestContext } from '../request-context.ts';
 import { rejectUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
-import { endWithJson, rejectWithJson } from './connect-responses.ts';
 import type { SchemaMessage } from './contract-messages.ts';
 import { GrpcExchange } from './grpc-exchange.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
@@ -21,6 +19,8 @@ import { describeHealth, GrpcHealth, healthService } from './health.ts';
 import { statusOf } from './problem-status.ts';
 import { Reflection, reflectionPaths } from './reflection.ts';
 import { type CallContext, receiveMessage } from './request-message.ts';
+import { WebCall } from './web-call.ts';
+import { webProtocolOf } from './web-protocols.ts';
 
 const noHeaders = {};
 
@@ -52,10 +52,9 @@ export class GrpcHandler {
 		return new GrpcExchange(request, this.#parts.fleet.host.clock);
 	}
 
-	/** Whether a request calls a method with JSON, as Connect does. */
-	takesJson({ method, headers, url = '' }: HttpRequest): boolean {
-		if (method !== 'POST' || !this.#services.methods.has(url)) return false;
-		return /^application\/json(?:;|$)/.test(headers['content-type'] ?? '');
+	/** The paths of the methods of operations. */
+	get paths(): readonly string[] {
+		return [...this.#services.methods.keys()];
 	}
 
 	/** Responds to a gRPC call. Never rejects. */
@@ -77,13 +76,25 @@ export class GrpcHandler {
 		}
 	}
 
-	/** Responds to a request that `takesJson`. Never rejects. */
-	async serveJson(context: RequestContext): Promise<void> {
-		const method = this.#services.methods.get(context.request.url ?? '') as GrpcMethod;
+	/**
+	 * Responds to a call of one of its `paths` in Connect or gRPC-Web.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_CONTENT_TYPE_UNSUPPORTED`: the request speaks neither.
+	 */
+	async serveWeb(path: string, context: RequestContext): Promise<void> {
+		const method = this.#services.methods.get(path) as GrpcMethod;
+		context.route = path;
+		const protocol = webProtocolOf(context.request.headers['content-type']);
+		if (protocol === undefined) {
+			unsupported(
+				'The content type is neither that of Connect nor that of gRPC-Web. gRPC itself needs HTTP/2 on the port of a gateway.',
+			);
+		}
+		const call = new WebCall(context, protocol, this.#parts);
 		try {
-			await this.#callWithJson(method, context);
+			await this.#callFromWeb(method, call);
 		} catch (error) {
-			rejectWithJson(context, this.#statusOf(error, context, method));
+			call.fail(this.#statusOf(error, context, method));
 		}
 	}
 
@@ -133,20 +144,37 @@ export class GrpcHandler {
 		exchange.end();
 	}
 
-	async #callWithJson(method: GrpcMethod, context: RequestContext): Promise<void> {
+	async #callFromWeb(method: GrpcMethod, call: WebCall): Promise<void> {
 		const { operation, request, response, largestRequest: size } = method;
-		context.route = context.request.url ?? '';
-		const timeoutMs = connectTimeoutMs(
-			context.request.headers['connect-timeout-ms'] as string | undefined,
+		const { pipeline, limits } = this.#parts;
+		const { context, protocol } = call;
+		const admission = await this.#admit(
+			operation,
+			context,
+			protocol.timeoutMs(context.request.headers),
 		);
-		const admission = await this.#admit(operation, context, timeoutMs);
-		if (operation.streaming) unsupported('A streaming result needs gRPC.');
-		checkContent(context.request);
-		const body = await this.#parts.bodies.receive(context, size.bytes);
-		await this.#parts.pipeline.awaitTurnToParse(operation, admission, body);
-		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
-		const reply = await this.#parts.pipeline.invoke(operation, input, admission);
-		endWithJson(context, wrapped(response, reply));
+		const kind = operation.streaming ? 'streaming' : 'unary';
+		if ((protocol.only ?? kind) !== kind)
+			unsupported(`${protocol.contentType} cannot call a ${kind} method.`);
+		const bytes = await call.receive(protocol.isJson ? size.bytes : limits.grpcMessageBytes);
+		await pipeline.awaitTurnToParse(operation, admission, bytes);
+		const message = protocol.isJson
+			? messageOfJson(request.type, parseStrictJson(bytes, size), size)
+			: decodeMessage(request.type, bytes, method.decoding);
+		const input = inputOf(method, message);
+		const encode = protocol.isJson ? jsonOf : messageOf;
+		if (!operation.streaming)
+			return call.respond(encode(response, await pipeline.invoke(operation, input, admission)));
+		const stream = await pipeline.stream(operation, input, admission);
+		try {
+			call.begin();
+			for await (const value of stream) {
+				if (!(await call.send(encode(response, value)))) break;
+			}
+		} finally {
+			await stream.return();
+		}
+		call.end();
 	}
 
 	#admit(
@@ -207,6 +235,10 @@ function inputOf({ operation, request }: GrpcMethod, message: unknown): unknown 
 
 function messageOf(type: SchemaMessage, value: unknown): Uint8Array {
 	return encodeMessage(type.type, wrapped(type, value));
+}
+
+function jsonOf(type: SchemaMessage, value: unknown): Uint8Array {
+	return Buffer.from(JSON.stringify(wrapped(type, value)));
 }
 
 function wrapped({ isWrapped }: SchemaMessage, value: unknown): unknown {

@@ -3,7 +3,7 @@ import { malformed } from '@flotilla/http';
 import { FRAME_HEAD_BYTES } from '@flotilla/http/grpc';
 import { isFlotillaError } from 'flotilla';
 import type { RequestBodies } from '../request-bodies.ts';
-import type { RequestContext } from '../request-context.ts';
+import type { AnyContext, RequestContext } from '../request-context.ts';
 import type { GrpcExchange } from './grpc-exchange.ts';
 
 /** The context of a gRPC call. */
@@ -22,14 +22,21 @@ export async function receiveMessage(
 ): Promise<Buffer> {
 	const body = await bodies.receive(context, bytesMax + FRAME_HEAD_BYTES);
 	const { message, isGzipped } = context.request.call.onlyMessage(body, bytesMax);
-	if (!isGzipped) return message;
-	const { response, client } = context;
+	return isGzipped ? decompressed(message, context, { bodies, bytesMax }) : message;
+}
+
+/** Decompresses a message, which counts as a further body of its request. */
+export async function decompressed(
+	message: Buffer,
+	{ response, client }: AnyContext,
+	{ bodies, bytesMax }: { readonly bodies: RequestBodies; readonly bytesMax: number },
+): Promise<Buffer> {
 	const gunzip = Object.assign(createGunzip().end(message), { headers: {}, aborted: false });
 	try {
 		return await bodies.receive({ request: gunzip, response, client }, bytesMax);
 	} catch (error) {
 		if (isFlotillaError(error)) throw error;
-		return malformed('The message is not compressed with gzip, although its frame says so.');
+		return malformed('The message is not compressed with gzip, although the request says so.');
 	} finally {
 		// A few kilobytes can expand to gigabytes.
 		gunzip.destroy();

@@ -16,10 +16,10 @@ export interface FrameRules {
 	readonly allowsGzip: boolean;
 }
 
-/** A message with its frame. */
-export function framed(message: Uint8Array): Buffer {
+/** A message with its frame. Other protocols mark their last frame by `flags`. */
+export function framed(message: Uint8Array, flags = 0): Buffer {
 	const frame = Buffer.allocUnsafe(FRAME_HEAD_BYTES + message.length);
-	frame.writeUInt8(0, 0);
+	frame.writeUInt8(flags, 0);
 	frame.writeUInt32BE(message.length, 1);
 	frame.set(message, FRAME_HEAD_BYTES);
 	return frame;
@@ -38,6 +38,7 @@ function firstFrame(bytes: Buffer, { bytesMax, allowsGzip }: FrameRules): Frame 
 	return { message: bytes.subarray(FRAME_HEAD_BYTES, end), isGzipped };
 }
 
+/** Takes the only message from a body. Throws like `GrpcCall.onlyMessage`. */
 export function onlyFrame(bytes: Buffer, rules: FrameRules): Frame {
 	const frame = firstFrame(bytes, rules);
 	if (frame?.message.length === bytes.length - FRAME_HEAD_BYTES) return frame;

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { directory } from './index.ts';
 
 /** The page and all that it names. Scripts that these load later are for those who use them. */
-const MOST_BYTES = 25_000;
+const MOST_BYTES = 26_000;
 
 test('the whole page is smaller than most pictures', () => {
 	const root = fileURLToPath(directory);

@@ -55,6 +55,12 @@ const ENGINES = {
 	},
 	// Each test starts its own server, which it may kill.
 	nats: debian('nats-server', 'nats-server', 'FLOTILLA_NATS_SERVER'),
+	rabbitmq: {
+		// Debian has 3.10, whose quorum queues have no default limit of deliveries.
+		...condaForge('rabbitmq-server'),
+		find: () => [join(root, '.flotilla/rabbitmq-server/bin/rabbitmq-server')].find(existsSync),
+		start: (path) => ({ environment: { FLOTILLA_RABBITMQ: join(path, '../..') } }),
+	},
 	etcd: debian('etcd-server', 'etcd', 'FLOTILLA_ETCD'),
 	zookeeper: {
 		find: () => ['/usr/share/java/zookeeper.jar'].find(existsSync),

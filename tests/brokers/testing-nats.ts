@@ -1,16 +1,16 @@
-// A NATS server that a test may kill, and the app of the parcels beside it.
+// A NATS server that a test may kill.
+
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { nats } from '@flotilla/nats';
 import { type JetStreamManager, jetstreamManager } from '@nats-io/jetstream';
-import { connect } from '@nats-io/transport-node';
-import { type Broker, type LogRecord, nodeHost } from 'flotilla/engine';
-import { type Fleet, type RunOptions, run } from 'flotilla/run';
-import parcels from '../simulation/parcels/app.ts';
+import { connect, headers } from '@nats-io/transport-node';
+import type { Broker } from 'flotilla/engine';
+import { bodyOf, type Relayed, type TestServer, until } from './testing-site.ts';
 
 const executable = process.env.FLOTILLA_NATS_SERVER;
 export const skip = executable === undefined && 'needs nats-server: npm run test:all';
@@ -21,9 +21,8 @@ const streams = {
 	PARCELS: { subjects: ['parcels.>'], max_msg_size: 10_000 },
 };
 
-export class Site implements AsyncDisposable {
+export class NatsServer implements TestServer {
 	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-nats-'));
-	readonly logs: LogRecord[] = [];
 	port = '-1';
 	#server: ChildProcess | undefined;
 
@@ -66,25 +65,6 @@ export class Site implements AsyncDisposable {
 		return nats({ servers: `127.0.0.1:${this.port}`, token, streams, ...options });
 	}
 
-	run(options: Partial<RunOptions> = {}): Promise<Fleet> {
-		const logs = {
-			write: (record: LogRecord) => void this.logs.push(record),
-			flush: async () => {},
-		};
-		const host = { ...nodeHost(), logs };
-		return run(parcels, {
-			dataDir: join(this.directory, 'data'),
-			broker: this.broker(),
-			host,
-			...options,
-		});
-	}
-
-	/** Returns the log records that match. */
-	logged(pattern: RegExp): readonly LogRecord[] {
-		return this.logs.filter((record) => pattern.test(JSON.stringify(record)));
-	}
-
 	/** Acts as another system, on a separate connection. */
 	async visit<T>(work: (manager: JetStreamManager) => Promise<T>): Promise<T> {
 		const connection = await connect({ servers: `127.0.0.1:${this.port}`, token });
@@ -95,16 +75,31 @@ export class Site implements AsyncDisposable {
 		}
 	}
 
-	publish(messages: readonly (object | string)[]): Promise<unknown> {
+	publish(
+		messages: readonly (object | string)[],
+		attributes?: Readonly<Record<string, string>>,
+	): Promise<unknown> {
+		const head = headers();
+		for (const [name, value] of Object.entries(attributes ?? {})) head.set(`Ce-${name}`, value);
 		return this.visit(async (manager) => {
 			await manager.streams.add({ name: 'CARRIER', ...streams.CARRIER });
-			const bodies = messages.map((one) => (typeof one === 'string' ? one : JSON.stringify(one)));
-			await Promise.all(bodies.map((body) => manager.jetstream().publish('carrier.scans', body)));
+			await Promise.all(
+				messages.map((one) =>
+					manager
+						.jetstream()
+						.publish('carrier.scans', bodyOf(one), attributes && { headers: head }),
+				),
+			);
 		});
 	}
 
+	async publishAndDrop(messages: readonly object[]): Promise<void> {
+		await this.publish(messages);
+		await this.visit((manager) => manager.streams.purge('CARRIER'));
+	}
+
 	/** Waits until the outbound connector has published `count` events, and returns all that the stream has. */
-	relayed(count: number) {
+	relayed(count: number): Promise<readonly Relayed[]> {
 		return this.visit(async ({ streams: api }) => {
 			const stored = () =>
 				api.info('PARCELS').then(
@@ -114,7 +109,15 @@ export class Site implements AsyncDisposable {
 			await until(async () => (await stored()) >= count);
 			const numbers = Array.from({ length: await stored() }, (_, index) => index + 1);
 			const messages = await Promise.all(numbers.map((seq) => api.getMessage('PARCELS', { seq })));
-			return messages.filter((message) => message !== null);
+			return messages
+				.filter((message) => message !== null)
+				.map((message) => {
+					const event = message.json<Relayed>();
+					assert.equal(message.subject, 'parcels.tracking.v1.moved');
+					assert.equal(message.header.get('Nats-Msg-Id'), `parcels/${event.id}`);
+					assert.equal(message.header.get('Content-Type'), 'application/cloudevents+json');
+					return event;
+				});
 		});
 	}
 
@@ -122,10 +125,4 @@ export class Site implements AsyncDisposable {
 		await this.kill();
 		rmSync(this.directory, { recursive: true, force: true });
 	}
-}
-
-/** Polls a condition. Gives up after a minute, so that a failing test stops its server. */
-export async function until(holds: () => unknown): Promise<void> {
-	const signal = AbortSignal.timeout(60_000);
-	while (!(await holds())) await setTimeout(50, undefined, { signal });
 }

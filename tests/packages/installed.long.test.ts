@@ -75,6 +75,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/pglite',
 		'@flotilla/postgres',
 		'@flotilla/protocols',
+		'@flotilla/rabbitmq',
 		'@flotilla/redis',
 		'@flotilla/server',
 		'@flotilla/simulator',

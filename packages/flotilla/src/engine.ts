@@ -42,7 +42,13 @@ export { StatementCache } from './database/sqlite/statement-cache.ts';
 export { withCauses } from './errors/error-text.ts';
 export { rejectUnknownOptions } from './errors/unknown-options.ts';
 // The interfaces of the host.
-export type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from './host/broker.ts';
+export type {
+	Broker,
+	BrokerClient,
+	BrokerMessage,
+	FollowOptions,
+	PublishedEvent,
+} from './host/broker.ts';
 export type { Clock, Timer } from './host/clock.ts';
 export type {
 	Cryptography,

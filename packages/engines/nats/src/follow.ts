@@ -1,7 +1,14 @@
-import type { Consumer, ConsumerConfig, JetStreamManager, JsMsg } from '@nats-io/jetstream';
+import type {
+	Consumer,
+	ConsumerConfig,
+	JetStreamManager,
+	JsMsg,
+	StreamInfo,
+} from '@nats-io/jetstream';
 import { nanos } from '@nats-io/transport-node';
 import { FlotillaError } from 'flotilla';
-import type { BrokerMessage } from 'flotilla/engine';
+import type { BrokerMessage, FollowOptions } from 'flotilla/engine';
+import type { Gaps } from './gaps.ts';
 import { noStream } from './nats-errors.ts';
 
 /** How long the server holds a request for messages. */
@@ -16,9 +23,11 @@ const ABANDONED_MS = 60_000;
 export async function* follow(
 	manager: JetStreamManager,
 	subject: string,
-	{ after, count }: { readonly after: string | undefined; readonly count: number },
+	{ after, count, onDropped, gaps }: FollowOptions & { readonly gaps: Gaps },
 ): AsyncGenerator<readonly BrokerMessage[]> {
-	const stream = await streamOf(manager, subject);
+	const found = await streamOf(manager, subject);
+	const stream = found.config.name;
+	gaps.begin(found, after === undefined ? undefined : Number.parseInt(after, 10));
 	const info = await manager.consumers.add(stream, {
 		filter_subject: subject,
 		ack_policy: 'none',
@@ -30,12 +39,13 @@ export async function* follow(
 		for (let received = 0; ; ) {
 			const messages = await nextMessages(consumer, count);
 			received += messages.length;
-			const sent =
-				messages.at(-1)?.info.deliverySequence ?? (await consumer.info()).delivered.consumer_seq;
+			const idle = messages.length === 0 ? (await consumer.info()).delivered : undefined;
+			const sent = messages.at(-1)?.info.deliverySequence ?? idle?.consumer_seq;
 			if (sent !== received) {
 				const message = `Messages of the stream ${stream} were lost on their way. The inbound connector reads them again.`;
 				throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 			}
+			await gaps.check({ manager, stream, onDropped }, messages, idle?.stream_seq ?? 0);
 			yield messages.map(messageOf);
 		}
 	} finally {
@@ -43,11 +53,11 @@ export async function* follow(
 	}
 }
 
-async function streamOf(manager: JetStreamManager, subject: string): Promise<string> {
+async function streamOf(manager: JetStreamManager, subject: string): Promise<StreamInfo> {
 	const [stream, other] = await manager.streams.list(subject).next();
 	if (stream === undefined || other !== undefined) throw noStream(subject);
 	const { name, retention } = stream.config;
-	if (retention === 'limits') return name;
+	if (retention === 'limits') return stream;
 	const message = `The stream ${name} has the retention '${retention}', and would delete messages before the inbound connector has committed them. Read a stream with the retention 'limits'.`;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }

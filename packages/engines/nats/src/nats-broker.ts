@@ -1,9 +1,16 @@
 import { type JetStreamManager, jetstreamManager } from '@nats-io/jetstream';
 import { type Authenticator, connect, headers, type NatsConnection } from '@nats-io/transport-node';
 import { FlotillaError } from 'flotilla';
-import type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from 'flotilla/engine';
+import type {
+	Broker,
+	BrokerClient,
+	BrokerMessage,
+	FollowOptions,
+	PublishedEvent,
+} from 'flotilla/engine';
 import { rejectUnknownOptions } from 'flotilla/engine';
 import { follow } from './follow.ts';
+import { Gaps } from './gaps.ts';
 import { isTooLarge, publishError, tooLarge, unlessMissing } from './nats-errors.ts';
 
 // The options name no type of nats.js: its declarations fail in projects with `exactOptionalPropertyTypes`.
@@ -69,6 +76,8 @@ type Connected = Parameters<Broker['open']>[0];
 class NatsClient implements BrokerClient {
 	readonly #options: NatsOptions;
 	readonly #connected: Connected;
+	/** By topic. They outlive a connection, so that no loss is reported twice. */
+	readonly #gaps = new Map<string, Gaps>();
 	#connection: NatsConnection | undefined;
 	#opening: Promise<JetStreamManager> | undefined;
 	#closed = false;
@@ -103,11 +112,13 @@ class NatsClient implements BrokerClient {
 
 	async *follow(
 		topic: string,
-		{ after, count }: Parameters<BrokerClient['follow']>[1],
+		{ after, count, onDropped }: FollowOptions,
 	): AsyncIterable<readonly BrokerMessage[]> {
 		const manager = await this.#manager();
 		const fitting = Math.ceil(BATCH_BYTES / (this.#connection?.info?.max_payload ?? BATCH_BYTES));
-		yield* follow(manager, topic, { after, count: Math.min(count, fitting) });
+		const gaps = this.#gaps.get(topic) ?? new Gaps(topic);
+		this.#gaps.set(topic, gaps);
+		yield* follow(manager, topic, { after, onDropped, gaps, count: Math.min(count, fitting) });
 	}
 
 	async close(): Promise<void> {

@@ -1,4 +1,4 @@
-/** A message broker that stores messages, such as NATS JetStream or Kafka. Outbound connectors publish to it, and inbound connectors read from it. */
+/** A message broker that stores messages, such as NATS JetStream or RabbitMQ. Outbound connectors publish to it, and inbound connectors read from it. */
 export interface Broker {
 	/**
 	 * Makes the client of one process. It connects when it is used, and again after each failure.
@@ -21,17 +21,22 @@ export interface BrokerClient {
 	/**
 	 * Yields the messages of a topic in order, without a gap, and throws when it cannot continue. It may repeat messages.
 	 * While none come, it yields an empty list every few seconds.
-	 *
-	 * @param options.after The `cursor` of the last handled message; `undefined` starts with the oldest one.
-	 * @param options.count The most messages in one list.
+	 * A reader asks for the next list only after it has committed the last, which a queue may then acknowledge.
 	 */
-	follow(
-		topic: string,
-		options: { readonly after: string | undefined; readonly count: number },
-	): AsyncIterable<readonly BrokerMessage[]>;
+	follow(topic: string, options: FollowOptions): AsyncIterable<readonly BrokerMessage[]>;
 
 	/** Ends the connection. Requests in progress fail at once. */
 	close(): Promise<void>;
+}
+
+/** How a topic is read. */
+export interface FollowOptions {
+	/** The `cursor` of the last handled message; `undefined` starts with the oldest one. */
+	readonly after: string | undefined;
+	/** The most messages in one list. */
+	readonly count: number;
+	/** Called when the broker has dropped messages before they were read, with advice for an operator. */
+	readonly onDropped?: ((count: number, remedy: string) => void) | undefined;
 }
 
 /** An event on its way to a broker. */

@@ -12,7 +12,7 @@ export interface ExternalEvent {
 	readonly data: unknown;
 	/** The schema version of the data, from 1. The inbound connector upcasts an older one, and waits at a newer one. Inferred if absent. */
 	readonly schemaVersion?: number;
-	/** Messages with the same id count once within 7 days. By default, every stored message is a separate event. */
+	/** Messages with the same id count once within 7 days. By default, every stored message is a separate event, and on RabbitMQ so is a redelivery. */
 	readonly id?: string;
 	/** The trace that subscribers continue (W3C Trace Context). */
 	readonly traceparent?: string;
@@ -20,7 +20,7 @@ export interface ExternalEvent {
 
 /** The messages that an inbound connector turns into events. */
 export interface InboundConnectorOptions<C> {
-	/** On NATS, a subject of one stream; it may have wildcards: `warehouse.>`. Another topic is read from its start. */
+	/** On NATS, a subject of one stream; it may have wildcards: `warehouse.>`. On RabbitMQ, a queue. Another topic is read from its start. */
 	readonly topic: string;
 	/** The events of the contract, by the types that the other system uses. The inbound connector skips other types. */
 	readonly types: Readonly<Record<string, EventName<C>>>;

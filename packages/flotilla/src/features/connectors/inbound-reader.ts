@@ -30,6 +30,7 @@ export class InboundReader {
 	readonly inbox: Inbox;
 	readonly #parts: InboundReaderParts;
 	readonly #outage: Outage;
+	readonly #dropped: { value: number };
 	readonly #lease: Lease | undefined;
 	readonly #task: BackgroundTask;
 	/** Whether the next batch has crashed a process. */
@@ -42,6 +43,11 @@ export class InboundReader {
 		this.#parts = parts;
 		this.inbox = new Inbox(parts);
 		this.#outage = new Outage(database.name, parts.telemetry);
+		this.#dropped = parts.telemetry.metrics.counter(
+			'flotilla.connector.dropped',
+			'Messages that a broker has dropped before an inbound connector read them.',
+			{ service: database.name },
+		);
 		const competitor = { database, host, instance, limits: unit.limits };
 		// The stored name of the lease must not change.
 		this.#lease = onDemandLease('feed', competitor, () => this.#isTaking);
@@ -76,7 +82,11 @@ export class InboundReader {
 		if (!this.#task.isActive) return;
 		// An earlier attempt can only have ended in the first batch.
 		let mayHaveRun = true;
-		for await (const messages of client().follow(inbound.topic, { after, count })) {
+		for await (const messages of client().follow(inbound.topic, {
+			after,
+			count,
+			onDropped: this.#onDropped,
+		})) {
 			if (!this.#task.isActive) return;
 			if (messages.length > 0) {
 				if ((await this.#lease?.claim()) === false) return;
@@ -89,6 +99,13 @@ export class InboundReader {
 			this.#outage.ended();
 		}
 	}
+
+	readonly #onDropped = (messages: number, remedy: string): void => {
+		const { unit, inbound, telemetry } = this.#parts;
+		this.#dropped.value += messages;
+		const fields = { service: unit.database.name, topic: inbound.topic, messages, remedy };
+		telemetry.log('warn', 'the broker has dropped messages before they were read', fields);
+	};
 
 	/** Like `Inbox.take`, through the attempt log. A message that keeps crashing the process becomes failed work. */
 	async #retry(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {

@@ -8,7 +8,7 @@ import { connectors } from './feature.ts';
 
 /** The events that an outbound connector publishes, and their topic. */
 export interface OutboundConnectorOptions<N extends Needs> {
-	/** Words of `a-z`, `A-Z`, `0-9`, `_` and `-`, joined by dots. On NATS, the start of the subjects: `shop.orders.v1.placed`. */
+	/** Words of `a-z`, `A-Z`, `0-9`, `_` and `-`, joined by dots. On NATS, the start of the subjects: `shop.orders.v1.placed`. On RabbitMQ, an exchange. */
 	readonly topic: string;
 	/** The emitting services. */
 	readonly from: N;

@@ -6,6 +6,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { type RabbitmqOptions, rabbitmq } from '@flotilla/rabbitmq';
 import { type ConfirmChannel, connect, type Options } from 'amqplib';
 import type { Broker } from 'flotilla/engine';
@@ -25,6 +26,7 @@ export class RabbitmqServer implements TestServer {
 	/** By id: a partner drops copies. */
 	readonly #relayed = new Map<string, Relayed>();
 	#ports: readonly number[] = [];
+	#preparedMs = 0;
 	#portMapper: ChildProcess | undefined;
 	#server: ChildProcess | undefined;
 
@@ -60,6 +62,7 @@ export class RabbitmqServer implements TestServer {
 		await client
 			.publish('parcels', { id: '1', type: 'unbound', key: '', json: '' })
 			.finally(() => client.close());
+		this.#preparedMs = performance.now();
 		return this;
 	}
 
@@ -95,6 +98,8 @@ export class RabbitmqServer implements TestServer {
 	}
 
 	async kill(): Promise<void> {
+		// A quorum queue that was created just before a kill may never start again, and no event says when that risk has passed.
+		await setTimeout(Math.max(0, this.#preparedMs + 6_000 - performance.now()));
 		if (this.#server?.kill('SIGKILL')) await once(this.#server, 'exit');
 		this.#server = undefined;
 	}

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { openTestGateway } from '../../packages/gateway/src/testing-gateway.ts';
@@ -30,7 +29,7 @@ test('the client grpc-web calls from a page of another origin', { skip: noBrowse
 	await using api = await openTestGateway({ grpc: true, cors: { origins: [origin] } });
 	await using browser = await openBrowser();
 	await using tab = await browser.open(origin, { callsOtherOrigins: true });
-	const library = await readFile(createRequire(import.meta.url).resolve('grpc-web'), 'utf8');
+	const library = await readFile(new URL('index.js', import.meta.resolve('grpc-web')), 'utf8');
 	await tab.page.addScriptTag({
 		content: `var exports = {}, module = { exports };\n${library};${CALLS}`,
 	});

@@ -77,7 +77,7 @@ test('the response to a preflight lists what the path accepts', async () => {
 		'access-control-expose-headers': exposed,
 		'access-control-allow-methods': 'DELETE, OPTIONS, PUT',
 		'access-control-allow-headers':
-			'authorization, content-type, flotilla-consistency, flotilla-seen, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id',
+			'authorization, connect-protocol-version, connect-timeout-ms, content-type, flotilla-consistency, flotilla-seen, grpc-timeout, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-grpc-web, x-request-id, x-user-agent',
 		'access-control-max-age': '600',
 	});
 	assert.equal((await gateway.fetch('/v1/nothing', preflight(origin, 'GET'))).status, 404);

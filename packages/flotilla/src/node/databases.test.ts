@@ -17,12 +17,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { sql } from '../database/sql.ts';
-import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import type { RandomSource } from '../host/random.ts';
 import { NodeDatabases } from './databases.ts';
+import { nodeHost } from './node-host.ts';
 
-const clock = { defer: (callback: () => void) => void setImmediate(callback) } as Clock;
+const { clock } = nodeHost();
 const random = { next: () => 0 } as RandomSource;
 const databases = new NodeDatabases(clock, random, assert.fail);
 

@@ -8,7 +8,7 @@ export class TextField {
 	readonly isList: boolean;
 	/** Whether `''` is a value of its type. */
 	readonly takesStrings: boolean;
-	/** Converts a text to the value, or to an item if the field is a list. */
+	/** Converts a string to the value, or to an item if the field is a list. */
 	readonly convert: (text: string) => unknown;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: the field can only be an object. */

@@ -76,7 +76,7 @@ export class Connection {
 		return (await this.inTime(this.#model.createConfirmChannel())).on('error', ignore);
 	}
 
-	/** Runs requests on a channel of their own, which an error closes. Resolves with `undefined` if the server replies with this code. */
+	/** Runs requests on a separate channel, which an error closes. Resolves with `undefined` if the server replies with this code. */
 	async unless<T>(
 		code: number | undefined,
 		work: (channel: Channel) => Promise<T>,

@@ -33,7 +33,7 @@ export interface HttpShape {
 	 * it reads the sources of all its contracts for every request.
 	 */
 	readonly credentials?: readonly [TokenSource, ...TokenSource[]];
-	/** What happens to a field that the body of an operation does not have. Default: `reject`, with 422. */
+	/** The treatment of a field that the body of an operation does not have. Default: `reject`, with 422. */
 	readonly unknownFields?: 'reject' | 'ignore';
 	/** The same for a query parameter, such as `utm_source`. Default: `reject`. */
 	readonly unknownQueryParameters?: 'reject' | 'ignore';

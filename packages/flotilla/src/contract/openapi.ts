@@ -20,7 +20,7 @@ export interface OpenApiOptions extends DocumentOptions {
  * Describes the operations that have an HTTP binding, as an OpenAPI 3.1 document.
  *
  * A pure function of the contracts: the same contracts, in any order, give the same document, so that
- * it can be kept in version control and compared. Of the versions that share a route, it describes the newest.
+ * it can be kept in version control and compared. If versions share a route, it describes the newest.
  *
  * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: HTTP cannot carry an operation as its binding says.
  * @example

@@ -75,6 +75,7 @@ export interface Config {
 	readonly routes?: readonly GatewayRoute[] | undefined;
 	/** Changes the REST responses of operations. */
 	readonly transforms?: readonly Transform[] | undefined;
+	/** Another form for errors than problem details. */
 	readonly errors?: ErrorFormat | undefined;
 	/** Directories of static files that the gateway serves. */
 	readonly pages?: readonly Pages[] | undefined;

@@ -13,7 +13,7 @@ export interface LockedBinding {
 	readonly output?: Places;
 	/** The sources of tokens: `authorization: token`, `cookie session`. */
 	readonly credentials?: readonly string[];
-	/** What it accepts beyond the default: `forms`, `unknownFields`, `unknownQueryParameters`, `trailingSlash`. */
+	/** The requests that it accepts beyond the default: `forms`, `unknownFields`, `unknownQueryParameters`, `trailingSlash`. */
 	readonly accepts?: readonly string[];
 }
 

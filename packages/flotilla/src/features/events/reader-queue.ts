@@ -281,7 +281,7 @@ export class ReaderQueue {
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
 		const count = Math.min(most, eventLimits.readAhead - this.#held);
 		if (count <= 0) return;
-		// Polls tell a share of new events, so it reads unasked only to notice that it has lost its claim.
+		// Polls notify a share of new events, so it reads unasked only to notice that it has lost its claim.
 		if (this.claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
 		const range = {
 			reader: subscriber.service,

@@ -39,8 +39,15 @@ export function neverWrong(world: World): ReadonlyMap<unknown, Since> {
 			group by order_id having count(*) > 1`;
 		assert.deepEqual(twice, []);
 	});
+	world.always('nothing is refunded that was not charged', 'payments', (rows) => {
+		const uncharged = rows`
+			select order_id from payments where state = 'refunded'
+			except select order_id from entries where booking = 'capture'`;
+		assert.deepEqual(uncharged, []);
+	});
 	onlyAllowed(world, 'payments', (rows) => rows`select order_id as id, state from payments`, {
-		'': ['captured', 'declined', 'void'],
+		// A capture and its refund may commit in one group.
+		'': ['captured', 'declined', 'void', 'refunded'],
 		captured: ['refunded'],
 	});
 	const lastEvents = (rows: ReadRows) => rows`

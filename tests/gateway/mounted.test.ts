@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, get, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, test } from 'node:test';
 import { type GatewayHandler, type GatewayHandlerOptions, gatewayHandler } from '@flotilla/gateway';
@@ -64,6 +64,7 @@ async function open(host?: Host, options: GatewayHandlerOptions = {}) {
 		handlers,
 		logs,
 		send,
+		base,
 		[Symbol.asyncDispose]: () => opened.disposeAsync(),
 	};
 }
@@ -169,5 +170,41 @@ test('an option that needs a port is rejected', async () => {
 	await assert.rejects(
 		gatewayHandler(subject.fleet, { port: 80 } as never),
 		/port needs gateway\(\)/,
+	);
+});
+
+test('no spelling of a path passes a guard of the host, whose Vary stays', async () => {
+	await using subject = await open(
+		({ listener }) =>
+			createServer(
+				express()
+					.use((_, response, next) => {
+						response.vary('X-Host');
+						next();
+					})
+					.use('/v1/probe', (_, response) => void response.sendStatus(403))
+					.use('/v1', listener)
+					.use(listener),
+			),
+		{ cors: { origins: [] } },
+	);
+	for (const path of ['/v1/probe/a', '/v1/%70robe/a', '*v1/probe/a', '/v1/v1/probe/a']) {
+		const [response] = await once(get(subject.base, { path }), 'response');
+		assert.ok(response.resume().statusCode >= 400, path);
+	}
+	const { status, headers } = await subject.send('/things/%37', json('PUT', { name: 'a' }));
+	assert.deepEqual([status, headers.get('vary')], [200, 'X-Host, origin']);
+});
+
+test('a body that fails or never begins ends its request', async () => {
+	await using subject = await open();
+	const init = { ...json('POST', {}), duplex: 'half' } as const;
+	const failing = new ReadableStream({
+		pull: (controller) => controller.error(new Error('broken')),
+	});
+	await assert.rejects(subject.send('/things', { ...init, body: failing }));
+	assert.equal(
+		(await subject.send('/things', { ...init, headers: {}, body: new ReadableStream() })).status,
+		415,
 	);
 });

@@ -18,7 +18,9 @@ import { errors, lenient, openApp, openLibrary } from './testing-library.ts';
 const opened = new AsyncDisposableStack();
 after(() => opened.disposeAsync());
 const origin = 'https://app.example';
-const api = opened.use(await openLibrary(lenient, { errors, cors: { origins: [origin] } }));
+const api = opened.use(
+	await openLibrary(lenient, { errors, cors: { origins: [origin], credentials: true } }),
+);
 const strict = opened.use(await openLibrary({}));
 const { send } = api;
 const client = httpClient(api.Library, { baseUrl: api.url, token: () => 's:ada' });
@@ -169,10 +171,34 @@ describe('credentials', () => {
 	test('a page of another site can link to a query, but cannot use the cookie for a command', async () => {
 		const forged = { ...session, 'sec-fetch-site': 'cross-site' };
 		assert.equal((await send('GET /api/me', undefined, forged)).status, 200);
+		assert.equal((await send('POST /api/orders', undefined, forged)).status, 403);
+		for (const headers of [forged, session, { ...session, referer: 'http://other.example/' }]) {
+			assert.deepEqual((await send('GET /api/unsubscribe', undefined, headers)).json, {
+				name: 'unsubscribe',
+				input: null,
+			});
+		}
+		await using own = await openLibrary(lenient, { cors: { origins: [origin] } });
+		assert.equal(
+			(await own.send('POST /api/orders', undefined, { ...forged, origin })).status,
+			403,
+		);
 		for (const line of ['POST /api/orders', 'GET /api/unsubscribe']) {
-			assert.equal((await send(line, undefined, forged)).status, 403);
 			assert.equal((await send(line, undefined, { ...forged, origin })).json.subject, 'ada');
 		}
+	});
+
+	test('a page of another site cannot sign a browser in', async () => {
+		const user = { email: 'mallory', password: 'right' };
+		assert.equal(
+			(await send('POST /api/login', { user }, { 'sec-fetch-site': 'cross-site' })).status,
+			403,
+		);
+	});
+
+	test('a response that caches may keep depends on the credentials', async () => {
+		const { headers } = await send('GET /api/books/7.jpg', undefined, session);
+		assert.match(headers.get('vary') ?? '', /authorization, x-auth, x-api-key, cookie/);
 	});
 
 	test('an outdated cookie makes a guest, unless the request may repeat a command', async () => {

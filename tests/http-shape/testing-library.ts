@@ -50,9 +50,13 @@ const queries = {
 	},
 	cover: {
 		input: Id,
-		output: z.object({ url: z.string() }),
+		output: z.object({ url: z.string(), cache: z.string().optional() }),
 		errors: { notFound: Id },
-		http: { route: 'GET /books/{book_id}.jpg', status: 302, responseHeaders: { url: 'Location' } },
+		http: {
+			route: 'GET /books/{book_id}.jpg',
+			status: 302,
+			responseHeaders: { url: 'Location', cache: 'Cache-Control' },
+		},
 		auth: 'public',
 	},
 	watch: {

@@ -55,7 +55,7 @@ function listOf(always: string, further: readonly string[]): string {
 /** Cross-origin resource sharing on the server side. @see https://fetch.spec.whatwg.org/#http-cors-protocol */
 export class CrossOrigin {
 	readonly #origins: ReadonlySet<string>;
-	readonly #credentials: boolean;
+	readonly allowsCredentials: boolean;
 	readonly #taken: string;
 	readonly #exposed: string;
 
@@ -74,7 +74,7 @@ export class CrossOrigin {
 			}
 		}
 		this.#origins = new Set(origins);
-		this.#credentials = credentials;
+		this.allowsCredentials = credentials;
 		this.#taken = listOf(taken, further.taken);
 		this.#exposed = listOf(exposed, further.exposed);
 	}
@@ -92,7 +92,7 @@ export class CrossOrigin {
 			vary: 'origin',
 			'access-control-allow-origin': origin,
 			'access-control-expose-headers': this.#exposed,
-			...(this.#credentials && { 'access-control-allow-credentials': 'true' }),
+			...(this.allowsCredentials && { 'access-control-allow-credentials': 'true' }),
 		};
 	}
 
@@ -131,6 +131,17 @@ export function rejectForged(
 	if (isOwn) return;
 	const message = `A page of another origin cannot call ${address}.`;
 	throw new FlotillaError('FLOTILLA_ORIGIN_NOT_ALLOWED', message);
+}
+
+/** Whether a GET proves that no page of a stranger has caused it. Over plain HTTP, browsers send at most a `Referer`. */
+export function isFromOwnPage(
+	{ headers }: Pick<RequestHead, 'headers'>,
+	allowed: CrossOrigin | undefined,
+): boolean {
+	const { origin, referer, host, 'sec-fetch-site': site } = headers;
+	if (origin !== undefined && allowed?.allows(origin)) return true;
+	if (site !== undefined) return site === 'same-origin' || site === 'none';
+	return URL.parse(origin ?? referer ?? '')?.host === (host ?? '');
 }
 
 /** Whether the text is an origin as browsers send it: lower case, no path, and no default port. */

@@ -27,6 +27,7 @@ export interface Outgoing extends Drainable {
 	/** Whether all of it has left the process. */
 	readonly writableFinished: boolean;
 	readonly destroyed: boolean;
+	getHeader?(name: string): unknown;
 	setHeader(name: string, value: string): unknown;
 	/** @param headers Names and values in turn. */
 	writeHead(status: number, headers: string[]): unknown;

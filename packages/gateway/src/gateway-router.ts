@@ -1,3 +1,4 @@
+import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
@@ -86,6 +87,10 @@ export class GatewayRouter {
 	async serve(context: RequestContext): Promise<void> {
 		const { method = '', url = '' } = context.request;
 		try {
+			// Otherwise a request could pass the middleware with which the host guards a path.
+			if (this.options.isMounted && this.#table.isRespelled(method, url)) {
+				malformed('The path is ambiguous: it is not spelled like its route.');
+			}
 			const found = this.#table.find(method, url);
 			await (found === undefined
 				? this.#serveUnknown(context)

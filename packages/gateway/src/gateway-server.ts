@@ -33,6 +33,7 @@ export interface ServerOptions {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
 	readonly tls: GatewayTls | undefined;
+	readonly isMounted: boolean;
 	/** Makes the handler of gRPC; absent when it is not served. */
 	readonly grpc: ((parts: LastingParts) => GrpcHandler) | undefined;
 }
@@ -51,8 +52,6 @@ export class GatewayServer {
 	#router: GatewayRouter;
 	#forwarder: Forwarder | undefined;
 	#closing = false;
-	/** Whether new requests are rejected. A mounted gateway cannot keep them away by closing its port. */
-	#isShut = false;
 
 	/** @throws {FlotillaError} What `GatewayRouter` throws. */
 	constructor(options: ServerOptions, rules: RouterRules) {
@@ -72,6 +71,7 @@ export class GatewayServer {
 				this.#forwarder ??= openForwarder(fleet, limits);
 				return this.#forwarder;
 			},
+			isMounted: options.isMounted,
 			isClosing: () => this.#closing,
 		};
 		this.#router = new GatewayRouter({ ...rules, ...this.#parts });
@@ -115,7 +115,6 @@ export class GatewayServer {
 	/** Like `close`, for a gateway whose connections belong to another server. */
 	async closeMounted(): Promise<void> {
 		this.#closing = true;
-		this.#isShut = true;
 		this.connections.beginDraining();
 		this.#parts.pipeline.endStreams();
 		await this.connections.drainRequests(this.#options.limits.drainMs);
@@ -131,9 +130,12 @@ export class GatewayServer {
 	/** Serves a request that another server has parsed. */
 	receiveMounted(request: IncomingMessage, response: ServerResponse): void {
 		if (request.httpVersionMajor === 2 && 'stream' in request) {
-			throw new TypeError(
-				'The listener of a gateway takes HTTP/1.1. In a server of node:http2, use its `fetch`.',
-			);
+			const remedy = 'In a server of node:http2, use `fetch` of the handler.';
+			this.#options.fleet.telemetry.log('error', 'the listener of a gateway takes only HTTP/1.1', {
+				remedy,
+			});
+			response.writeHead(505).end();
+			return;
 		}
 		// The client may have left during the middleware of the host. No event would end the request.
 		if (response.destroyed) return;
@@ -221,7 +223,7 @@ export class GatewayServer {
 		const malformed = malformedHead(request);
 		if (malformed === undefined) {
 			if (rejection !== undefined) respondWithProblem(context, rejection);
-			else if (this.#isShut)
+			else if (this.#closing && this.#options.isMounted)
 				respondWithProblem(
 					context,
 					new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway has closed.'),

@@ -146,7 +146,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 				limits: { connections: limits.connections, connectionsWaiting: limits.connectionsWaiting },
 			}),
 		);
-	const { server, reconfigure } = await openServer(fleet, limits, options);
+	const { server, reconfigure } = await openServer({ fleet, limits, isMounted: false }, options);
 	listener.attach((socket) => fleet.host.clock.detach(() => server.connections.accept(socket)));
 	opened.move();
 	let closed: Promise<void> | undefined;
@@ -169,8 +169,7 @@ export function limitsOf(fleet: Fleet, { limits }: GatewayOptions): GatewayLimit
 
 /** Starts the part of a gateway that needs no port. */
 export async function openServer(
-	fleet: Fleet,
-	limits: GatewayLimits,
+	{ fleet, limits, isMounted }: Pick<ServerOptions, 'fleet' | 'limits' | 'isMounted'>,
 	options: GatewayOptions,
 ): Promise<{ readonly server: GatewayServer } & Pick<Gateway, 'reconfigure'>> {
 	await using opened = new AsyncDisposableStack();
@@ -180,7 +179,10 @@ export async function openServer(
 	opened.defer(() => rates.close());
 	const grpc = options.grpc && (await loadGrpc(options.grpc));
 	const fixed = { fleet, rates, authority: options.auth?.certificate?.authority };
-	const server = new GatewayServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
+	const server = new GatewayServer(
+		{ fleet, limits, isMounted, tls, grpc },
+		await loadRules(options, fixed),
+	);
 	await server.start();
 	opened.move();
 	let lastChange = Promise.resolve();

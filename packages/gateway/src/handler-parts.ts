@@ -21,6 +21,8 @@ export interface LastingParts {
 	readonly responses: JsonResponses;
 	/** Loads the proxy at the first call. All proxy routes share the result. */
 	readonly loadForwarder: () => Promise<Forwarder>;
+	/** Whether another server has seen each request first. */
+	readonly isMounted: boolean;
 	readonly isClosing: () => boolean;
 }
 

@@ -1,6 +1,7 @@
 import { hasBody, malformed, traversalOf } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import { type BodySize, largestBody } from './body-size.ts';
+import { rejectForged } from './cross-origin.ts';
 import { reportDeprecation } from './deprecation.ts';
 import { writeEvents } from './event-stream.ts';
 import { parseForm } from './form-body.ts';
@@ -47,7 +48,16 @@ export class OperationHandler {
 		const isUnbounded = http.shape.unknownFields === 'ignore' || http.acceptsForms;
 		this.#largestBody = largestBody(isUnbounded ? {} : operation.input?.json, limits);
 		this.#output = BoundOutput.of(route);
-		this.#vary = [...http.headerNames.values(), http.versionHeader?.[0], this.#output && 'accept']
+		// An app may allow caches to keep a response, which must not reach another caller.
+		const ofCaller = this.#output?.sets('cache-control')
+			? [...parts.tokens.headerNames, 'x-api-key', 'cookie']
+			: [];
+		this.#vary = [
+			...ofCaller,
+			...http.headerNames.values(),
+			http.versionHeader?.[0],
+			this.#output && 'accept',
+		]
 			.filter(Boolean)
 			.join(', ');
 		this.#exactPath = /:|[^/]\{|\}[^/]/.test(http.path)
@@ -110,6 +120,9 @@ export class OperationHandler {
 		reportDeprecation(operation, context.response);
 		context.operation = operation;
 		this.#cookie?.rejectForged(request);
+		// A form of a stranger could sign a browser in to that stranger's account.
+		if (this.#output?.sets('set-cookie') && http.method !== 'GET')
+			rejectForged(request, operation.address, this.#parts.crossOrigin);
 	}
 
 	#preferencesOf({ request }: RequestContext) {

@@ -129,6 +129,13 @@ export class RequestContext<
 			'x-content-type-options': 'nosniff',
 			...crossOrigin?.headersFor(request),
 		};
+		// The middleware of a host may have set it.
+		const vary = response.getHeader?.('vary');
+		if (vary !== undefined)
+			this.#headers = {
+				...this.#headers,
+				vary: [vary, this.#headers.vary ?? []].flat().join(', '),
+			};
 	}
 
 	/** The headers of every response; also those of its rates, once they are counted. */
@@ -164,7 +171,8 @@ export class RequestContext<
 		const { method, headers, socket, url = '' } = this.request;
 		return new Credentials({
 			tokens: this.tokens,
-			isSafe: (method === 'GET' || method === 'HEAD') && this.operation?.kind !== 'command',
+			mayBeLink: method === 'GET' || method === 'HEAD',
+			isCommand: this.operation?.kind === 'command',
 			// In GraphQL the keys are not known yet.
 			hasNoKey: idempotencyKey === undefined && (this.operation ?? this.reachable) !== undefined,
 			apiKey: headers['x-api-key'] as string | undefined,

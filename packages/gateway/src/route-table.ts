@@ -2,6 +2,7 @@ import { malformed } from '@flotilla/http';
 import findMyWay from 'find-my-way';
 import { throwInvalidOptions } from './rejections.ts';
 import type { RequestContext } from './request-context.ts';
+import { patternOf } from './routes.ts';
 
 /** The decoded fields of a path, by name; `*` for the end of a path like `/files/*`. */
 export type PathFields = Readonly<Record<string, string>>;
@@ -39,7 +40,7 @@ export class RouteTable<Target> {
 			.replaceAll(/\{([^}]+)\}/g, ':$1');
 		for (const method of new Set(methods.includes('GET') ? [...methods, 'HEAD'] : methods)) {
 			try {
-				this.#router.on(method as findMyWay.HTTPMethod, pattern, () => {}, target);
+				this.#router.on(method as findMyWay.HTTPMethod, pattern, () => {}, { target, path });
 			} catch (cause) {
 				if (!/already declared/.test(String(cause))) throw cause;
 				throwInvalidOptions(`the route ${path} is already in use`, cause);
@@ -52,9 +53,21 @@ export class RouteTable<Target> {
 	 * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`: the path cannot be decoded.
 	 */
 	find(method: string, url: string): { target: Target; fields: PathFields } | undefined {
+		// The router ignores the first character of any other target.
+		if (!url.startsWith('/') && !/^https?:\/\//i.test(url)) return undefined;
 		const found = this.#router.find(method as findMyWay.HTTPMethod, url);
 		if (found === null) return undefined;
 		if (found.store === null) malformed('The path has bad percent-encoding.');
-		return { target: found.store, fields: found.params as PathFields };
+		return { target: found.store.target, fields: found.params as PathFields };
+	}
+
+	/** Whether a URL reaches its route by another spelling, such as `/%61dmin`, which other routers take for another path. */
+	isRespelled(method: string, url: string): boolean {
+		if (!url.startsWith('/')) return true;
+		const raw = url.split('?', 1)[0] ?? '';
+		// Other characters, such as a space in the name of a page, have no plain spelling.
+		if (!/%(?:2[de]|3[\da]|[46][\da-f]|[57][\da]|5f|7e)/i.test(raw)) return false;
+		const path = this.#router.find(method as findMyWay.HTTPMethod, url)?.store?.path;
+		return path !== undefined && !new RegExp(`^${patternOf(path)}$`).test(raw);
 	}
 }

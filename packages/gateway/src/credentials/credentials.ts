@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { identityOf, isTenant, tenantLengthMax } from 'flotilla/gateway';
-import { type CrossOrigin, rejectForged } from '../cross-origin.ts';
+import { type CrossOrigin, isFromOwnPage, rejectForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../rejections.ts';
 import type { TokenSources } from './token-sources.ts';
@@ -14,8 +14,9 @@ import type { Verified, Verifier } from './verifier.ts';
 interface Given {
 	/** Where `headers` may have a token. */
 	readonly tokens?: TokenSources;
-	/** Whether the request is known to change nothing, so that a link on another site may use a cookie. */
-	readonly isSafe?: boolean;
+	/** Whether its method is that of a link, with which browsers name no origin. */
+	readonly mayBeLink?: boolean;
+	readonly isCommand?: boolean;
 	/** Whether it is known to have no idempotency key, and so repeats no command. */
 	readonly hasNoKey?: boolean;
 	/** The `X-API-Key` header. */
@@ -109,19 +110,27 @@ export class Credentials {
 
 	/** A browser keeps sending a cookie that is no longer valid. Its user must still be able to sign in, as a guest. */
 	async #senderOfCookie(token: string, verify: Verifier): Promise<Sender | undefined> {
-		const { headers = {}, crossOrigin, isSafe, hasNoKey } = this.#given;
-		if (!isSafe) rejectForged({ headers }, 'the gateway with a cookie', crossOrigin);
-		if (!hasNoKey) return senderOfToken(token, verify);
+		const { headers = {}, crossOrigin, mayBeLink, isCommand, hasNoKey } = this.#given;
+		const trusted = crossOrigin?.allowsCredentials ? crossOrigin : undefined;
+		// No link has an idempotency key. That in a mail must still reach a public command.
+		if (!mayBeLink || (isCommand && !hasNoKey))
+			rejectForged({ headers }, 'the gateway with a cookie', trusted);
+		else if (isCommand && !isFromOwnPage({ headers }, trusted)) return undefined;
+		if (!hasNoKey) return senderOfToken(token, verify, 'session cookie');
 		const verified = token === '' ? undefined : await verify(token).catch(unavailable);
 		return verified && senderOf(verified, {});
 	}
 }
 
-async function senderOfToken(token: string, verify: Verifier): Promise<Sender> {
-	if (token === '') unauthenticated('The request has no well-formed bearer token.');
+async function senderOfToken(
+	token: string,
+	verify: Verifier,
+	name = 'bearer token',
+): Promise<Sender> {
+	if (token === '') unauthenticated(`The request has no well-formed ${name}.`);
 	const valid = await verify(token).catch(unavailable);
 	const verified = valid ?? (await verify.expired?.(token).catch(unavailable));
-	if (verified === undefined) unauthenticated('The bearer token is invalid or has expired.');
+	if (verified === undefined) unauthenticated(`The ${name} is invalid or has expired.`);
 	return senderOf(verified, { hasExpired: valid === undefined });
 }
 

@@ -1,12 +1,17 @@
 // Turns a `Request` into HTTP/1.1 on a connection in memory. So the parser, the limits and the timeouts of the gateway apply
 // to it, and no handler needs a second form.
+
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout } from 'node:timers/promises';
 import type { MemorySocket } from './memory-socket.ts';
 
 /** They describe the connection of the host, or that in memory. */
 const OF_CONNECTION = /^(?:connection|expect|keep-alive|te|trailer|transfer-encoding|upgrade)$/;
+/** A stream that has not ended by then counts as a body, to which the timeouts of the gateway apply. */
+const EMPTY_BODY_MS = 1_000;
+const RESPONSE_HEADER_BYTES = 1_048_576;
 const WITHOUT_BODY: readonly number[] = [204, 205, 304];
 
 /** Rejects if the connection ends before a response. A client that leaves is no error, which the host would log. */
@@ -44,15 +49,23 @@ async function exchange(connect: () => MemorySocket, request: Request): Promise<
 		headers,
 		signal,
 		createConnection: connect,
+		maxHeaderSize: RESPONSE_HEADER_BYTES,
 	});
-	const responded = responseTo(sent);
-	if (body === undefined) sent.end();
-	else pipeline(body, sent).catch(() => {});
-	return standardResponse(await responded, method);
+	return standardResponse(await send(sent, body), method);
 }
 
-function responseTo(sent: ClientRequest): Promise<IncomingMessage> {
-	return new Promise((resolve, reject) => sent.on('response', resolve).on('error', reject));
+function send(
+	sent: ClientRequest,
+	body: AsyncIterable<Uint8Array> | undefined,
+): Promise<IncomingMessage> {
+	return new Promise((resolve, reject) => {
+		sent.on('response', resolve).on('error', reject);
+		if (body === undefined) sent.end();
+		else {
+			sent.flushHeaders();
+			pipeline(body, sent).catch(reject);
+		}
+	});
 }
 
 /** Servers give every POST a stream, even an empty one. An empty body needs no content type. */
@@ -61,15 +74,17 @@ async function bodyOf({ body, headers }: Request): Promise<AsyncIterable<Uint8Ar
 	// To cancel the rest of a rejected body would make some hosts close the connection before the response.
 	const chunks = body.values({ preventCancel: true });
 	if (headers.has('content-type')) return chunks;
-	const first = await chunks.next();
-	return first.done ? undefined : joined(first.value, chunks);
+	const first = chunks.next();
+	const early = await Promise.race([first, setTimeout(EMPTY_BODY_MS, undefined, { ref: false })]);
+	return early?.done ? undefined : joined(first, chunks);
 }
 
 async function* joined(
-	first: Uint8Array,
+	first: Promise<IteratorResult<Uint8Array>>,
 	rest: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
-	yield first;
+	const { done, value } = await first;
+	if (!done) yield value;
 	yield* rest;
 }
 

@@ -53,13 +53,16 @@ export async function gatewayHandler(
 	options: GatewayHandlerOptions = {},
 ): Promise<GatewayHandler> {
 	rejectPortOptions(options);
-	const { server, reconfigure } = await openServer(fleet, limitsOf(fleet, options), options);
+	const { server, reconfigure } = await openServer(
+		{ fleet, limits: limitsOf(fleet, options), isMounted: true },
+		options,
+	);
 	const { clock } = fleet.host;
 	const handles: GatewayHandler['handles'] = (request) => {
 		const { method = '', url = '' } = request;
 		const name = 'access-control-request-method';
 		return 'socket' in request
-			? server.handles(method, url, request.headers[name])
+			? server.handles(method, wholeUrlOf(request), request.headers[name])
 			: server.handles(method, new URL(url).pathname, request.headers.get(name) ?? undefined);
 	};
 	let closed: Promise<void> | undefined;
@@ -69,9 +72,9 @@ export async function gatewayHandler(
 	};
 	return {
 		listener(request, response, next) {
-			restoreWholePath(request, handles);
-			if (next !== undefined && !handles(request)) next();
-			else clock.detach(() => server.receiveMounted(request, response));
+			if (next !== undefined && !handles(request)) return next();
+			request.url = wholeUrlOf(request);
+			clock.detach(() => server.receiveMounted(request, response));
 		},
 		fetch(request, { clientAddress } = {}) {
 			return fetchThrough(() => {
@@ -92,15 +95,12 @@ export async function gatewayHandler(
 	};
 }
 
-/** Express removes the path of `app.use('/api', …)` from the URL, but it may be the prefix of the contracts. */
-function restoreWholePath(
-	request: IncomingMessage & { readonly originalUrl?: string },
-	handles: GatewayHandler['handles'],
-): void {
-	const { url, originalUrl = url } = request;
-	if (originalUrl === url) return;
-	request.url = originalUrl;
-	if (!handles(request)) request.url = url;
+/** Express removes the path of `app.use('/api', …)` from the URL, but routes and the OpenAPI document have whole paths. */
+function wholeUrlOf({
+	baseUrl = '',
+	url = '',
+}: IncomingMessage & { readonly baseUrl?: string }): string {
+	return baseUrl + url;
 }
 
 function rejectPortOptions(options: GatewayOptions): void {

@@ -30,6 +30,13 @@ export class BoundOutput {
 		return isBound ? new BoundOutput(route) : undefined;
 	}
 
+	/** Whether a field is bound to this header, whose name is in lower case. */
+	sets(header: string): boolean {
+		return this.#route.http.responseHeaderNames
+			.values()
+			.some((name) => name.toLowerCase() === header);
+	}
+
 	/**
 	 * @param isContractForm Whether the body keeps all fields, except cookies: those may be secret from scripts.
 	 * @throws {FlotillaError} `FLOTILLA_HANDLER_FAILED`: a header cannot contain its value.

@@ -141,6 +141,12 @@ describe('responses', () => {
 		assert.deepEqual(headers.getSetCookie(), ['session=s%3Aada; HttpOnly', 'seen=1']);
 	});
 
+	test('no cache may keep a response that sets a cookie, whatever its output says', async () => {
+		const user = { email: 'cached', password: 'right' };
+		const { status, headers } = await send('POST /api/login', { user });
+		assert.deepEqual([status, headers.get('cache-control')], [303, 'no-store']);
+	});
+
 	test('a value cannot add a header', async () => {
 		const { headers } = await send('GET /api/books/%C3%A9%0D%0Ax:1.jpg');
 		assert.equal(headers.get('location'), '/covers/%C3%A9%0D%0Ax:1');

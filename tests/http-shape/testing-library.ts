@@ -101,13 +101,17 @@ const commands = {
 	signIn: {
 		...command,
 		input: z.object({ user: z.object({ email: z.string().toLowerCase(), password: z.string() }) }),
-		output: z.object({ next: z.string(), cookies: z.array(z.string()).optional() }),
+		output: z.object({
+			next: z.string(),
+			cache: z.string().optional(),
+			cookies: z.array(z.string()).optional(),
+		}),
 		errors: { unauthenticated: z.object({}) },
 		http: {
 			route: 'POST /login',
 			status: 303,
 			limitAttemptsBy: 'user.email',
-			responseHeaders: { next: 'Location', cookies: 'Set-Cookie' },
+			responseHeaders: { next: 'Location', cache: 'Cache-Control', cookies: 'Set-Cookie' },
 		},
 	},
 } as const;
@@ -150,7 +154,8 @@ export async function openLibrary(http: HttpShape, options: GatewayOptions = {})
 			ping: () => {},
 			signIn: ({ user }, call) => {
 				if (user.password !== 'right') throw call.errors.unauthenticated({});
-				return { next: '/home', cookies: ['session=s%3Aada; HttpOnly', 'seen=1'] };
+				const cache = user.email === 'cached' ? 'max-age=60' : undefined;
+				return { next: '/home', cache, cookies: ['session=s%3Aada; HttpOnly', 'seen=1'] };
 			},
 		},
 	}));

@@ -167,8 +167,9 @@ export class OperationHandler {
 		if (this.#output === undefined) return this.#sendJson(context, shown, { status, headers });
 		const bound = divided(this.#output, shown, context);
 		for (const cookie of bound.cookies) context.response.appendHeader('set-cookie', cookie);
-		if (bound.cookies.length > 0) headers['cache-control'] = 'no-store';
 		Object.assign(headers, bound.headers);
+		// A shared cache would give the cookie to the next guest.
+		if (bound.cookies.length > 0) headers['cache-control'] = 'no-store';
 		if (bound.body === undefined) return context.respond(bound.status, headers);
 		return this.#sendJson(context, bound.body, { status: bound.status, headers });
 	}

@@ -94,6 +94,7 @@ const ENGINES = {
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
 	'lock-peers': packagesOf('benchmarks/src/peers/lock'),
 	'orm-peers': packagesOf('tests/orm/peers'),
+	'api-peers': packagesOf('tests/import/peers'),
 	'typescript-peers': packagesOf('tests/typescript/peers'),
 	'opentelemetry-peers': {
 		...packagesOf('benchmarks/src/peers/opentelemetry'),

@@ -10,10 +10,12 @@ const LICENCES = new Set([
 	'CC0-1.0',
 	'ISC',
 	'MIT',
+	// The first of the four agreements that make up Python-2.0.
+	'PSF-2.0',
 	'Python-2.0',
 	'Unlicense',
 ]);
-const LICENCES_FOR_DEVELOPMENT = new Set([...LICENCES, 'MPL-2.0', 'PSF-2.0']);
+const LICENCES_FOR_DEVELOPMENT = new Set([...LICENCES, 'MPL-2.0']);
 
 /**
  * Packages for development with an install script that somebody has read. `scripts/setup.mjs` does not run it. That of

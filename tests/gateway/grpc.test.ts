@@ -10,10 +10,9 @@ import { bearerToken, type Gateway, gateway } from '@flotilla/gateway';
 import { Client, compressionAlgorithms, credentials, type ServiceError } from '@grpc/grpc-js';
 import { shop } from '@shop/app';
 import { app, contract, service, stream } from 'flotilla';
-import { allowedTypes, knownFields } from 'flotilla/gateway';
+import { allowedTypes, capitalized, knownFields } from 'flotilla/gateway';
 import { type Fleet, run } from 'flotilla/run';
 import { z } from 'zod';
-import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
 import { detailsOf, fieldsOf, ReflectingClient } from './testing-grpc.ts';
 
 const Part = z

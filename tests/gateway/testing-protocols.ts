@@ -8,9 +8,8 @@ import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import type { ServiceError } from '@grpc/grpc-js';
-import { knownFields, type Operation } from 'flotilla/gateway';
+import { capitalized, knownFields, type Operation } from 'flotilla/gateway';
 import { Agent, request } from 'undici';
-import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
 import { detailsOf, errorInfoOf, ReflectingClient } from './testing-grpc.ts';
 
 export type Texts = Readonly<Record<string, string>>;

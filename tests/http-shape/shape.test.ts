@@ -421,3 +421,20 @@ async function flotillaCall(url: string, id: string, input: object): Promise<unk
 	const token = id.startsWith('library') ? ['--token', 's:ada'] : [];
 	return JSON.parse((await promisify(execFile)(process.execPath, [...args, ...token])).stdout);
 }
+
+test('an ETag that the service sets gives 304', async () => {
+	const output = z.object({ text: z.string(), tag: z.string() });
+	const http = { route: 'GET /page', responseHeaders: { tag: 'ETag' } } as const;
+	const Pages = contract('pages', {
+		version: 1,
+		queries: { get: { auth: 'public', http, output } },
+	});
+	await using served = await openApp(
+		app('pages', [
+			service(Pages, () => ({ queries: { get: () => ({ text: 'a', tag: 'W/"7"' }) } })),
+		]),
+	);
+	const statusWith = async (tag: string) =>
+		(await served.send('GET /v1/page', undefined, { 'if-none-match': tag })).status;
+	assert.deepEqual([await statusWith('W/"7"'), await statusWith('W/"6"')], [304, 200]);
+});

@@ -127,9 +127,12 @@ const echo =
 const auth: Verifier = async (token) =>
 	token === 's:ada' ? { subject: 'ada', issuer: 'tests', scopes: ['user'] } : undefined;
 
+export const libraryWith = (http: HttpShape) =>
+	contract('library', { version: 1, http, queries, commands });
+
 /** Most operations return their name, their input and their caller. The only valid token is `s:ada`. */
 export async function openLibrary(http: HttpShape, options: GatewayOptions = {}) {
-	const Library = contract('library', { version: 1, http, queries, commands });
+	const Library = libraryWith(http);
 	const library = service(Library, { migrations: [] }, ({ tx }) => ({
 		queries: {
 			me: echo('me'),

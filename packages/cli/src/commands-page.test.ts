@@ -51,7 +51,13 @@ test('docs/reference/commands.md has every command, its arguments, and each of i
 
 test('every command has examples, and those that scripts read have --json', () => {
 	// The node for Maelstrom speaks nothing but JSON.
-	const withOneFormat = new Set(['contract export', 'completion', 'new', 'maelstrom']);
+	const withOneFormat = new Set([
+		'contract import',
+		'contract export',
+		'completion',
+		'new',
+		'maelstrom',
+	]);
 	for (const { command, path } of deeds(commands())) {
 		assert.match(helpOf(command), new RegExp(`Examples:\\n[\\s\\S]*flotilla ${path}`), path);
 		const hasJson = command.options.some(({ long }) => long === '--json');

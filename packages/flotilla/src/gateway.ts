@@ -9,7 +9,10 @@ export { admissionLimits } from './call/admission/limits.ts';
 export { OutcomeAdmission, type OutcomePlace } from './call/admission/outcome-admission.ts';
 export { type AdmissionControl, ProcessAdmission } from './call/admission/process-admission.ts';
 export type { NewRequest } from './call/admission/waiting-room.ts';
+export { errorMakers } from './call/error-makers.ts';
+export { type ExternalClient, type ExternalRequest, isSafeToRepeat } from './call/external-api.ts';
 export { isAdmissionRejection } from './call/retry.ts';
+export { httpRequestOf } from './client/request.ts';
 export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';
@@ -38,6 +41,7 @@ export {
 export { type ProtocolKind, protocolKind } from './contract/compatibility/protocol-kinds.ts';
 export type { LockedUpcasters } from './contract/compatibility/upcasters.ts';
 export type { HttpOperation, Operation } from './contract/compile-operations.ts';
+export { definitionOf } from './contract/definition-of.ts';
 export type { ContractDocument, DocumentOptions } from './contract/document.ts';
 export { type FieldPlace, placeOf } from './contract/http-places.ts';
 export { basePathOf, contractMediaType } from './contract/http-shape.ts';
@@ -49,6 +53,13 @@ export {
 	responseBodyOf,
 } from './contract/openapi.ts';
 export { tokenSourcesOfAll } from './contract/openapi-security.ts';
+export {
+	type ProtobufAnnotations,
+	protobufAnnotationsOf,
+	protoFieldName,
+	wrappedScalars,
+} from './contract/protobuf/annotations.ts';
+export { capitalized, grpcMethodOf, grpcServiceOf } from './contract/protobuf/grpc-names.ts';
 export { type Issue, type JsonSchema, resolveReference, wireSchema } from './contract/schema.ts';
 export {
 	allowedTypes,

@@ -32,6 +32,7 @@ export type { InputOf, OutputOf, Schema } from './contract/schema.ts';
 
 // Services and apps.
 
+export type { ExternalApi } from './call/external-api.ts';
 export type { Logger } from './call/logger.ts';
 export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';

@@ -206,6 +206,8 @@ export class OperationHandler {
 
 	/** Whether the client may have another body of the same version: in another form, or from its time as a guest. */
 	#versionMayDiffer({ admission }: RequestContext): boolean {
+		// A service that sets the tag itself decides when a body has changed.
+		if (this.#output?.sets('etag')) return false;
 		if (this.#transform !== undefined || this.#vary !== '') return true;
 		return this.#route.operation.auth === 'public' && admission?.principal !== undefined;
 	}
@@ -239,7 +241,7 @@ export class OperationHandler {
 			ofError: (error) => {
 				const problem = problemOf(error, context.id, operation);
 				context.problemCode = problem.code;
-				const { body } = context.errors.responseOf(problem, context.request, operation.address);
+				const { body } = context.errors.responseOf(problem, context.request, operation);
 				return `event: problem\ndata: ${body.replaceAll(/\r\n?|\n/g, '\ndata: ')}\n\n`;
 			},
 			end: '',

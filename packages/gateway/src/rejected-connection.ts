@@ -38,11 +38,7 @@ export function rejectConnection(
 	];
 	const id = context?.id ?? uuidV7(clock, random);
 	const problem = problemOf(new FlotillaError(code, message), id, undefined);
-	const { status, headers, body } = errors.responseOf(
-		problem,
-		request,
-		context?.operation?.address,
-	);
+	const { status, headers, body } = errors.responseOf(problem, request, context?.operation);
 	const head = [
 		`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`,
 		...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),

@@ -36,6 +36,7 @@ export { findingText } from './findings/text.ts';
 export type { Failure, FailureKind, ReadRows } from './kernel/assertions.ts';
 export type { FaultRecord } from './kernel/fault-decisions.ts';
 export type { TraceEntry } from './kernel/trace.ts';
+export type { ApiHandlers } from './machine/api-doubles.ts';
 export type { SimulatedLogRecord } from './machine/logs.ts';
 export type { BrokerOfWorld } from './machine/simulated-broker.ts';
 export type { WebHandler } from './machine/web-doubles.ts';

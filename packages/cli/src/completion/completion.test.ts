@@ -22,7 +22,7 @@ test('commands are completed, and those below a command', async () => {
 		names.map((command) => command.name()),
 	);
 	assert.deepEqual(await offered('flotilla ver'), ['verify']);
-	assert.deepEqual(await offered('flotilla contract '), ['export', 'lock', 'diff']);
+	assert.deepEqual(await offered('flotilla contract '), ['import', 'export', 'lock', 'diff']);
 });
 
 test('options are those of the command that was typed', async () => {
@@ -33,7 +33,7 @@ test('options are those of the command that was typed', async () => {
 });
 
 test('values are completed: choices, error codes and models', async () => {
-	const formats = ['openapi', 'json-schema', 'asyncapi'];
+	const formats = ['openapi', 'json-schema', 'asyncapi', 'proto'];
 	assert.deepEqual(await offered('flotilla contract export '), formats);
 	assert.deepEqual(await offered('flotilla contract export --title export '), formats);
 	assert.deepEqual(await offered('flotilla run --log-level w'), ['warn']);

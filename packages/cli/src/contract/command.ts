@@ -1,24 +1,54 @@
 import { Argument, type Command, Option } from 'commander';
 import type { ExportArguments, Format } from './export.ts';
+import type { ImportArguments } from './import/import.ts';
 import type { DiffArguments, LockArguments } from './lock.ts';
 
-const FORMATS: readonly Format[] = ['openapi', 'json-schema', 'asyncapi'];
+const FORMATS: readonly Format[] = ['openapi', 'json-schema', 'asyncapi', 'proto'];
 
 /** `flotilla contract`: exports, locks and compares contracts. */
 export function addContract(cli: Command): void {
 	const contract = cli
 		.command('contract')
-		.description('Export contracts as OpenAPI or AsyncAPI, and detect breaking changes')
+		.description('Import and export contracts, and detect breaking changes')
 		.helpCommand(false);
+	addImport(contract);
 	addExport(contract);
 	addLock(contract);
 	addDiff(contract);
 }
 
+function addImport(contract: Command): void {
+	contract
+		.command('import')
+		.description(
+			'Write a contract for an existing API, from a .proto file or an OpenAPI 3 document',
+		)
+		.argument('<FILE>', 'a .proto file, or OpenAPI as JSON or YAML')
+		.option('--out <FILE>', 'the module to write (default: standard output)')
+		.option('--force', 'overwrite that module if it exists')
+		.option('--name <NAME>', 'the name of the contract (default: that of the service or the title)')
+		.option(
+			'--only <PATTERN...>',
+			'only these operation ids, tags, routes, services or methods; * matches anything',
+		)
+		.option('--auth <SCOPE>', 'the scope that callers of all operations need, or public')
+		.option(
+			'-I, --include <DIRECTORY...>',
+			'where to find imported .proto files, before the directories above FILE',
+		)
+		.addHelpText('after', IMPORT_EXAMPLES)
+		.action(async (file: string, options: ImportArguments) => {
+			const { importContracts } = await import('./import/import.ts');
+			await importContracts(file, options);
+		});
+}
+
 function addExport(contract: Command): void {
 	contract
 		.command('export')
-		.description('Export the contracts of an app as OpenAPI, JSON Schema or AsyncAPI')
+		.description(
+			'Export the contracts of an app as OpenAPI, JSON Schema, AsyncAPI or a .proto file',
+		)
 		.addArgument(new Argument('<FORMAT>', 'the format').choices(FORMATS))
 		.argument('[APP]', 'a module that exports contracts or an app, or the directory of an app')
 		.option('--out <FILE>', 'the file to write (default: standard output)')
@@ -28,6 +58,7 @@ function addExport(contract: Command): void {
 				'write nothing; exit with 1 if the file is out of date',
 			).conflicts('out'),
 		)
+		.option('--contract <NAME>', 'export only this one, such as orders or orders@1')
 		.option('--title <TITLE>', 'the title of the API (default: the name of the app)')
 		.option('--version <VERSION>', 'the version of the API (default: 1.0.0)')
 		.addHelpText('after', EXAMPLES)
@@ -70,6 +101,14 @@ function addDiff(contract: Command): void {
 		});
 }
 
+const IMPORT_EXAMPLES = `
+Examples:
+  flotilla contract import protos/library/v1/library.proto --out src/library.ts
+  flotilla contract import github.json --name github --only 'issues/*' 'GET /user' --out src/github.ts
+
+Everything that the contract does not express is listed on standard error, and at the top of the module.
+Exit codes: 0 done, 2 nothing was written`;
+
 const LOCK_EXAMPLES = `
 Examples:
   flotilla contract lock
@@ -92,6 +131,7 @@ Examples:
   flotilla contract export openapi --out openapi.json
   flotilla contract export openapi --check openapi.json
   flotilla contract export asyncapi src/contracts.ts --title Shop --version 2.1.0
+  flotilla contract export proto --contract orders --out orders.proto
 
 The output is deterministic, so it can be kept in version control.
 Exit codes: 0 done, 1 the checked file is out of date, 2 there are no contracts`;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { exitCodes, findProject } from '@flotilla/server/cli';
-import { readSettings } from '@flotilla/server/project';
+import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
+import { lockPath, readLock, readSettings } from '@flotilla/server/project';
 import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,
@@ -13,21 +13,23 @@ import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';
 
-export type Format = 'openapi' | 'json-schema' | 'asyncapi';
+export type Format = 'openapi' | 'json-schema' | 'asyncapi' | 'proto';
 
 /** The arguments of `flotilla contract export`. */
 export interface ExportArguments {
 	readonly out?: string;
 	readonly check?: string;
+	readonly contract?: string;
 	readonly title?: string;
 	readonly version?: string;
 }
 
-const documents: Readonly<Record<Format, (options: DocumentOptions) => unknown>> = {
-	openapi: openApiDocument,
-	'json-schema': jsonSchemaDocument,
-	asyncapi: asyncApiDocument,
-};
+const documents: Readonly<Record<Exclude<Format, 'proto'>, (options: DocumentOptions) => unknown>> =
+	{
+		openapi: openApiDocument,
+		'json-schema': jsonSchemaDocument,
+		asyncapi: asyncApiDocument,
+	};
 
 /** The default version of a document, as in the gateway. */
 const VERSION = '1.0.0';
@@ -36,17 +38,37 @@ const VERSION = '1.0.0';
 export async function exportContracts(
 	format: Format,
 	path: string | undefined,
-	{ out, check, title, version }: ExportArguments,
+	{ out, check, contract, title, version }: ExportArguments,
 ): Promise<number> {
 	const found = await findContracts(path);
+	const contracts = chosen(found.contracts, contract);
+	if (format === 'proto') {
+		const { exportedProto } = await import('./export-proto.ts');
+		const text = exportedProto(contracts, readLock(lockPath(found.directory)));
+		return check === undefined ? emit(text, out) : compare(check, text, String);
+	}
 	const document = documents[format]({
 		title: title ?? found.name,
 		version: version ?? VERSION,
-		contracts: found.contracts,
-		...(format === 'openapi' && (await asServed(found.contracts, path))),
+		contracts,
+		...(format === 'openapi' && (await asServed(contracts, path))),
 	});
-	if (check !== undefined) return compare(check, document);
-	const text = `${JSON.stringify(document, undefined, 2)}\n`;
+	if (check !== undefined) return compare(check, document, JSON.parse);
+	return emit(`${JSON.stringify(document, undefined, 2)}\n`, out);
+}
+
+function chosen(all: readonly Contract[], wanted: string | undefined): readonly Contract[] {
+	const found = all.filter(({ name, version }) =>
+		[undefined, name, `${name}@${version}`].includes(wanted),
+	);
+	if (found.length > 0) return found;
+	throw new UsageError(
+		`There is no contract '${wanted}'. There are: ${all.map(({ name }) => name).join(', ')}.`,
+	);
+}
+
+/** @returns The exit code. */
+async function emit(text: string, out: string | undefined): Promise<number> {
 	if (out === undefined) await print(text);
 	else writeText(out, text);
 	return exitCodes.ok;
@@ -75,10 +97,10 @@ function print(text: string): Promise<void> {
 }
 
 /** Compares the values and ignores the formatting. @returns The exit code. */
-function compare(path: string, document: unknown): number {
+function compare(path: string, document: unknown, parse: (text: string) => unknown): number {
 	let kept: unknown;
 	try {
-		kept = JSON.parse(readFileSync(path, 'utf8'));
+		kept = parse(readFileSync(path, 'utf8'));
 	} catch (error) {
 		console.error(`${path} is stale: it cannot be read (${(error as Error).message}).`);
 		return exitCodes.found;

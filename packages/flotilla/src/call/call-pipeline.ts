@@ -110,6 +110,11 @@ export class CallPipeline {
 		this.#register(local, false);
 	}
 
+	/** Adds an operation of an external API, which only callers in this process can reach. */
+	registerExternal(external: LocalOperation): void {
+		this.#register(external, true);
+	}
+
 	/** Sets how operations are called that do not run here. */
 	callElsewhere(remote: (operation: Operation) => LocalOperation): void {
 		this.#remote = remote;

@@ -3,7 +3,7 @@ import type { Context } from '../context/context.ts';
 import { currentContext } from '../context/current.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { stringOf } from '../errors/error-text.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
 import type { Host } from '../host/host.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
@@ -41,10 +41,7 @@ export class ResilientCallers {
 
 	/** Sets the gauges of all callers of the service together, because their names are not bounded. */
 	observe(metrics: Metrics, service: string): void {
-		if (this.#callers.size === 0) return;
-		const open = [...this.#callers.values()].filter(({ isPaused }) => isPaused);
-		const help = 'Names given to `resilient` whose circuit breaker is not closed.';
-		metrics.gauge('flotilla.resilient.open_circuits', help, { service }).value = open.length;
+		if (this.#callers.size > 0) reportOpenCircuits(metrics, service, [...this.#callers.values()]);
 	}
 
 	/** Returns the caller with that name. The options of the first call apply. */
@@ -58,10 +55,27 @@ export class ResilientCallers {
 	};
 }
 
-class ExternalCaller implements ResilientCaller {
+export function reportOpenCircuits(
+	metrics: Metrics,
+	service: string,
+	callers: readonly ExternalCaller[],
+): void {
+	const open = callers.filter(({ isPaused }) => isPaused);
+	const help =
+		'External APIs, and names given to `resilient`, whose circuit breaker is not closed.';
+	metrics.gauge('flotilla.resilient.open_circuits', help, { service }).value = open.length;
+}
+
+/** The rules for one request. The operations of an external API differ in them, but share their breaker and bulkhead. */
+interface RequestPolicy extends Required<Omit<ResilienceOptions, 'concurrency'>> {
+	/** Whether an error is a valid response, which is neither retried nor counted as a failure. */
+	readonly isResponse: (error: unknown) => boolean;
+}
+
+export class ExternalCaller implements ResilientCaller {
 	readonly #name: string;
 	readonly #parts: CallerParts;
-	readonly #options: Required<ResilienceOptions>;
+	readonly #options: Required<ResilienceOptions> & RequestPolicy;
 	readonly #bulkhead: Bulkhead;
 	readonly #breaker = new CircuitBreaker();
 	readonly #budget = new RetryBudget();
@@ -78,7 +92,7 @@ class ExternalCaller implements ResilientCaller {
 		this.#name = name;
 		this.#details = { operation: name };
 		this.#parts = parts;
-		this.#options = { concurrency, attemptTimeoutMs, retries };
+		this.#options = { concurrency, attemptTimeoutMs, retries, isResponse: isDeclaredError };
 		this.#bulkhead = new Bulkhead(concurrency);
 	}
 
@@ -86,7 +100,10 @@ class ExternalCaller implements ResilientCaller {
 		return this.#breaker.state !== 'closed';
 	}
 
-	async run<T>(work: (signal: AbortSignal) => Promise<T> | T): Promise<T> {
+	async run<T>(
+		work: (signal: AbortSignal) => Promise<T> | T,
+		policy: RequestPolicy = this.#options,
+	): Promise<T> {
 		const context = currentContext();
 		if (!this.#bulkhead.enter(context?.priority ?? 'normal')) {
 			const message = `'${this.#name}' was not called: ${this.#options.concurrency} requests to it are in progress already.`;
@@ -101,17 +118,13 @@ class ExternalCaller implements ResilientCaller {
 				const period = this.#breaker.begin(beganMs);
 				const attempt = new Cancellation();
 				try {
-					const result = await this.#attempt(work, attempt, context?.cancellation);
+					const result = await this.#attempt(work, attempt, context?.cancellation, policy);
 					this.#breaker.end(period, 'succeeded', this.#nowMs());
 					return result;
 				} catch (error) {
 					const tookMs = this.#nowMs() - beganMs;
-					this.#failed(
-						period,
-						endOf(error, attempt, tookMs, this.#options.attemptTimeoutMs),
-						error,
-					);
-					await this.#beforeRetry(error, attempts, context);
+					this.#failed(period, endOf(error, attempt, tookMs, policy), error);
+					await this.#beforeRetry(error, attempts, context, policy);
 				}
 			}
 		} finally {
@@ -120,11 +133,20 @@ class ExternalCaller implements ResilientCaller {
 	}
 
 	/** Waits for the next attempt. Throws the error if there is none. */
-	#beforeRetry(error: unknown, attempts: number, context: Context | undefined): Promise<void> {
+	#beforeRetry(
+		error: unknown,
+		attempts: number,
+		context: Context | undefined,
+		policy: RequestPolicy,
+	): Promise<void> {
 		const { clock, random } = this.#parts.host;
-		const waitMs = random.next() * backoffMs(attempts, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
+		const askedMs = isFlotillaError(error, 'FLOTILLA_EXTERNAL_FAILED')
+			? Number(error.details.retryAfterMs ?? 0)
+			: 0;
+		const waitMs = askedMs + random.next() * backoffMs(attempts, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 		const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
-		const isLast = attempts > this.#options.retries || isDeclaredError(error);
+		const isLast =
+			attempts > policy.retries || policy.isResponse(error) || askedMs > BACKOFF_MAX_MS;
 		const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;
 		if (isLast || isLeft || !this.#budget.take(this.#nowMs())) throw error;
 		return sleep(clock, waitMs, context?.cancellation);
@@ -135,8 +157,8 @@ class ExternalCaller implements ResilientCaller {
 		work: (signal: AbortSignal) => Promise<T> | T,
 		attempt: Cancellation,
 		caller: Cancellation | undefined,
+		{ attemptTimeoutMs }: RequestPolicy,
 	): Promise<T> {
-		const { attemptTimeoutMs } = this.#options;
 		return new Promise((resolve, reject) => {
 			const release = (): void => {
 				timer.cancel();
@@ -190,9 +212,9 @@ function endOf(
 	error: unknown,
 	{ reason }: Cancellation,
 	tookMs: number,
-	attemptTimeoutMs: number,
+	{ attemptTimeoutMs, isResponse }: RequestPolicy,
 ): CallEnd {
-	if (isDeclaredError(error)) return 'succeeded';
+	if (isResponse(error)) return 'succeeded';
 	if (reason !== undefined && isImpatience(reason.code, tookMs, attemptTimeoutMs))
 		return 'cancelled';
 	return reason === undefined || reason.code === 'FLOTILLA_DEADLINE_EXCEEDED'

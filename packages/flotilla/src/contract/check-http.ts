@@ -16,6 +16,7 @@ const CHOICES = {
 	unknownFields: ['reject', 'ignore'],
 	unknownQueryParameters: ['reject', 'ignore'],
 	trailingSlash: ['strict', 'ignore'],
+	declaredErrors: ['problem', 'data'],
 } as const;
 
 /** Whether a response may get this header from an app. The gateway sets the others itself. */

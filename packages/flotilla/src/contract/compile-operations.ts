@@ -107,6 +107,7 @@ const knownKeys = [
 	'output',
 	'errors',
 	'http',
+	'grpc',
 	'auth',
 	'timeoutMs',
 	'deprecated',
@@ -136,7 +137,7 @@ const bindingKeys = [
 ];
 /** No segment is empty but the last, and each has at most one field. */
 const ROUTE = /^(GET|POST|PUT|PATCH|DELETE) ((?:\/(?!\/)[\w.~:@-]*(?:\{\w+\}[\w.~:@-]*)?)+)$/;
-const commandKeys = ['idempotent', ...laneKeys, 'from'];
+const commandKeys = ['idempotent', 'deduplicatedBy', ...laneKeys, 'from'];
 
 /** Validates and compiles every operation of a contract. */
 export function compileOperations(
@@ -292,7 +293,7 @@ function compileHttp(
 		headerNames: namesOf(binding.headers),
 		bodyField: binding.body,
 		otherFields: method === 'GET' || binding.body !== undefined ? 'query' : 'body',
-		acceptsForms: binding.form === true,
+		acceptsForms: Boolean(binding.form),
 		responseHeaderNames: namesOf(binding.responseHeaders),
 		responseBodyField: binding.responseBody,
 		status,

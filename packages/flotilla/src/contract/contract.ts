@@ -50,7 +50,16 @@ export function contract<const Name extends string, const Definition extends Con
 			`The version of the contract '${name}' is ${definition.version}, but must be a whole number from 1.`,
 		);
 	}
-	const known = ['version', 'description', 'deprecated', 'http', 'queries', 'commands', 'events'];
+	const known = [
+		'version',
+		'description',
+		'deprecated',
+		'http',
+		'grpc',
+		'queries',
+		'commands',
+		'events',
+	];
 	rejectUnknownKeys(`The contract '${name}'`, definition, known);
 	return {
 		'~flotilla': 'contract',

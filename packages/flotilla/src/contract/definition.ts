@@ -49,8 +49,11 @@ export interface HttpBinding {
 	readonly headers?: Readonly<Record<string, string>>;
 	/** The field of the input whose value is the whole body, such as a list. */
 	readonly body?: string;
-	/** Whether the body may also be a form without files: `application/x-www-form-urlencoded` or `multipart/form-data`. */
-	readonly form?: boolean;
+	/**
+	 * Whether the body may also be a form without files: `application/x-www-form-urlencoded` or `multipart/form-data`. With
+	 * `preferred`, calls of an external API send the first of these instead of JSON.
+	 */
+	readonly form?: boolean | 'preferred';
 	/**
 	 * The status of a successful response: 200 to 299, or a redirect (301, 302, 303, 307, 308) with `Location` among its
 	 * `responseHeaders`. Default: 200, or 204 without an output.
@@ -120,6 +123,8 @@ export interface OperationDefinition {
 	/** Expected errors, by name: part of the interface, and recorded like any result. */
 	readonly errors?: Readonly<Record<string, Schema | ErrorOf>>;
 	readonly http?: HttpRoute | HttpBinding;
+	/** The name of its gRPC method, if that is not its own name with a capital letter. */
+	readonly grpc?: { readonly method: string };
 	/** The permitted callers: `public`, or principals with this scope. Required when there is an `http` binding. */
 	readonly auth?: string;
 	/** The default timeout of callers, 1 to 3_600_000 ms. By default the limit `callTimeoutMs`, and none for streams. */
@@ -165,6 +170,13 @@ export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	 * A repetition may come after later commands, so it does not suit a command that overwrites a value.
 	 */
 	readonly idempotent?: boolean;
+	/**
+	 * For a command of an external API: the header, or the string field of the input, by which that API recognises a repeated
+	 * request. Calls put their idempotency key there, and only then are they retried.
+	 */
+	readonly deduplicatedBy?:
+		| { readonly header: string; readonly field?: undefined }
+		| { readonly field: string; readonly header?: undefined };
 	/**
 	 * The upcasters of the input, as for an event. They convert the input of jobs and of other services' calls that were
 	 * made with an earlier schema version. Requests through the gateway must have the current form.
@@ -221,6 +233,8 @@ export interface ContractDefinition {
 	readonly deprecated?: Deprecation;
 	/** The conventions of its HTTP API, if they differ from the default: paths, credentials and strictness. */
 	readonly http?: HttpShape;
+	/** The service of an existing `.proto` file for which it stands, with its package: `library.v1.Library`. */
+	readonly grpc?: { readonly service: string };
 	/** Operations that change nothing. */
 	readonly queries?: Readonly<Record<string, QueryDefinition>>;
 	/** Operations that change state. */

@@ -39,6 +39,8 @@ export interface HttpShape {
 	readonly unknownQueryParameters?: 'reject' | 'ignore';
 	/** With `ignore`, each path matches with and without a slash at its end. Default: `strict`. */
 	readonly trailingSlash?: 'strict' | 'ignore';
+	/** The body of a declared error: problem details, the default, or only its `data`. */
+	readonly declaredErrors?: 'problem' | 'data';
 }
 
 /** The path before the routes of a contract: `/v1`, `/api`, or an empty string. */

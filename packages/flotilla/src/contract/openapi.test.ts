@@ -239,7 +239,10 @@ test('an older version has its own names beside the newer one, and may be deprec
 			contract('things', { version: 1, deprecated, queries: get(z.object({ old: z.string() })) }),
 		],
 	}) as unknown as { paths: Record<string, { get: Record<string, unknown> }>; tags: object[] };
-	assert.deepEqual(both.tags, [{ name: 'things.v1' }, { name: 'things' }]);
+	assert.deepEqual(both.tags, [
+		{ name: 'things.v1', 'x-flotilla': { name: 'things', version: 1 } },
+		{ name: 'things', 'x-flotilla': { name: 'things', version: 2 } },
+	]);
 	const [old, now] = [both.paths['/v1/it']?.get, both.paths['/v2/it']?.get];
 	assert.deepEqual([old?.operationId, old?.deprecated], ['things.v1.get', true]);
 	assert.deepEqual([now?.operationId, now?.deprecated], ['things.get', undefined]);

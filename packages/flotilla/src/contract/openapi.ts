@@ -4,6 +4,7 @@ import type { HttpOperation, Operation } from './compile-operations.ts';
 import type { Contract } from './contract.ts';
 import type { ContractDocument, DocumentOptions } from './document.ts';
 import { placeOf } from './http-places.ts';
+import { contractHints, operationHints } from './openapi-hints.ts';
 import { securityOf, securitySchemesOf } from './openapi-security.ts';
 import { compareText, inOrder } from './order.ts';
 import { type JsonSchema, resolveReference } from './schema.ts';
@@ -41,7 +42,7 @@ export function openApiDocument(options: OpenApiOptions): ContractDocument {
 			const path = paths.get(http.path) ?? new Map<string, unknown>();
 			path.set(
 				http.method.toLowerCase(),
-				describeOperation({ ...operation, service }, components, formatted),
+				describeOperation(contract, { ...operation, service }, components, formatted),
 			);
 			paths.set(http.path, path);
 		}
@@ -55,6 +56,7 @@ export function openApiDocument(options: OpenApiOptions): ContractDocument {
 			...(contract.definition.description === undefined
 				? {}
 				: { description: contract.definition.description }),
+			'x-flotilla': contractHints(contract),
 		})),
 		paths: Object.fromEntries(
 			[...paths]
@@ -77,6 +79,7 @@ function groupOf({ name, version }: Contract, all: readonly Contract[]): string 
 
 /** @param formatted The responses for errors, if the gateway formats them. */
 function describeOperation(
+	contract: Contract,
 	operation: Operation,
 	components: Components,
 	formatted: object | undefined,
@@ -90,6 +93,11 @@ function describeOperation(
 	const parameters = parametersOf(operation, http, fields, adopt);
 	const requestBody = body && requestBodyOf(http, adopt(body.schema), body.required);
 	const errors = formatted ?? problemsOf(operation, http, body !== undefined, components);
+	const hints = operationHints(contract, operation, components, {
+		input: body?.schema,
+		output: responseBodyOf(operation, http),
+		hasProblems: formatted === undefined && http.shape.declaredErrors !== 'data',
+	});
 	const isUsual = (operation.kind === 'query') === (http.method === 'GET');
 	return {
 		operationId: prefix,
@@ -104,7 +112,9 @@ function describeOperation(
 			[http.status]: successOf(operation, http, components),
 			...(isConditional(operation, http) && { 304: notModified }),
 			...errors,
+			...(http.shape.declaredErrors === 'data' && errorDataOf(operation, errors, components)),
 		},
+		...(Object.keys(hints).length > 0 && { 'x-flotilla': hints }),
 	};
 }
 
@@ -236,7 +246,9 @@ function problemsOf(
 			known.schemas.push(schema);
 		}
 	};
-	for (const { code, status, data } of errors.values()) {
+	for (const { code, status, data } of http.shape.declaredErrors === 'data'
+		? []
+		: errors.values()) {
 		const schema = components.adopt(data.json, `${service}.${name}.${code}`);
 		reject(status, code, declaredProblem(code, schema));
 	}
@@ -247,6 +259,31 @@ function problemsOf(
 			problemOf(status, codes, oneSchema(schemas)),
 		]),
 	);
+}
+
+/** The responses whose bodies are the data of declared errors. A problem of the platform may have the same status. */
+function errorDataOf(
+	{ errors, service, name }: Operation,
+	others: object,
+	components: Components,
+): object {
+	const responses = [...Map.groupBy(errors.values(), ({ status }) => status)].map(
+		([status, same]) => {
+			const schema = oneSchema(
+				same.map(({ code, data }) => components.adopt(data.json, `${service}.${name}.${code}`)),
+			);
+			const other: { readonly description?: string; readonly content?: object } =
+				Reflect.get(others, status) ?? {};
+			const description = [...same.map(({ code }) => `\`${code}\``), other.description ?? []]
+				.flat()
+				.join(', ');
+			return [
+				status,
+				{ ...other, description, content: { 'application/json': { schema }, ...other.content } },
+			];
+		},
+	);
+	return Object.fromEntries(responses);
 }
 
 function isConditional(operation: Operation, http: HttpOperation): boolean {

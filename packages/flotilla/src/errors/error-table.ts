@@ -68,6 +68,19 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Search the logs of the service for the trace id.',
 	},
+	FLOTILLA_EXTERNAL_FAILED: {
+		when: 'An external API could not be reached, was busy, or has failed.',
+		effect: 'unknown',
+		status: 503,
+		remedy:
+			'Retry later. If the effect is unknown, a command that the API does not deduplicate may then take effect twice.',
+	},
+	FLOTILLA_EXTERNAL_REJECTED: {
+		when: 'An external API responded with an error or a redirect that its contract does not declare.',
+		effect: 'none',
+		status: 500,
+		remedy: 'See `details.body`. Fix the request, the URL or the token, or declare the error.',
+	},
 	FLOTILLA_DOUBLE_INCOMPLETE: {
 		when: 'A test called an operation that its double does not implement.',
 		effect: 'none',

@@ -2,7 +2,7 @@ import { sql } from '../database/sql.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
-import { type App, contractsOf } from '../service/app.ts';
+import { type App, contractsOf, isExternalApi } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
 import type { Health } from './fleet.ts';
@@ -33,7 +33,9 @@ export class HealthCheck {
 	constructor(parts: HealthCheckParts) {
 		this.#parts = parts;
 		const { app, services, peers } = parts;
-		const needed = services.flatMap(({ needs }) => Object.values(needs));
+		const needed = services
+			.flatMap(({ needs }) => Object.values(needs))
+			.filter((need) => !isExternalApi(app, need));
 		// A process without services is there to call those of the app.
 		const called = services.length > 0 ? needed : contractsOf(app);
 		const names = called.map(({ name, version }) => `${name}@${version}`);

@@ -4,7 +4,7 @@ import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
 import type { Host } from '../host/host.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
-import { type App, addressesServed, contractsOf } from '../service/app.ts';
+import { type App, addressesServed, contractsOf, isExternalApi } from '../service/app.ts';
 import { isDatabaseGroup } from '../service/database-group.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
@@ -39,7 +39,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare, limits, networking, migrating, admitting } =
+	const { services, settings, rerunShare, limits, networking, migrating, admitting, external } =
 		await checked(app, options, host);
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
@@ -109,6 +109,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			transport,
 			networking,
 			admitting,
+			external,
 			registry,
 			member,
 			policies,
@@ -166,7 +167,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkOptionNames(options);
 	const limits = resolveLimits(options.limits);
 	const services = servedServices(app, options);
-	if (options.transport === undefined) checkNeeds(app.name, services);
+	if (options.transport === undefined) checkNeeds(app, services);
 	const isGroup = isDatabaseGroup(options.databases);
 	if (isGroup) rejectPostgresInGroup(services);
 	const networking =
@@ -175,6 +176,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const migrating = hasDatabases ? await import('./migrate-at-start.ts') : undefined;
 	const admitting =
 		(networking ?? migrating) && (await import('../call/admission/call-admission.ts'));
+	const external = app.externalApis.length > 0 ? await import('./external-apis.ts') : undefined;
 	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
@@ -186,9 +188,12 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
-	checkLaneOverrides(options.lanes ?? {}, contractsOf(app));
+	checkLaneOverrides(options.lanes ?? {}, [
+		...contractsOf(app),
+		...app.externalApis.map(({ contract }) => contract),
+	]);
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare, limits, networking, migrating, admitting };
+	return { services, settings, rerunShare, limits, networking, migrating, admitting, external };
 }
 
 function rejectPostgresInGroup(services: readonly Service[]): void {
@@ -250,14 +255,14 @@ export function servedServices(app: App, { serve }: Pick<RunOptions, 'serve'>): 
 }
 
 /** Without a transport, this process must run every service that its services need. */
-function checkNeeds(app: string, services: readonly Service[]): void {
+function checkNeeds(app: App, services: readonly Service[]): void {
 	const present = addressesServed(services);
 	for (const { contract, needs } of services) {
 		for (const need of Object.values(needs)) {
-			if (present.includes(`${need.name}@${need.version}`)) continue;
+			if (present.includes(`${need.name}@${need.version}`) || isExternalApi(app, need)) continue;
 			throw new FlotillaError(
 				'FLOTILLA_SERVICE_INVALID',
-				`The service '${contract.name}' needs '${need.name}@${need.version}', which the app '${app}' lacks.`,
+				`The service '${contract.name}' needs '${need.name}@${need.version}', which the app '${app.name}' lacks.`,
 			);
 		}
 	}

@@ -15,7 +15,13 @@ import type { LockStore } from '../host/lock-store.ts';
 import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
 import type { Limits } from '../limits.ts';
-import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
+import {
+	type App,
+	addressesServed,
+	contractsOf,
+	contractsServed,
+	externalApisOf,
+} from '../service/app.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type { FeatureFactory, FeatureInstance, FeatureParts } from '../service/feature.ts';
 import { missingTransactionMembers } from '../service/feature-members.ts';
@@ -51,6 +57,8 @@ interface RunningFleetParts {
 	readonly adminToken: string | undefined;
 	readonly isSimulated: boolean;
 	readonly appDir: string | undefined;
+	/** Loaded if the app has external APIs. */
+	readonly external?: typeof import('./external-apis.ts') | undefined;
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
@@ -154,7 +162,11 @@ export class RunningFleet implements Fleet {
 			},
 			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
-		this.#features = features.map(({ instance }) => instance);
+		const external = parts.external?.externalApisFeature(externalApisOf(app, services), {
+			...parts,
+			calls,
+		});
+		this.#features = [...(external ? [external] : []), ...features.map(({ instance }) => instance)];
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}

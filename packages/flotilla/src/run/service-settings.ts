@@ -8,7 +8,7 @@ import {
 import { nearest } from '../errors/nearest.ts';
 import { rejectProblems } from '../errors/unknown-options.ts';
 import type { Host } from '../host/host.ts';
-import type { App } from '../service/app.ts';
+import { type App, externalApisOf } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
 
 /**
@@ -22,7 +22,7 @@ export async function readSettings(
 	given: Readonly<Record<string, object>> = {},
 	{ environment = {} }: Host,
 ): Promise<ReadonlyMap<string, unknown>> {
-	const known = app.services.map(({ contract }) => contract.name);
+	const known = [...app.services, ...app.externalApis].map(({ contract }) => contract.name);
 	const problems = Object.keys(given)
 		.filter((name) => !known.includes(name))
 		.map(
@@ -30,7 +30,7 @@ export async function readSettings(
 				`'settings' names '${name}', which the app lacks. Did you mean '${nearest(name, known)}'?`,
 		);
 	const settings = new Map<string, unknown>();
-	for (const { contract, settings: schema } of services) {
+	for (const { contract, settings: schema } of [...services, ...externalApisOf(app, services)]) {
 		const { name } = contract;
 		if (schema === undefined) {
 			if (Object.keys(given[name] ?? {}).length > 0)

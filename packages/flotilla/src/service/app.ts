@@ -1,3 +1,4 @@
+import type { ExternalApi } from '../call/external-api.ts';
 import type { Contract } from '../contract/contract.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { OlderVersion } from './older-version.ts';
@@ -11,6 +12,8 @@ export interface App {
 	readonly services: readonly Service[];
 	/** The contracts of services that other apps run, such as one in another language. */
 	readonly external: readonly Contract[];
+	/** The servers that its services call over HTTP or gRPC. */
+	readonly externalApis: readonly ExternalApi[];
 	/** The features that apply to all services, and run in every process. */
 	readonly features: readonly Feature[];
 }
@@ -19,7 +22,7 @@ export interface App {
  * Groups services into an app.
  *
  * @param name 1 to 40 of `a-z`, `0-9` and `-`, starting with a letter.
- * @param services Services, and the older versions of their contracts that they serve too.
+ * @param services Services, the older versions of their contracts that they serve too, and the external APIs that they need.
  * @param options.external The contracts of services that other apps run, possibly in several versions. Processes with
  *   a `transport` find their instances in its registry, and the gateway serves their routes.
  * @param options.features Features for all services, such as middleware: results of `feature()` from `flotilla/feature`.
@@ -31,7 +34,7 @@ export interface App {
  */
 export function app(
 	name: string,
-	services: readonly (Service | OlderVersion)[],
+	services: readonly (Service | OlderVersion | ExternalApi)[],
 	{ external = [], features = [] }: Partial<Pick<App, 'external' | 'features'>> = {},
 ): App {
 	const reject = (reason: string): never => {
@@ -41,13 +44,14 @@ export function app(
 		reject(`The app name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`);
 	}
 	const stray = services.findIndex(
-		(one) => one?.['~flotilla'] !== 'service' && one?.['~flotilla'] !== 'older-version',
+		(one) => !['service', 'older-version', 'external-api'].includes(one?.['~flotilla']),
 	);
 	if (stray !== -1) {
 		reject(`Entry ${stray + 1} of the app '${name}' is no service: list the results of service().`);
 	}
 	const own = services.filter((one) => one['~flotilla'] === 'service');
 	const older = services.filter((one) => one['~flotilla'] === 'older-version');
+	const externalApis = services.filter((one) => one['~flotilla'] === 'external-api');
 	for (const { contract, current } of older) {
 		if (own.some((one) => one.contract === current)) continue;
 		reject(
@@ -59,13 +63,16 @@ export function app(
 		if (added.length === 0) return service;
 		return { ...service, olderVersions: [...(service.olderVersions ?? []), ...added] };
 	});
-	const twice = firstTwice(own.map(({ contract }) => contract.name));
+	const twice = firstTwice([...own, ...externalApis].map(({ contract }) => contract.name));
 	if (twice !== undefined) {
 		reject(
 			`The app '${name}' has two services named '${twice}'. One service can serve older versions: see olderVersion().`,
 		);
 	}
-	const addresses = contractsOf({ services: all, external }).map(addressOf);
+	const addresses = [
+		...contractsOf({ services: all, external }),
+		...externalApis.map(({ contract }) => contract),
+	].map(addressOf);
 	const same = firstTwice(addresses);
 	if (same !== undefined) reject(`The app '${name}' has ${same} twice.`);
 	checkFeatures(`\`features\` of the app '${name}'`, features);
@@ -76,7 +83,7 @@ export function app(
 			`The app '${name}' has two different features named '${ambiguous}'. Share one value, or rename one.`,
 		);
 	}
-	return { '~flotilla': 'app', name, services: all, external, features };
+	return { '~flotilla': 'app', name, services: all, external, externalApis, features };
 }
 
 function firstTwice(names: readonly string[]): string | undefined {
@@ -106,4 +113,18 @@ export function contractsOf({
 	external,
 }: Pick<App, 'services' | 'external'>): readonly Contract[] {
 	return [...contractsServed(services), ...external];
+}
+
+/** The external APIs that these services need. */
+export function externalApisOf(
+	{ externalApis }: App,
+	services: readonly Service[],
+): readonly ExternalApi[] {
+	const needed = services.flatMap(({ needs }) => Object.values(needs)).map(addressOf);
+	return externalApis.filter(({ contract }) => needed.includes(addressOf(contract)));
+}
+
+/** Whether a contract stands for an external API, so that no instance serves it. */
+export function isExternalApi({ externalApis }: App, needed: Contract): boolean {
+	return externalApis.some(({ contract }) => addressOf(contract) === addressOf(needed));
 }

@@ -1,12 +1,25 @@
-import type { Field, FieldType, MessageType } from '@flotilla/http/protobuf';
+import {
+	enumType,
+	type Field,
+	type FieldType,
+	isMessage,
+	type MessageType,
+	messageType,
+	protoJsonTypes,
+	zeroOf,
+} from '@flotilla/http/protobuf';
+import { type Contract, FlotillaError } from 'flotilla';
 import {
 	type ContractsLock,
+	capitalized,
 	type Form,
 	fieldNumbers,
 	formsOf,
 	type JsonSchema,
 	type LocatedSchema,
+	protobufAnnotationsOf,
 	protocolKind,
+	protoFieldName,
 } from 'flotilla/gateway';
 
 /** A schema as a message. A value that is no object travels in the field `value` of one. */
@@ -15,39 +28,59 @@ export interface SchemaMessage {
 	readonly isWrapped: boolean;
 }
 
-/** The messages of one contract, made from its locked schemas. */
+/** The message that carries a value. */
+export function wrapped({ isWrapped }: SchemaMessage, value: unknown): unknown {
+	return isWrapped ? { value } : (value ?? {});
+}
+
+/** The value in a message. */
+export function unwrapped({ isWrapped }: SchemaMessage, message: unknown): unknown {
+	return isWrapped ? (message as { readonly value?: unknown } | null)?.value : message;
+}
+
+const empty = messageType('google.protobuf.Empty', {});
+
+/** The messages of one contract, made from its locked schemas. Names, numbers and types from `flotilla/protobuf` come first. */
 export class ContractMessages {
 	readonly #lock: ContractsLock;
 	/** `orders.v1` */
 	readonly #contract: string;
 	readonly #package: string;
+	/** Whether it stands for a service of an existing `.proto` file. */
+	readonly #isImported: boolean;
 	readonly #root: { readonly $defs: Readonly<Record<string, JsonSchema>> };
 	readonly #types = new Map<string, MessageType>();
 
-	constructor(lock: ContractsLock, contract: string) {
+	constructor(lock: ContractsLock, { name, version, definition }: Contract) {
+		const contract = `${name}.v${version}`;
+		this.#isImported = definition.grpc !== undefined;
 		this.#lock = lock;
 		this.#contract = contract;
-		this.#package = packageOf(contract);
+		this.#package = contract.replaceAll('-', '_');
 		this.#root = { $defs: lock.contracts[contract]?.$defs ?? {} };
-	}
-
-	/** All messages that were asked for, with those inside of them. */
-	get types(): readonly MessageType[] {
-		return [...this.#types.values()];
 	}
 
 	/** The message of a schema with a name in the lock, such as `place.input`. An absent schema has no fields. */
 	of(name: string): SchemaMessage {
 		const schema = this.#root.$defs[name];
-		if (schema === undefined) return { type: this.#add(name, new Map()), isWrapped: false };
-		const { type, shape } = this.#kindOf({ schema, name });
-		if (typeof type === 'object' && shape === 'single') return { type, isWrapped: false };
-		const value: Field = { number: 1, name: 'value', type, shape, absent: absentOf(shape, true) };
+		if (schema === undefined)
+			return { type: this.#isImported ? empty : this.#add(name, new Map()), isWrapped: false };
+		const { type, shape, key } = this.#kindOf({ schema, name });
+		if (isMessage(type) && type.json === undefined && shape === 'single')
+			return { type, isWrapped: false };
+		const value: Field = {
+			number: 1,
+			name: 'value',
+			type,
+			shape,
+			key,
+			absent: absentOf(shape, true),
+		};
 		return { type: this.#add(`${name}.value`, new Map([[1, value]])), isWrapped: true };
 	}
 
-	#add(name: string, fields: MessageType['fields']): MessageType {
-		const type = { name: `${this.#package}.${this.#messageName(name)}`, fields };
+	#add(name: string, fields: MessageType['fields'], declared?: string): MessageType {
+		const type = { name: declared ?? `${this.#package}.${this.#messageName(name)}`, fields };
 		this.#types.set(name, type);
 		return type;
 	}
@@ -62,10 +95,13 @@ export class ContractMessages {
 
 	#kindOf(
 		located: LocatedSchema,
-	): Pick<Field, 'type' | 'shape'> & { readonly isNullable: boolean } {
+	): Pick<Field, 'type' | 'shape' | 'key'> & { readonly isNullable: boolean } {
 		const forms = formsOf(located, this.#root);
 		const isNullable = forms.some(isNull);
 		const [form] = forms.filter((one) => !isNull(one));
+		const declared = declaredType(form ?? forms[0]);
+		if (declared !== undefined)
+			return { type: declared, shape: 'single', isNullable: isNullable && form !== undefined };
 		const kind = protocolKind(forms);
 		if (form === undefined) return { type: 'value', shape: 'single', isNullable };
 		switch (kind.gRPC) {
@@ -83,6 +119,7 @@ export class ContractMessages {
 				return {
 					type: this.#itemOf(form, form.node.additionalProperties),
 					shape: 'map',
+					key: protoJsonTypes.get(protobufAnnotationsOf(form.node)['x-protobuf-key'] ?? ''),
 					isNullable,
 				};
 			default:
@@ -102,34 +139,73 @@ export class ContractMessages {
 		if (known !== undefined) return known;
 		const fields = new Map<number, Field>();
 		// Known before its fields are, because it may contain itself.
-		const type = this.#add(name, fields);
-		const required = new Set((node.required ?? []) as readonly string[]);
-		const properties = node.properties as Readonly<Record<string, unknown>>;
-		for (const [field, number] of fieldNumbers(this.#lock, this.#contract, name)) {
-			if (!Object.hasOwn(properties, field)) continue;
-			const located = { schema: properties[field], name: `${name}.${field}` };
-			const { type, shape, isNullable } = this.#kindOf(located);
-			const absent = required.has(field) ? absentOf(shape, isNullable) : 'nothing';
-			fields.set(number, { number, name: field, type, shape, absent });
+		const type = this.#add(name, fields, protobufAnnotationsOf(node)['x-protobuf-message']);
+		for (const [field, number] of this.#numbersOf(name, node)) {
+			const other = fields.get(number)?.name;
+			if (other !== undefined)
+				this.#reject(`${name} has the number ${number} for both '${other}' and '${field}'`);
+			fields.set(number, { number, ...this.#fieldOf(name, node, field) });
 		}
 		return type;
 	}
+
+	#numbersOf(name: string, node: JsonSchema): readonly (readonly [string, number])[] {
+		const properties = node.properties as JsonSchema;
+		const declared = Object.entries(properties).map(
+			([field, schema]) =>
+				[field, protobufAnnotationsOf(schema)['x-protobuf-field']?.number] as const,
+		);
+		if (!('x-protobuf-message' in node) && declared.every(([, number]) => number === undefined)) {
+			return [...fieldNumbers(this.#lock, this.#contract, name)].filter(([field]) =>
+				Object.hasOwn(properties, field),
+			);
+		}
+		return declared.map(([field, number]) => [
+			field,
+			number ??
+				this.#reject(
+					`${name}.${field} needs a number, like the other fields: proto.field(number, schema)`,
+				),
+		]);
+	}
+
+	#fieldOf(owner: string, node: JsonSchema, name: string): Omit<Field, 'number'> {
+		const schema = (node.properties as Readonly<Record<string, JsonSchema>>)[name];
+		const { isNullable, ...kind } = this.#kindOf({ schema, name: `${owner}.${name}` });
+		const isRequired = ((node.required ?? []) as readonly string[]).includes(name);
+		const absent = isRequired ? absentOf(kind.shape, isNullable) : 'nothing';
+		if (!('x-protobuf-message' in node)) return { name, ...kind, absent };
+		const { name: declaredName = protoFieldName(name), oneof } =
+			protobufAnnotationsOf(schema)['x-protobuf-field'] ?? {};
+		const field = { name, ...kind, declaredName, oneof };
+		// The decoder supplies these defaults, because a validator would not apply its rules to them.
+		if (kind.shape !== 'single') return { ...field, absent: 'empty' };
+		const isScalar = !isMessage(kind.type) && kind.type !== 'value' && !isNullable;
+		const hasZero = isScalar && (isRequired || schema?.default === zeroOf(kind.type));
+		return { ...field, absent: hasZero ? 'zero' : absent };
+	}
+
+	#reject(reason: string): never {
+		throw new FlotillaError(
+			'FLOTILLA_CONTRACT_INVALID',
+			`${this.#contract} is invalid: ${reason}.`,
+		);
+	}
+}
+
+function declaredType(form: Form | undefined): FieldType | undefined {
+	const { 'x-protobuf-enum': declared, 'x-protobuf-type': name = '' } = protobufAnnotationsOf(
+		form?.node,
+	);
+	return declared === undefined
+		? protoJsonTypes.get(name)
+		: enumType(declared.name, declared.values);
 }
 
 /** Returns how an object represents a required field that is absent in its message. */
 function absentOf(shape: Field['shape'], isNullable: boolean): Field['absent'] {
 	if (shape !== 'single') return 'empty';
 	return isNullable ? 'null' : 'nothing';
-}
-
-/** The package of a contract: `order_history.v1` for `order-history.v1`. */
-export function packageOf(contract: string): string {
-	return contract.replaceAll('-', '_');
-}
-
-/** `OrderHistory` for `order-history`, `CancelAll` for `cancelAll`. */
-export function capitalized(name: string): string {
-	return name.replaceAll(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase());
 }
 
 function isNull({ type, node }: Form): boolean {

@@ -1,156 +1,143 @@
-import { create, toBinary } from '@bufbuild/protobuf';
+import { create, type DescFile, toBinary } from '@bufbuild/protobuf';
+import * as wellKnown from '@bufbuild/protobuf/wkt';
 import {
 	type DescriptorProto,
 	DescriptorProtoSchema,
-	type FieldDescriptorProto,
-	FieldDescriptorProtoSchema,
+	type FileDescriptorProto,
 	FileDescriptorProtoSchema,
-	file_google_protobuf_struct,
-	FieldDescriptorProto_Label as Label,
-	FieldDescriptorProto_Type as Type,
+	ServiceDescriptorProtoSchema,
 } from '@bufbuild/protobuf/wkt';
-import type { Field, FieldType, MessageType } from '@flotilla/http/protobuf';
-
-/** A method of a service, for clients that ask by reflection. */
-export interface DescribedMethod {
-	/** `Place` */
-	readonly name: string;
-	readonly request: MessageType;
-	readonly response: MessageType;
-	readonly isStreaming: boolean;
-	readonly isDeprecated: boolean;
-}
-
-export interface DescribedService {
-	/** `orders.v1` */
-	readonly package: string;
-	/** `Orders` */
-	readonly name: string;
-	readonly methods: readonly DescribedMethod[];
-	readonly types: readonly MessageType[];
-}
+import {
+	type FieldType,
+	isMessage,
+	type MessageType,
+	type ScalarType,
+} from '@flotilla/http/protobuf';
+import { describeEnum, describeFields, shortNameOf } from './describe-types.ts';
+import type { GrpcService } from './grpc-service.ts';
 
 /** An encoded `FileDescriptorProto`. */
 export interface DescribedFile {
 	/** `orders/v1/orders.proto` */
 	readonly name: string;
-	/** The full names of its services and messages. */
+	/** The full names of its services, and of its messages and enums outside of others. */
 	readonly symbols: readonly string[];
 	readonly bytes: Uint8Array;
 }
 
-/** The file of `google.protobuf.Value`, which other files import. */
-export const structFile: DescribedFile = {
-	name: 'google/protobuf/struct.proto',
-	symbols: ['Struct', 'Value', 'ListValue', 'NullValue'].map((name) => `google.protobuf.${name}`),
-	bytes: toBinary(FileDescriptorProtoSchema, file_google_protobuf_struct.proto),
-};
-
-/** Describes a service and its messages, as `protoc` would from a file. */
-export function describeService(service: DescribedService): DescribedFile {
-	const { package: name, methods, types } = service;
-	const file = `${name.replaceAll('.', '/')}/${name.split('.')[0]}.proto`;
-	const descriptor = create(FileDescriptorProtoSchema, {
-		name: file,
-		package: name,
-		syntax: 'proto3',
-		dependency: [structFile.name],
-		messageType: types.map(describeMessage),
-		service: [
-			{
-				name: service.name,
-				method: methods.map(({ name, request, response, isStreaming, isDeprecated }) => ({
-					name,
-					inputType: `.${request.name}`,
-					outputType: `.${response.name}`,
-					serverStreaming: isStreaming,
-					...(isDeprecated && { options: { deprecated: true } }),
-				})),
-			},
-		],
-	});
-	return {
-		name: file,
-		symbols: [`${name}.${service.name}`, ...types.map((type) => type.name)],
-		bytes: toBinary(FileDescriptorProtoSchema, descriptor),
-	};
+/** Encodes a file for reflection. */
+export function encodeFile(file: FileDescriptorProto): DescribedFile {
+	const { name, service, messageType, enumType } = file;
+	const prefix = file.package === '' ? '' : `${file.package}.`;
+	const symbols = [...service, ...messageType, ...enumType].map((one) => prefix + one.name);
+	return { name, symbols, bytes: toBinary(FileDescriptorProtoSchema, file) };
 }
 
-function describeMessage({ name, fields }: MessageType): DescriptorProto {
-	const all = [...fields.values()];
-	// Presence of a scalar is a `oneof` with one field.
-	const present = all.filter(({ type, shape }) => shape === 'single' && isScalar(type));
-	return create(DescriptorProtoSchema, {
-		name: name.slice(name.lastIndexOf('.') + 1),
-		field: all.map((field) => {
-			const index = present.indexOf(field);
-			return describeField(
-				field,
+/** Describes services and their types as `protoc` would, with a file for each package, and the well-known files that these import. */
+export function describeServices(services: readonly GrpcService[]): readonly FileDescriptorProto[] {
+	const files = new Files(services.map(({ name }) => scopeOf(name)));
+	for (const service of services) files.addService(service);
+	return files.all;
+}
+
+const wellKnownFiles = Object.values<unknown>(wellKnown).filter(
+	(one): one is DescFile => (one as DescFile).kind === 'file',
+);
+
+class Files {
+	/** Those of the services. */
+	readonly #packages: readonly string[];
+	readonly #files = new Map<string, FileDescriptorProto>();
+	readonly #declared = new Set<string>();
+
+	constructor(packages: readonly string[]) {
+		this.#packages = packages;
+	}
+
+	get all(): readonly FileDescriptorProto[] {
+		return [...this.#files.values()];
+	}
+
+	addService({ name, methods }: GrpcService): void {
+		const file = this.#fileOf(scopeOf(name));
+		const method = methods.map(({ name, operation, request, response, errors }) => {
+			for (const { type } of [request, response, ...errors.values()]) this.#use(type, file);
+			return {
 				name,
-				index < 0 ? {} : { proto3Optional: true, oneofIndex: index },
-			);
-		}),
-		oneofDecl: present.map((field) => ({ name: `_${protoName(field)}` })),
-		nestedType: all
-			.filter(({ shape }) => shape === 'map')
-			.map((field) => ({
-				name: entryName(field),
-				options: { mapEntry: true },
-				field: [
-					{ name: 'key', number: 1, label: Label.OPTIONAL, type: Type.STRING },
-					{ name: 'value', number: 2, label: Label.OPTIONAL, ...typeOf(field.type) },
-				],
-			})),
-	});
+				inputType: `.${request.type.name}`,
+				outputType: `.${response.type.name}`,
+				serverStreaming: operation.streaming,
+				...(operation.deprecated && { options: { deprecated: true } }),
+			};
+		});
+		file.service.push(create(ServiceDescriptorProtoSchema, { name: shortNameOf(name), method }));
+	}
+
+	/** Declares a type if it is new, and imports it into the file that uses it. */
+	#use(type: FieldType, user: FileDescriptorProto): void {
+		const file = this.#homeOf(type) ?? user;
+		if (file !== user && !user.dependency.includes(file.name)) user.dependency.push(file.name);
+	}
+
+	#homeOf(type: FieldType): FileDescriptorProto | undefined {
+		if (type === 'value') return this.#wellKnownFileOf('google.protobuf.Value');
+		if (typeof type === 'string' || !(isMessage(type) || type.values)) return undefined;
+		return this.#wellKnownFileOf(type.name) ?? this.#declare(type);
+	}
+
+	#wellKnownFileOf(name: string): FileDescriptorProto | undefined {
+		const found = wellKnownFiles.find(({ messages, enums }) =>
+			[...messages, ...enums].some(({ typeName }) => `${name}.`.startsWith(`${typeName}.`)),
+		);
+		for (const { proto } of found ? [found, ...found.dependencies] : [])
+			this.#files.set(proto.name, proto);
+		return found?.proto;
+	}
+
+	#declare(type: MessageType | ScalarType): FileDescriptorProto {
+		const { name } = type;
+		const file = this.#fileOf(this.#packageOf(name));
+		if (this.#declared.has(name)) return file;
+		this.#declared.add(name);
+		if (isMessage(type)) {
+			describeFields(type, messageIn(file, name));
+			for (const field of type.fields.values()) this.#use(field.type, file);
+		} else {
+			const outer = scopeOf(name) === file.package ? file : messageIn(file, scopeOf(name));
+			outer.enumType.push(describeEnum(type));
+		}
+		return file;
+	}
+
+	/** A full name does not show where its package ends. By convention, only the names of messages are capitalised. */
+	#packageOf(name: string): string {
+		const scope = scopeOf(name);
+		const isMessage = /^[A-Z]/.test(shortNameOf(scope)) && !this.#packages.includes(scope);
+		return isMessage || this.#declared.has(scope) ? this.#packageOf(scope) : scope;
+	}
+
+	#fileOf(name: string): FileDescriptorProto {
+		const segments = name === '' ? [] : name.split('.');
+		const path = [...segments, `${segments[0] ?? 'service'}.proto`].join('/');
+		const file =
+			this.#files.get(path) ??
+			create(FileDescriptorProtoSchema, { name: path, package: name, syntax: 'proto3' });
+		this.#files.set(path, file);
+		return file;
+	}
 }
 
-function describeField(
-	field: Field,
-	message: string,
-	presence: { readonly proto3Optional?: boolean; readonly oneofIndex?: number },
-): FieldDescriptorProto {
-	const { number, name, type, shape } = field;
-	return create(FieldDescriptorProtoSchema, {
-		name: protoName(field),
-		jsonName: name,
-		number,
-		label: shape === 'single' ? Label.OPTIONAL : Label.REPEATED,
-		...(shape === 'map'
-			? { type: Type.MESSAGE, typeName: `.${message}.${entryName(field)}` }
-			: typeOf(type)),
-		...presence,
-	});
+/** Finds or adds a message, and those around it. One that no operation uses stays empty. */
+function messageIn(file: FileDescriptorProto, fullName: string): DescriptorProto {
+	const [scope, name] = [scopeOf(fullName), shortNameOf(fullName)];
+	const siblings = scope === file.package ? file.messageType : messageIn(file, scope).nestedType;
+	const known = siblings.find((one) => one.name === name);
+	if (known !== undefined) return known;
+	const added = create(DescriptorProtoSchema, { name });
+	siblings.push(added);
+	return added;
 }
 
-/** The name of a field, or one like it where Protocol Buffers do not allow it. */
-function protoName({ name, number }: Field): string {
-	return /^[A-Za-z]\w*$/.test(name) ? name : `field_${number}`;
-}
-
-/** As `protoc` names it, which some clients check. */
-function entryName(field: Field): string {
-	const words = protoName(field).split('_');
-	return `${words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')}Entry`;
-}
-
-function isScalar(type: FieldType): boolean {
-	return typeof type === 'string' && type !== 'value';
-}
-
-const scalars = {
-	string: Type.STRING,
-	bytes: Type.BYTES,
-	hex: Type.BYTES,
-	bool: Type.BOOL,
-	int32: Type.INT32,
-	int64: Type.INT64,
-	sfixed64: Type.SFIXED64,
-	double: Type.DOUBLE,
-} as const;
-
-function typeOf(type: FieldType): { readonly type: Type; readonly typeName?: string } {
-	if (type === 'value') return { type: Type.MESSAGE, typeName: '.google.protobuf.Value' };
-	return typeof type === 'object'
-		? { type: Type.MESSAGE, typeName: `.${type.name}` }
-		: { type: scalars[type] };
+function scopeOf(name: string): string {
+	return name.slice(0, Math.max(0, name.lastIndexOf('.')));
 }

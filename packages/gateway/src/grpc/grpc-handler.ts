@@ -12,7 +12,7 @@ import { preferredWaitMs } from '../prefer.ts';
 import type { AnyContext, RequestContext } from '../request-context.ts';
 import { rejectUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
-import type { SchemaMessage } from './contract-messages.ts';
+import { type SchemaMessage, unwrapped, wrapped } from './contract-messages.ts';
 import { GrpcExchange } from './grpc-exchange.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
 import { describeHealth, GrpcHealth, healthService } from './health.ts';
@@ -109,6 +109,11 @@ export class GrpcHandler {
 		const problem = context.recordProblem(error);
 		// The status on the wire is 200 even now. Metrics and logs must show the failure, as for REST.
 		if (!context.response.headersSent) context.status = problem.status;
+		const code = isDeclaredError(error) ? method?.statuses.get(error.code) : undefined;
+		if (code !== undefined) {
+			const { message = problem.detail } = (problem.data ?? {}) as { readonly message?: unknown };
+			return { code, message: String(message) };
+		}
 		const type = isDeclaredError(error) ? method?.errors.get(error.code) : undefined;
 		const data = type && { type: type.type, value: wrapped(type, problem.data) };
 		const { retryAfterMs } = isFlotillaError(error) ? error.details : {};
@@ -225,9 +230,7 @@ export class GrpcHandler {
 
 function inputOf({ operation, request }: GrpcMethod, message: unknown): unknown {
 	if (operation.input === undefined) return undefined;
-	const input = request.isWrapped
-		? (message as { readonly value?: unknown } | null)?.value
-		: message;
+	const input = unwrapped(request, message);
 	// A `google.protobuf.Value` takes any fields.
 	rejectUnknownFields(operation, input);
 	return input;
@@ -239,8 +242,4 @@ function messageOf(type: SchemaMessage, value: unknown): Uint8Array {
 
 function jsonOf(type: SchemaMessage, value: unknown): Uint8Array {
 	return Buffer.from(JSON.stringify(wrapped(type, value)));
-}
-
-function wrapped({ isWrapped }: SchemaMessage, value: unknown): unknown {
-	return isWrapped ? { value } : (value ?? {});
 }

@@ -2,7 +2,8 @@ import { fitsTrailers, type GrpcStatus, statusCodeOf, statusCodes } from '@floti
 import { encodeMessage, type MessageType, messageType } from '@flotilla/http/protobuf';
 import type { Problem } from '../problem.ts';
 
-const errorInfo = messageType('google.rpc.ErrorInfo', {
+/** Names the code and the effect of an error. */
+export const errorInfo: MessageType = messageType('google.rpc.ErrorInfo', {
 	1: ['reason', 'string'],
 	2: ['domain', 'string'],
 	3: ['metadata', 'string', 'map'],

@@ -1,6 +1,6 @@
 import { statusCodes } from '@flotilla/http/grpc';
 import { decodeMessage, encodeMessage, messageType } from '@flotilla/http/protobuf';
-import { type DescribedFile, structFile } from './descriptors.ts';
+import type { DescribedFile } from './descriptors.ts';
 
 const request = messageType('grpc.reflection.v1.ServerReflectionRequest', {
 	1: ['host', 'string'],
@@ -59,7 +59,7 @@ export class Reflection {
 	/** @param services Their full names: `orders.v1.Orders`. */
 	constructor(services: readonly string[], files: readonly DescribedFile[]) {
 		this.#services = services;
-		for (const file of [...files, structFile]) {
+		for (const file of files) {
 			this.#files.set(file.name, file);
 			for (const symbol of file.symbols) this.#symbols.set(symbol, file);
 		}
@@ -84,8 +84,9 @@ export class Reflection {
 		return { error: { code: statusCodes.notFound, message } };
 	}
 
-	/** A method is in the file of its service, and a field in the file of its message. */
+	/** A method is in the file of its service, and a field or a nested type in the file of its message. */
 	#fileWith(symbol: string): DescribedFile | undefined {
-		return this.#symbols.get(symbol) ?? this.#symbols.get(symbol.slice(0, symbol.lastIndexOf('.')));
+		const inner = `${symbol}.`;
+		return this.#symbols.entries().find(([outer]) => inner.startsWith(`${outer}.`))?.[1];
 	}
 }

@@ -17,9 +17,13 @@ interface BoundResponse {
 export class BoundOutput {
 	readonly #route: Route;
 	readonly #hasBody: boolean;
+	readonly #headerNames: readonly string[];
 
 	private constructor(route: Route) {
 		this.#route = route;
+		this.#headerNames = [...route.http.responseHeaderNames.values()].map((name) =>
+			name.toLowerCase(),
+		);
 		this.#hasBody = responseBodyOf(route.operation, route.http) !== undefined;
 	}
 
@@ -32,9 +36,7 @@ export class BoundOutput {
 
 	/** Whether a field is bound to this header, whose name is in lower case. */
 	sets(header: string): boolean {
-		return this.#route.http.responseHeaderNames
-			.values()
-			.some((name) => name.toLowerCase() === header);
+		return this.#headerNames.includes(header);
 	}
 
 	/**

@@ -15,5 +15,7 @@ export function entityTag(
 export function namesTag(ifNoneMatch: string | undefined, etag: string): boolean {
 	if (ifNoneMatch === undefined) return false;
 	if (ifNoneMatch.trim() === '*') return true;
-	return [...ifNoneMatch.matchAll(/(?:W\/)?("[^"]*")/g)].some(([, tag]) => tag === etag);
+	return [...ifNoneMatch.matchAll(/(?:W\/)?("[^"]*")/g)].some(
+		([, tag]) => tag === etag || `W/${tag}` === etag,
+	);
 }

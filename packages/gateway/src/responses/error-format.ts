@@ -1,6 +1,12 @@
 import type { RequestHead } from '@flotilla/http';
 import type { Schema } from 'flotilla';
-import { contractMediaType, isAppHeader, type JsonSchema, wireSchema } from 'flotilla/gateway';
+import {
+	contractMediaType,
+	isAppHeader,
+	type JsonSchema,
+	type Operation,
+	wireSchema,
+} from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { Problem } from '../problem.ts';
 import { throwInvalidOptions } from '../rejections.ts';
@@ -11,7 +17,7 @@ export interface ErrorFormat {
 	 * Formats every error of the gateway's own: declared errors, validation, authentication, unknown routes, overload. It must
 	 * be synchronous. If it returns `undefined`, throws or returns something invalid, the client gets the problem.
 	 *
-	 * The typed client, GraphQL results and gRPC keep their own forms, so it hides no secret.
+	 * A contract with `declaredErrors: 'data'` keeps the form of those. The typed client, GraphQL results and gRPC keep their own forms, so it hides no secret.
 	 */
 	readonly format: (problem: Problem, request: FailedRequest) => FormattedError | undefined;
 	/** Describes the bodies in OpenAPI. Default: any JSON. */
@@ -68,12 +74,21 @@ export class ErrorFormatter {
 	}
 
 	/** Never throws. */
-	responseOf(problem: Problem, request?: RequestHead, operation?: string): ErrorResponse {
+	responseOf(problem: Problem, request?: RequestHead, operation?: Operation): ErrorResponse {
 		const plain = { status: problem.status, headers: problemType, body: JSON.stringify(problem) };
-		if (this.given === undefined || (request && wantsContractForm(request))) return plain;
+		if (request && wantsContractForm(request)) return plain;
+		if (operation?.http?.shape.declaredErrors === 'data' && operation.errors.has(problem.code)) {
+			return checked({ body: problem.data }, plain.status);
+		}
+		if (this.given === undefined) return plain;
 		const { method = '', url = '', headers = {} } = request ?? {};
 		try {
-			const failed = { method, path: url.split('?', 1)[0] ?? '', headers, operation };
+			const failed = {
+				method,
+				path: url.split('?', 1)[0] ?? '',
+				headers,
+				operation: operation?.address,
+			};
 			const formatted = this.given.format(problem, failed);
 			return formatted === undefined ? plain : checked(formatted, plain.status);
 		} catch (error) {

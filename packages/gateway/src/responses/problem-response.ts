@@ -22,7 +22,7 @@ export function respondWithProblem(context: RequestContext, error: unknown): voi
 		headers['retry-after'] = String(Math.ceil(retryAfterMs / 1_000));
 	}
 	try {
-		const shown = errors.responseOf(problem, request, operation?.address);
+		const shown = errors.responseOf(problem, request, operation);
 		context.respond(shown.status, Object.assign(headers, shown.headers), shown.body);
 	} catch (cause) {
 		// For example, a scope that no header can hold.

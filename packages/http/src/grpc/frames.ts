@@ -50,15 +50,23 @@ export async function* messagesOf(
 	chunks: AsyncIterable<Buffer>,
 	rules: FrameRules,
 ): AsyncIterable<Buffer> {
-	let bytes: Buffer = Buffer.alloc(0);
+	let parts: Buffer[] = [];
+	let missingBytes = 0;
 	for await (const chunk of chunks) {
-		bytes = Buffer.concat([bytes, chunk]);
+		parts.push(chunk);
+		missingBytes -= chunk.length;
+		// A large message is copied once, not for each of its chunks.
+		if (missingBytes > 0) continue;
+		let bytes = Buffer.concat(parts);
 		for (let frame = firstFrame(bytes, rules); frame; frame = firstFrame(bytes, rules)) {
 			yield frame.isGzipped ? gunzipped(frame.message, rules.bytesMax) : frame.message;
 			bytes = bytes.subarray(FRAME_HEAD_BYTES + frame.message.length);
 		}
+		parts = bytes.length === 0 ? [] : [bytes];
+		missingBytes =
+			bytes.length < FRAME_HEAD_BYTES ? 0 : FRAME_HEAD_BYTES + bytes.readUInt32BE(1) - bytes.length;
 	}
-	if (bytes.length > 0) malformed('The request ends within a message.');
+	if (parts.length > 0) malformed('The request ends within a message.');
 }
 
 function gunzipped(message: Buffer, bytesMax: number): Buffer {

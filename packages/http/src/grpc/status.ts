@@ -1,21 +1,27 @@
+import { unescape as percentDecoded } from 'node:querystring';
+import { decodeMessage } from '../protobuf/decode.ts';
 import { encodeMessage } from '../protobuf/encode.ts';
 import { messageType } from '../protobuf/message-type.ts';
 import { grpcLimits } from './limits.ts';
 
-/** The gRPC status codes that Flotilla sends. */
+/** The gRPC status codes. */
 export const statusCodes = {
 	ok: 0,
+	cancelled: 1,
 	unknown: 2,
 	invalidArgument: 3,
 	deadlineExceeded: 4,
 	notFound: 5,
+	alreadyExists: 6,
 	permissionDenied: 7,
 	resourceExhausted: 8,
 	failedPrecondition: 9,
 	aborted: 10,
+	outOfRange: 11,
 	unimplemented: 12,
 	internal: 13,
 	unavailable: 14,
+	dataLoss: 15,
 	unauthenticated: 16,
 } as const;
 
@@ -94,6 +100,38 @@ export function trailersOf(given?: GrpcStatus): Readonly<Record<string, string>>
 			'grpc-retry-pushback-ms': String(Math.ceil(retryAfterMs)),
 		}),
 	};
+}
+
+/** Reads the status of a response; `undefined` if the headers have none. Leaves out details that cannot be decoded. */
+export function statusIn(headers: Readonly<Record<string, unknown>>): GrpcStatus | undefined {
+	const {
+		'grpc-status': code,
+		'grpc-message': message = '',
+		'grpc-retry-pushback-ms': pushback,
+	} = headers;
+	if (!/^\d{1,2}$/.test(String(code))) return undefined;
+	return {
+		code: Number(code),
+		message: percentDecoded(String(message)),
+		// Any other value than a delay means that the client must not retry.
+		retryAfterMs:
+			pushback === undefined ? undefined : Number(pushback) >= 0 ? Number(pushback) : Infinity,
+		details: detailsIn(Buffer.from(String(headers['grpc-status-details-bin'] ?? ''), 'base64')),
+	};
+}
+
+function detailsIn(bytes: Uint8Array): readonly Detail[] {
+	try {
+		const { details } = decodeMessage(status, bytes, { depth: 2 }) as {
+			readonly details: readonly { readonly typeUrl?: string; readonly value?: Uint8Array }[];
+		};
+		return details.map(({ typeUrl = '', value = new Uint8Array() }) => ({
+			type: typeUrl.slice(typeUrl.lastIndexOf('/') + 1),
+			value,
+		}));
+	} catch {
+		return [];
+	}
 }
 
 /** Percent-encodes UTF-8, except printable ASCII. */

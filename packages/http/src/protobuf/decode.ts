@@ -1,16 +1,16 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { isFlotillaError } from 'flotilla';
 import {
-	absentValue,
 	type Field,
 	type FieldType,
+	isMessage,
 	listValue,
 	type MessageType,
 	messageType,
 	struct,
 } from './message-type.ts';
 import { DecodeBudget, type DecodeOptions, unreadable } from './options.ts';
-import { scalars, wireTypeOf } from './scalars.ts';
+import { completed, scalarOf, wireTypeOf, zeroOf } from './scalars.ts';
 
 /**
  * Decodes a message to a plain object. Skips unknown fields, which a newer sender may have.
@@ -59,7 +59,7 @@ class Decoder {
 	}
 
 	/** Reads the fields up to the position `end`. */
-	message(type: MessageType, end: number, depth: number): Fields {
+	message(type: MessageType, end: number, depth: number): unknown {
 		const reader = this.#reader;
 		this.#budget.countMessage(depth);
 		const value: Fields = {};
@@ -74,11 +74,7 @@ class Decoder {
 			else unreadable(`the field ${field.name} has the wrong wire type`);
 		}
 		if (reader.pos !== end) unreadable(`a field reaches beyond its ${type.name}`);
-		for (const field of type.fields.values()) {
-			if (field.absent === 'nothing' || Object.hasOwn(value, field.name)) continue;
-			value[field.name] = absentValue(field);
-		}
-		return value;
+		return completed(type, value);
 	}
 
 	/** The reader can skip a group itself, but would not count the fields in it. */
@@ -96,7 +92,8 @@ class Decoder {
 		}
 	}
 
-	#field(value: Fields, { name, type, shape }: Field, wire: WireType, depth: number): void {
+	#field(value: Fields, field: Field, wire: WireType, depth: number): void {
+		const { name, type, shape } = field;
 		if (shape === 'single') {
 			if (this.#isStrict && Object.hasOwn(value, name)) {
 				unreadable(`it has the field ${name} twice`);
@@ -109,7 +106,7 @@ class Decoder {
 			else this.#packed(items, type, depth);
 		} else {
 			if (!Object.hasOwn(value, name)) value[name] = {};
-			this.#entry(value[name] as Fields, type, depth);
+			this.#entry(value[name] as Fields, field, depth);
 		}
 	}
 
@@ -122,9 +119,13 @@ class Decoder {
 		if (this.#reader.pos !== end) unreadable('an item reaches beyond its list');
 	}
 
-	#entry(map: Fields, type: FieldType, depth: number): void {
-		const entry = messageType(MAP_ENTRY, { 1: ['key', 'string'], 2: ['value', type] });
-		const { key = '', value = defaultOf(type) } = this.message(entry, this.#end(), depth);
+	#entry(map: Fields, { key: keyType = 'string', type }: Field, depth: number): void {
+		const entry = messageType(MAP_ENTRY, { 1: ['key', keyType], 2: ['value', type] });
+		const { key = zeroOf(keyType), value = zeroOf(type) } = this.message(
+			entry,
+			this.#end(),
+			depth,
+		) as Fields;
 		if (key === '__proto__' || (this.#isStrict && Object.hasOwn(map, key as string))) {
 			unreadable('a map has the same key twice, or __proto__');
 		}
@@ -132,10 +133,10 @@ class Decoder {
 	}
 
 	#value(type: FieldType, depth: number): unknown {
-		if (typeof type === 'object') return this.message(type, this.#end(), depth + 1);
+		if (isMessage(type)) return this.message(type, this.#end(), depth + 1);
 		if (type === 'value') return this.#json(depth);
-		const value = scalars[type].read(this.#reader, this.#isStrict);
-		if (this.#isStrict && typeof value === 'number') {
+		const value = scalarOf(type).read(this.#reader, this.#isStrict);
+		if (this.#isStrict && typeof type === 'string' && typeof value === 'number') {
 			if (!Number.isFinite(value)) unreadable('a number is not finite');
 			if (type !== 'double' && !Number.isSafeInteger(value)) {
 				unreadable('an integer exceeds 53 bits');
@@ -178,13 +179,4 @@ class Decoder {
 function accepts({ type, shape }: Field, wire: WireType): boolean {
 	if (shape !== 'single' && wire === WireType.LengthDelimited) return true;
 	return shape !== 'map' && wire === wireTypeOf(type);
-}
-
-/** A value of a map that its encoder left out, because it is the default of its type. */
-function defaultOf(type: FieldType): unknown {
-	if (typeof type === 'object') return {};
-	if (type === 'string' || type === 'hex') return '';
-	if (type === 'bytes') return new Uint8Array();
-	if (type === 'bool') return false;
-	return type === 'value' ? null : 0;
 }

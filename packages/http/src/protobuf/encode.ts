@@ -1,6 +1,6 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import { type FieldType, listValue, type MessageType, struct } from './message-type.ts';
-import { scalars } from './scalars.ts';
+import { type FieldType, isMessage, listValue, type MessageType, struct } from './message-type.ts';
+import { scalarOf, takesNull, zeroOf } from './scalars.ts';
 
 /** The writer of the last small message: a new buffer costs more than encoding one. */
 let spare: BinaryWriter | undefined;
@@ -24,9 +24,9 @@ function writeMessage(
 	{ fields }: MessageType,
 	value: Readonly<Record<string, unknown>>,
 ): void {
-	for (const { number, name, type, shape } of fields.values()) {
+	for (const { number, name, type, shape, key: keyType = 'string' } of fields.values()) {
 		const given = value[name];
-		if (given === undefined || (given === null && type !== 'value')) continue;
+		if (given === undefined || (given === null && !takesNull(type))) continue;
 		if (!Object.hasOwn(value, name)) continue;
 		if (shape === 'single') writeValue(writer, number, type, given);
 		else if (shape === 'list') {
@@ -35,7 +35,7 @@ function writeMessage(
 		} else {
 			for (const [key, item] of Object.entries(given ?? {})) {
 				writer.tag(number, WireType.LengthDelimited).fork();
-				writeValue(writer, 1, 'string', key);
+				writeValue(writer, 1, keyType, zeroOf(keyType) === false ? key === 'true' : key);
 				writeValue(writer, 2, type, item);
 				writer.join();
 			}
@@ -44,8 +44,8 @@ function writeMessage(
 }
 
 function writeValue(writer: BinaryWriter, number: number, type: FieldType, value: unknown): void {
-	if (typeof type === 'string' && type !== 'value') {
-		const scalar = scalars[type];
+	if (type !== 'value' && !isMessage(type)) {
+		const scalar = scalarOf(type);
 		scalar.write(writer.tag(number, scalar.wire), value);
 		return;
 	}
@@ -56,7 +56,12 @@ function writeValue(writer: BinaryWriter, number: number, type: FieldType, value
 	}
 	writer.fork();
 	if (type === 'value') writeJson(writer, value);
-	else writeMessage(writer, type, value as Readonly<Record<string, unknown>>);
+	else
+		writeMessage(
+			writer,
+			type,
+			(type.json?.toFields(value) ?? value) as Readonly<Record<string, unknown>>,
+		);
 	writer.join();
 }
 

@@ -1,6 +1,7 @@
-import { absentValue, type Field, type FieldType, type MessageType } from './message-type.ts';
+import { protoFieldName } from 'flotilla/gateway';
+import { type Field, type FieldType, isMessage, type MessageType } from './message-type.ts';
 import { DecodeBudget, type DecodeOptions, unreadable } from './options.ts';
-import { scalars } from './scalars.ts';
+import { absentValue, scalars, takesNull } from './scalars.ts';
 
 /**
  * Converts the parsed JSON of a message, as Protocol Buffers libraries write it, to the object that `decodeMessage`
@@ -27,6 +28,13 @@ class JsonDecoder {
 	}
 
 	message(type: MessageType, json: unknown, depth: number): unknown {
+		if (type.json !== undefined) {
+			const only = type.fields.get(1) as Field;
+			return type.fields.size === 1 ? this.#field(type, only, json, depth) : json;
+		}
+		if (type.name === 'google.protobuf.FieldMask' && typeof json === 'string') {
+			return { paths: json.split(',').filter(Boolean).map(protoFieldName) };
+		}
 		if (!isObject(json)) {
 			return this.#isStrict ? json : unreadable(`${type.name} must be an object`);
 		}
@@ -35,8 +43,8 @@ class JsonDecoder {
 		const value: Record<string, unknown> = {};
 		for (const field of type.fields.values()) {
 			const { name } = field;
-			const given = Object.hasOwn(json, name) ? json[name] : undefined;
-			const isAbsent = given === undefined || (given === null && field.type !== 'value');
+			const given = givenFor(field, json);
+			const isAbsent = given === undefined || (given === null && !takesNull(field.type));
 			const found = isAbsent ? absentValue(field) : this.#field(type, field, given, depth);
 			if (found !== undefined) value[name] = found;
 		}
@@ -56,7 +64,8 @@ class JsonDecoder {
 
 	/** Returns `undefined` for a value of the wrong type. */
 	#value(type: Exclude<FieldType, 'value'>, json: unknown, depth: number): unknown {
-		if (typeof type === 'object') return this.message(type, json, depth + 1);
+		if (isMessage(type)) return this.message(type, json, depth + 1);
+		if (typeof type === 'object') return type.ofJson(json);
 		const value = scalars[type].ofJson(json);
 		if (!this.#isStrict || typeof value !== 'number' || typeof json !== 'string') return value;
 		// `Number` also accepts '', '0x10' and 'Infinity'.
@@ -64,8 +73,17 @@ class JsonDecoder {
 	}
 }
 
+function givenFor(
+	{ name, declaredName = name }: Field,
+	json: Readonly<Record<string, unknown>>,
+): unknown {
+	const hasOther = declaredName !== name && Object.hasOwn(json, declaredName);
+	if (!Object.hasOwn(json, name)) return hasOther ? json[declaredName] : undefined;
+	return hasOther ? unreadable(`it has the field ${name} twice`) : json[name];
+}
+
 function rejectUnknownFields({ name, fields }: MessageType, json: object): void {
-	const known = new Set(fields.values().map((field) => field.name));
+	const known = new Set(fields.values().flatMap((field) => [field.name, field.declaredName]));
 	const key = Object.keys(json).find((one) => !known.has(one));
 	if (key === undefined) return;
 	const shown = key.length > SHOWN_KEY_LENGTH ? `${key.slice(0, SHOWN_KEY_LENGTH)}…` : key;

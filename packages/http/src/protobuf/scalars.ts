@@ -1,13 +1,13 @@
-import { type BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { FieldType, ScalarValues } from './message-type.ts';
-
-export interface Scalar<Value> {
-	readonly wire: WireType;
-	read(reader: BinaryReader, isStrict: boolean): Value;
-	write(writer: BinaryWriter, value: Value): void;
-	/** Converts the JSON form. Returns `undefined` for a value of another type. */
-	ofJson(json: unknown): Value | undefined;
-}
+import { WireType } from '@bufbuild/protobuf/wire';
+import {
+	type Field,
+	type FieldType,
+	isMessage,
+	type MessageType,
+	type Scalar,
+	type ScalarType,
+	type ScalarValues,
+} from './message-type.ts';
 
 /** JSON has 64-bit integers, NaN and the infinities as strings. */
 function numberOf(json: unknown): number | undefined {
@@ -67,8 +67,41 @@ const table: { readonly [Name in keyof ScalarValues]: Scalar<ScalarValues[Name]>
 
 export const scalars: Readonly<Record<keyof ScalarValues, Scalar<unknown>>> = table;
 
+export function scalarOf(type: keyof ScalarValues | ScalarType): Scalar<unknown> {
+	return typeof type === 'string' ? scalars[type] : type;
+}
+
 export function wireTypeOf(type: FieldType): WireType {
-	return typeof type === 'object' || type === 'value'
-		? WireType.LengthDelimited
-		: scalars[type].wire;
+	return type === 'value' || isMessage(type) ? WireType.LengthDelimited : scalarOf(type).wire;
+}
+
+/** The value that an encoder leaves out where a field has no presence. */
+export function zeroOf(type: FieldType): unknown {
+	if (isMessage(type)) return completed(type, {});
+	if (typeof type === 'object') return type.zero;
+	if (type === 'string' || type === 'hex') return '';
+	if (type === 'bytes') return new Uint8Array();
+	if (type === 'bool') return false;
+	return type === 'value' ? null : 0;
+}
+
+/** Whether `null` is a value of a field. Otherwise it means that the field is absent. */
+export function takesNull(type: FieldType): boolean {
+	return !isMessage(type) && zeroOf(type) === null;
+}
+
+/** Returns the value that an object has for an absent field; `undefined` when it has no such field. */
+export function absentValue({ absent, shape, type }: Field): unknown {
+	if (absent === 'nothing') return undefined;
+	if (absent === 'zero') return zeroOf(type);
+	return absent === 'null' ? null : shape === 'map' ? {} : [];
+}
+
+/** Adds the absent fields to those of a message that were read, and returns its value. */
+export function completed(type: MessageType, value: Record<string, unknown>): unknown {
+	for (const field of type.fields.values()) {
+		if (field.absent === 'nothing' || Object.hasOwn(value, field.name)) continue;
+		value[field.name] = absentValue(field);
+	}
+	return type.json === undefined ? value : type.json.ofFields(value);
 }

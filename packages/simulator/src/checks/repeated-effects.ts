@@ -65,7 +65,8 @@ function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 		name: `${again.run.name} repeats a request`,
 		summary: `${again.run.name} was retried, and sent ${again.target} again without the same Idempotency-Key.`,
 		lines: [{ role: 'sent', sites: [again.site], isOwn: true }],
-		remedy: 'Send `call.commandId`, or the `idempotencyKey` of the step, in that header.',
+		remedy:
+			'Send `call.commandId`, or the `idempotencyKey` of the step, in that header. For an external API, set `deduplicatedBy`.',
 		runs: [first.run, again.run],
 		atMs: again.atMs,
 	};

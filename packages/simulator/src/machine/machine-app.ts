@@ -5,6 +5,7 @@ import type { Replicated, ReplicatedOptions } from 'flotilla/replication';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
+import { withSimulatedApis } from './api-doubles.ts';
 
 /** The app of a process, and the options to run it. */
 export interface MachineApp {
@@ -46,7 +47,7 @@ export async function start(app: MachineApp): Promise<Fleet> {
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
 	const engine = (await own(engineUrl)) as unknown as OwnEngine;
 	const host = hostWith(engine);
-	return run(watched(appOf(appUrl, await own(appUrl)), engine), {
+	return run(watched(withSimulatedApis(appOf(appUrl, await own(appUrl))), engine), {
 		dataDir: DATA_DIRECTORY,
 		host,
 		transport,

@@ -1,3 +1,5 @@
+import type { Contract } from 'flotilla';
+import { capitalized } from 'flotilla/gateway';
 import { reportEscape } from '../globals/escape.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { MachineProcess } from '../kernel/process.ts';
@@ -9,6 +11,19 @@ import type { SimulatedNetwork } from '../network/simulated-network.ts';
 export type WebHandler = (request: Request) => Response | Promise<Response>;
 
 const PORT = 443;
+
+/** The name of the machine of an external API. */
+export function originOf({ name }: Contract): string {
+	return `https://${name}.api.invalid`;
+}
+
+/** The code that adds a double for an origin, for a message. */
+export function doubleExample(origin: string, json: string): string {
+	const [, api] = /^https:\/\/(.+)\.api\.invalid$/.exec(origin) ?? [];
+	if (api !== undefined)
+		return `world.double(${capitalized(api)}, { operation: (input) => (${json}) })`;
+	return `world.double('${origin}', (request) => Response.json(${json}))`;
+}
 
 /** A request or response on the network. */
 interface Exchanged {
@@ -74,7 +89,7 @@ export class WebDoubles {
 				const cause = new Error(`${origin} is not up yet: doubles start with the scenario.`);
 				throw new TypeError('fetch failed', { cause });
 			}
-			const remedy = `Nothing serves ${origin}. Give it a double in the scenario: world.double('${origin}', (request) => Response.json({})).`;
+			const remedy = `Nothing serves ${origin}. Give it a double in the scenario: ${doubleExample(origin, '{}')}.`;
 			throw reportEscape(process, 'fetch', remedy);
 		}
 		const message = await messageOf(url, { method, headers: [...request.headers] }, request);

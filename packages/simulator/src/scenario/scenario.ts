@@ -2,6 +2,7 @@ import type { Client, Contract, Principal } from 'flotilla';
 import type { AdminConnection } from 'flotilla/admin';
 import type { RandomSource } from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
+import type { ApiHandlers } from '../machine/api-doubles.ts';
 import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
 import type { WebHandler } from '../machine/web-doubles.ts';
 import type { WorkloadOptions } from './workload-options.ts';
@@ -66,6 +67,16 @@ export interface World extends AdminConnection {
 	 * });
 	 */
 	double(origin: string, handler: WebHandler): void;
+
+	/**
+	 * Responds in place of an `externalApi` of the app, over the simulated network. A command runs for each request that arrives,
+	 * unless it has `deduplicatedBy`. Returns the name of its machine, for `faults.partition`.
+	 *
+	 * @throws {TypeError} The app has no such external API, or the contract lacks one of the operations.
+	 * @example
+	 * world.double(Library, { getBook: ({ name }) => ({ name, title: 'Emma' }) });
+	 */
+	double<C extends Contract>(contract: C, operations: ApiHandlers<C>): { readonly machine: string };
 
 	/** The broker to which the outbound connectors of the app publish, and from which its inbound connectors read. */
 	readonly broker: BrokerOfWorld;

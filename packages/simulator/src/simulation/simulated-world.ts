@@ -7,13 +7,14 @@ import { type FailureKind, messageOf, type ReadRows, violationOf } from '../kern
 import { faultScope } from '../kernel/fault-decisions.ts';
 import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
+import { type AnyApiHandlers, addApiDouble } from '../machine/api-doubles.ts';
 import { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
-import { WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
+import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/incarnation.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
@@ -313,8 +314,18 @@ export class SimulatedWorld implements World {
 
 	// The interface of a scenario.
 
-	double(origin: string, handler: WebHandler): void {
-		this.#doubles.add(origin, handler);
+	double(server: string | Contract, handlers: object): { readonly machine: string } {
+		if (typeof server === 'string') {
+			this.#doubles.add(server, handlers as WebHandler);
+			return { machine: server };
+		}
+		if (!this.#parts.app.externalApis.some(({ contract }) => contract.name === server.name)) {
+			throw new TypeError(
+				`The app has no externalApi() of '${server.name}'. To replace a service, list double() of 'flotilla/testing' in the app.`,
+			);
+		}
+		addApiDouble(this.#doubles, server, handlers as AnyApiHandlers);
+		return { machine: originOf(server) };
 	}
 
 	nowMs(): number {
@@ -336,6 +347,7 @@ export class SimulatedWorld implements World {
 		const { app, options } = this.#parts;
 		const observer = this.#observer;
 		const guesses = new GuessedDoubles(this.#doubles, observer.recording);
+		for (const { contract } of app.externalApis) guesses.serveApi(contract, this.random);
 		const host: WorkloadWorld = {
 			world: this,
 			app,

@@ -1,6 +1,12 @@
-import type { WebDoubles } from '../machine/web-doubles.ts';
+import type { Contract } from 'flotilla';
+import type { RandomSource } from 'flotilla/engine';
+import type { Operation } from 'flotilla/gateway';
+import { addApiDouble } from '../machine/api-doubles.ts';
+import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun } from '../recording/records.ts';
+import { Choices } from './choices.ts';
+import { Inputs } from './inputs.ts';
 
 /** Responds with an empty object for external servers that have no double. That suffices for mail and webhooks. */
 export class GuessedDoubles {
@@ -23,6 +29,19 @@ export class GuessedDoubles {
 		this.#doubles.add(origin, () => Response.json({}));
 	}
 
+	/** An external API gets the smallest outputs that its schemas allow. */
+	serveApi(contract: Contract, random: RandomSource): void {
+		const origin = originOf(contract);
+		if (this.#doubles.has(origin)) return;
+		this.#origins.push(origin);
+		const values = new Inputs(new Choices(random), 0);
+		const handlers = [...contract.operations].map(([name, operation]) => [
+			name,
+			guessing(operation, values),
+		]);
+		addApiDouble(this.#doubles, contract, Object.fromEntries(handlers));
+	}
+
 	/** Returns a warning instead of a crash, if the trace of the failed handler has used a guessed response. */
 	explains(
 		failed: HandlerRun | undefined,
@@ -37,7 +56,23 @@ export class GuessedDoubles {
 		this.hasFailed = true;
 		return {
 			name: `${origin} needs a double`,
-			remedy: `It got {} from ${origin}, so its work is not tested. Before the workload, write: world.double('${origin}', (request) => Response.json({ … }))`,
+			remedy: `It got a guessed response from ${origin}, so its work is not tested. Before the workload, write: ${doubleExample(origin, '{ … }')}`,
 		};
 	}
+}
+
+function guessing(operation: Operation, values: Inputs): () => unknown {
+	const material = {
+		entities: [],
+		anchor: undefined,
+		subjects: [],
+		isExhausted: () => false,
+		isMinimal: true,
+	};
+	const guess = (): unknown =>
+		values.generate({ ...operation, input: operation.output }, material).input;
+	if (!operation.streaming) return guess;
+	return async function* () {
+		yield guess();
+	};
 }

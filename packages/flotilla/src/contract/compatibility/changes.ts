@@ -217,6 +217,11 @@ function* operationFindings(
 		const text = now.streaming ? 'one result → a stream' : 'a stream → one result';
 		yield breaking(name, text, callers);
 	}
+	if (old.grpc !== now.grpc && old.auth !== undefined) {
+		yield breaking(name, `gRPC method ${old.grpc ?? 'default'} → ${now.grpc ?? 'default'}`, [
+			'gRPC',
+		]);
+	}
 	yield* accessFindings(name, old, now);
 	yield* routeFindings(name, old, now);
 	yield* bindingFindings(versions, name, old, now);

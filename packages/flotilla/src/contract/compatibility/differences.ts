@@ -1,5 +1,6 @@
+import { protobufAnnotationsOf } from '../protobuf/annotations.ts';
 import type { JsonSchema } from '../schema.ts';
-import { numbersOf } from './field-numbers.ts';
+import { declaredNumbersOf, numbersOf } from './field-numbers.ts';
 import { describeForm, type Form, formsOf, type LocatedSchema, labelOf, nameIn } from './forms.ts';
 import type { LockedContract } from './lock.ts';
 import { protocolKind } from './protocol-kinds.ts';
@@ -56,6 +57,8 @@ class Comparison {
 	readonly #depth: number;
 	readonly #seen = new Set<string>();
 	readonly #waiting: Pair[] = [];
+	/** The schemas around those that are being compared. */
+	readonly #open: { readonly old: unknown; readonly now: unknown }[] = [];
 
 	constructor(versions: Versions, depth: number) {
 		this.#versions = versions;
@@ -106,10 +109,17 @@ class Comparison {
 
 	*#compareForms({ old, now, place }: Pair): Iterable<Difference> {
 		const forms = { old: formsOf(old, this.#roots.old), now: formsOf(now, this.#roots.now) };
+		// A schema may also contain itself as an alternative, such as beside `null`.
+		if (this.#open.some((one) => one.old === old.schema && one.now === now.schema)) return;
+		this.#open.push({ old: old.schema, now: now.schema });
 		const found = [...this.#compareValues(forms, place)];
+		this.#open.pop();
 		yield* found;
 		const here = found.filter((one) => one.place === place && one.only === undefined);
 		yield* changedKinds(forms, here, place);
+		for (const text of changedEncoding(forms.old[0], forms.now[0])) {
+			yield { place, text, forward: 'fails', backward: 'fails', only: 'gRPC' };
+		}
 	}
 
 	*#compareValues(
@@ -396,9 +406,9 @@ function* changedNumbers(
 	forms: { readonly old: Form; readonly now: Form },
 	place: string,
 ): Iterable<Difference> {
-	const before = numbersOf(old.fields[forms.old.name] ?? []);
+	const before = numbersIn(old, forms.old);
 	const owners = new Map([...before].map(([field, number]) => [number, field]));
-	for (const [field, number] of numbersOf(now.fields[forms.now.name] ?? [])) {
+	for (const [field, number] of numbersIn(now, forms.now)) {
 		const owner = owners.get(number);
 		const earlier = before.get(field);
 		if (owner === field || (owner === undefined && earlier === undefined)) continue;
@@ -407,5 +417,23 @@ function* changedNumbers(
 				? `has the number ${number} of ${owner}`
 				: `number ${earlier} → ${number}`;
 		yield { place: `${place}.${field}`, text, forward: 'fails', backward: 'fails', only: 'gRPC' };
+	}
+}
+
+function numbersIn({ fields }: Versions['old'], { node, name }: Form): ReadonlyMap<string, number> {
+	const declared = declaredNumbersOf(node);
+	return declared.size > 0 ? declared : numbersOf(fields[name] ?? []);
+}
+
+/** Compares the types that schemas of `flotilla/protobuf` declare. */
+function* changedEncoding(old: Form | undefined, now: Form | undefined): Iterable<string> {
+	const [before, after] = [protobufAnnotationsOf(old?.node), protobufAnnotationsOf(now?.node)];
+	for (const part of ['type', 'key'] as const) {
+		const [left, right] = [before, after].map((one) => one[`x-protobuf-${part}`] ?? 'default');
+		if (left !== right) yield `protobuf ${part} ${left} → ${right}`;
+	}
+	for (const [name, number] of Object.entries(before['x-protobuf-enum']?.values ?? {})) {
+		const changed = after['x-protobuf-enum']?.values[name];
+		if (changed !== number) yield `number of ${name} ${number} → ${changed ?? 'none'}`;
 	}
 }

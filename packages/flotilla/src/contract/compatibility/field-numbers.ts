@@ -1,4 +1,5 @@
 import { compareText } from '../order.ts';
+import { protobufAnnotationsOf } from '../protobuf/annotations.ts';
 import type { JsonSchema } from '../schema.ts';
 import { knownFields } from '../unknown-fields.ts';
 
@@ -14,6 +15,16 @@ export type FieldTable = Readonly<Record<string, NumberedFields>>;
 /** The number of each field that an object has now. */
 export function numbersOf(fields: NumberedFields): ReadonlyMap<string, number> {
 	return new Map(fields.flatMap((name, index) => (name === null ? [] : [[name, index + 1]])));
+}
+
+/** The numbers that the schema of an object gives to its fields itself. They replace those of the lock. */
+export function declaredNumbersOf({ properties = {} }: JsonSchema): ReadonlyMap<string, number> {
+	return new Map(
+		Object.entries(properties as JsonSchema).flatMap(([name, schema]) => {
+			const declared = protobufAnnotationsOf(schema)['x-protobuf-field'];
+			return declared === undefined ? [] : [[name, declared.number]];
+		}),
+	);
 }
 
 /**
@@ -66,7 +77,7 @@ function collectFields(schema: unknown, name: string, { root, found, above }: Co
 	const fields = knownFields({ ...node, $defs: root.$defs });
 	if (fields.size === 0) return;
 	const names = found.get(name) ?? new Set();
-	found.set(name, names);
+	if (declaredNumbersOf(node).size === 0) found.set(name, names);
 	for (const [field, { schemas }] of fields) {
 		names.add(field);
 		for (const one of schemas) collectFields(one, `${name}.${field}`, below);

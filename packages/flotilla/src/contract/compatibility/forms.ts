@@ -14,7 +14,7 @@ export interface LocatedSchema {
 	readonly name: string;
 }
 
-/** Keywords that say something to readers, and nothing about values. */
+/** Keywords that say something to readers or encoders, and nothing about values. */
 export const ANNOTATIONS: ReadonlySet<string> = new Set([
 	'title',
 	'description',
@@ -28,6 +28,11 @@ export const ANNOTATIONS: ReadonlySet<string> = new Set([
 	'$schema',
 	'$defs',
 	'id',
+	'x-protobuf-enum',
+	'x-protobuf-field',
+	'x-protobuf-key',
+	'x-protobuf-message',
+	'x-protobuf-type',
 ]);
 
 const OF_OBJECTS = ['properties', 'additionalProperties', 'patternProperties', 'required'];

@@ -15,6 +15,7 @@ export interface LockedBinding {
 	readonly credentials?: readonly string[];
 	/** The requests that it accepts beyond the default: `forms`, `unknownFields`, `unknownQueryParameters`, `trailingSlash`. */
 	readonly accepts?: readonly string[];
+	readonly declaredErrors?: 'data';
 }
 
 const LENIENCIES = ['unknownFields', 'unknownQueryParameters', 'trailingSlash'] as const;
@@ -36,6 +37,7 @@ export function lockBinding(http: HttpOperation): LockedBinding {
 		...(output.length > 0 && { output: Object.fromEntries(output) }),
 		...(shape.credentials && { credentials: shape.credentials.map(sourceText) }),
 		...(accepts.length > 0 && { accepts }),
+		...(shape.declaredErrors === 'data' && { declaredErrors: shape.declaredErrors }),
 	};
 }
 
@@ -61,6 +63,12 @@ export function* bindingChanges(
 	if (old.versionHeader !== now.versionHeader) {
 		const text = `version header ${old.versionHeader ?? 'none'} → ${now.versionHeader ?? 'none'}`;
 		yield { text, isBreaking: old.versionHeader !== undefined };
+	}
+	if (old.declaredErrors !== now.declaredErrors) {
+		yield {
+			text: `body of errors ${old.declaredErrors ?? 'problem'} → ${now.declaredErrors ?? 'problem'}`,
+			isBreaking: true,
+		};
 	}
 	for (const side of ['input', 'output'] as const) {
 		for (const field of Object.keys({ ...old[side], ...now[side] })) {

@@ -1,9 +1,11 @@
 import type { EventType } from '../compile-events.ts';
 import type { HttpOperation, Operation } from '../compile-operations.ts';
 import type { Contract } from '../contract.ts';
+import { definitionOf } from '../definition-of.ts';
 import { DATA, MAPS } from '../draft-07.ts';
 import { travellingSchemas } from '../json-schema.ts';
 import { inOrder } from '../order.ts';
+import { grpcMethodOf, grpcServiceOf } from '../protobuf/grpc-names.ts';
 import type { JsonSchema } from '../schema.ts';
 import { Components } from '../schema-components.ts';
 import { type FieldTable, numberFields, numbersOf } from './field-numbers.ts';
@@ -50,6 +52,8 @@ export interface LockedOperation extends LockedUpcasters {
 	/** The results of the command are not recorded. */
 	readonly idempotent?: true;
 	readonly auth?: string;
+	/** The gRPC method, if the contract names it or its service: `library.v1.Library/GetBook`. */
+	readonly grpc?: string;
 	readonly http?: Pick<HttpOperation, 'status'> &
 		LockedBinding & {
 			/** `POST /v1/orders` */
@@ -168,7 +172,7 @@ function withoutTexts(schema: unknown): unknown {
 	const kept = Object.entries(schema).filter(([keyword]) => !TEXTS.has(keyword));
 	return Object.fromEntries(
 		kept.map(([keyword, value]) => {
-			if (DATA.has(keyword)) return [keyword, value];
+			if (DATA.has(keyword) || keyword === 'x-protobuf-enum') return [keyword, value];
 			return [keyword, MAPS.has(keyword) ? mapped(value, withoutTexts) : withoutTexts(value)];
 		}),
 	);
@@ -180,13 +184,11 @@ function mapped(map: object, change: (value: unknown) => unknown): object {
 	return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
 }
 
-function membersOf({
-	operations,
-	events,
-}: Contract): Pick<LockedContract, 'operations' | 'events'> {
+function membersOf(contract: Contract): Pick<LockedContract, 'operations' | 'events'> {
+	const { operations, events } = contract;
 	return {
 		operations: Object.fromEntries(
-			[...operations].map(([name, one]) => [name, lockedOperation(one)]),
+			[...operations].map(([name, one]) => [name, lockedOperation(contract, one)]),
 		),
 		events: Object.fromEntries([...events].map(([name, one]) => [name, lockedEvent(one)])),
 	};
@@ -197,7 +199,8 @@ function lockedEvent(event: EventType): LockedEvent {
 	return { key, ...lockUpcasters(event), ...(reach !== 'durable' && { reach }) };
 }
 
-function lockedOperation(operation: Operation): LockedOperation {
+function lockedOperation(contract: Contract, operation: Operation): LockedOperation {
+	const grpc = contract.definition.grpc ?? definitionOf(contract, operation).grpc;
 	const { kind, streaming, idempotent, auth, http, errors } = operation;
 	return {
 		kind,
@@ -205,6 +208,7 @@ function lockedOperation(operation: Operation): LockedOperation {
 		...(idempotent && { idempotent }),
 		...lockUpcasters(operation),
 		...(auth !== undefined && { auth }),
+		...(grpc && { grpc: `${grpcServiceOf(contract)}/${grpcMethodOf(contract, operation)}` }),
 		...(http && {
 			http: {
 				route: `${http.method} ${http.path}`,

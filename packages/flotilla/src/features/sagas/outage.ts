@@ -18,6 +18,7 @@ export function outageOf(error: unknown): Outage | undefined {
 	if (isDeclaredError(error)) return undefined;
 	if (isFlotillaError(error)) {
 		if (error.details.isStepTimeout === true) return 'external';
+		if (error.code === 'FLOTILLA_EXTERNAL_FAILED') return 'external';
 		const isBusy = isErrorCode(error.code) && busyStatuses.includes(errorTable[error.code].status);
 		if (isBusy) return 'platform';
 	}

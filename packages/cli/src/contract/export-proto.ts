@@ -1,0 +1,23 @@
+import { protoFileOf } from '@flotilla/gateway/proto-file';
+import { UsageError } from '@flotilla/server/cli';
+import type { Contract } from 'flotilla';
+import type { ContractsLock } from 'flotilla/gateway';
+import { withRules } from './import/proto/rules-comment.ts';
+
+/** @throws {UsageError} Not exactly one of the contracts has a gRPC service. */
+export function exportedProto(
+	contracts: readonly Contract[],
+	lock: ContractsLock | undefined,
+): string {
+	const served = contracts.filter(({ operations }) =>
+		operations.values().some(({ auth }) => auth !== undefined),
+	);
+	const [contract] = served;
+	if (contract === undefined)
+		throw new UsageError('No operation has `auth`, so there is no gRPC service.');
+	if (served.length > 1) {
+		const names = served.map(({ name, version }) => `${name}@${version}`).join(', ');
+		throw new UsageError(`A .proto file holds one contract. Choose one with --contract: ${names}.`);
+	}
+	return withRules(protoFileOf(contract, lock), contract, lock);
+}

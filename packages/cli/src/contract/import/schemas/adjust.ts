@@ -1,0 +1,93 @@
+// Changes to the schemas of a document that need all its definitions.
+import { z } from 'zod';
+import { type ImportedOperation, schemasOf } from '../imported-api.ts';
+import type { Notes } from '../notes.ts';
+import {
+	alternativesOf,
+	type Definitions,
+	nodesIn,
+	type SchemaNode,
+	standalone,
+} from './schema-node.ts';
+
+/** Adjusts schemas in place where zod would otherwise reject valid values, drop fields, or not compile. */
+export function adjustSchemas(
+	operations: readonly ImportedOperation[],
+	definitions: Definitions,
+	notes: Notes,
+): void {
+	const owners = [...definitions].map(([name, node]) => ({
+		name,
+		roots: [node] as readonly SchemaNode[],
+	}));
+	for (const { name, roots } of [
+		...owners,
+		...operations.map((one) => ({ name: one.name, roots: schemasOf(one) })),
+	]) {
+		for (const node of nodesIn(roots)) {
+			if ('default' in node && !fitsDefault(node, definitions)) {
+				notes.add(
+					`${JSON.stringify(node.default)} in ${name}`,
+					'Left out, because the default does not match its schema',
+				);
+				delete node.default;
+			}
+			if (node.anyOf !== undefined && isAmbiguous(node, definitions)) {
+				notes.add(
+					name,
+					'A union without a discriminating field takes the first alternative that matches, and keeps unknown fields',
+				);
+				keepUnknownFields(node, definitions);
+			}
+		}
+	}
+	for (const [side, flag] of [
+		['input', 'readOnly'],
+		['output', 'writeOnly'],
+	] as const) {
+		for (const node of nodesIn(
+			operations.map((one) => one[side] ?? {}),
+			definitions,
+		)) {
+			const flagged = Object.keys(node.properties ?? {}).filter(
+				(name) => node.properties?.[name]?.[flag],
+			);
+			for (const name of flagged)
+				notes.add(
+					`${node.id ?? side}.${name}`,
+					`A field that is ${flag} is optional in requests and responses alike`,
+				);
+			if (node.required) node.required = node.required.filter((name) => !flagged.includes(name));
+		}
+	}
+}
+
+function fitsDefault(node: SchemaNode, definitions: Definitions): boolean {
+	try {
+		return z
+			.fromJSONSchema(standalone(node, definitions) as never, { registry: z.registry() })
+			.safeParse(node.default).success;
+	} catch {
+		return false;
+	}
+}
+
+/** Whether a value of one alternative may also match another, which would drop its fields. */
+function isAmbiguous(union: SchemaNode, definitions: Definitions): boolean {
+	const alternatives = alternativesOf(union, definitions);
+	if (alternatives.filter(({ type }) => type === 'array').length > 1) return true;
+	const objects = alternatives.filter(({ type }) => type === 'object');
+	const discriminates = (name: string): boolean => {
+		const lists = objects.map(({ properties, required }) =>
+			required?.includes(name) ? properties?.[name]?.enum : undefined,
+		);
+		return !lists.includes(undefined) && new Set(lists.flat()).size === lists.flat().length;
+	};
+	return objects.length > 1 && !objects[0]?.required?.some(discriminates);
+}
+
+function keepUnknownFields(union: SchemaNode, definitions: Definitions): void {
+	for (const node of nodesIn([union], definitions)) {
+		if (node.type === 'object') node.additionalProperties ??= {};
+	}
+}

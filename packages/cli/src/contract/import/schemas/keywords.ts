@@ -1,0 +1,69 @@
+import type { JsonSchema } from 'flotilla/gateway';
+
+const ofNumbers = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'];
+
+/** The keywords whose values are numbers, by the type to which they apply. */
+export const boundsOf: ReadonlyMap<unknown, readonly string[]> = new Map([
+	['string', ['minLength', 'maxLength']],
+	['number', ofNumbers],
+	['integer', ofNumbers],
+	['array', ['minItems', 'maxItems']],
+	['object', []],
+	['boolean', []],
+	['null', []],
+]);
+
+/** Rules for which zod has no counterpart. */
+export const uncheckedKeywords: readonly string[] = [
+	'not',
+	'if',
+	'contains',
+	'uniqueItems',
+	'minProperties',
+	'maxProperties',
+	'patternProperties',
+	'dependencies',
+	'dependentRequired',
+	'dependentSchemas',
+	'unevaluatedItems',
+	'unevaluatedProperties',
+	'$dynamicRef',
+];
+
+const ANNOTATION =
+	/^(?:x-.*|\$comment|\$defs|\$id|\$schema|default|deprecated|description|discriminator|examples?|externalDocs|id|nullable|readOnly|title|writeOnly|xml)$/;
+
+/** The keywords of a schema that restrict its values. */
+export function rulesOf(schema: JsonSchema): JsonSchema {
+	return Object.fromEntries(
+		Object.entries(schema).filter(([keyword]) => !ANNOTATION.test(keyword)),
+	);
+}
+
+export function hasRules(schema: JsonSchema): boolean {
+	return Object.keys(rulesOf(schema)).length > 0;
+}
+
+/** The type that a schema without `type` is meant for. */
+export function impliedType(schema: JsonSchema): string | undefined {
+	const has = (keywords: readonly string[]): boolean =>
+		keywords.some((keyword) => keyword in schema);
+	if (
+		has(['properties', 'additionalProperties', 'patternProperties']) ||
+		Array.isArray(schema.required)
+	)
+		return 'object';
+	if (has(['items', 'prefixItems', 'minItems', 'maxItems'])) return 'array';
+	if (has(['pattern', 'minLength', 'maxLength'])) return 'string';
+	return has(ofNumbers) ? 'number' : undefined;
+}
+
+/** A pattern as an expression; `undefined` if JavaScript cannot read it, or would read it in another way. */
+export function expressionOf(pattern: string): RegExp | undefined {
+	if (/(?<!\\)\\[AZzh]|\[:[a-z]+:\]/.test(pattern)) return undefined;
+	try {
+		return new RegExp(pattern, /\\[pPu]\{/.test(pattern) ? 'u' : '');
+	} catch {
+		return undefined;
+	}
+}

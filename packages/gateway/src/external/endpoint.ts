@@ -1,0 +1,12 @@
+import type { Contract } from 'flotilla';
+import type { ExternalRequest } from 'flotilla/gateway';
+
+/** An external server, as the clients of both protocols need it. */
+export interface Endpoint {
+	readonly contract: Contract;
+	/** Without a slash at its end. */
+	readonly url: string;
+	readonly responseBytes: number;
+	/** All headers of an attempt that are no fields of its input. */
+	headersOf(request: ExternalRequest): Promise<Headers>;
+}

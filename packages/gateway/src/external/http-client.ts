@@ -1,0 +1,116 @@
+import { FlotillaError, type HttpBinding } from 'flotilla';
+import { serverEvents } from 'flotilla/client';
+import {
+	checkHttp,
+	definitionOf,
+	type ExternalClient,
+	type ExternalRequest,
+	type HttpOperation,
+	httpRequestOf,
+	knownFields,
+	type Operation,
+	placeOf,
+} from 'flotilla/gateway';
+import type { Endpoint } from './endpoint.ts';
+import { unreadableResponse } from './failures.ts';
+import { errorOf, jsonOf, outputOf, textOf } from './http-response.ts';
+
+/** Calls an HTTP API by the bindings of its contract. */
+export class HttpClient implements ExternalClient {
+	readonly #endpoint: Endpoint;
+
+	constructor(endpoint: Endpoint) {
+		this.#endpoint = endpoint;
+		for (const operation of endpoint.contract.operations.values())
+			checkHttp(operation, operation.http as HttpOperation);
+	}
+
+	async send(request: ExternalRequest): Promise<unknown> {
+		const { operation } = request;
+		const response = await this.#fetch(request, 'application/json');
+		return outputOf(
+			operation,
+			response,
+			await textOf(operation, response, this.#endpoint.responseBytes),
+		);
+	}
+
+	async *stream(request: ExternalRequest): AsyncIterable<unknown> {
+		const { operation } = request;
+		const { body, headers } = await this.#fetch(request, 'text/event-stream');
+		if (body === null) return;
+		if (!headers.get('content-type')?.startsWith('text/event-stream')) {
+			await body.cancel();
+			throw unreadableResponse(operation, 'is not an event stream');
+		}
+		for await (const { name, data } of serverEvents(body)) {
+			// Another Flotilla app ends a failed stream in this way.
+			if (name === 'problem') throw await errorOf(operation, { status: 500, headers }, data);
+			yield jsonOf(operation, data);
+		}
+	}
+
+	/** The connections belong to `fetch`. */
+	close(): void {}
+
+	/** Resolves only with a successful response. */
+	async #fetch(request: ExternalRequest, accept: string): Promise<Response> {
+		const { operation, input, signal } = request;
+		const { contract, url, responseBytes } = this.#endpoint;
+		const http = operation.http as HttpOperation;
+		const {
+			method,
+			target,
+			headers: ofFields = [],
+			body: json = emptyBodyOf(operation, http),
+		} = httpRequestOf(operation, http, input);
+		const isForm = (definitionOf(contract, operation).http as HttpBinding).form === 'preferred';
+		const body =
+			json !== undefined && isForm ? formOf(operation, JSON.parse(json)) : (json ?? null);
+		const headers = await this.#endpoint.headersOf(request);
+		for (const [name, value] of ofFields) headers.set(name, value);
+		if (!headers.has('accept')) headers.set('accept', accept);
+		if (typeof body === 'string' && !headers.has('content-type'))
+			headers.set('content-type', 'application/json');
+		// A redirect could take the token to another server, or turn a command into a query.
+		const response = await fetch(url + target, {
+			method,
+			headers,
+			body,
+			signal,
+			redirect: 'manual',
+		});
+		const isExpected = response.ok || (http.status >= 300 && response.status < 400);
+		if (isExpected) return response;
+		throw await errorOf(
+			operation,
+			response,
+			await textOf(operation, response, responseBytes).catch(() => ''),
+		);
+	}
+}
+
+/** Most servers want an object even if none of its fields is set. */
+function emptyBodyOf({ input }: Operation, http: HttpOperation): string | undefined {
+	return knownFields(input?.json ?? {})
+		.keys()
+		.some((field) => placeOf(http, field) === 'body')
+		? '{}'
+		: undefined;
+}
+
+function formOf({ address }: Operation, fields: object): URLSearchParams {
+	const form = new URLSearchParams();
+	for (const [name, value] of Object.entries(fields)) {
+		for (const item of [value].flat()) {
+			if (typeof item === 'object') {
+				throw new FlotillaError(
+					'FLOTILLA_INPUT_INVALID',
+					`The input of ${address} is invalid: /${name}: a form cannot contain null or an object.`,
+				);
+			}
+			form.append(name, String(item));
+		}
+	}
+	return form;
+}

@@ -1,0 +1,89 @@
+import { DeclaredError } from 'flotilla';
+import { type HttpOperation, type Operation, responseBodyOf } from 'flotilla/gateway';
+import { TextField } from '../text-fields.ts';
+import { externalError, tooLargeResponse, unreadableResponse } from './failures.ts';
+
+type Head = Pick<Response, 'status' | 'headers'>;
+
+/** Reads a whole body. The limit applies after decompression. */
+export async function textOf(
+	operation: Operation,
+	{ body }: Response,
+	bytesMax: number,
+): Promise<string> {
+	const chunks: Uint8Array[] = [];
+	let bytes = 0;
+	for await (const chunk of body ?? []) {
+		bytes += chunk.length;
+		if (bytes > bytesMax) throw tooLargeResponse(operation, bytesMax);
+		chunks.push(chunk);
+	}
+	return new TextDecoder().decode(Buffer.concat(chunks));
+}
+
+export function jsonOf(operation: Operation, text: string): unknown {
+	try {
+		return JSON.parse(text);
+	} catch {
+		throw unreadableResponse(operation, 'is not JSON');
+	}
+}
+
+/** Assembles the output from the body and the bound headers. An empty body is `null`. */
+export function outputOf(operation: Operation, { headers }: Head, text: string): unknown {
+	const http = operation.http as HttpOperation;
+	const { responseBodyField, responseHeaderNames } = http;
+	const hasBody = responseBodyOf(operation, http) !== undefined && text !== '';
+	const body = hasBody ? jsonOf(operation, text) : null;
+	if (responseBodyField === undefined && responseHeaderNames.size === 0) return body;
+	const output: Record<string, unknown> =
+		responseBodyField === undefined ? { ...(body as object) } : { [responseBodyField]: body };
+	for (const [field, name] of responseHeaderNames) {
+		const value = headers.get(name);
+		if (value === null) continue;
+		const reader = new TextField({ ...operation, input: operation.output }, field);
+		output[field] =
+			reader.isList && /^set-cookie$/i.test(name)
+				? headers.getSetCookie()
+				: reader.fromHeader(value);
+	}
+	return output;
+}
+
+/** The declared error that a response stands for, or else an error of the platform. */
+export async function errorOf(
+	operation: Operation,
+	{ status, headers }: Head,
+	body: string,
+): Promise<Error> {
+	const retryAfterMs = retryAfterMsOf(headers.get('retry-after'));
+	const declared = await declaredErrorOf(operation, status, body);
+	// Some APIs report a rate limit as 403.
+	const isBusy = status === 408 || status === 429 || (status === 403 && retryAfterMs !== undefined);
+	if (declared !== undefined && !(isBusy && status === 403)) return declared;
+	const kind = isBusy ? 'busy' : status >= 500 && status !== 501 ? 'failed' : 'rejected';
+	return externalError(operation, { kind, status, body, retryAfterMs, isUncertain: status < 400 });
+}
+
+async function declaredErrorOf(
+	{ address, errors }: Operation,
+	status: number,
+	body: string,
+): Promise<DeclaredError | undefined> {
+	const json = await Promise.try(JSON.parse, body).catch(() => ({}));
+	const isProblem = typeof json?.type === 'string' && json.type.startsWith('urn:flotilla:error:');
+	const data: unknown = isProblem ? json.data : json;
+	for (const error of errors.values()) {
+		if (isProblem ? error.code !== json.code : error.status !== status) continue;
+		if ((await error.data.check(data)).issues === undefined)
+			return new DeclaredError(address, error.code, data);
+	}
+	return undefined;
+}
+
+/** RFC 9110, section 10.2.3. */
+function retryAfterMsOf(header: string | null): number | undefined {
+	if (header === null) return undefined;
+	const ms = /^\d{1,9}$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
+	return ms >= 0 ? ms : undefined;
+}

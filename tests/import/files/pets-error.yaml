@@ -1,0 +1,3 @@
+title: Reason
+required: [reason]
+properties: { reason: { type: string } }

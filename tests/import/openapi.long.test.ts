@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
+import { after, test } from 'node:test';
+import { externalApi } from '@flotilla/gateway/external';
+import { app, contract } from 'flotilla';
+import { importContracts, importedModule } from '../../packages/cli/src/contract/import/import.ts';
+import { openApp } from '../http-shape/testing-library.ts';
+import { httpServer } from './testing-peers.ts';
+import { fileNamed, forwarding, openProject } from './testing-project.ts';
+
+const opened = new AsyncDisposableStack();
+after(() => opened.disposeAsync());
+const project = opened.use(openProject());
+const file = fileNamed('pets.yaml');
+const { contract: Pets, notes } = await project.import('pets.ts', file);
+let respond: (response: ServerResponse) => unknown;
+const { url, requests } = opened.use(await httpServer((response) => respond(response)));
+const Behind = contract('behind', Pets.definition);
+const { send } = opened.use(
+	await openApp(app('pets', [forwarding(Pets, Behind, () => {}), externalApi(Behind, { url })]), {
+		graphql: true,
+		grpc: true,
+	}),
+);
+const key = { 'x-key': 's:ada' };
+
+test('the module compiles, and lists what it lacks', () => {
+	project.compile();
+	const expected = [
+		/an object: list-pets.filter/,
+		/HEAD: HEAD \/pets/,
+		/image\/png: upload/,
+		/"old" in change/,
+		/`uniqueItems` is not checked: Pet.toys/,
+	];
+	for (const note of expected) assert.match(notes, note);
+});
+
+test('parameters and response headers keep their names', async () => {
+	respond = (response) => response.setHeader('x-total', 7).end('[]');
+	const { json, headers } = await send('GET /api/v3/pets?page[size]=1&tag=a&tag=b');
+	assert.deepEqual([json, headers.get('x-total')], [[], '7']);
+	assert.equal(requests.at(-1)?.line, 'GET /api/v3/pets?page%5Bsize%5D=1&tag=a&tag=b');
+	assert.equal((await send('GET /api/v3/pets?page[size]=0')).status, 422);
+});
+
+test('a value keeps the fields of its alternative, although an earlier one matches', async () => {
+	const dog = { name: 'Rex', barks: true, mother: { name: 'Ida', barks: false, mother: null } };
+	respond = (response) => response.end(requests.at(-1)?.body);
+	assert.equal((await send('POST /api/v3/pets', dog)).status, 401);
+	assert.partialDeepStrictEqual(await send('POST /api/v3/pets', dog, key), {
+		status: 201,
+		json: dog,
+	});
+	assert.ok(requests.at(-1)?.headers['idempotency-key']);
+	assert.equal(requests.at(-1)?.headers['x-key'], undefined);
+});
+
+test('an error has the body of the document', async () => {
+	respond = (response) => response.writeHead(404).end('{"reason":"gone"}');
+	const { status, json } = await send('PATCH /api/v3/pets/7', {}, key);
+	assert.deepEqual([status, json], [404, { reason: 'gone' }]);
+});
+
+test('forms and redirects pass', async () => {
+	respond = (response) => response.writeHead(303, { location: '/home' }).end('See /home');
+	const { status, headers } = await send(
+		'POST /api/v3/token',
+		new URLSearchParams({ code: 'a/' }),
+		key,
+	);
+	assert.deepEqual(
+		[status, headers.get('location'), requests.at(-1)?.body],
+		[303, '/home', 'code=a%2F'],
+	);
+});
+
+test('bad input gets a message, and changes nothing', async () => {
+	const text = readFileSync(file, 'utf8');
+	const before = requests.length;
+	const files = [
+		['old.json', '{"swagger":"2.0"}', /Convert it from Swagger 2/],
+		['broken.yaml', 'a: [', /cannot be read/],
+		['odd.json', '{"openapi":"3.1.0","paths":{"/":null}}', /wrong type/],
+		['remote.yaml', text.replace('pets-error.yaml', `${url}/error.yaml`), /must be local/],
+		['secret.yaml', text.replace('pets-error.yaml', '/etc/passwd'), /must be local/],
+		['dangling.yaml', text.replace('pets-error.yaml', '#/nowhere'), /nowhere/],
+		[
+			'missing.proto',
+			'import "a/b.proto"; service S { rpc F(a.B) returns (a.B); }',
+			/directory of a\/b.proto with -I/,
+		],
+	] as const;
+	for (const [name, content, message] of files)
+		await assert.rejects(importedModule(project.write(name, content), {}), message, name);
+	assert.equal(requests.length, before);
+	await assert.rejects(importedModule(file, { only: ['add', 'ad'] }), /'ad' matches no operation/);
+	const out = project.write('mine.ts', '// Mine');
+	await assert.rejects(importContracts(file, { out }), /--force/);
+	assert.equal(readFileSync(out, 'utf8'), '// Mine');
+});

@@ -39,7 +39,7 @@ test('docs/reference/commands.md has every command, its arguments, and each of i
 		assert.notEqual(section, '', `${path} has no section`);
 		const usage = ['flotilla', path, ...argumentsOf(command), '[options]'].join(' ');
 		assert.ok(section.includes(`\`${usage}\``), usage);
-		const rows = section.split('\n').filter((line) => line.startsWith('| `--'));
+		const rows = section.split('\n').filter((line) => line.startsWith('| `-'));
 		const shown = rows.map((line) => /^\| `([^`]+)`/.exec(line)?.[1]);
 		assert.deepEqual(
 			shown.toSorted(),

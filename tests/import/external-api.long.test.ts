@@ -8,7 +8,9 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { ExternalApiOptions } from '@flotilla/gateway/external';
 import { simulate } from '@flotilla/simulator';
+import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
+import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
 import { openApp } from '../http-shape/testing-library.ts';
 import { Bank, Billing, billingApp } from './testing-billing.ts';
 import { httpServer } from './testing-peers.ts';
@@ -199,4 +201,25 @@ test('a generated workload needs no double, and a scenario learns how to add one
 		async (world) => void (await world.retry(() => world.client(Billing).rate())),
 	);
 	assert.match(failures[0]?.message ?? '', /world\.double\(Bank, /);
+});
+
+test('a declared error after a lost response does not claim that nothing has happened', async () => {
+	await using api = await open((response, number) =>
+		number === 1 ? response.destroy() : response.writeHead(409).end(),
+	);
+	await assert.rejects(api.bank.charge(order), { code: FAILED, effect: 'unknown' });
+});
+
+test('a job does not repeat a command without a key whose response breaks the contract', async () => {
+	await using api = await open((response) => response.end('{"rate":"2"}'));
+	await api.billing.bookLater(order);
+	await eventually(async () =>
+		assert.equal((await adminClient(JobsAdmin, api.fleet).list({})).items[0]?.state, 'failed'),
+	);
+	assert.equal(api.requests.length, 1);
+});
+
+test('an integer in a response is never rounded', async () => {
+	await using api = await open((response) => response.end('{"rate":9007199254740993}'));
+	await assert.rejects(api.bank.rate(), /received string/);
 });

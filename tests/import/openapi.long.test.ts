@@ -100,3 +100,47 @@ test('bad input gets a message, and changes nothing', async () => {
 	await assert.rejects(importContracts(file, { out }), /--force/);
 	assert.equal(readFileSync(out, 'utf8'), '// Mine');
 });
+
+let documents = 0;
+/** Imports a document whose operation `post` has the schema A as its output, and whose operation `get` has a body. */
+function importSchema(A: object) {
+	const content = { 'application/json': { schema: { $ref: '#/components/schemas/A' } } };
+	const item = {
+		post: { operationId: 'post', responses: { 200: { content } } },
+		get: { requestBody: { content } },
+	};
+	const document = { openapi: '3.1.0', paths: { '/': item }, components: { schemas: { A } } };
+	return project.import(
+		`schema-${documents++}.ts`,
+		project.write('schema.json', JSON.stringify(document)),
+	);
+}
+
+test('a valid value passes unchanged', async () => {
+	const kind = { type: 'string' };
+	const value = { kind: 'dog', barks: true };
+	const schemas: object[] = [
+		{ properties: { kind }, discriminator: { propertyName: 'kind' } },
+		{ required: ['kind'] },
+		{ properties: { kind, barks: {}, valueOf: kind } },
+		{ anyOf: [{ $ref: '#/components/schemas/A' }, { type: 'object' }] },
+		{ properties: { kind: { pattern: '^(a+)+$|dog', default: `${'a'.repeat(60)}!` }, barks: {} } },
+	];
+	for (const schema of schemas) {
+		const imported = await importSchema(schema);
+		assert.deepEqual(imported.contract.operations.get('post')?.output?.check(value), { value });
+		assert.match(imported.notes, /GET has a body/);
+	}
+});
+
+test('a schema that explodes is rejected', async () => {
+	const allOf = Array.from({ length: 30 }, (_, minimum) => ({
+		oneOf: [{ minimum }, { type: 'string' }],
+	}));
+	await assert.rejects(importSchema({ allOf }), /combinations/);
+});
+
+test('--auth leaves the security of the file alone', async () => {
+	const { contract: Open } = await project.import('open.ts', file, { auth: 'public' });
+	assert.equal(Open.operations.get('add')?.auth, 'user');
+});

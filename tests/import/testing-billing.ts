@@ -20,6 +20,7 @@ export const Bank = contract('bank', {
 			deduplicatedBy: { header: 'Idempotency-Key' },
 			errors: { declined: z.object({}) },
 		},
+		book: { auth: 'public', http: 'POST /bookings', input: Charge, output: Rate },
 		notify: { auth: 'public', http: 'POST /notices', input: Charge },
 	},
 });
@@ -31,7 +32,13 @@ export const Billing = contract('billing', {
 		rate: { auth: 'public', output: Rate },
 		rates: { auth: 'public', output: stream(Rate) },
 	},
-	commands: { later: command, inSteps: command, notify: command, together: { input: Charge } },
+	commands: {
+		later: command,
+		bookLater: { input: Charge },
+		inSteps: command,
+		notify: command,
+		together: { input: Charge },
+	},
 });
 
 const billing = service(
@@ -41,6 +48,7 @@ const billing = service(
 		queries: { rate: () => call.bank.rate(), rates: () => call.bank.rates() },
 		commands: {
 			later: (input) => tx((t) => void t.enqueue.bank.charge(input)),
+			bookLater: (input) => tx((t) => void t.enqueue.bank.book(input)),
 			inSteps: (input) => saga((s) => s.step('charge', () => call.bank.charge(input))),
 			notify: (input) => call.bank.notify(input),
 			together: (input) => atomic(() => call.bank.charge(input)),

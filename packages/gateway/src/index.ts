@@ -44,6 +44,7 @@ export {
 	type GatewayHandlerOptions,
 	gatewayHandler,
 } from './mounted/gateway-handler.ts';
+export { ownPaths } from './own-routes.ts';
 export type { Pages } from './pages/page-directory.ts';
 // Errors.
 export type { Problem } from './problem.ts';

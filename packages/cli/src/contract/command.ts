@@ -31,7 +31,7 @@ function addImport(contract: Command): void {
 			'--only <PATTERN...>',
 			'only these operation ids, tags, routes, services or methods; * matches anything',
 		)
-		.option('--auth <SCOPE>', 'the scope that callers of all operations need, or public')
+		.option('--auth <SCOPE>', 'the scope for operations whose security the file does not name')
 		.option(
 			'-I, --include <DIRECTORY...>',
 			'where to find imported .proto files, before the directories above FILE',

@@ -19,5 +19,10 @@ export function exportedProto(
 		const names = served.map(({ name, version }) => `${name}@${version}`).join(', ');
 		throw new UsageError(`A .proto file holds one contract. Choose one with --contract: ${names}.`);
 	}
+	if (contract.definition.grpc !== undefined) {
+		throw new UsageError(
+			`'${contract.name}' stands for an existing .proto file. Use that file: an export would lack its options, and the defaults of proto2.`,
+		);
+	}
 	return withRules(protoFileOf(contract, lock), contract, lock);
 }

@@ -15,6 +15,7 @@ import {
 	type ExternalRequest,
 	isSafeToRepeat,
 } from './external-api.ts';
+import { invalid } from './failure.ts';
 import { callLimits } from './limits.ts';
 import type { Logger } from './logger.ts';
 import { ExternalCaller } from './resilient-callers.ts';
@@ -81,9 +82,13 @@ export class ExternalCalls {
 		try {
 			const result = await this.caller.run(attempt, policy);
 			command?.adopt('done');
+			if (!policy.isSafe) await checkOutput(operation, result);
 			return result;
 		} catch (error) {
-			throw finalError(operation, error, command?.effect ?? 'none');
+			throw finalError(operation, error, {
+				effect: command?.effect ?? 'none',
+				isSafe: policy.isSafe,
+			});
 		}
 	}
 
@@ -99,7 +104,8 @@ export class ExternalCalls {
 			const { first } = await this.caller.run(() => this.#settledOrQuiet(pull()), policy);
 			for (let next = await first; !next.done; next = await pull()) yield next.value;
 		} catch (error) {
-			throw finalError(operation, error, 'none');
+			const isRead = operation.http?.method === 'GET' || !isFlotillaError(error);
+			throw finalError(operation, error, { effect: isRead ? 'none' : error.effect, isSafe: true });
 		} finally {
 			values.return?.().catch(() => {});
 		}
@@ -140,7 +146,7 @@ export class ExternalCalls {
 		const wholeMs =
 			remainingMs === Infinity ? timeoutMs : Math.ceil(Math.max(timeoutMs, remainingMs));
 		const { retries = 2, attemptTimeoutMs = wholeMs } = isSafe ? resilience : { retries: 0 };
-		return { retries, attemptTimeoutMs, isResponse };
+		return { retries, attemptTimeoutMs, isResponse, isSafe };
 	}
 }
 
@@ -171,9 +177,30 @@ function attemptError({ address }: Operation, thrown: unknown): { readonly effec
 	);
 }
 
+/** The pipeline would check it too, but only an error from here keeps a job or a saga from sending the command again. */
+async function checkOutput(operation: Operation, result: unknown): Promise<void> {
+	const { issues } = (await operation.output?.check(result)) ?? {};
+	if (issues !== undefined)
+		throw invalid('FLOTILLA_OUTPUT_INVALID', operation, 'The output', issues);
+}
+
 /** The last error with the effect of all attempts. The pipeline passes it on unchanged. */
-function finalError({ address }: Operation, error: unknown, effect: Effect): unknown {
+function finalError(
+	{ address }: Operation,
+	error: unknown,
+	{ effect, isSafe }: { readonly effect: Effect; readonly isSafe: boolean },
+): unknown {
+	if (isDeclaredError(error) && effect !== 'none') {
+		// The error may be the very result of the earlier attempt, as a conflict is.
+		const message = `${address} got the error '${error.code}', after an attempt that may have taken effect.`;
+		return new FlotillaError('FLOTILLA_EXTERNAL_FAILED', message, {
+			details: { operation: address },
+			cause: error,
+		});
+	}
 	if (!isFlotillaError(error)) return error;
-	const details = { ...error.details, operation: address };
+	// The server has reported success, and each repetition would end in the same way.
+	const mustNotRepeat = !isSafe && error.code === 'FLOTILLA_OUTPUT_INVALID';
+	const details = { ...error.details, operation: address, ...(mustNotRepeat && { mustNotRepeat }) };
 	return new FlotillaError(error.code, bareMessage(error), { effect, details, cause: error.cause });
 }

@@ -12,16 +12,17 @@ const EVENT_LENGTH_MAX = 16_777_216;
  * a token. Ignores comments, ids, and an incomplete event at the end.
  *
  * @param onBytes Called for each chunk, because comments are signs of life too.
- * @throws {RangeError} An event does not end within 16 Mi characters.
+ * @throws {RangeError} An event does not end within `lengthMax` characters, by default 16 Mi.
  * @see https://html.spec.whatwg.org/multipage/server-sent-events.html#event-stream-interpretation
  */
 export async function* serverEvents(
 	body: ReadableStream<Uint8Array>,
 	onBytes: () => void = () => {},
+	lengthMax: number = EVENT_LENGTH_MAX,
 ): AsyncGenerator<ServerEvent> {
 	const reader = body.getReader();
 	const decoder = new TextDecoder();
-	const parser = new Parser();
+	const parser = new Parser(lengthMax);
 	try {
 		for (;;) {
 			const { done, value } = await reader.read();
@@ -42,6 +43,12 @@ class Parser {
 	/** The number of characters of the current event. */
 	#length = 0;
 
+	readonly #lengthMax: number;
+
+	constructor(lengthMax: number) {
+		this.#lengthMax = lengthMax;
+	}
+
 	*feed(text: string): Generator<ServerEvent> {
 		const all = this.#rest + text;
 		// A chunk may end between CR and LF.
@@ -51,7 +58,7 @@ class Parser {
 			const event = this.#line(line);
 			if (event !== undefined) yield event;
 		}
-		if (this.#length + this.#rest.length > EVENT_LENGTH_MAX) {
+		if (this.#length + this.#rest.length > this.#lengthMax) {
 			throw new RangeError('an event of the stream is too long');
 		}
 	}

@@ -1,4 +1,5 @@
 import { isTooLarge } from '../database/byte-batches.ts';
+import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { backoffMs } from '../host/backoff.ts';
@@ -57,7 +58,7 @@ export function retryDelayMs(
 	{ attempts, counted = attempts, error }: Failures,
 	random: () => number,
 ): number | undefined {
-	if (isTooLarge(error)) return undefined;
+	if (isTooLarge(error) || mustNotRepeat(error)) return undefined;
 	const crash = isFlotillaError(error, 'FLOTILLA_WORK_CRASHED') ? error.details : undefined;
 	const hasStarted = !isFlotillaError(error) || error.details.notStarted !== true;
 	const hasFailed =
@@ -118,4 +119,11 @@ export function problemOfRetryPolicy(policy: unknown): string | undefined {
 export function storablePolicy(policy: RetryPolicy): RetryPolicy {
 	if (policy.maxAttempts !== Infinity) return policy;
 	return { ...policy, maxAttempts: Number.MAX_SAFE_INTEGER };
+}
+
+/** An external API has run a command that it does not deduplicate, and would run it again. */
+function mustNotRepeat(error: unknown): boolean {
+	return withCauses(error).some(
+		(one) => isFlotillaError(one) && one.details.mustNotRepeat === true,
+	);
 }

@@ -12,7 +12,7 @@ import {
 	placeOf,
 } from 'flotilla/gateway';
 import type { Endpoint } from './endpoint.ts';
-import { unreadableResponse } from './failures.ts';
+import { externalError, unreadableResponse } from './failures.ts';
 import { errorOf, jsonOf, outputOf, textOf } from './http-response.ts';
 
 /** Calls an HTTP API by the bindings of its contract. */
@@ -43,7 +43,13 @@ export class HttpClient implements ExternalClient {
 			await body.cancel();
 			throw unreadableResponse(operation, 'is not an event stream');
 		}
-		for await (const { name, data } of serverEvents(body)) {
+		for await (const { name, data } of serverEvents(
+			body,
+			undefined,
+			this.#endpoint.responseBytes,
+		)) {
+			// Many APIs end their streams with this, which is not JSON.
+			if (data === '[DONE]') return;
 			// Another Flotilla app ends a failed stream in this way.
 			if (name === 'problem') throw await errorOf(operation, { status: 500, headers }, data);
 			yield jsonOf(operation, data);
@@ -82,6 +88,19 @@ export class HttpClient implements ExternalClient {
 		});
 		const isExpected = response.ok || (http.status >= 300 && response.status < 400);
 		if (isExpected) return response;
+		const isConflictDeclared = operation.errors.values().some(({ status }) => status === 409);
+		if (
+			response.status === 409 &&
+			!isConflictDeclared &&
+			definitionOf(contract, operation).deduplicatedBy
+		) {
+			// The first request with this key may still be running (draft-ietf-httpapi-idempotency-key-header).
+			throw externalError(operation, {
+				kind: 'failed',
+				status: 409,
+				body: await textOf(operation, response, responseBytes).catch(() => ''),
+			});
+		}
 		throw await errorOf(
 			operation,
 			response,

@@ -23,10 +23,19 @@ export async function textOf(
 
 export function jsonOf(operation: Operation, text: string): unknown {
 	try {
-		return JSON.parse(text);
+		return /\d{16}/.test(text) ? JSON.parse(text, exactly) : JSON.parse(text);
 	} catch {
 		throw unreadableResponse(operation, 'is not JSON');
 	}
+}
+
+/** An integer that a number would round stays a string of its digits. A schema for numbers then rejects it. */
+function exactly(
+	_key: string,
+	value: unknown,
+	{ source = '' }: { readonly source?: string } = {},
+): unknown {
+	return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value;
 }
 
 /** Assembles the output from the body and the bound headers. An empty body is `null`. */

@@ -30,12 +30,18 @@ export async function openClient(
 	const credentials = token === undefined ? [] : [tokenHeader(source, token)];
 	const endpoint: Endpoint = {
 		contract,
-		url: url.replace(/\/+$/, ''),
+		url: withoutPrefix(url.replace(/\/+$/, ''), contract),
 		responseBytes,
 		headersOf: (request) => headersOf(request, credentials, headers),
 	};
 	if (protocol === 'http') return new (await import('./http-client.ts')).HttpClient(endpoint);
 	return new (await import('./grpc-client.ts')).GrpcClient(endpoint);
+}
+
+/** The URL that an API publishes usually ends with the prefix, which the paths of the contract have too. */
+function withoutPrefix(url: string, { definition }: Contract): string {
+	const { prefix } = definition.http ?? {};
+	return prefix && new URL(url).pathname.endsWith(prefix) ? url.slice(0, -prefix.length) : url;
 }
 
 async function headersOf(

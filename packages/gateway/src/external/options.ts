@@ -2,7 +2,7 @@ type HeaderValues = Readonly<Record<string, string>>;
 
 /** The address of an external API, and the limits on calls to it in each process. */
 export interface ExternalApiOptions {
-	/** The default of the setting `url`, such as `https://api.github.com`. The paths of the contract follow it. */
+	/** The default of the setting `url`, such as `https://api.github.com`. It may end with the `prefix` of the contract. */
 	readonly url?: string;
 	/** Default: `http` if each operation has a route and the contract has no `grpc`. Otherwise `grpc`. */
 	readonly protocol?: 'http' | 'grpc';

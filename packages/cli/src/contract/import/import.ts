@@ -93,7 +93,7 @@ function withArguments(
 	notes: Notes,
 ): ImportedContract {
 	const operations = imported.operations.map((operation) => {
-		const scope = auth ?? operation.settings.auth;
+		const scope = operation.settings.auth ?? auth;
 		if (scope === undefined) {
 			notes.add(
 				name,

@@ -24,6 +24,12 @@ export function readParameters(route: Route, source: Source): readonly BoundFiel
 	// OpenAPI itself says that these headers are ignored.
 	const isIgnored = (one: Parameter): boolean =>
 		one.in === 'header' && /^(?:accept|content-type|authorization)$/i.test(one.name);
+	for (const { name } of route.parameters.filter(isIgnored)) {
+		source.notes.add(
+			route.place,
+			`The header ${name} is no field of the input. Use \`auth\`, or \`headers\` of externalApi`,
+		);
+	}
 	const parameters = route.parameters.filter(
 		(one) => !isIgnored(one) && one !== idempotencyHeaderOf(route),
 	);

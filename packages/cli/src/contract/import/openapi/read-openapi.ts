@@ -1,3 +1,4 @@
+import { ownPaths } from '@flotilla/gateway';
 import { UsageError } from '@flotilla/server/cli';
 import type { HttpShape } from 'flotilla';
 import type { ImportedApi, ImportedContract, ImportedOperation } from '../imported-api.ts';
@@ -80,6 +81,12 @@ function readOperation(route: Route, source: Source): Omit<ImportedOperation, 'n
 		throw new Inexpressible(`the method is ${method}`);
 	if (server && server.url !== source.document.servers?.[0]?.url)
 		throw new Inexpressible('the operation has its own server');
+	if (ownPaths.includes(prefixOf(source.document.servers?.[0] ?? { url: '' }) + route.path)) {
+		source.notes.add(
+			route.place,
+			'The gateway has this path itself, so delete the operation before you serve the contract',
+		);
+	}
 	const request = readRequest(route, source);
 	const { binding, ...result } = readResponses(route, source);
 	const http = { ...request.binding, ...binding };

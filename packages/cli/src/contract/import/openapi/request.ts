@@ -23,6 +23,7 @@ export function readRequest(
 ): { readonly input: SchemaNode | undefined; readonly binding: HttpBinding } {
 	const fields = readParameters(route, source);
 	const body = readBody(route, fields, source);
+	if (body !== undefined && route.method === 'GET') throw new Inexpressible('GET has a body');
 	const whole = body &&
 		!body.object && {
 			...body,

@@ -6,7 +6,7 @@ import { camelCase, Names } from '../names.ts';
 import { Inexpressible } from '../notes.ts';
 import { type SchemaNode, unionOf } from '../schemas/schema-node.ts';
 import { jsonTypeIn, type ResponseObject, type Route, resolved, type Source } from './document.ts';
-import type { BoundField } from './parameters.ts';
+import { type BoundField, idempotencyHeaderOf } from './parameters.ts';
 import { objectOf } from './request.ts';
 import { textKindOf } from './text-schema.ts';
 
@@ -29,8 +29,10 @@ export function readResponses(
 	const matching = (pattern: RegExp) => all.filter(([status]) => pattern.test(status));
 	const successes =
 		[/^2/, /^30[12378]$/, /^default$/].map(matching).find(({ length }) => length > 0) ?? [];
-	// A declared error is final, and these two ask for a retry.
-	const rejections = matching(/^(?!408|429)4\d\d$/);
+	// A declared error is final, but these ask for a retry. So does 409 while the first request with a key is running.
+	const rejections = matching(
+		idempotencyHeaderOf(route) ? /^(?!408|409|429)4\d\d$/ : /^(?!408|429)4\d\d$/,
+	);
 	const result = readResult(successes, place, source);
 	for (const listed of all) {
 		const [status, { links, headers = {} }] = listed;

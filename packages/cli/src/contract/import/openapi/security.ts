@@ -43,6 +43,12 @@ export function credentialsOf(
 				`the security scheme ${name}`,
 				'Left out, because credentials must be in a header or a cookie',
 			);
+		if (/^authorization$/i.test(source?.header ?? '') && source?.scheme === undefined) {
+			notes.add(
+				`the security scheme ${name}`,
+				'The token is the whole header Authorization. If a word such as Token precedes it, add `scheme` to `credentials`',
+			);
+		}
 		return source ?? [];
 	});
 	return [...new Map(sources.map((source) => [JSON.stringify(source), source])).values()];

@@ -77,7 +77,7 @@ export class MessageReader {
 		if (keyOf(field) !== field.jsonName)
 			this.#notes.add(
 				nameOf(field),
-				'A field gets an underscore at its end, because every object has a member of its name',
+				'A field has its number in its name, because another field or every object has that name',
 			);
 		return kind === undefined;
 	}
@@ -124,10 +124,12 @@ export class MessageReader {
 		const isInexact =
 			typeof given === 'number' &&
 			!(type.endsWith('64') ? Number.isSafeInteger(given) : Number.isFinite(given));
-		if (partOf || isInexact) {
+		// The parser does not distinguish an escaped byte from a character.
+		const isAmbiguous = type === 'bytes' && /\P{ASCII}/u.test(String(given));
+		if (partOf || isInexact || isAmbiguous) {
 			this.#notes.add(
 				nameOf(field),
-				'A default is left out, because it is in a oneof, is not finite, or exceeds 53 bits',
+				'A default is left out, because it is in a oneof, is not finite, exceeds 53 bits, or has bytes beyond ASCII',
 			);
 			return undefined;
 		}
@@ -141,8 +143,11 @@ export class MessageReader {
 }
 
 /** The key of a field in an object. */
-export function keyOf({ jsonName }: protobuf.Field): string {
-	return jsonName in Object.prototype ? `${jsonName}_` : jsonName;
+export function keyOf({ jsonName, id, parent }: protobuf.Field): string {
+	const isTaken = (parent as protobuf.Type).fieldsArray.some(
+		(other) => other.jsonName === jsonName && other.id < id,
+	);
+	return isTaken || jsonName in Object.prototype ? `${jsonName}_${id}` : jsonName;
 }
 
 function textsOf({ comment, options }: protobuf.ReflectionObject): SchemaNode {

@@ -5,6 +5,7 @@ import type { Notes } from '../notes.ts';
 import {
 	alternativesOf,
 	type Definitions,
+	keyOf,
 	nodesIn,
 	type SchemaNode,
 	standalone,
@@ -16,6 +17,13 @@ export function adjustSchemas(
 	definitions: Definitions,
 	notes: Notes,
 ): void {
+	for (const [key, node] of definitions) {
+		if (!isOwnAlternative(node, definitions)) continue;
+		// Such a schema would be validated without end.
+		node.anyOf = alternativesOf(node, definitions).map(({ id: _, ...alternative }) => alternative);
+		delete node.$ref;
+		notes.add(key, 'A schema is no longer one of its alternatives');
+	}
 	const owners = [...definitions].map(([name, node]) => ({
 		name,
 		roots: [node] as readonly SchemaNode[],
@@ -55,18 +63,29 @@ export function adjustSchemas(
 			for (const name of flagged)
 				notes.add(
 					`${node.id ?? side}.${name}`,
-					`A field that is ${flag} is optional in requests and responses alike`,
+					`${flag} is not enforced. The field is optional, and a service must ${side === 'input' ? 'ignore it in requests' : 'omit it from responses'}`,
 				);
 			if (node.required) node.required = node.required.filter((name) => !flagged.includes(name));
 		}
 	}
 }
 
+function isOwnAlternative(node: SchemaNode, definitions: Definitions): boolean {
+	const next = (one: SchemaNode) =>
+		one.anyOf ?? [definitions.get(keyOf(one) ?? '')].filter((target) => target !== undefined);
+	const found = new Set(next(node));
+	for (const one of found) for (const inner of next(one)) found.add(inner);
+	return found.has(node);
+}
+
 function fitsDefault(node: SchemaNode, definitions: Definitions): boolean {
 	try {
-		return z
-			.fromJSONSchema(standalone(node, definitions) as never, { registry: z.registry() })
-			.safeParse(node.default).success;
+		// The pattern of a stranger may take years to fail, and the compiler does not look at it.
+		const json = JSON.stringify(standalone(node, definitions), (key, value) =>
+			key === 'pattern' && typeof value === 'string' ? undefined : value,
+		);
+		return z.fromJSONSchema(JSON.parse(json), { registry: z.registry() }).safeParse(node.default)
+			.success;
 	} catch {
 		return false;
 	}

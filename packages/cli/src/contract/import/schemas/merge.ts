@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { UsageError } from '@flotilla/server/cli';
 import type { JsonSchema } from 'flotilla/gateway';
 import { rulesOf } from './keywords.ts';
+
+const ALTERNATIVES_MAX = 1_000;
 
 interface Merging {
 	readonly resolve: (reference: string) => JsonSchema;
@@ -45,6 +48,11 @@ function both(keyword: string, left: unknown, right: unknown, { note }: Merging)
 	if (keyword === 'required') return [left, right].flat();
 	if (keyword === 'items') return { allOf: [left, right] };
 	if (keyword === 'oneOf' || keyword === 'anyOf') {
+		if ((left as unknown[]).length * (right as unknown[]).length > ALTERNATIVES_MAX) {
+			throw new UsageError(
+				`An allOf of unions has more than ${ALTERNATIVES_MAX} combinations. Nothing was written. Leave its operations out with --only.`,
+			);
+		}
 		return (left as unknown[]).flatMap((one) =>
 			(right as unknown[]).map((other) => ({ allOf: [one, other] })),
 		);

@@ -63,6 +63,13 @@ export class SchemaReader {
 		this.#open.add(raw);
 		const node = this.#readRules(rulesOf(raw), place);
 		this.#open.delete(raw);
+		if (raw.discriminator !== undefined && node.type === 'object') {
+			this.#notes.add(
+				place,
+				'A base schema with a discriminator keeps the fields of its heirs, but does not check them',
+			);
+			node.additionalProperties ??= {};
+		}
 		const kept = Object.entries(raw).filter(
 			([keyword]) => KEPT_ANNOTATION.test(keyword) || (this.#isOwn && keyword.startsWith('x-')),
 		);
@@ -156,7 +163,9 @@ export class SchemaReader {
 			? raw.properties === undefined
 			: Object.keys(given).length + required.length === 0;
 		const further =
-			'patternProperties' in raw ? true : (raw.additionalProperties ?? (isRecord || undefined));
+			'patternProperties' in raw
+				? true
+				: (raw.additionalProperties ?? (isRecord || raw.properties === undefined || undefined));
 		const rest = further !== undefined && {
 			additionalProperties: further !== false && this.#read(further, `${place}.*`),
 		};
@@ -166,8 +175,16 @@ export class SchemaReader {
 		}
 		if ('propertyNames' in raw) this.#notes.add(place, 'The rule `propertyNames` is not checked');
 		const names = new Set([...Object.keys(given), ...required]);
-		if (names.delete('__proto__'))
-			this.#notes.add(`${place}.__proto__`, 'Left out, because JavaScript reserves the name');
+		for (const name of names) {
+			// A validator would find the inherited member where the field is absent.
+			if (!(name in Object.prototype) || (name !== '__proto__' && required.includes(name)))
+				continue;
+			names.delete(name);
+			this.#notes.add(
+				`${place}.${name}`,
+				'Left out, because every object has a member of this name',
+			);
+		}
 		return {
 			properties: Object.fromEntries(
 				[...names].map((name) => [name, this.#read(given[name], `${place}.${name}`)]),

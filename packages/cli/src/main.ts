@@ -1,4 +1,5 @@
 import {
+	addBackupCommands,
 	addMigrate,
 	addOperatorCommands,
 	addRun,
@@ -68,6 +69,7 @@ export function commands(appArguments: readonly string[] = []): Command {
 	});
 	addUp(cli, upTools);
 	addMigrate(cli);
+	addBackupCommands(cli);
 	addImage(cli);
 	addDeploy(cli);
 	addCapacity(cli);

@@ -9,6 +9,7 @@
 export { describeFrames } from './call/describe-frames.ts';
 // Databases.
 export { currentContext } from './context/current.ts';
+export { blockingMarks } from './database/blocking-marks.ts';
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { rejectReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.

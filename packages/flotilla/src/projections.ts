@@ -11,6 +11,11 @@ export type {
 	ProjectionTable,
 } from './features/projections/definition.ts';
 export { projections } from './features/projections/feature.ts';
+export { creationScripts } from './features/projections/generation-store.ts';
 export { projection } from './features/projections/projection.ts';
 // For tools that read the tables of projections directly, such as the simulator.
-export { projectionsNamed, replacePlaceholders } from './features/projections/table-names.ts';
+export {
+	projectionsNamed,
+	replacePlaceholders,
+	storedName,
+} from './features/projections/table-names.ts';

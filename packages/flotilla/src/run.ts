@@ -18,9 +18,17 @@ export { LogView } from './node/log-view.ts';
 export { type Process, processChannel } from './node/process.ts';
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
-export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
+export {
+	type AppDatabases,
+	findAppData,
+	type MigrateOptions,
+	migrateApp,
+	openAppDatabases,
+	type PlannedDatabase,
+} from './run/migrate-app.ts';
 export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
 export { checkData, checkOptions, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';
+export type { StoredData } from './run/stored-data.ts';
 export type { PeerAddress, Peers, TransportOptions } from './transport/discovery/peers.ts';

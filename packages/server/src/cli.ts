@@ -2,6 +2,7 @@
 // gateway. Not a stable interface.
 
 export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
+export { addBackupCommands } from './commands/backup.ts';
 export { createCli, runCommand } from './commands/cli.ts';
 export { main } from './commands/main.ts';
 export { addMigrate } from './commands/migrate.ts';
@@ -37,10 +38,12 @@ export {
 	readRunning,
 } from './serve/running-description.ts';
 export { collected, parseDuration, parseList, wholeNumber } from './terminal/arguments.ts';
+export { columnsOf, readableColumnsOf } from './terminal/columns.ts';
 export { Interruption } from './terminal/interruption.ts';
 export { paint, paintError } from './terminal/paint.ts';
 export { printRows } from './terminal/print-rows.ts';
 export { printable, printableLines } from './terminal/printable.ts';
+export { blocks, Progress, type ProgressState } from './terminal/progress.ts';
 export { duration, quantity, rate } from './terminal/quantity.ts';
 export { shellWord, shownPath } from './terminal/shown-path.ts';
 export { details, firstLine, table } from './terminal/table.ts';

@@ -1,6 +1,5 @@
-import { paint, table } from '@flotilla/server/cli';
+import { blocks, paint, table } from '@flotilla/server/cli';
 import type { Sample } from '../load/steady-load.ts';
-import { blocks } from '../terminal/progress.ts';
 import type { Outcome } from './outcome.ts';
 
 /** A longer drill has several seconds in each line. */

@@ -1,4 +1,13 @@
-import { duration, paint, quantity, rate, shownPath } from '@flotilla/server/cli';
+import {
+	duration,
+	Progress,
+	type ProgressState,
+	paint,
+	quantity,
+	rate,
+	readableColumnsOf,
+	shownPath,
+} from '@flotilla/server/cli';
 import {
 	type BatchFinding,
 	type BatchResult,
@@ -6,8 +15,6 @@ import {
 	type SeedRun,
 	type SimulationName,
 } from '@flotilla/simulator';
-import { readableColumnsOf } from '../terminal/columns.ts';
-import { Progress, type ProgressState } from '../terminal/progress.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';

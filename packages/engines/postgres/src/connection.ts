@@ -281,12 +281,13 @@ export class PostgresConnection implements ServerConnection {
 	async intoSession(): Promise<AutocommitSession> {
 		this.#pipeline.pin();
 		this.#pipeline.isPatient = true;
-		const run = (text: string): Promise<SqlResult> => {
+		const send = (text: string, after: readonly string[]): Promise<SqlResult> => {
 			const step = new Step(unprepared(text), 'inner');
-			// Without a Sync, only COMMIT ends the implicit transaction of a statement.
-			const end = ['begin', 'commit'].map((one) => new Step(unprepared(one), 'inner'));
+			const end = after.map((one) => new Step(unprepared(one), 'inner'));
 			return this.#pipeline.request([step, ...end], () => resultOf(step));
 		};
+		// Without a Sync, only COMMIT ends the implicit transaction of a statement.
+		const run = (text: string) => send(text, ['begin', 'commit']);
 		const settings = {
 			...this.#settings,
 			...migrationSettingsOf(this.#options),
@@ -294,7 +295,7 @@ export class PostgresConnection implements ServerConnection {
 			default_transaction_isolation: 'read committed',
 		};
 		await run(applying(settings, false));
-		return { run, close: () => this.close() };
+		return { run, runUncommitted: (text) => send(text, []), close: () => this.close() };
 	}
 
 	commit(): Promise<void> {

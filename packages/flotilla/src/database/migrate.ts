@@ -3,6 +3,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
 import { defaultLimits } from '../limits.ts';
+import { blockingMarks } from './blocking-marks.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
 import {
 	examine,
@@ -314,6 +315,12 @@ function rejectChanged(
 ): void {
 	const isSame = wanted?.checksum === checksum || formerChecksums.get(name) === checksum;
 	if (wanted?.name === name && isSame) return;
+	const mark = Object.values(blockingMarks).find((one) => one.name === name);
+	if (mark !== undefined)
+		throw new FlotillaError(
+			'FLOTILLA_DATA_MISMATCH',
+			`The database '${database.name}' ${mark.problem}.`,
+		);
 	if (owner === 'flotilla' && wanted === undefined) {
 		const message = `The database '${database.name}' has tables of a newer version ('${name}').`;
 		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);

@@ -417,6 +417,12 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Run that version. The directory was not changed.',
 	},
+	FLOTILLA_BACKUP_FAILED: {
+		when: 'A backup, a restore or a move was rejected, or could not be completed.',
+		effect: 'none',
+		status: 500,
+		remedy: 'Its source is unchanged.',
+	},
 	FLOTILLA_DATA_MISMATCH: {
 		when: 'The data directory belongs to another app, its description file is unreadable, or starting would ignore existing data.',
 		effect: 'none',

@@ -69,7 +69,7 @@ export interface Database {
 	 */
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T>;
 
-	/** Opens a separate connection for migrations outside of a transaction. Only PostgreSQL has it. */
+	/** Opens a separate connection for migrations outside of a transaction, and for backups. Only PostgreSQL has it. */
 	readonly openSession?: (() => Promise<AutocommitSession>) | undefined;
 
 	/**
@@ -191,6 +191,8 @@ export interface ScriptSession extends SqlSession {
 export interface AutocommitSession {
 	/** Runs and commits one statement without parameters. A failure closes the session. */
 	run(sql: string): Promise<SqlResult>;
+	/** The same without the commit, for a transaction that the caller begins and ends with statements. Absent in simulations. */
+	readonly runUncommitted?: (sql: string) => Promise<SqlResult>;
 	close(): Promise<void>;
 }
 

@@ -59,7 +59,7 @@ function* otherDatabase({ stored, served }: Start): Iterable<string> {
 		const known = databasesOf(service, stored);
 		for (const data of known.filter((one) => !isAt(one, target))) {
 			const source = `${locationOf(data)}${target.engine === 'replicated' ? ', which is not replicated' : ''}`;
-			yield `The data of '${service}' is in ${source}, but this start would use ${target.location}${stateOf(target)}. Start with the previous settings, or restore the database. To start empty, or if you have moved the data, use a new data directory, or ${removalOf(data)}.`;
+			yield `The data of '${service}' is in ${source}, but this start would use ${target.location}${stateOf(target)}. Start with the previous settings, or restore the database. \`flotilla move\` takes data along. To start empty, or if you have moved the data, use a new data directory, or ${removalOf(data)}.`;
 		}
 		if (known.length === 0 && target.engine === 'server' && target.otherLocation !== undefined) {
 			yield `The data of '${service}' is in ${target.otherLocation}, but this start would use ${target.location}, which is empty. Start with the previous layout. To start empty, rename or drop the former.`;

@@ -1,5 +1,6 @@
 import type { PendingMigration } from '../database/migrate.ts';
-import type { Databases } from '../host/database.ts';
+import type { MigrationPlan } from '../database/migration-steps.ts';
+import type { Database, Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
@@ -9,6 +10,7 @@ import { resolveLimits } from './resolve-limits.ts';
 import { servedServices } from './run.ts';
 import type { RunOptions } from './run-options.ts';
 import { Storage } from './storage.ts';
+import type { StoredData } from './stored-data.ts';
 
 /** The databases to migrate. */
 export interface MigrateOptions
@@ -31,6 +33,60 @@ export async function migrateApp(
 	app: App,
 	options: MigrateOptions,
 ): Promise<readonly PendingMigration[]> {
+	await using opened = await openAppDatabases(app, options);
+	const pending = await opened.check(opened.plans);
+	if (options.check) return pending;
+	await opened.migrate(opened.plans);
+	await opened.record();
+	return pending;
+}
+
+/** The database of a service, and its migrations. */
+export interface PlannedDatabase {
+	readonly database: Database;
+	readonly plan: MigrationPlan;
+}
+
+/** The databases of an app without its services. Embedded ones are locked until they are disposed of. */
+export interface AppDatabases extends AsyncDisposable {
+	readonly plans: readonly PlannedDatabase[];
+	/** The directory with the files of a service's database. */
+	directoryOf(service: string): string;
+	/** Returns the pending migrations, and changes nothing. */
+	check(plans: readonly PlannedDatabase[]): Promise<readonly PendingMigration[]>;
+	migrate(plans: readonly PlannedDatabase[]): Promise<void>;
+	/** Records in the data directory where the databases are. */
+	record(): Promise<void>;
+}
+
+/**
+ * Lists the data that an app has in its directories on this machine. It opens and locks nothing, so the app may be running.
+ *
+ * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: the data of the services in `serve` is elsewhere than the options say.
+ */
+export async function findAppData(
+	app: App,
+	options: Pick<MigrateOptions, 'dataDir' | 'databases' | 'serve'>,
+): Promise<readonly StoredData[]> {
+	return (
+		await Storage.find(app, {
+			...options,
+			services: servedServices(app, options),
+			host: nodeHost(),
+			startsNothing: true,
+		})
+	).stored;
+}
+
+/**
+ * Opens the databases of an app for a tool, and creates missing ones, empty.
+ *
+ * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`, `FLOTILLA_LOCKED`, or an error of a database.
+ */
+export async function openAppDatabases(
+	app: App,
+	options: Omit<MigrateOptions, 'check'>,
+): Promise<AppDatabases> {
 	// A process without databases does not load these.
 	const { checkMigrations, migrateTogether } = await import('../database/migrate.ts');
 	const { waitOptionsOf } = await import('../database/migration-waits.ts');
@@ -54,11 +110,19 @@ export async function migrateApp(
 	opened.defer(() => closeDatabases(databases));
 	const isOnServer = options.databases !== undefined;
 	const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
-	const pending: PendingMigration[] = [];
-	for (const { database, plan } of plans)
-		pending.push(...(await checkMigrations(database, plan, host.crypto)));
-	if (options.check) return pending;
-	await migrateTogether(plans, host, waitOptionsOf(limits, new Telemetry(host)));
-	await storage.record(directory);
-	return pending;
+	const kept = opened.move();
+	return {
+		plans,
+		directoryOf: (service) => storage.directoryOf(service),
+		async check(checked) {
+			const pending: PendingMigration[] = [];
+			for (const { database, plan } of checked)
+				pending.push(...(await checkMigrations(database, plan, host.crypto)));
+			return pending;
+		},
+		migrate: (migrated) =>
+			migrateTogether(migrated, host, waitOptionsOf(limits, new Telemetry(host))),
+		record: () => storage.record(directory),
+		[Symbol.asyncDispose]: () => kept.disposeAsync(),
+	};
 }

@@ -1,3 +1,4 @@
+import { addBackupCommands } from './backup.ts';
 import { createCli, runCommand } from './cli.ts';
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
@@ -17,6 +18,7 @@ export function main(args: readonly string[]): Promise<void> {
 		addRun(cli, appArguments);
 		addUp(cli);
 		addMigrate(cli);
+		addBackupCommands(cli);
 		cli.commandsGroup('Operate a running app:');
 		addOperatorCommands(cli);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';

@@ -179,22 +179,30 @@ export class GenerationStore {
 	}
 
 	async #create(session: ScriptSession, projection: Projection): Promise<GenerationId> {
-		const { name, version, layout } = projection;
+		const { name, version } = projection;
 		const { rows } = await session.query(sql`
 			insert into flotilla_views (name, version, number, state, definition, created_at_ms, used_at_ms)
 			values (${name}, ${version}, (select coalesce(max(number), 0) + 1 from flotilla_views where name = ${name}),
 				'building', ${definitionOf(projection)}, ${this.#now}, ${this.#now})
 			returning number`);
 		const generation = { projection: name, version, number: Number(rows[0]?.number) };
-		for (const [table, { columns, indexes = [] }] of Object.entries(layout)) {
-			const name = storedName(generation, table);
-			await session.script(`create table ${name} (${columns}\n)`);
-			for (const [place, index] of indexes.entries()) {
-				await session.script(`create index i${place}_${name} on ${name} (${index})`);
-			}
-		}
+		for (const script of creationScripts(projection, generation)) await session.script(script);
 		return generation;
 	}
+}
+
+/** The statements that create the tables of a generation, and their indexes. */
+export function creationScripts(
+	{ layout }: Projection,
+	generation: GenerationId,
+): readonly string[] {
+	return Object.entries(layout).flatMap(([table, { columns, indexes = [] }]) => {
+		const name = storedName(generation, table);
+		return [
+			`create table ${name} (${columns}\n)`,
+			...indexes.map((index, place) => `create index i${place}_${name} on ${name} (${index})`),
+		];
+	});
 }
 
 function withoutTables(

@@ -1,5 +1,5 @@
-import { paintError } from '@flotilla/server/cli';
 import { columnsOf } from './columns.ts';
+import { paintError } from './paint.ts';
 
 /** The interval between updates, on a terminal or in a file. */
 const DRAW_EVERY_MS = 200;

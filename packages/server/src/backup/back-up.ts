@@ -1,0 +1,156 @@
+import { existsSync } from 'node:fs';
+import type { App } from 'flotilla';
+import { blockingMarks } from 'flotilla/engine';
+import type { StoredData } from 'flotilla/run';
+import { crdtRecords, servicesWithCrdts } from './crdt-files.ts';
+import { backupLimits } from './limits.ts';
+import { openSource, type Source } from './open-source.ts';
+import { type CopyOptions, type CopyResult, fail } from './options.ts';
+import { PostgresReader } from './postgres/postgres-reader.ts';
+import { writeSnapshot } from './snapshot/file.ts';
+import {
+	FORMAT,
+	type Head,
+	type Row,
+	type ServiceHead,
+	type SnapshotRecord,
+	type Value,
+} from './snapshot/format.ts';
+import { resultOf } from './snapshot/verify.ts';
+import { recordsOf, type TableReader } from './tables.ts';
+
+/**
+ * Writes a snapshot of all databases of an app at one moment, and of the CRDTs on this machine. The app may be running: SQLite
+ * needs no pause, and PostgreSQL holds writes back for a moment. It changes no data.
+ *
+ * @throws {FlotillaError} `FLOTILLA_BACKUP_FAILED`, `FLOTILLA_DATA_MISMATCH`, or an error of a database. There is no file then.
+ */
+export async function backUp(app: App, file: string, options: CopyOptions): Promise<CopyResult> {
+	if (existsSync(file)) fail(`${file} exists. Name another file.`);
+	await using opened = new AsyncDisposableStack();
+	const source = await openSource(app, options, opened);
+	const takenAt = new Date().toISOString();
+	const journals = source.stored.filter(
+		({ kind, service }) => kind === 'shared' && servicesWithCrdts(app).includes(service),
+	);
+	const services: ServiceHead[] = [];
+	for (const [name, reader] of source.readers) services.push(await describe(name, reader));
+	const crdts = [...new Set(journals.map(({ service }) => service))];
+	const warnings = await omissionsOf(app, source, crdts);
+	const head = {
+		flotillaSnapshot: FORMAT,
+		app: app.name,
+		takenAt,
+		lockedMs: source.lockedMs,
+		warnings,
+		services,
+		crdts,
+	};
+	await writeSnapshot(file, recordsIn(head, source, journals, options));
+	return resultOf(head);
+}
+
+async function describe(service: string, reader: TableReader): Promise<ServiceHead> {
+	const migrations = (await recordsOf(reader, 'flotilla_migrations')).map((row) => ({
+		owner: String(row.owner),
+		name: String(row.name),
+		checksum: String(row.checksum),
+		appliedAtMs: Number(row.applied_at_ms),
+		isCompatible: row.compatible === 1,
+	}));
+	if (migrations.length === 0) fail(`The database '${service}' has never been migrated.`);
+	const mark = Object.values(blockingMarks).find(({ name }) =>
+		migrations.some((one) => one.name === name),
+	);
+	if (mark !== undefined) fail(`The database '${service}' ${mark.problem}.`);
+	const generations = (await recordsOf(reader, 'flotilla_views')).map((row) => ({
+		projection: String(row.name),
+		version: Number(row.version),
+		number: Number(row.number),
+	}));
+	const tables = [];
+	for (const table of await reader.tables()) {
+		if (table.name !== 'flotilla_migrations')
+			tables.push({ ...table, rows: await reader.count(table) });
+	}
+	return {
+		name: service,
+		dialect: reader.dialect,
+		migrations,
+		generations,
+		tables,
+		sequences: await reader.sequences(),
+	};
+}
+
+async function omissionsOf(
+	app: App,
+	{ readers, stored }: Source,
+	crdts: readonly string[],
+): Promise<readonly string[]> {
+	const declared = app.services.map(({ database }) =>
+		database?.dialect === 'postgres' ? (database.schema ?? 'public') : undefined,
+	);
+	const omitted = [
+		...servicesWithCrdts(app)
+			.filter((name) => !crdts.includes(name))
+			.map((name) => `the CRDTs of '${name}', which are not on this machine`),
+		...app.services
+			.filter(({ isMachine }) => isMachine)
+			.map(({ contract }) => `the replicated state machine '${contract.name}'`),
+		...stored
+			.filter(({ service }) => !app.services.some(({ contract }) => contract.name === service))
+			.map(({ service }) => `the data of '${service}', which the app no longer has`),
+	];
+	for (const reader of readers.values()) {
+		const others = reader instanceof PostgresReader ? await reader.otherSchemas() : [];
+		omitted.push(
+			...others
+				.filter((name) => !declared.includes(name))
+				.map((name) => `the schema '${name}', which no service declares`),
+		);
+	}
+	return [...new Set(omitted)].map((one) => `The snapshot lacks ${one}.`);
+}
+
+async function* recordsIn(
+	head: Head,
+	{ readers }: Source,
+	journals: readonly StoredData[],
+	{ signal, onProgress }: CopyOptions,
+): AsyncIterable<Head | SnapshotRecord> {
+	yield head;
+	const total = resultOf(head).rows;
+	let done = 0;
+	for (const { name: service, tables } of head.services) {
+		for (const table of tables.filter(({ rows }) => rows > 0)) {
+			for await (const rows of inBatches((readers.get(service) as TableReader).rows(table))) {
+				signal?.throwIfAborted();
+				yield { service, table: table.name, rows };
+				done += rows.length;
+				onProgress?.({ phase: 'backing up', share: done / total });
+			}
+		}
+	}
+	yield* crdtRecords(journals);
+}
+
+async function* inBatches(rows: ReturnType<TableReader['rows']>): AsyncIterable<readonly Row[]> {
+	const batch: Row[] = [];
+	let length = 0;
+	for await (const row of rows) {
+		batch.push(row);
+		for (const value of row) length += lengthOf(value);
+		if (length < backupLimits.batchLength) continue;
+		yield batch.splice(0);
+		length = 0;
+	}
+	if (batch.length > 0) yield batch;
+}
+
+/** An estimate of the characters of a value in JSON. */
+function lengthOf(value: Value): number {
+	const content =
+		typeof value === 'object' && value !== null && 'base64' in value ? value.base64 : value;
+	return 16 + (typeof content === 'string' ? content.length : 0);
+}

@@ -1,0 +1,11 @@
+/** Fixed bounds of backups. */
+export const backupLimits = {
+	/** Characters of the rows in one record of a snapshot; a larger row has its own. */
+	batchLength: 65_536,
+	/** Rows that are fetched from a server at once. */
+	fetchRows: 500,
+	/** Size of one record of a snapshot, and so of the largest row. */
+	recordBytes: 134_217_728,
+	/** How long a backup looks for a moment at which all databases agree. */
+	momentWaitMs: 60_000,
+} as const;

@@ -1,0 +1,126 @@
+import type { Service } from 'flotilla';
+import { blockingMarks } from 'flotilla/engine';
+import { creationScripts, type Projection, storedName } from 'flotilla/projections';
+import { fail } from './options.ts';
+import { RowDigest } from './row-digest.ts';
+import type { Row, ServiceHead, Table } from './snapshot/format.ts';
+import { literal, quoted, recordsOf, type TableWriter } from './tables.ts';
+
+export interface Load {
+	readonly service: Service;
+	readonly head: ServiceHead;
+	/** `SERVICE.TABLE` for each table to leave out. */
+	readonly skipped: readonly string[];
+	/** Yields the rows of a table. The tables must be asked for in the order of the head. */
+	batchesOf(table: string): AsyncIterable<readonly Row[]>;
+}
+
+/** Replaces the rows of a migrated database by those of a snapshot, and reads them back to compare them. */
+export async function loadService(writer: TableWriter, load: Load): Promise<void> {
+	const { head, skipped } = load;
+	const outdated = await createProjections(writer, load);
+	const targets = (await writer.tables()).filter(({ name }) => name !== 'flotilla_migrations');
+	for (const target of targets) await writer.clear(target);
+	for (const table of head.tables.filter(({ rows }) => rows > 0)) {
+		const place = `${head.name}.${table.name}`;
+		if (skipped.includes(place) || outdated.some((one) => isOfGeneration(table, one))) continue;
+		const target =
+			targets.find(({ name }) => name === table.name) ??
+			targets.find((one) => isSameName(one, table));
+		if (target === undefined)
+			fail(
+				`The snapshot has rows of ${place}, which no migration creates. Create that table, or leave it out with --skip ${place}.`,
+			);
+		await copyRows(writer, load, { table, target });
+	}
+	for (const { projection, number } of targets.some(({ name }) => name === 'flotilla_views')
+		? outdated
+		: []) {
+		await writer.run(
+			`delete from flotilla_views where name = ${literal(projection)} and number = ${number}`,
+		);
+	}
+	await writer.advance(head.sequences);
+	await adoptIdentity(writer, head);
+}
+
+/** Data directories know a database by the time of its first migration. One that is overwritten keeps its identity. */
+async function adoptIdentity(writer: TableWriter, head: ServiceHead): Promise<void> {
+	const recorded = await recordsOf(writer, 'flotilla_migrations');
+	const isNew = recorded.some(
+		({ name, ordinal }) => name === blockingMarks.restoring.name && ordinal === 0,
+	);
+	for (const { owner, name } of isNew ? recorded : []) {
+		const applied = head.migrations.find((one) => one.owner === owner && one.name === name);
+		if (applied === undefined) continue;
+		await writer.run(
+			`update flotilla_migrations set applied_at_ms = ${applied.appliedAtMs} where owner = ${literal(applied.owner)} and name = ${literal(applied.name)}`,
+		);
+	}
+}
+
+type Generation = ServiceHead['generations'][number];
+
+/** Returns the generations whose version the app no longer has. It builds its own from the log. */
+async function createProjections(
+	writer: TableWriter,
+	{ service, head }: Load,
+): Promise<readonly Generation[]> {
+	const tables = await writer.tables();
+	for (const { name, version, number } of await recordsOf(writer, 'flotilla_views')) {
+		const present = { projection: String(name), version: Number(version), number: Number(number) };
+		for (const table of tables.filter((one) => isOfGeneration(one, present)))
+			await writer.run(`drop table ${quoted(table.name)}`);
+	}
+	const outdated: Generation[] = [];
+	for (const generation of head.generations) {
+		const projection = (service.projections as readonly Projection[] | undefined)?.find(
+			({ name, version }) => name === generation.projection && version === generation.version,
+		);
+		if (projection === undefined) outdated.push(generation);
+		else for (const script of creationScripts(projection, generation)) await writer.run(script);
+	}
+	return outdated;
+}
+
+function isOfGeneration({ name }: Table, generation: Generation): boolean {
+	return name.toLowerCase().startsWith(storedName(generation, '').toLowerCase());
+}
+
+/** PostgreSQL folds a name without quotes to lower case, and SQLite keeps its spelling. */
+function isSameName(left: { readonly name: string }, right: { readonly name: string }): boolean {
+	return left.name.toLowerCase() === right.name.toLowerCase();
+}
+
+async function copyRows(
+	writer: TableWriter,
+	{ head, batchesOf }: Load,
+	{ table, target }: { readonly table: Table; readonly target: Table },
+): Promise<void> {
+	const place = `${head.name}.${table.name}`;
+	// Only names and types of the target reach a statement.
+	const columns = table.columns.map(
+		(column) =>
+			target.columns.find(({ name }) => name === column.name) ??
+			target.columns.find((one) => isSameName(one, column)) ??
+			fail(
+				`The snapshot has the column ${place}.${column.name}, which no migration creates. Add it, and restore again.`,
+			),
+	);
+	const ofPostgres = writer.dialect === 'postgres' ? columns : table.columns;
+	const types = writer.dialect === head.dialect ? undefined : ofPostgres.map(({ type }) => type);
+	const [given, stored] = [new RowDigest(types), new RowDigest(types)];
+	for await (const rows of batchesOf(table.name)) {
+		await writer
+			.insert({ ...target, columns }, rows)
+			.catch((cause) =>
+				fail(`The target rejects a row of ${place}: ${(cause.cause ?? cause).message}.`, cause),
+			);
+		for (const row of rows) given.add(row);
+	}
+	for await (const row of writer.rows({ ...target, columns })) stored.add(row);
+	if (!stored.equals(given))
+		fail(
+			`The target would change values of ${place}: the type of a column rounds, shortens or converts them. Fix the values or the type.`,
+		);
+}

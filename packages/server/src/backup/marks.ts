@@ -1,0 +1,9 @@
+import { blockingMarks } from 'flotilla/engine';
+import type { PlannedDatabase } from 'flotilla/run';
+
+/** The migration that sets a mark. In a plan, it also lets a tool open a database that has the mark. */
+export function markOf(
+	kind: keyof typeof blockingMarks,
+): PlannedDatabase['plan']['platform'][number] & { readonly sql: string } {
+	return { name: blockingMarks[kind].name, sql: 'select 1', compatible: false };
+}

@@ -1,0 +1,130 @@
+import type { App, Service } from 'flotilla';
+import { type Databases, nodeHost } from 'flotilla/engine';
+import { findAppData, type StoredData } from 'flotilla/run';
+import { type CopyOptions, fail } from './options.ts';
+import { PostgresReader } from './postgres/postgres-reader.ts';
+import { holdTransaction, openSession } from './postgres/session.ts';
+import { type Gate, withoutWrites } from './postgres/write-barrier.ts';
+import { beginAtOneMoment } from './sqlite/one-moment.ts';
+import { SqliteTables } from './sqlite/sqlite-tables.ts';
+import type { TableReader } from './tables.ts';
+
+/** All databases of an app at one moment. */
+export interface Source {
+	/** By service. */
+	readonly readers: ReadonlyMap<string, TableReader>;
+	readonly stored: readonly StoredData[];
+	readonly lockedMs: number;
+}
+
+/** The app may be running, unless it has a database on PGlite. `opened` gets the connections. */
+export async function openSource(
+	app: App,
+	{ dataDir, databases, signal }: CopyOptions,
+	opened: AsyncDisposableStack,
+): Promise<Source> {
+	const stored = await findAppData(app, { dataDir, ...(databases && { databases }) });
+	const services = app.services.filter(({ migrations }) => migrations !== undefined);
+	if (databases !== undefined)
+		return { stored, ...(await openOnServer(services, databases, { opened, signal })) };
+	const readers = new Map<string, TableReader>();
+	const files: SqliteTables[] = [];
+	for (const service of services) {
+		const { name } = service.contract;
+		const data =
+			stored.find(
+				(one) => one.files.includes(`${name}.sqlite`) || one.files.includes(`${name}.pglite`),
+			) ?? noDatabase(name, dataDir);
+		if (data.kind === 'pglite')
+			readers.set(name, await openPglite(service, data.directory.path, opened));
+		else {
+			const file = opened.use(new SqliteTables(data.directory.path, service, 'read'));
+			files.push(file);
+			readers.set(name, file);
+		}
+	}
+	await beginAtOneMoment(
+		files.map(({ connection }) => connection),
+		signal,
+	);
+	return { readers, stored, lockedMs: 0 };
+}
+
+async function openPglite(
+	service: Service,
+	directory: string,
+	opened: AsyncDisposableStack,
+): Promise<TableReader> {
+	const {
+		contract: { name },
+		database: declaration,
+	} = service;
+	const database = opened.adopt(
+		await nodeHost().databases.open(name, { directory, declaration }),
+		(one) => one.close(),
+	);
+	if ((await database.prepared()).length > 0)
+		fail(`'${name}' has a transaction in doubt. Run the app until it has ended.`);
+	const reader = new PostgresReader(await holdTransaction(database, opened), service);
+	await reader.applySettings();
+	return reader;
+}
+
+async function openOnServer(
+	services: readonly Service[],
+	databases: Databases,
+	{
+		opened,
+		signal,
+	}: { readonly opened: AsyncDisposableStack; readonly signal: AbortSignal | undefined },
+): Promise<Omit<Source, 'stored'>> {
+	await using ofGates = new AsyncDisposableStack();
+	const readers = new Map<string, PostgresReader>();
+	const gates: Gate[] = [];
+	for (const service of services) {
+		const {
+			contract: { name },
+			database: declaration,
+		} = service;
+		// Opening a missing database would create it.
+		const found = await databases.inspect?.(name, declaration);
+		if (found?.id === undefined) noDatabase(name, found?.location ?? 'this engine');
+		await using brief = new AsyncDisposableStack();
+		const database = brief.adopt(
+			await databases.open(name, { directory: '', declaration }),
+			(one) => one.close(),
+		);
+		const run = await openSession(database, opened);
+		const reader = new PostgresReader(run, service);
+		await run('begin');
+		const tables = (await reader.tables()).map((table) => reader.targetOf(table));
+		await run('commit');
+		await run('begin isolation level repeatable read read only');
+		// TRUNCATE and migrations ignore snapshots, so they must wait for the backup. LOCK does not take the snapshot yet.
+		await run(`lock table ${tables} in access share mode`);
+		readers.set(name, reader);
+		if (services.length > 1)
+			gates.push({
+				service: name,
+				tables: tables.toSorted(inOrderOfWrites),
+				run: await openSession(database, ofGates),
+			});
+	}
+	const takeSnapshots = () =>
+		Promise.all([...readers.values()].map((reader) => reader.applySettings()));
+	const lockedMs = await withoutWrites(gates, takeSnapshots, signal);
+	return { readers, lockedMs: gates.length === 0 ? 0 : lockedMs };
+}
+
+/** A transaction writes the service's tables, then the platform's, and the log last. */
+function inOrderOfWrites(left: string, right: string): number {
+	const rank = (table: string): number =>
+		Number(table.includes('.flotilla_')) + Number(table.endsWith('.flotilla_log'));
+	return rank(left) - rank(right);
+}
+
+function noDatabase(service: string, location: string): never {
+	fail(
+		`'${service}' has no database in ${location}. Use the settings and the version with which the app runs.`,
+	);
+}

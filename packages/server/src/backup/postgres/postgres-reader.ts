@@ -1,0 +1,147 @@
+import type { Service } from 'flotilla';
+import { backupLimits } from '../limits.ts';
+import { fail } from '../options.ts';
+import {
+	integerValue,
+	type Row,
+	type Sequence,
+	type Table,
+	type Value,
+} from '../snapshot/format.ts';
+import { literal, quoted, type TableReader } from '../tables.ts';
+import type { Run } from './session.ts';
+
+/** Extensions create their own tables. */
+const NO_EXTENSION =
+	"not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')";
+
+/** Reads the tables of a service: those in the platform's schema, in its own, and in the schemas that its migrations create. */
+export class PostgresReader implements TableReader {
+	readonly dialect = 'postgres';
+	/** A query with the columns `oid`, `relkind`, `name` (in a snapshot) and `target` (in a statement). */
+	readonly relations: string;
+	readonly #run: Run;
+	#targets: ReadonlyMap<unknown, unknown> = new Map();
+
+	constructor(run: Run, { database = {}, migrations = [] }: Service) {
+		const own = [
+			'current_schema()',
+			...(database.dialect === 'postgres' ? [literal(database.schema ?? 'public')] : []),
+		];
+		const created = migrations
+			.flatMap(({ sql }) => schemasCreatedBy(typeof sql === 'string' ? sql : sql.postgres))
+			.map(literal);
+		this.#run = run;
+		this.relations = `(
+			select c.oid, relkind, format('%I.%I', nspname, relname) as target,
+				case when nspname in (${own}) then relname::text else nspname || '.' || relname end as name
+			from pg_class c join pg_namespace n on n.oid = relnamespace
+			where nspname in (${[...own, ...created]}) and relkind in ('r', 'p', 'm', 'S') and ${NO_EXTENSION})`;
+	}
+
+	/** Call it first in each transaction. A policy that would hide rows then causes an error. */
+	async applySettings(): Promise<void> {
+		await this.#run(
+			"select set_config('row_security', 'off', true), set_config('timezone', 'UTC', true), set_config('intervalstyle', 'postgres', true)",
+		);
+	}
+
+	async tables(): Promise<readonly Table[]> {
+		const rows = await this.#run(`
+			select name, target, json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum)::text as columns
+			from ${this.relations} r join pg_attribute on attrelid = r.oid
+			where relkind = 'r' and attnum > 0 and not attisdropped and attgenerated = '' group by name, target order by name`);
+		this.#targets = new Map(rows.map(({ name, target }) => [name, target]));
+		const twice = rows.find(({ name, target }) => this.#targets.get(name) !== target);
+		if (twice !== undefined)
+			fail(
+				`The platform's schema and that of the service both have a table '${twice.name}'. Rename one.`,
+			);
+		return rows.map(({ name, columns }) => ({
+			name: String(name),
+			columns: JSON.parse(String(columns)),
+		}));
+	}
+
+	/** The name in a statement of one of `tables`. */
+	targetOf({ name }: Table): string {
+		return String(this.#targets.get(name));
+	}
+
+	/** The schemas of this database that have tables, but no service of any app. */
+	async otherSchemas(): Promise<readonly string[]> {
+		const rows = await this.#run(`
+			select nspname::text as name from pg_class c join pg_namespace n on n.oid = relnamespace
+			where relkind = 'r' and nspname !~ '^(pg_|information_schema$)' and ${NO_EXTENSION} and c.oid not in (select oid from ${this.relations} r)
+			group by nspname having not bool_or(relname ~ '^flotilla_') order by 1`);
+		return rows.map(({ name }) => String(name));
+	}
+
+	async count(table: Table): Promise<number> {
+		return Number(
+			(await this.#run(`select count(*) as count from only ${this.targetOf(table)}`))[0]?.count,
+		);
+	}
+
+	async *rows(table: Table): AsyncIterable<Row> {
+		const texts = table.columns.map(({ name }) => `${quoted(name)}::text`);
+		const converters = table.columns.map(({ type }) => converterOf.get(type) ?? String);
+		await this.#run(
+			`declare flotilla_backup no scroll cursor for select to_json(array[${texts}])::text as row from only ${this.targetOf(table)}`,
+		);
+		for (let count = 8; count > 0; ) {
+			const lines = (await this.#run(`fetch ${count} from flotilla_backup`)).map(({ row }) =>
+				String(row),
+			);
+			for (const line of lines) {
+				const values: readonly (string | null)[] = JSON.parse(line);
+				yield converters.map((convert, index) =>
+					values[index] === null ? null : convert(values[index] as string),
+				);
+			}
+			const fitting = Math.ceil(
+				(4 * backupLimits.batchLength) / Math.max(...lines.map(({ length }) => length)),
+			);
+			count = lines.length < count ? 0 : Math.min(fitting, 4 * count, backupLimits.fetchRows);
+		}
+		await this.#run('close flotilla_backup');
+	}
+
+	async sequences(): Promise<readonly Sequence[]> {
+		const used = (await this.allSequences()).filter(({ value }) => value !== null);
+		return used.map(({ name, owner, value }) => ({
+			name: String(name),
+			table: owner as string | null,
+			value: String(value),
+		}));
+	}
+
+	/** Also the unused ones. `largest` is a query for the largest value in the column that one numbers. */
+	allSequences(): ReturnType<Run> {
+		return this.#run(`
+			select s.name, s.oid::text, t.name as owner, pg_sequence_last_value(s.oid)::text as value,
+				'select max(' || quote_ident(attname) || ') from ' || t.target as largest
+			from ${this.relations} s
+				left join pg_depend on classid = 'pg_class'::regclass and objid = s.oid and deptype in ('a', 'i')
+				left join ${this.relations} t on t.oid = refobjid
+				left join pg_attribute on attrelid = t.oid and attnum = refobjsubid
+			where s.relkind = 'S'`);
+	}
+}
+
+const converterOf = new Map<string, (text: string) => Value>([
+	['smallint', integerValue],
+	['integer', integerValue],
+	['bigint', integerValue],
+	['boolean', (text) => Number(text === 'true')],
+	['real', (real) => ({ real })],
+	['double precision', (real) => ({ real })],
+	['bytea', (text) => ({ base64: Buffer.from(text.slice(2), 'hex').toString('base64') })],
+]);
+
+function schemasCreatedBy(script: string): readonly string[] {
+	const found = script.matchAll(
+		/\bcreate\s+schema\s+(?:if\s+not\s+exists\s+)?(?:"([^"]+)"|(\w+))/gi,
+	);
+	return [...found].map(([, exact, plain = '']) => exact ?? plain.toLowerCase());
+}

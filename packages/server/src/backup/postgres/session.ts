@@ -1,0 +1,55 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Database, SqlRow, SqlSession } from 'flotilla/engine';
+import { fail } from '../options.ts';
+
+/** Runs a statement without parameters. */
+export type Run = (statement: string) => Promise<readonly SqlRow[]>;
+
+export function runnerOf(session: SqlSession): Run {
+	return async (statement) => (await session.query({ strings: [statement], values: [] })).rows;
+}
+
+/** A connection to a server that the caller has for itself, with no transaction yet. */
+export async function openSession(
+	{ name, openSession: open }: Database,
+	opened: AsyncDisposableStack,
+): Promise<Run> {
+	const run = open && opened.adopt(await open(), (one) => one.close()).runUncommitted;
+	if (run === undefined) fail(`The engine of '${name}' has no sessions, which a backup needs.`);
+	return async (statement) => (await run(statement)).rows;
+}
+
+/** The only connection of PGlite, in a transaction. */
+export function holdTransaction(database: Database, opened: AsyncDisposableStack): Promise<Run> {
+	const released = Promise.withResolvers<void>();
+	opened.defer(released.resolve);
+	return new Promise((resolve, reject) => {
+		const hold = (session: SqlSession): Promise<void> => {
+			resolve(runnerOf(session));
+			return released.promise;
+		};
+		database.exclusive(hold).catch(reject);
+	});
+}
+
+/**
+ * Rejects a database to which a process of the app is connected.
+ *
+ * @param sinceMs When this process began to connect, by `performance.now()`.
+ */
+export async function rejectIfInUse(database: Database, sinceMs: number): Promise<void> {
+	const find = () =>
+		database.exclusive((session) =>
+			runnerOf(session)(`
+			select pid from pg_stat_activity
+			where datname = current_database() and application_name = current_setting('application_name') and pid <> pg_backend_pid()
+				and backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds'`),
+		);
+	if ((await find()).length === 0) return;
+	// The sessions of a process that has just stopped end a moment later.
+	const [other] = await sleep(1_000).then(find);
+	if (other === undefined) return;
+	fail(
+		`The database of '${database.name}' is in use by the session ${other.pid}. Stop all processes of the app first, and close the connections of any pooler.`,
+	);
+}

@@ -1,0 +1,156 @@
+import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type App, FlotillaError } from 'flotilla';
+import { type AppDatabases, findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
+import { journalPath } from './crdt-files.ts';
+import { loadService } from './load-service.ts';
+import { type CopyOptions, type CopyResult, fail } from './options.ts';
+import { rejectIfInUse } from './postgres/session.ts';
+import { checkVersion, planAsOf } from './restore-plan.ts';
+import { RestoreTarget } from './restore-target.ts';
+import { syncDirectory } from './snapshot/file.ts';
+import type { Head } from './snapshot/format.ts';
+import { RecordCursor } from './snapshot/record-cursor.ts';
+import { resultOf, verifiedHead } from './snapshot/verify.ts';
+
+/** The target of a restore. */
+export interface RestoreOptions extends CopyOptions {
+	/** Whether existing data is replaced. Default: a target with data is rejected. */
+	readonly overwrite?: boolean | undefined;
+	/** Tables to leave out, as `SERVICE.TABLE`: those that no migration creates any more. */
+	readonly skip?: readonly string[] | undefined;
+}
+
+/**
+ * Restores a snapshot into SQLite, PGlite or PostgreSQL in any layout. The app must be stopped; it may be a later version, whose
+ * further migrations run at its next start. The whole file is verified before anything is written, and each table after it.
+ *
+ * @throws {FlotillaError} With `effect: 'unknown'`, the target is incomplete, and the app does not start on it until a restore succeeds.
+ */
+export async function restore(
+	app: App,
+	file: string,
+	options: RestoreOptions,
+): Promise<CopyResult> {
+	const { dataDir, databases, overwrite = false } = options;
+	const head = await verifiedHead(file, options);
+	checkVersion(app, head);
+	const location = { dataDir, ...(databases && { databases }) };
+	const sinceMs = performance.now();
+	const stored = await findAppData(app, { dataDir, serve: [] });
+	const journals = stored.filter(({ kind }) => kind === 'shared');
+	if (databases && stored.some(({ kind }) => kind === 'sqlite' || kind === 'pglite'))
+		fail(`${dataDir} has embedded databases. Use a new data directory, or \`flotilla move\`.`);
+	if (journals[0] && !overwrite)
+		fail(
+			`${journals[0].directory.path} has CRDTs. Restore into a new data directory, or replace them with --overwrite.`,
+		);
+	{
+		await using resources = new AsyncDisposableStack();
+		const opened = await openTarget(app, options, resources);
+		const targets = await checkedTargets(app, opened, {
+			head,
+			overwrite,
+			sinceMs: databases && sinceMs,
+		});
+		const plans = opened.plans.flatMap((planned) =>
+			head.services
+				.filter(({ name }) => name === planned.database.name)
+				.map((one) => planAsOf(one, planned)),
+		);
+		await opened.migrate(plans);
+		await fill(targets, { file, head, journals }, options).catch((cause) => {
+			const reason = String(cause?.message ?? cause).replace(
+				/^FLOTILLA_BACKUP_FAILED: | Its source is unchanged\.$/g,
+				'',
+			);
+			const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;
+			throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
+		});
+	}
+	// Only now do the databases have the id of their data.
+	await using restored = await openAppDatabases(app, {
+		...location,
+		serve: head.services.map(({ name }) => name),
+	});
+	await restored.record();
+	return resultOf(head);
+}
+
+/** The data directory would reject a server that has lost its databases, so it is only locked then. */
+async function openTarget(
+	app: App,
+	{ dataDir, databases }: CopyOptions,
+	resources: AsyncDisposableStack,
+): Promise<AppDatabases> {
+	if (databases === undefined) return resources.use(await openAppDatabases(app, { dataDir }));
+	resources.use(await openAppDatabases(app, { dataDir, serve: [] }));
+	const scratch = resources.use(await mkdtempDisposable(join(tmpdir(), 'flotilla-restore-')));
+	return resources.use(await openAppDatabases(app, { dataDir: scratch.path, databases }));
+}
+
+async function checkedTargets(
+	app: App,
+	opened: AppDatabases,
+	{
+		head,
+		overwrite,
+		sinceMs,
+	}: { readonly head: Head; readonly overwrite: boolean; readonly sinceMs: number | undefined },
+): Promise<ReadonlyMap<string, RestoreTarget>> {
+	const targets = new Map<string, RestoreTarget>();
+	for (const { database } of opened.plans) {
+		const target = new RestoreTarget(app, opened, database);
+		const own = head.services.find(({ name }) => name === database.name);
+		await target.check(own, overwrite);
+		if (overwrite && sinceMs !== undefined) await rejectIfInUse(database, sinceMs);
+		if ((await database.prepared()).length > 0)
+			fail(`'${database.name}' has a transaction in doubt. Restore into a new database.`);
+		if (own !== undefined) targets.set(database.name, target);
+	}
+	return targets;
+}
+
+async function fill(
+	targets: ReadonlyMap<string, RestoreTarget>,
+	{
+		file,
+		head,
+		journals,
+	}: { readonly file: string; readonly head: Head; readonly journals: readonly StoredData[] },
+	options: RestoreOptions,
+): Promise<void> {
+	await using cursor = new RecordCursor(file, options);
+	for (const own of head.services) {
+		const target = targets.get(own.name) as RestoreTarget;
+		const batchesOf = (table: string) =>
+			cursor.batches(own.name, table, own.tables.find(({ name }) => name === table)?.rows ?? 0);
+		await target.replace((writer) =>
+			loadService(writer, {
+				service: target.service,
+				head: own,
+				skipped: options.skip ?? [],
+				batchesOf,
+			}),
+		);
+	}
+	// A journal that the snapshot lacks is the only copy.
+	for (const { directory, service } of journals.filter((one) => head.crdts.includes(one.service)))
+		await rm(journalPath(directory.path, service));
+	await writeJournals(cursor, options.dataDir);
+	for (const target of targets.values()) await target.release();
+}
+
+async function writeJournals(cursor: RecordCursor, directory: string): Promise<void> {
+	await using opened = new AsyncDisposableStack();
+	const files = new Map<string, FileHandle>();
+	for await (const { service, crdt } of cursor.crdts()) {
+		const file =
+			files.get(service) ?? opened.use(await open(journalPath(directory, service), 'wx', 0o600));
+		files.set(service, file);
+		await file.appendFile(`${crdt}\n`);
+	}
+	for (const file of files.values()) await file.sync();
+	await syncDirectory(directory);
+}

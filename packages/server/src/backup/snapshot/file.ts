@@ -1,0 +1,109 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip, createGzip } from 'node:zlib';
+import { isFlotillaError } from 'flotilla';
+import { backupLimits } from '../limits.ts';
+import { fail } from '../options.ts';
+import { FORMAT, type Head, headSchema, recordSchema, type SnapshotRecord } from './format.ts';
+
+/** The file appears only when it is complete and durable. Only its owner may read it, because it has keys. */
+export async function writeSnapshot(
+	path: string,
+	records: AsyncIterable<Head | SnapshotRecord>,
+): Promise<void> {
+	const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
+	await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+	try {
+		await pipeline(
+			linesWithChecksum(records),
+			createGzip({ level: 1, chunkSize: 65_536 }),
+			createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }),
+		);
+		await rename(partial, path);
+		await syncDirectory(dirname(path));
+	} finally {
+		await rm(partial, { force: true });
+	}
+}
+
+export async function syncDirectory(path: string): Promise<void> {
+	await using directory = await open(path);
+	await directory.sync();
+}
+
+async function* linesWithChecksum(records: AsyncIterable<object>): AsyncIterable<Buffer | string> {
+	const hash = createHash('sha256');
+	for await (const record of records) {
+		const line = Buffer.from(`${JSON.stringify(record)}\n`);
+		if (line.length > backupLimits.recordBytes)
+			fail(
+				`A row has more than ${backupLimits.recordBytes} bytes as JSON, which a snapshot cannot hold.`,
+			);
+		hash.update(line);
+		yield line;
+	}
+	yield `${JSON.stringify({ sha256: hash.digest('hex') })}\n`;
+}
+
+/**
+ * Yields the head, then the records. They can be trusted only once it has ended.
+ *
+ * @param onShare Gets the part of the file that has been read.
+ * @throws {FlotillaError} `FLOTILLA_BACKUP_FAILED`
+ */
+export async function* readSnapshot(
+	path: string,
+	onShare: (share: number) => void,
+): AsyncGenerator<Head | SnapshotRecord, undefined> {
+	const { size } = await stat(path).catch((cause) =>
+		fail(`The snapshot ${path} cannot be read: ${cause.code}.`, cause),
+	);
+	const file = createReadStream(path);
+	const gunzip = createGunzip({ chunkSize: 65_536 });
+	// The reader of `gunzip` gets the error.
+	pipeline(file, gunzip).catch(() => {});
+	const hash = createHash('sha256');
+	let state: 'head' | 'records' | 'ended' = 'head';
+	try {
+		for await (const line of linesOf(gunzip)) {
+			const json = JSON.parse(line.toString());
+			onShare(file.bytesRead / size);
+			if (state === 'ended') throw new Error('It continues after its checksum.');
+			if (state === 'records' && json.sha256 !== undefined) {
+				if (json.sha256 !== hash.digest('hex')) throw new Error('Its checksum is wrong.');
+				state = 'ended';
+				continue;
+			}
+			if (json.flotillaSnapshot > FORMAT)
+				fail(
+					`The snapshot ${path} has format ${Number(json.flotillaSnapshot)}; this version supports up to ${FORMAT}.`,
+				);
+			hash.update(line);
+			yield state === 'head' ? headSchema.parse(json) : recordSchema.parse(json);
+			state = 'records';
+		}
+		if (state !== 'ended') throw new Error('It ends before its checksum.');
+	} catch (cause) {
+		if (isFlotillaError(cause)) throw cause;
+		fail(`${path} is damaged or truncated, or is no snapshot.`, cause);
+	}
+}
+
+/** Yields each line with its line feed, and then any rest. */
+async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+	const parts: Buffer[] = [];
+	let bytes = 0;
+	for await (let rest of chunks) {
+		for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
+			yield Buffer.concat([...parts.splice(0), rest.subarray(0, end + 1)]);
+			[rest, bytes] = [rest.subarray(end + 1), 0];
+		}
+		parts.push(rest);
+		bytes += rest.length;
+		if (bytes > backupLimits.recordBytes) throw new Error('A line is too long.');
+	}
+	if (bytes > 0) yield Buffer.concat(parts);
+}

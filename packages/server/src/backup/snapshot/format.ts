@@ -1,0 +1,120 @@
+// A snapshot is gzip of JSON lines: a head, the records of each service in turn, and the SHA-256 of all those lines.
+import { z } from 'zod';
+
+export const FORMAT = 1;
+
+/** A number is an integer within 53 bits, or a boolean. A value of another type is the text that PostgreSQL gives it. */
+export type Value =
+	| null
+	| string
+	| number
+	| { readonly integer: string }
+	| { readonly real: string }
+	| { readonly base64: string };
+export type Row = readonly Value[];
+
+export interface Table {
+	/** With its schema, if that is neither the platform's nor the service's own. */
+	readonly name: string;
+	readonly columns: readonly { readonly name: string; readonly type: string }[];
+}
+
+export interface Sequence {
+	readonly name: string;
+	/** The table whose column it numbers. */
+	readonly table: string | null;
+	/** The last value that it has handed out. */
+	readonly value: string;
+}
+
+export interface ServiceHead {
+	readonly name: string;
+	readonly dialect: 'sqlite' | 'postgres';
+	readonly migrations: readonly {
+		readonly owner: string;
+		readonly name: string;
+		readonly checksum: string;
+		readonly appliedAtMs: number;
+		readonly isCompatible: boolean;
+	}[];
+	/** The sets of tables of its projections. */
+	readonly generations: readonly {
+		readonly projection: string;
+		readonly version: number;
+		readonly number: number;
+	}[];
+	readonly tables: readonly (Table & { readonly rows: number })[];
+	readonly sequences: readonly Sequence[];
+}
+
+export interface Head {
+	readonly flotillaSnapshot: number;
+	readonly app: string;
+	readonly takenAt: string;
+	readonly lockedMs: number;
+	readonly warnings: readonly string[];
+	readonly services: readonly ServiceHead[];
+	/** The services with CRDTs. */
+	readonly crdts: readonly string[];
+}
+
+/** Rows of a table, or a line of the journal of a service's CRDTs. */
+export type SnapshotRecord =
+	| { readonly service: string; readonly table: string; readonly rows: readonly Row[] }
+	| { readonly service: string; readonly crdt: string };
+
+const name = z.string();
+const service = z.string().regex(/^[a-z][a-z0-9-]*$/);
+const integer = z.string().regex(/^-?\d{1,19}$/);
+
+export const headSchema: z.ZodType<Head> = z.object({
+	flotillaSnapshot: z.literal(FORMAT),
+	app: service,
+	takenAt: z.iso.datetime(),
+	lockedMs: z.number(),
+	warnings: z.array(z.string()),
+	services: z.array(
+		z.object({
+			name: service,
+			dialect: z.enum(['sqlite', 'postgres']),
+			migrations: z.array(
+				z.object({
+					owner: name,
+					name,
+					checksum: z.string(),
+					appliedAtMs: z.int(),
+					isCompatible: z.boolean(),
+				}),
+			),
+			generations: z.array(
+				z.object({ projection: z.string().regex(/^\w+$/), version: z.int(), number: z.int() }),
+			),
+			tables: z.array(
+				z.object({ name, columns: z.array(z.object({ name, type: z.string() })), rows: z.int() }),
+			),
+			sequences: z.array(z.object({ name, table: name.nullable(), value: integer })),
+		}),
+	),
+	crdts: z.array(service),
+});
+
+const tagged = z.union([
+	z.strictObject({ base64: z.string() }),
+	z.strictObject({ real: z.string() }),
+	z.strictObject({ integer }),
+]);
+const isValue = (value: unknown): boolean =>
+	value === null ||
+	typeof value === 'string' ||
+	Number.isSafeInteger(value) ||
+	tagged.safeParse(value).success;
+const row = z.custom<Row>((given) => Array.isArray(given) && given.every(isValue));
+
+export const recordSchema: z.ZodType<SnapshotRecord> = z.union([
+	z.object({ service, table: name, rows: z.array(row) }),
+	z.object({ service, crdt: z.string() }),
+]);
+
+export function integerValue(value: bigint | string): Value {
+	return Number.isSafeInteger(Number(value)) ? Number(value) : { integer: String(value) };
+}

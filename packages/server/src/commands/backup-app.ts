@@ -1,0 +1,176 @@
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { App } from 'flotilla';
+import type { Databases } from 'flotilla/engine';
+import { backUp } from '../backup/back-up.ts';
+import { move } from '../backup/move.ts';
+import type { CopyOptions, CopyProgress, CopyResult } from '../backup/options.ts';
+import { restore } from '../backup/restore.ts';
+import { keepNewest, snapshotName } from '../backup/retention.ts';
+import { verifySnapshot } from '../backup/snapshot/verify.ts';
+import type { Flags } from '../config/flags.ts';
+import { exitCodes } from '../exit-codes.ts';
+import { type OpenProject, openProject } from '../project/open-project.ts';
+import { appDirOf } from '../serve/data-directory.ts';
+import { databasesOf } from '../serve/database.ts';
+import { Interruption } from '../terminal/interruption.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
+import { Progress } from '../terminal/progress.ts';
+import { quantity } from '../terminal/quantity.ts';
+import { warn } from '../terminal/warn.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** The options of the three commands. */
+export interface CopyArguments {
+	readonly every?: number;
+	readonly keep?: number;
+	readonly check?: boolean;
+	readonly overwrite?: boolean;
+	readonly skip?: readonly string[];
+	readonly json?: boolean;
+}
+
+interface Named {
+	readonly path: string | undefined;
+	readonly flags: Flags;
+}
+
+type Observers = Pick<CopyOptions, 'signal' | 'onProgress'>;
+
+const WEEK_MS = 604_800_000;
+
+/** On a schedule, only the failure of the first backup ends it. @returns The exit code. */
+export async function backUpApp(
+	directory: string,
+	named: Named,
+	{ every, keep, json }: CopyArguments,
+): Promise<number> {
+	if (every !== undefined && (every < 1_000 || every > WEEK_MS))
+		throw new UsageError('--every must be 1s to 168h.');
+	const { app, location } = await locate(named);
+	using interruption = new Interruption();
+	const once = async (observers: Observers) => {
+		const latest = snapshotName(app.name, new Date());
+		const file = join(directory, latest);
+		await backUp(app, file, { ...location, ...observers });
+		const result = await verifySnapshot(file, observers);
+		if (keep !== undefined) await keepNewest(directory, { app: app.name, latest, keep });
+		return { ...result, file };
+	};
+	for (let isFirst = true; !interruption.signal.aborted; isFirst = false) {
+		const startMs = performance.now();
+		const code = await report(
+			once,
+			{ interruption, json },
+			({ rows, file, lockedMs }) =>
+				`Wrote ${quantity(rows, 'row')} to ${file}.${lockedMs > 0 ? ` Writes waited for up to ${lockedMs} ms.` : ''}`,
+		);
+		if (every === undefined || (isFirst && code !== exitCodes.ok)) return code;
+		await sleep(Math.max(0, startMs + every - performance.now()), undefined, {
+			signal: interruption.signal,
+		}).catch(() => {});
+	}
+	return interruption.endCode;
+}
+
+/** @returns The exit code. */
+export async function restoreApp(
+	file: string,
+	named: Named,
+	{ check, overwrite, skip, json }: CopyArguments,
+): Promise<number> {
+	const target = check ? undefined : await locate(named);
+	using interruption = new Interruption();
+	const work = (observers: Observers) =>
+		target === undefined
+			? verifySnapshot(file, observers)
+			: restore(target.app, file, { ...target.location, ...observers, overwrite, skip });
+	return await report(
+		work,
+		{ interruption, json },
+		({ rows, takenAt }) =>
+			`${check ? 'Verified' : 'Restored'} ${quantity(rows, 'row')} as of ${takenAt}.`,
+	);
+}
+
+/** @returns The exit code. */
+export async function moveApp(
+	target: string,
+	named: Named,
+	{ overwrite, skip, json }: CopyArguments,
+): Promise<number> {
+	if (!/^(?:sqlite$|postgres(?:ql)?:\/\/)/.test(target))
+		throw new UsageError(
+			'The target must be sqlite, or a URL such as postgres://user@host/database.',
+		);
+	const { app, settings, location } = await locate(named);
+	const to =
+		target === 'sqlite'
+			? 'embedded'
+			: ((await serverOf(app, { ...settings, databases: target })) as Databases);
+	using interruption = new Interruption();
+	const next =
+		to === 'embedded' ? 'without FLOTILLA_DATABASE' : 'with that URL in FLOTILLA_DATABASE';
+	return await report(
+		(observers) => move(app, { ...location, ...observers, to, overwrite, skip }),
+		{ interruption, json },
+		({ rows }) => `Moved ${quantity(rows, 'row')}. Start the app ${next}.`,
+	);
+}
+
+async function locate({ path, flags }: Named) {
+	const { app, settings } = await openProject(path, flags);
+	return {
+		app,
+		settings,
+		location: { dataDir: appDirOf(app, settings), databases: await serverOf(app, settings) },
+	};
+}
+
+async function serverOf(
+	app: App,
+	settings: OpenProject['settings'],
+): Promise<Databases | undefined> {
+	const databases = await databasesOf(app, settings);
+	if (databases === undefined || 'open' in databases) return databases;
+	throw new UsageError(
+		'Snapshots do not support replicated databases. Nothing was changed. Stop all members, and copy their directories together.',
+	);
+}
+
+/** Shows the progress of a copy, and then its result or its error. @returns The exit code. */
+async function report<Result extends CopyResult>(
+	work: (observers: Observers) => Promise<Result>,
+	{
+		interruption,
+		json,
+	}: { readonly interruption: Interruption; readonly json: boolean | undefined },
+	describe: (result: Result) => string,
+): Promise<number> {
+	let state = { share: 0, parts: ['preparing'] };
+	const progress = new Progress(() => state);
+	const onProgress = ({ phase, share }: CopyProgress): void => {
+		state = { share, parts: [phase, `${Math.floor(100 * share)} %`] };
+	};
+	try {
+		const result = await work({ signal: interruption.signal, onProgress }).finally(() =>
+			progress.end(),
+		);
+		for (const warning of result.warnings) warn(warning);
+		printRows([result], json, () => describe(result));
+		return exitCodes.ok;
+	} catch (error) {
+		const message =
+			error instanceof Error
+				? error.message
+				: `It was stopped by ${error}. Its source is unchanged.`;
+		console.error(
+			`error: ${message
+				.split('\n')
+				.map((line) => printable(line))
+				.join('\n')}`,
+		);
+		return interruption.exitCode ?? exitCodes.unusable;
+	}
+}

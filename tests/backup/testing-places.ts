@@ -1,0 +1,57 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { postgres } from '@flotilla/postgres';
+import type { Databases } from 'flotilla/engine';
+import pg from 'pg';
+
+export const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+export const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
+
+export interface Place {
+	readonly dataDir: string;
+	readonly databases?: Databases;
+	readonly logLevel: 'error';
+}
+
+/** Hands out empty locations for data, and removes them at the end. */
+export function openPlaces() {
+	const opened = new AsyncDisposableStack();
+	const { path } = opened.use(mkdtempDisposableSync(join(tmpdir(), 'backup-')));
+	const name = `test_${randomBytes(4).toString('hex')}`;
+	let count = 0;
+	const newPath = (): string => join(path, `${count++}`);
+	return Object.assign(opened, {
+		newPath,
+		embedded: (): Place => ({ dataDir: newPath(), logLevel: 'error' }),
+		/** Each has its own database, in which no other test has a service of the same name. */
+		async onServer(layout: 'schema' | 'database' = 'schema'): Promise<Required<Place>> {
+			const prefix = `${name}_${count}_`;
+			const dataDir = newPath();
+			opened.defer(() => dropDatabases(prefix));
+			if (layout === 'database')
+				return { dataDir, logLevel: 'error', databases: postgres({ url, prefix }) };
+			await administer(`create database ${prefix}`);
+			return {
+				dataDir,
+				logLevel: 'error',
+				databases: postgres({ url: new URL(`/${prefix}`, url).href, layout }),
+			};
+		},
+	});
+}
+
+export async function dropDatabases(prefix: string): Promise<void> {
+	for (const { datname } of await administer(
+		`select datname from pg_database where starts_with(datname, '${prefix}')`,
+	)) {
+		await administer(`drop database "${datname}" with (force)`);
+	}
+}
+
+async function administer(statement: string) {
+	const client = new pg.Client(url);
+	await client.connect();
+	return (await client.query(statement).finally(() => client.end())).rows;
+}

@@ -40,7 +40,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	const elsewhere = join(data, 'elsewhere.json');
 	await writeFile(elsewhere, JSON.stringify({ recommendations: [wire.address] }));
 	const registry = join(data, 'shop.instances.json');
-	const python = async (secret = token): Promise<Running> => {
+	const python = async (secret = `${token},an old token of Python`): Promise<Running> => {
 		const line = `python3 ${directory}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.db`;
 		const running = startInShell(line, root, { ...process.env, FLOTILLA_FLEET_TOKEN: secret });
 		opened.use(running);
@@ -49,11 +49,13 @@ test('a service in Python is a member of the fleet, and each event counts once a
 		return running;
 	};
 
+	// Both sides are in a rotation, and have only their newest token in common.
+	await writeFile(join(data, 'token'), `${token},an old token of the shop\n`);
 	const first = await python();
 	const up = startInShell(
 		`${process.execPath} --conditions=flotilla-src packages/flotilla/bin/flotilla.js up --config examples/shop/app/src/fleet.config.ts --port 0 --data ${data}`,
 		root,
-		{ ...process.env, FLOTILLA_FLEET_TOKEN: token, FLOTILLA_REGISTRY: elsewhere },
+		{ ...process.env, FLOTILLA_FLEET_TOKEN: `file:${data}/token`, FLOTILLA_REGISTRY: elsewhere },
 	);
 	opened.use(up);
 	const [, url = ''] = await up.says(/OpenAPI +(http:\S+)\/openapi\.json/);

@@ -26,5 +26,7 @@ test('in a mesh only a gateway, or a process with the operator token, may forwar
 		'FLOTILLA_FORBIDDEN',
 	);
 	assert.equal(await rejectionOf(await mesh.run('orders-3', { adminToken })), undefined);
+	const rotating = await mesh.run('orders-4', { adminToken: `${adminToken},${adminToken}!` });
+	assert.equal(await rejectionOf(rotating), undefined);
 	assert.equal(await rejectionOf(await mesh.run('gateway')), undefined);
 });

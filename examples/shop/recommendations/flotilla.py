@@ -7,6 +7,7 @@ import json
 import logging
 import math
 import random
+import re
 import secrets
 import signal
 import ssl
@@ -117,24 +118,33 @@ def error_of(body):
 
 
 class Member:
-    """The identity of this process in its fleet: a token, or the certificates of a mesh."""
+    """The identity of this process in its fleet: its tokens (`NEW,OLD`), or the certificates of a mesh."""
 
     def __init__(self, token, serves=(), mesh=None):
-        self.token, self.serves, self.mesh = token, list(serves), mesh
+        self.tokens = [] if mesh else re.split(r"\s*,\s*", token)
+        if any(len(one) < 16 or one.startswith("file:") for one in self.tokens):
+            raise ValueError("Each fleet token needs at least 16 characters, and cannot name a file.")
+        self.serves, self.mesh = list(serves), mesh
         self.instance = f"python-{secrets.token_hex(4)}"
 
-    def proof(self, role, offered, server_nonce, client_nonce, ends):
+    def proof(self, token, role, offered, server_nonce, client_nonce, ends):
         if self.mesh:
             return ""
         # Wire spelling
         text = f"flotilla fabric {offered} {WIRE} {role} {server_nonce} {client_nonce}"
-        if self.token.startswith("flotilla-loopback-"):
+        if token.startswith("flotilla-loopback-"):
             text += "".join(" {} {}".format(*address) for address in ends)
-        return hmac.new(self.token.encode(), text.encode(), hashlib.sha256).hexdigest()
+        return hmac.new(token.encode(), text.encode(), hashlib.sha256).hexdigest()
 
-    def check(self, given, *proved):
-        if not self.mesh and not hmac.compare_digest(str(given).encode(), self.proof(*proved).encode()):
-            raise FlotillaError("FLOTILLA_UNAUTHENTICATED", "The other side did not prove the fleet token.")
+    def check(self, proofs, *proved):
+        """Returns the first token that one of the proofs is for; `None` in a mesh."""
+        if self.mesh:
+            return None
+        for token in self.tokens:
+            expected = self.proof(token, *proved).encode()
+            if any(hmac.compare_digest(str(given).encode(), expected) for given in proofs):
+                return token
+        raise FlotillaError("FLOTILLA_UNAUTHENTICATED", "The other side did not prove the fleet token.")
 
 
 class Frames:
@@ -188,9 +198,10 @@ class Connection:
                     raise FlotillaError("FLOTILLA_CONNECTION_FAILED", f"{host}:{port} speaks version {offered}.")
                 agreed = (offered, greeting["nonce"], nonce, (frames.remote, frames.local))
                 hello = {"wire": WIRE, "instance": member.instance, "nonce": nonce, "serves": member.serves}
-                frames.write(HELLO, 0, {**hello, "proof": member.proof("client", *agreed)})
+                *others, oldest = [member.proof(token, "client", *agreed) for token in member.tokens] or [""]
+                frames.write(HELLO, 0, {**hello, "proof": oldest, "otherProofs": others})
                 welcome = await frames.expect(WELCOME, "serves")
-                member.check(welcome.get("proof"), "server", *agreed)
+                member.check([welcome.get("proof")], "server", *agreed)
                 if member.mesh:
                     member.mesh.certified(frames.writer, welcome["serves"])
                 return cls(frames, welcome["serves"])
@@ -422,8 +433,10 @@ class Service:
         if hello["wire"] != WIRE:
             raise FlotillaError("FLOTILLA_CONNECTION_FAILED", f"This side speaks version {WIRE}.")
         agreed = (WIRE, nonce, hello["nonce"], (frames.local, frames.remote))
-        self.member.check(hello.get("proof"), "client", *agreed)
-        proof = self.member.proof("server", *agreed)
+        others = hello.get("otherProofs")
+        proofs = [hello.get("proof"), *(others if isinstance(others, list) else [])]
+        token = self.member.check(proofs, "client", *agreed)
+        proof = self.member.proof(token, "server", *agreed)
         frames.write(WELCOME, 0, {"serves": self.member.serves, "proof": proof})
         return hello
 

@@ -139,5 +139,5 @@ class Wire(unittest.IsolatedAsyncioTestCase):
 
         server = await asyncio.start_server(impostor, "127.0.0.1", 0)
         self.addCleanup(server.close)
-        for port, token in ((self.port, "another token"), (server.sockets[0].getsockname()[1], TOKEN)):
+        for port, token in ((self.port, "the token of a stranger"), (server.sockets[0].getsockname()[1], TOKEN)):
             await self.rejected("FLOTILLA_UNAUTHENTICATED", Connection.open("127.0.0.1", port, Member(token)))

@@ -109,6 +109,7 @@ export type {
 } from './host/network.ts';
 export type { RandomSource } from './host/random.ts';
 export { eitherRegistry, serviceName } from './host/registry.ts';
+export { checkTokens, namesFile, type Tokens, tokensOf } from './host/secrets.ts';
 export { type PlatformState, type PlatformStateEntry, platformStates } from './host/states.ts';
 export { type TextKind, type TypedText, typedText } from './host/typed-text.ts';
 export { defaultLimits, type Limits } from './limits.ts';
@@ -121,6 +122,7 @@ export { serviceOfRecord } from './node/log-line.ts';
 export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
+export { keepingLastValid, secretReader } from './node/secret-file.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';
 export { makeDataDirectory } from './run/data-directory.ts';

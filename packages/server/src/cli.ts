@@ -13,6 +13,7 @@ export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
 export { fileVersion } from './config/file-version.ts';
 export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
+export { followSecret } from './config/follow-secret.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
 export { requireOwn } from './project/ownership.ts';

@@ -1,7 +1,8 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
-import { warn } from '@flotilla/server/cli';
+import { followSecret, warn } from '@flotilla/server/cli';
 import { telemetryDirectory } from '@flotilla/server/project';
+import { checkTokens } from 'flotilla/engine';
 import { main } from 'flotilla/run';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
@@ -20,7 +21,10 @@ export async function collect(request: CollectRequest): Promise<void> {
 	const { host, port, alertWebhook: webhook, json } = request;
 	const data = resolve(request.data);
 	await main(async ({ environment, id: processId, print }) => {
-		const token = environment.FLOTILLA_TELEMETRY_TOKEN || undefined;
+		const setting = environment.FLOTILLA_TELEMETRY_TOKEN;
+		const token = setting
+			? followSecret('FLOTILLA_TELEMETRY_TOKEN', setting, checkTokens)
+			: undefined;
 		const directory = telemetryDirectory(data);
 		const collector = await openCollector({ directory, host, port, token, webhook, warn });
 		const { url, listener } = collector;

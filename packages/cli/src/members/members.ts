@@ -13,7 +13,7 @@ import {
 } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
-import { nodeHost, withToken } from 'flotilla/engine';
+import { nodeHost, secretReader, withToken } from 'flotilla/engine';
 import {
 	type GroupAccess,
 	inspectMembers,
@@ -126,7 +126,9 @@ async function accessOf(options: Options): Promise<GroupAccess> {
 			);
 		return { ...access, mesh: await (await import('@flotilla/mesh')).storedIdentity(data) };
 	}
-	if (fleetToken !== undefined) return { ...access, token: fleetToken };
+	if (fleetToken !== undefined) {
+		return { ...access, token: secretReader("'transport.token'", fleetToken)() };
+	}
 	if (app === undefined)
 		throw new UsageError('Set FLOTILLA_FLEET_TOKEN, or run this in the directory of the app.');
 	const { name } = typeof app === 'string' ? await findContracts(app) : app;

@@ -1,6 +1,7 @@
 import { web } from '../client/web.ts';
 import { withCauses } from '../errors/error-text.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { type Tokens, tokensOf } from '../host/secrets.ts';
 import { decodeError } from '../transport/error-body.ts';
 import { type NamedRoute, parseMessage, RunResult, Survey } from './route.ts';
 
@@ -8,8 +9,8 @@ import { type NamedRoute, parseMessage, RunResult, Survey } from './route.ts';
 export interface AdminEndpoint {
 	/** `HOST:PORT`, or a URL with `http://` or `https://`. */
 	readonly url: string;
-	/** The operator token of the app, or the token in the `operations.json` of the process. */
-	readonly token: string;
+	/** The operator token of the app, or the token in the `operations.json` of the process. Several are tried in turn. */
+	readonly token: Tokens;
 	/** Names the process in errors. Default: its URL. */
 	readonly name?: string | undefined;
 	/** The services that run there, if they are known: they show which results are incomplete while it does not respond. */
@@ -42,22 +43,28 @@ export function localEndpoints(ports: readonly LocalPort[]): readonly AdminEndpo
 /** The time that a forwarding process gets to report that another one has timed out. */
 const FORWARDING_MS = 3_000;
 
+/** A process reads only a short body from a stranger. Neither error has an effect. */
+const WRONG_TOKEN_CODES = ['FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_BODY_TOO_LARGE'] as const;
+
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL or the token is malformed. */
 export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 	const url = baseUrlOf(endpoint.url);
 	const { token, services = [], name = url, forward = true } = endpoint;
-	// `fetch` would quote a malformed token in its error.
-	if (!/^[!-~]*$/.test(token)) {
-		const message =
-			'The operator token must consist of printable ASCII characters, without spaces.';
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-	}
-	const post = (path: string, request: { readonly timeoutMs: number }): Promise<string> =>
-		send(
-			{ url: `${url}/admin/${path}`, name, token },
-			JSON.stringify(request),
-			request.timeoutMs + (forward ? FORWARDING_MS : 0),
-		);
+	sendableTokens(token);
+	const post = async (path: string, request: { readonly timeoutMs: number }): Promise<string> => {
+		const timeoutMs = request.timeoutMs + (forward ? FORWARDING_MS : 0);
+		let rejection: unknown;
+		for (const one of sendableTokens(token)) {
+			try {
+				const target = { url: `${url}/admin/${path}`, name, token: one };
+				return await send(target, JSON.stringify(request), timeoutMs);
+			} catch (error) {
+				if (!WRONG_TOKEN_CODES.some((code) => isFlotillaError(error, code))) throw error;
+				rejection = error;
+			}
+		}
+		throw rejection;
+	};
 	return {
 		name,
 		services,
@@ -68,6 +75,14 @@ export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 		run: async (request) =>
 			parseMessage(RunResult, await post('run', request), 'FLOTILLA_OUTPUT_INVALID'),
 	};
+}
+
+/** `fetch` would quote a malformed token in its error. */
+function sendableTokens(tokens: Tokens): readonly string[] {
+	const all = tokensOf(tokens);
+	if (all.every((token) => /^[!-~]*$/.test(token))) return all;
+	const message = 'The operator token must consist of printable ASCII characters, without spaces.';
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function baseUrlOf(address: string): string {

@@ -1,9 +1,12 @@
 import { z } from 'zod';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
+import { hostLimits } from '../host/limits.ts';
+import { type Tokens, tokensOf } from '../host/secrets.ts';
 import { ask } from '../transport/ask.ts';
 import type { ListedInstance } from '../transport/discovery/instances.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
+import { isAmong, proofFields } from '../transport/handshake.ts';
 import type { Peer } from '../transport/incoming-request.ts';
 import { gatewayIdentity } from '../transport/mesh.ts';
 import {
@@ -21,12 +24,20 @@ export interface PeerParts {
 	readonly host: Host;
 	readonly peers: Peers;
 	/** The configured operator token. */
-	readonly token: string | undefined;
+	readonly token: Tokens | undefined;
 }
 
+const Proofs = z.object({
+	proof: z.string().default(''),
+	otherProofs: z
+		.array(z.string())
+		.max(hostLimits.tokensInList - 1)
+		.default([]),
+});
+
 const Forwarded = z.union([
-	z.object({ proof: z.string().optional(), survey: SurveyRequest }),
-	z.object({ proof: z.string().optional(), run: RunRequest }),
+	Proofs.extend({ survey: SurveyRequest }),
+	Proofs.extend({ run: RunRequest }),
 ]);
 
 /** Creates a route over the transport to each instance that the registry lists for these services. */
@@ -40,9 +51,9 @@ export async function peerRoutes(
 
 function peerRoute(parts: PeerParts, { address, services, connect }: ListedInstance): NamedRoute {
 	const { host, peers } = parts;
-	const proof = peers.mesh && proofOf(parts, peers.mesh.self.uri);
+	const proofs = peers.mesh && proofFields(proofsOf(parts, peers.mesh.self.uri));
 	const send = async (message: object, timeoutMs: number): Promise<string> => {
-		const body = JSON.stringify({ proof, ...message });
+		const body = JSON.stringify({ ...proofs, ...message });
 		const request = { name: 'admin', body, of: services.join(', '), clock: host.clock, timeoutMs };
 		const response = await ask(await connect(), request).catch((cause: unknown) => {
 			if (!isFlotillaError(cause, 'FLOTILLA_CONNECTION_LOST')) throw cause;
@@ -84,7 +95,7 @@ export async function serveForwarded(
 	peer: Peer,
 ): Promise<string> {
 	const message = parseMessage(Forwarded, body, 'FLOTILLA_INPUT_INVALID');
-	if (!mayForward(parts, peer, message.proof)) {
+	if (!mayForward(parts, peer, [message.proof, ...message.otherProofs])) {
 		throw new FlotillaError(
 			'FLOTILLA_FORBIDDEN',
 			'In a mesh, only a gateway or a process with the same operator token may forward admin operations. Use the address of a gateway process.',
@@ -97,17 +108,17 @@ export async function serveForwarded(
 }
 
 /** Without a mesh, the processes of a fleet trust each other: the handshake has authenticated the peer. */
-function mayForward(parts: PeerParts, { certified }: Peer, proof = ''): boolean {
+function mayForward(parts: PeerParts, { certified }: Peer, proofs: readonly string[]): boolean {
 	if (parts.peers.mesh === undefined) return true;
 	if (certified === undefined) return false;
 	if (certified.services.includes(gatewayIdentity)) return true;
 	const { crypto } = parts.host;
-	const expected = proofOf(parts, certified.uri);
-	return expected !== undefined && crypto.equal(crypto.digest(proof), crypto.digest(expected));
+	return proofsOf(parts, certified.uri).some((expected) => isAmong(proofs, expected, crypto));
 }
 
-/** Proves knowledge of the token without revealing it. It is bound to the sender's certificate, so a receiver cannot reuse it. */
-function proofOf({ host, token }: PeerParts, sender: string): string | undefined {
-	if (token === undefined) return undefined;
-	return Buffer.from(host.crypto.hmac(token, `flotilla admin ${sender}`)).toString('base64url');
+/** Proves knowledge of each token without revealing it. A proof is bound to the sender's certificate, so a receiver cannot reuse it. */
+function proofsOf({ host, token }: PeerParts, sender: string): readonly string[] {
+	return tokensOf(token).map((one) =>
+		Buffer.from(host.crypto.hmac(one, `flotilla admin ${sender}`)).toString('base64url'),
+	);
 }

@@ -14,4 +14,8 @@ export const hostLimits = {
 	pendingHandshakes: 1_000,
 	/** Interval at which an instance with lock waiters polls for dead holders and deadlocks. */
 	lockPollIntervalMs: 500,
+	/** Tokens that one setting lists during a rotation; a longer list is rejected. */
+	tokensInList: 4,
+	/** Characters of a token; a shorter one is rejected. */
+	tokenLengthMin: 16,
 } as const;

@@ -70,7 +70,8 @@ function pemOptions(tls: TlsOptions): { cert?: string; key?: string; ca?: string
 	};
 }
 
-function secureContext(tls: TlsOptions): SecureContext {
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a PEM string is malformed, or the key is not that of the certificate. */
+export function secureContext(tls: TlsOptions): SecureContext {
 	if ((tls.certificate === undefined) !== (tls.privateKey === undefined)) {
 		throw unusable('a certificate and its private key go together', undefined);
 	}

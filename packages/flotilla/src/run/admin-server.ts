@@ -3,6 +3,7 @@
 import { AdminServer } from '../admin/server.ts';
 import { administerWork } from '../admin/work-administration.ts';
 import type { Database } from '../host/database.ts';
+import type { Tokens } from '../host/secrets.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { administerLeases } from './lease-status.ts';
@@ -14,7 +15,7 @@ export interface AdminParts
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly features: readonly FeatureInstance[];
-	readonly token: string | undefined;
+	readonly token: Tokens | undefined;
 	readonly directory: { readonly path: string };
 	readonly appDir: string | undefined;
 	readonly startedAtMs: number;

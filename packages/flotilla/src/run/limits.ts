@@ -10,4 +10,6 @@ export const runLimits = {
 	operationsBodyLength: 65_536,
 	/** The same for an import with the token: enough for the longest event, encrypted. */
 	adminBodyLength: 8_388_608,
+	/** Interval at which a process reads the files of its tokens and certificates. */
+	secretPollIntervalMs: 1_000,
 } as const;

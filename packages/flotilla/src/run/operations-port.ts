@@ -2,6 +2,7 @@ import { errorTable } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
+import { type Tokens, tokensOf } from '../host/secrets.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import {
 	type HttpRequest,
@@ -29,7 +30,7 @@ export interface OperationsPortParts {
 	/** The names of the services that run here. */
 	readonly services: readonly string[];
 	/** The configured token of operators. */
-	readonly adminToken: string | undefined;
+	readonly adminToken: Tokens | undefined;
 	/** Serves `POST /admin/PATH` for an authenticated operator. */
 	readonly admin: (path: string, body: string) => Promise<object>;
 }
@@ -133,10 +134,10 @@ async function respond(
 function hasToken(
 	{ authorization = '' }: HttpRequest,
 	token: string,
-	{ host: { crypto }, adminToken = token }: OperationsPortParts,
+	{ host: { crypto }, adminToken }: OperationsPortParts,
 ): boolean {
 	const given = crypto.digest(authorization);
-	const matches = [token, adminToken].map((one) =>
+	const matches = [token, ...tokensOf(adminToken)].map((one) =>
 		crypto.equal(given, crypto.digest(`Bearer ${one}`)),
 	);
 	return matches.includes(true);

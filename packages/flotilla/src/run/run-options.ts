@@ -73,6 +73,7 @@ export interface RunOptions {
 	/**
 	 * The secret with which operators call the operator API from other machines: at least 16 printable ASCII characters,
 	 * without spaces. By default only the token in `operations.json` is accepted, which changes at each start.
+	 * `NEW,OLD` accepts both. `file:/PATH` names a file, which is read each second.
 	 */
 	readonly adminToken?: string;
 	/** Another host than the real one, for simulations. */

@@ -2,6 +2,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
 import type { Host } from '../host/host.ts';
+import { checkProcessTokens, namesFile } from '../host/secrets.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
 import { type App, addressesServed, contractsOf, isExternalApi } from '../service/app.ts';
@@ -17,6 +18,7 @@ import { closeDatabases, openDatabases, warnOfConnections } from './open-databas
 import { resolveLimits } from './resolve-limits.ts';
 import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
+import type { SecretFiles } from './secret-files.ts';
 import { readSettings } from './service-settings.ts';
 import { startChecks } from './start-checks.ts';
 import { Storage } from './storage.ts';
@@ -39,14 +41,19 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare, limits, networking, migrating, admitting, external } =
-		await checked(app, options, host);
+	const { services, settings, rerunShare, limits, secretFiles, ...modules } = await checked(
+		app,
+		options,
+		host,
+	);
+	const { networking, migrating, admitting, external } = modules;
+	const secrets = secretFiles ?? options;
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
 		? [options.databases]
 		: [undefined, options.databases];
 	const transport = await networking?.withToken(
-		group ? group.transportOf(options.transport) : options.transport,
+		group ? group.transportOf(secrets.transport) : secrets.transport,
 		host,
 		app.name,
 	);
@@ -60,6 +67,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 	const directory = await storage.openDirectory();
 	let close = (): Promise<void> => directory.release();
 	try {
+		secretFiles?.start(host.clock, telemetry);
 		const isEmbedded = options.databases === undefined;
 		const member =
 			group &&
@@ -94,10 +102,10 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		};
 		const fleet = new RunningFleet({
 			broker: options.broker,
-			adminToken: options.adminToken,
+			adminToken: secrets.adminToken,
 			appDir: options.appDir,
 			isSimulated: options.host !== undefined,
-			observers: observersOf(options),
+			observers: observersOf(options, secretFiles),
 			lockStore: options.lockStore,
 			lanes: options.lanes,
 			codeVersion: options.codeVersion,
@@ -135,6 +143,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		await fleet.start();
 		return fleet;
 	} catch (error) {
+		await secretFiles?.close();
 		await close().catch(() => {});
 		throw error;
 	}
@@ -184,7 +193,11 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 			"'middleware' must be a function: (call, next) => next().",
 		);
 	}
-	checkAdminToken(options);
+	const secretFiles = hasSecretFiles(options)
+		? new (await import('./secret-files.ts')).SecretFiles(options)
+		: undefined;
+	const secrets = secretFiles ?? options;
+	checkProcessTokens(secrets.transport?.token, secrets.adminToken);
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
@@ -193,7 +206,8 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 		...app.externalApis.map(({ contract }) => contract),
 	]);
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare, limits, networking, migrating, admitting, external };
+	const modules = { networking, migrating, admitting, external };
+	return { services, settings, rerunShare, limits, secretFiles, ...modules };
 }
 
 function rejectPostgresInGroup(services: readonly Service[]): void {
@@ -203,7 +217,10 @@ function rejectPostgresInGroup(services: readonly Service[]): void {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
-function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[] {
+function observersOf(
+	{ host, telemetry }: RunOptions,
+	secretFiles: SecretFiles | undefined,
+): readonly FeatureFactory[] {
 	const gauges: FeatureFactory = (parts) => {
 		let stop: (() => void) | undefined;
 		return {
@@ -214,23 +231,12 @@ function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[]
 		};
 	};
 	const [first, last] = host === undefined ? [[gauges], [startChecks]] : [[], []];
-	return [...first, ...(telemetry ? [telemetry] : []), ...last];
+	const secrets = secretFiles ? [() => ({ close: () => secretFiles.close() })] : [];
+	return [...first, ...secrets, ...(telemetry ? [telemetry] : []), ...last];
 }
 
-function checkAdminToken({
-	adminToken,
-	transport,
-}: Pick<RunOptions, 'adminToken' | 'transport'>): void {
-	if (adminToken === undefined) return;
-	if (!/^[!-~]{16,}$/.test(adminToken)) {
-		const message = "'adminToken' must have at least 16 printable ASCII characters, and no spaces.";
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-	}
-	if (adminToken === transport?.token) {
-		const message =
-			"'adminToken' must differ from the fleet token, which is never sent over the network.";
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-	}
+function hasSecretFiles({ adminToken, transport }: Omit<RunOptions, 'dataDir'>): boolean {
+	return [adminToken, transport?.token, ...Object.values(transport?.tls ?? {})].some(namesFile);
 }
 
 function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransactions'>): number {

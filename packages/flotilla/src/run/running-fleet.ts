@@ -14,6 +14,7 @@ import type { Host } from '../host/host.ts';
 import type { LockStore } from '../host/lock-store.ts';
 import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
+import type { Tokens } from '../host/secrets.ts';
 import type { Limits } from '../limits.ts';
 import {
 	type App,
@@ -54,7 +55,7 @@ interface RunningFleetParts {
 	/** Present with a `transport` or a database. */
 	readonly admitting: typeof Admitting | undefined;
 	readonly broker: Broker | undefined;
-	readonly adminToken: string | undefined;
+	readonly adminToken: Tokens | undefined;
 	readonly isSimulated: boolean;
 	readonly appDir: string | undefined;
 	/** Loaded if the app has external APIs. */

@@ -4,6 +4,7 @@ import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
 import type { ByteStream, ConnectOptions, TlsOptions } from '../host/network.ts';
+import { tokensOf } from '../host/secrets.ts';
 import { decodeError } from './error-body.ts';
 import { type Body, type FrameKind, FrameReader, frameKind, malformed } from './frame.ts';
 import type { Encodable } from './frame-writer.ts';
@@ -12,7 +13,8 @@ import {
 	decodeGreeting,
 	decodeWelcome,
 	freshNonce,
-	isProved,
+	isAmong,
+	proofFields,
 	proofOf,
 } from './handshake.ts';
 import { transportLimits } from './limits.ts';
@@ -57,8 +59,8 @@ interface Opening {
 	resolve(connection: ClientConnection): void;
 	reject(error: FlotillaError): void;
 	readonly timer: Timer;
-	/** The nonce of the greeting; `undefined` before it. */
-	expectedProof: string | undefined;
+	/** The proofs of which the welcome needs one, if this side has tokens. */
+	expectedProofs: readonly string[];
 	greeted: boolean;
 }
 
@@ -231,7 +233,7 @@ export class ClientConnection {
 			const message = `${this.#where} did not complete the handshake in time.`;
 			this.#reject(new FlotillaError('FLOTILLA_CONNECTION_FAILED', message));
 		});
-		this.#opening = { resolve, reject, timer, expectedProof: undefined, greeted: false };
+		this.#opening = { resolve, reject, timer, expectedProofs: [], greeted: false };
 		// Frames for others must not arrive in the context of the call that happens to connect.
 		this.#parts.host.clock.detach(() => this.#start());
 	}
@@ -317,24 +319,22 @@ export class ClientConnection {
 		const nonce = freshNonce(host.crypto);
 		const ends = [this.#stream.remote, this.#stream.local];
 		const agreed = { offered: greeting.wire, wire, server: greeting.nonce, client: nonce, ends };
-		let proof: string | undefined;
-		if (token !== undefined) {
-			proof = proofOf('client', token, agreed, host.crypto);
-			opening.expectedProof = proofOf('server', token, agreed, host.crypto);
-		}
-		const hello = { wire, instance, nonce, serves, proof };
+		const tokens = tokensOf(token);
+		const proofs = tokens.map((one) => proofOf('client', one, agreed, host.crypto));
+		opening.expectedProofs = tokens.map((one) => proofOf('server', one, agreed, host.crypto));
+		const hello = { wire, instance, nonce, serves, ...proofFields(proofs) };
 		this.#outgoing.send(frameKind.hello, 0, JSON.stringify(hello));
 	}
 
 	#enter(opening: Opening, body: Uint8Array): void {
 		const welcome = decodeWelcome(body);
-		if (!isProved(opening.expectedProof, welcome.proof, this.#parts.host.crypto)) {
+		const { host, token, mesh, isToReplica } = this.#parts;
+		if (token !== undefined && !isAmong(opening.expectedProofs, welcome.proof ?? '', host.crypto)) {
 			throw new FlotillaError(
 				'FLOTILLA_UNAUTHENTICATED',
 				`${this.#where} did not prove that it knows the fleet token: all processes need the same \`transport.token\`.`,
 			);
 		}
-		const { mesh, isToReplica } = this.#parts;
 		this.#certified =
 			mesh &&
 			certifiedPeer(mesh, this.#stream.peer, isToReplica ? mesh.self.services : welcome.serves);

@@ -1,6 +1,7 @@
 import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
+import { hostLimits } from '../host/limits.ts';
 import type { Address } from '../host/network.ts';
 import { type Fields, fieldsOf, optional, text, texts, whole } from './fields.ts';
 import { malformed } from './frame.ts';
@@ -30,8 +31,8 @@ export interface Hello {
 	readonly nonce: string;
 	/** The services of the instance, with their major versions: `orders@1`. */
 	readonly serves: readonly string[];
-	/** Absent when the instance has no token. */
-	readonly proof: string | undefined;
+	/** One for each token of the instance. */
+	readonly proofs: readonly string[];
 }
 
 /** The listener's response to a hello. Requests may begin after it. */
@@ -107,15 +108,14 @@ export function proofOf(
 	return hex(crypto.hmac(key, `flotilla fabric ${words.join(' ')}`));
 }
 
-/** Verifies a proof; `expected` is `undefined` when no token is configured. */
-export function isProved(
-	expected: string | undefined,
-	proof: string | undefined,
-	crypto: Cryptography,
-): boolean {
-	if (expected === undefined) return true;
-	const bytes = (given: string): Uint8Array => crypto.digest(given);
-	return proof !== undefined && crypto.equal(bytes(expected), bytes(proof));
+/** The fields of a hello for these proofs. A listener that ignores `otherProofs` has the oldest token, which is the last. */
+export function proofFields(proofs: readonly string[]): object {
+	return { proof: proofs.at(-1), otherProofs: proofs.length > 1 ? proofs.slice(0, -1) : undefined };
+}
+
+/** Whether `proof` is one of `proofs`. Compares in constant time. */
+export function isAmong(proofs: readonly string[], proof: string, crypto: Cryptography): boolean {
+	return proofs.some((one) => crypto.equal(crypto.digest(one), crypto.digest(proof)));
 }
 
 /** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */
@@ -132,7 +132,7 @@ export function decodeHello(body: Uint8Array): Hello {
 		wire: agreedVersion({ wire: whole(fields, 'wire') }, wireVersions),
 		...identityOf(fields),
 		serves: optional(fields, 'serves', texts) ?? [],
-		proof: optional(fields, 'proof', text),
+		proofs: proofsOf(fields),
 	};
 }
 
@@ -140,6 +140,12 @@ export function decodeHello(body: Uint8Array): Hello {
 export function decodeWelcome(body: Uint8Array): Welcome {
 	const fields = fieldsOf(body);
 	return { serves: texts(fields, 'serves'), proof: optional(fields, 'proof', text) };
+}
+
+function proofsOf(fields: Fields): readonly string[] {
+	const others = optional(fields, 'otherProofs', texts) ?? [];
+	if (others.length >= hostLimits.tokensInList) throw malformed("'otherProofs' is too long");
+	return others.concat(optional(fields, 'proof', text) ?? []);
 }
 
 function identityOf(fields: Fields): { readonly instance: string; readonly nonce: string } {

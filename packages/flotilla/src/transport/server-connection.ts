@@ -5,6 +5,7 @@ import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
 import { hostLimits } from '../host/limits.ts';
 import type { ByteStream } from '../host/network.ts';
+import { checkTokens, type Tokens, tokensOf } from '../host/secrets.ts';
 import { encodeError } from './error-body.ts';
 import {
 	type Body,
@@ -16,7 +17,7 @@ import {
 	splitName,
 } from './frame.ts';
 import { type HandlersOfInstance, handleRequest } from './handlers.ts';
-import { decodeHello, freshNonce, isProved, proofOf, wireVersions } from './handshake.ts';
+import { decodeHello, freshNonce, isAmong, proofOf, wireVersions } from './handshake.ts';
 import { IncomingRequest, type Peer, type ResponseSink } from './incoming-request.ts';
 import { transportLimits } from './limits.ts';
 import { certifiedPeer } from './mesh.ts';
@@ -24,7 +25,7 @@ import { Outgoing } from './outgoing.ts';
 
 export interface ServerParts extends HandlersOfInstance {
 	readonly host: Host;
-	readonly token: string | undefined;
+	readonly token: Tokens | undefined;
 	/** The services that run here, with their major versions. */
 	readonly serves: readonly string[];
 	/** Called once, when the other side has proved who it is. */
@@ -44,6 +45,8 @@ export class ServerConnection implements ResponseSink {
 	readonly #requests = new InFlight<number, IncomingRequest>();
 	readonly #nonce: string;
 	#peer: Peer = { instance: '', serves: [] };
+	/** The tokens that the other side has proved. */
+	#proved: readonly string[] = [];
 	#entering: Timer | undefined;
 	#lingering: Timer | undefined;
 	#receivedMs: number;
@@ -95,11 +98,24 @@ export class ServerConnection implements ResponseSink {
 		this.#fail();
 	}
 
-	/** Call it regularly: ends the connection after `idleTimeoutMs` without a frame, or with its certificate. */
+	/** Call it regularly: ends the connection after `idleTimeoutMs` without a frame, or with its certificate or token. */
 	keepAlive(nowMs: number): void {
 		const lapse = this.#peer.certified?.lapse();
 		if (nowMs - this.#receivedMs >= transportLimits.idleTimeoutMs) this.#fail();
 		else if (lapse !== undefined) this.#breakOff(lapse);
+		else if (this.#isRevoked) this.#revoke();
+	}
+
+	get #isRevoked(): boolean {
+		const current = tokensOf(this.#parts.token);
+		return this.#proved.length > 0 && !this.#proved.some((token) => current.includes(token));
+	}
+
+	/** An instance of the fleet finishes its requests, and connects again with a newer token. A thief would stay. */
+	#revoke(): void {
+		const message = 'The fleet token of this connection was removed.';
+		if (this.#draining) this.#breakOff(new FlotillaError('FLOTILLA_UNAUTHENTICATED', message));
+		else this.drain();
 	}
 
 	get peer(): Peer {
@@ -225,12 +241,16 @@ export class ServerConnection implements ResponseSink {
 			const { wire, nonce: client } = hello;
 			const ends = [this.#stream.local, this.#stream.remote];
 			const agreed = { offered: wireVersions.wire, wire, server: this.#nonce, client, ends };
-			const expected = proofOf('client', token, agreed, host.crypto);
-			if (!isProved(expected, hello.proof, host.crypto)) {
+			checkTokens('The fleet token', token);
+			this.#proved = tokensOf(token).filter((one) =>
+				isAmong(hello.proofs, proofOf('client', one, agreed, host.crypto), host.crypto),
+			);
+			const [common] = this.#proved;
+			if (common === undefined) {
 				const message = `The instance '${hello.instance}' did not prove that it knows the fleet token: all processes need the same \`transport.token\`.`;
 				throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
 			}
-			proof = proofOf('server', token, agreed, host.crypto);
+			proof = proofOf('server', common, agreed, host.crypto);
 		}
 		const certified = mesh && certifiedPeer(mesh, this.#stream.peer, hello.serves);
 		this.#peer = {

@@ -1,16 +1,15 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Address, TlsOptions } from '../host/network.ts';
+import { checkTokens, type Tokens } from '../host/secrets.ts';
 import type { Mesh } from './mesh.ts';
 
 /** The credentials with which two instances authenticate. */
 export interface Trust {
-	readonly token?: string | undefined;
+	readonly token?: Tokens | undefined;
 	readonly tls?: TlsOptions | undefined;
 	/** Replaces `tls`. */
 	readonly mesh?: Mesh | undefined;
 }
-
-const tokenLengthMin = 16;
 
 /**
  * Rejects connections that do not authenticate, also on one machine: its other users reach every port. Both
@@ -19,13 +18,7 @@ const tokenLengthMin = 16;
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
  */
 export function checkTrust({ host, port }: Address, trust: Trust): void {
-	const { token } = trust;
-	if (token !== undefined && token.length < tokenLengthMin) {
-		throw new FlotillaError(
-			'FLOTILLA_CONFIGURATION',
-			`The fleet token has ${token.length} characters, but must have at least ${tokenLengthMin}.`,
-		);
-	}
+	checkTokens('The fleet token', trust.token);
 	if (hasCredentials(trust)) return;
 	throw new FlotillaError(
 		'FLOTILLA_CONFIGURATION',

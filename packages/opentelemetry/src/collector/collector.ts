@@ -2,6 +2,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GatewayListener, listen } from '@flotilla/gateway';
 import { isFlotillaError } from 'flotilla';
+import type { Tokens } from 'flotilla/engine';
 import type { FeatureFactory } from 'flotilla/feature';
 import { type Batch, bytesOf } from '../batch.ts';
 import type { ExportBatch } from '../export/export-queue.ts';
@@ -22,8 +23,8 @@ export interface CollectorOptions extends RunIdentity {
 	readonly port?: number | undefined;
 	/** Whether it takes a free port when this one is in use. */
 	readonly orFreePort?: boolean;
-	/** The bearer token that senders need. Default: none. */
-	readonly token?: string | undefined;
+	/** The bearer token that senders need; with several, any of them. Default: none. */
+	readonly token?: Tokens | undefined;
 	/** A URL that gets each alert as JSON when it begins and when it ends, at least once. */
 	readonly webhook?: string | undefined;
 	/** Called once for each alert, and for each failure of the disk or the webhook. */

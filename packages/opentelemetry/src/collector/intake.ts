@@ -5,6 +5,7 @@ import { createGunzip } from 'node:zlib';
 import { Budget, unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, type GrpcCall } from '@flotilla/http/grpc';
 import { FlotillaError, isFlotillaError } from 'flotilla';
+import { type Tokens, tokensOf } from 'flotilla/engine';
 import { limits } from '../limits.ts';
 import { type Signal, waitedHeader } from '../otlp/messages.ts';
 import type { StoreThread } from './store-thread.ts';
@@ -27,10 +28,10 @@ const requestBytes = 16_384;
 /** Admits requests, reads their bodies within the limits, and hands them to the store. */
 export class Intake {
 	readonly #thread: StoreThread;
-	readonly #token: string | undefined;
+	readonly #token: Tokens | undefined;
 	readonly #bytes = new Budget(limits.bodiesBytes, { shareMax: limits.bodiesBytes / 2 });
 
-	constructor(thread: StoreThread, token: string | undefined) {
+	constructor(thread: StoreThread, token: Tokens | undefined) {
 		this.#thread = thread;
 		this.#token = token;
 	}
@@ -70,11 +71,9 @@ export class Intake {
 		if (origin !== undefined)
 			throw new FlotillaError('FLOTILLA_FORBIDDEN', 'The collector takes nothing from browsers.');
 		const digest = (text: string): Buffer => hash('sha256', text, 'buffer');
-		if (
-			this.#token === undefined ||
-			timingSafeEqual(digest(authorization), digest(`Bearer ${this.#token}`))
-		)
-			return;
+		const isSent = (token: string): boolean =>
+			timingSafeEqual(digest(authorization), digest(`Bearer ${token}`));
+		if (this.#token === undefined || tokensOf(this.#token).some(isSent)) return;
 		throw new FlotillaError(
 			'FLOTILLA_UNAUTHENTICATED',
 			'The collector needs its token: OTEL_EXPORTER_OTLP_HEADERS=authorization=Bearer%20TOKEN.',

@@ -2,6 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Socket } from 'node:net';
 import { type GrpcMethod, grpcServer, statusCodes } from '@flotilla/http/grpc';
 import { errorTable, FlotillaError } from 'flotilla';
+import type { Tokens } from 'flotilla/engine';
 import { limits } from '../limits.ts';
 import { encode } from '../otlp/codec.ts';
 import type { Signal } from '../otlp/messages.ts';
@@ -32,7 +33,7 @@ export interface Receivers {
 	close(): void;
 }
 
-export function receivers(thread: StoreThread, token: string | undefined): Receivers {
+export function receivers(thread: StoreThread, token: Tokens | undefined): Receivers {
 	const intake = new Intake(thread, token);
 	const http = createServer(
 		{

@@ -10,6 +10,7 @@ import {
 	ProcessesAdmin,
 	type ProcessStatus,
 } from 'flotilla/admin';
+import { followSecret } from '../config/follow-secret.ts';
 import { upwards } from '../project/project.ts';
 import { directoriesIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
 import { shownPath } from '../terminal/shown-path.ts';
@@ -49,7 +50,7 @@ export function connectTo({ address, data }: TargetArguments): AdminConnection {
 /** @throws {UsageError} `FLOTILLA_ADMIN_TOKEN` is not set. */
 export function remoteEndpoint(url: string): AdminEndpoint {
 	const token = process.env.FLOTILLA_ADMIN_TOKEN;
-	if (token) return { url, token };
+	if (token) return { url, token: followSecret('FLOTILLA_ADMIN_TOKEN', token) };
 	throw new UsageError('An address needs the operator token of the app. Set FLOTILLA_ADMIN_TOKEN.');
 }
 

@@ -37,7 +37,7 @@ export interface Config {
 	readonly dataDir?: string | undefined;
 	/** The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it. */
 	readonly appDir?: string | undefined;
-	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. A function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
+	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
 	readonly databases?: string | ((service: string) => string | Promise<string>) | NonNullable<RunOptions['databases']> | undefined;
 	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;
@@ -103,7 +103,7 @@ export interface Config {
 	readonly processes?: Readonly<Record<string, ProcessConfig>> | undefined;
 	/** Where this process serves `/metrics`, health checks and the operator API. Default: a free port of 127.0.0.1. Variable: `FLOTILLA_OPERATIONS`. */
 	readonly operations?: string | Address | false | undefined;
-	/** The secret with which operators on other machines call the operator API. Variable: `FLOTILLA_ADMIN_TOKEN`. */
+	/** The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both. Variable: `FLOTILLA_ADMIN_TOKEN`. */
 	readonly adminToken?: string | undefined;
 	/** The lowest level that is logged. Default: `info`. Variable: `FLOTILLA_LOG_LEVEL`. */
 	readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | undefined;
@@ -129,9 +129,9 @@ export interface TransportConfig {
 	readonly listen?: string | Address | undefined;
 	/** A JSON file with the instances of each service. It is watched, and looks like `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Default: processes find each other through the server of `databases`. Variable: `FLOTILLA_REGISTRY`. */
 	readonly registry?: string | Registry | undefined;
-	/** The secret that all processes share. Across machines, it or `transport.tls` is required. Variable: `FLOTILLA_FLEET_TOKEN`. */
+	/** The secret that all processes share. Across machines, it or `transport.tls` is required. `NEW,OLD` rotates it. Variable: `FLOTILLA_FLEET_TOKEN`. */
 	readonly token?: string | undefined;
-	/** PEM strings for mutual TLS between processes. */
+	/** PEM strings for mutual TLS between processes. Each may be `file:/PATH`. */
 	readonly tls?: TlsOptions | undefined;
 	/** The name of this instance. Default: a generated one, kept in the data directory. */
 	readonly instance?: string | undefined;

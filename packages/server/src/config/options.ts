@@ -28,7 +28,10 @@ const cpus = integer(1, 64);
 const instances = integer(1, INSTANCES_MAX);
 const services = list(string('the name of a service'), 'a list of service names');
 const anyObject: ValueType = { typescript: 'object', expected: 'an object', accepts: isObject };
-const secret = string('a string of at least 16 characters', (text) => text.length >= 16);
+const secret = string(
+	'a string of at least 16 characters, or file:/PATH',
+	(text) => text.length >= 16 || text.startsWith('file:/'),
+);
 const pemFile = path('the path of a PEM file');
 
 const address = either(
@@ -85,7 +88,9 @@ const storage: Options = {
 	},
 	databases: {
 		type: either(
-			string('a postgres:// URL', (text) => /^postgres(?:ql)?:\/\//.test(text)),
+			string('a postgres:// URL, or file:/PATH', (text) =>
+				/^(?:postgres(?:ql)?:\/|file:)\//.test(text),
+			),
 			callback('((service: string) => string | Promise<string>)', 'a function that returns one'),
 			instance(
 				"NonNullable<RunOptions['databases']>",
@@ -95,7 +100,7 @@ const storage: Options = {
 			),
 		),
 		description:
-			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. A function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
+			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
 		variable: 'FLOTILLA_DATABASE',
 		flag: '--database <URL>',
 	},
@@ -326,7 +331,7 @@ const transport: Options = {
 	token: {
 		type: secret,
 		description:
-			'The secret that all processes share. Across machines, it or `transport.tls` is required.',
+			'The secret that all processes share. Across machines, it or `transport.tls` is required. `NEW,OLD` [rotates it](../how-to/deploy.md#rotate-secrets).',
 		variable: 'FLOTILLA_FLEET_TOKEN',
 	},
 	tls: {
@@ -337,7 +342,7 @@ const transport: Options = {
 			serverName: string(),
 			onRenewal: callback('', 'a function'),
 		}),
-		description: 'PEM strings for mutual TLS between processes.',
+		description: 'PEM strings for mutual TLS between processes. Each may be `file:/PATH`.',
 	},
 	instance: {
 		type: string('a name'),
@@ -492,7 +497,8 @@ const operations: Options = {
 	},
 	adminToken: {
 		type: secret,
-		description: 'The secret with which operators on other machines call the operator API.',
+		description:
+			'The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both.',
 		variable: 'FLOTILLA_ADMIN_TOKEN',
 	},
 	logLevel: {

@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Address, TlsOptions } from '../../host/network.ts';
 import { type Registry, serviceName } from '../../host/registry.ts';
+import type { Tokens } from '../../host/secrets.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { ask } from '../ask.ts';
@@ -36,9 +37,10 @@ export interface TransportOptions {
 	 * The secret of the fleet, at least 16 characters. Both sides of a connection prove that they know it
 	 * before anything else. It does not encrypt. Beyond loopback, it or mutual TLS is required. By default,
 	 * the processes of one user on one machine share a generated one: `~/.flotilla/APP/fleet-token`.
+	 * With several, `NEW,OLD`, two processes need one in common. `file:/PATH` names a file, which is read each second.
 	 */
-	readonly token?: string;
-	/** Certificates for mutual TLS, which encrypts. */
+	readonly token?: Tokens;
+	/** Certificates for mutual TLS, which encrypts. Each text may be `file:/PATH`, which is read each second. */
 	readonly tls?: TlsOptions;
 	/** The identity and the rules of a mesh, instead of `tls`. `runInMesh` of `@flotilla/mesh` sets it. */
 	readonly mesh?: Mesh;

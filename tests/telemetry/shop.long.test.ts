@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -7,16 +7,15 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { listen } from '@flotilla/gateway';
 import { openCollector, openStore, type Store } from '@flotilla/opentelemetry/collector';
 import type { Trace } from '@flotilla/opentelemetry/queries';
 import { askAt } from '../../examples/shop/app/src/testing-http.ts';
 import { RunningCommand } from '../../packages/cli/src/run/testing-running-command.ts';
+import { prometheus, scrape } from './testing-prometheus.ts';
 import { scratch, until } from './testing-telemetry.ts';
 
 const source = (name: string): string =>
 	fileURLToPath(new URL(`../../examples/shop/app/src/${name}`, import.meta.url));
-const { FLOTILLA_PROMETHEUS: prometheus = '' } = process.env;
 
 /** Returns the id of the order's trace. */
 async function order(url: string): Promise<string> {
@@ -122,7 +121,8 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 			);
 			assert.deepEqual([status, stdout + stderr], [0, '']);
 		}
-		const count = await scrape(directory.path, ports(), running);
+		const ask = await scrape(directory.path, ports(), running);
+		const count = async (query: string) => (await ask(query)).length;
 		for (const query of [
 			'process_cpu_time_seconds_total > 0',
 			'v8js_memory_heap_used_bytes > 0',
@@ -169,30 +169,4 @@ function starter(directory: string, telemetry: string, running: AsyncDisposableS
 		renameSync(`${registry}.new`, registry);
 		return { command, url };
 	};
-}
-
-/** Starts Prometheus. The returned function counts the series of a query. */
-async function scrape(cwd: string, urls: readonly string[], running: AsyncDisposableStack) {
-	const job = {
-		job_name: 'shop',
-		scrape_interval: '1s',
-		static_configs: [{ targets: urls.map((url) => new URL(url).host) }],
-	};
-	writeFileSync(join(cwd, 'prometheus.yml'), JSON.stringify({ scrape_configs: [job] }));
-	const free = await listen({ port: 0 });
-	await free.close();
-	const args = [
-		'--config.file=prometheus.yml',
-		'--storage.tsdb.path=tsdb',
-		`--web.listen-address=${new URL(free.url).host}`,
-	];
-	const child = spawn(prometheus, args, { cwd, stdio: 'ignore' });
-	running.adopt(once(child, 'exit'), async (ended) => {
-		child.kill('SIGKILL');
-		await ended;
-	});
-	return (query: string): Promise<number> =>
-		askAt(free.url, `GET /api/v1/query?query=${encodeURIComponent(query)}`)
-			.then(({ body }) => body.data.result.length)
-			.catch(() => 0);
 }

@@ -29,6 +29,11 @@ export class Metrics {
 		return this.#series('gauge', name, help, labels, () => ({ value: 0 }));
 	}
 
+	/** Removes all series of a metric. A series that was looked up before is no longer read. */
+	remove(name: string): void {
+		this.#families.delete(name);
+	}
+
 	/** Calls `update` before each reading. It sets the gauges that would cost too much to keep current. */
 	observe(update: () => void): void {
 		this.#observers.push(update);

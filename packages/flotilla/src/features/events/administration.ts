@@ -9,8 +9,8 @@ import {
 	type LoggedEvent,
 	type ReaderStatus,
 } from './admin-contract.ts';
-import { columns, countWaiting, toEvent } from './log.ts';
-import { countParked } from './parked.ts';
+import { columns, toEvent } from './log.ts';
+import { countBacklog } from './parked.ts';
 import { listReaders } from './readers.ts';
 
 /** Implements `EventsAdmin`. @param logs By name of the emitting service. */
@@ -27,9 +27,9 @@ export function administerEvents(logs: ReadonlyMap<string, AdministeredQueue>): 
 async function readerStates(session: SqlSession): Promise<readonly ReaderStatus[]> {
 	const states: ReaderStatus[] = [];
 	for (const { reader, events = [], position, renewedAtMs } of await listReaders(session)) {
-		const { events: waiting, oldestMs } = await countWaiting(session, events, position);
-		const keys = await countParked(session, reader);
-		states.push({ reader, waiting, oldestAtMs: oldestMs, ...keys, position, renewedAtMs });
+		const { keys, ...logged } = await countBacklog(session, { reader, events, position });
+		const parked = { failedKeys: keys.retrying + keys.failed, backloggedKeys: keys.backlogged };
+		states.push({ reader, ...logged, ...parked, position, renewedAtMs });
 	}
 	return states;
 }

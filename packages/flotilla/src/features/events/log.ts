@@ -158,25 +158,6 @@ export function toEvent(row: SqlRow): StoredEvent {
 	};
 }
 
-/** The events that wait for a subscriber, without those of parked keys. */
-export interface Backlog {
-	readonly events: number;
-	/** The time when the oldest was emitted; `undefined` when none waits. */
-	readonly oldestMs: number | undefined;
-}
-
-export async function countWaiting(
-	session: SqlSession,
-	events: readonly string[],
-	after: number,
-): Promise<Backlog> {
-	const { rows } = await session.query(sql`
-		select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
-		where position > ${after} and event in (${list(events)})`);
-	const { events: count = 0, oldest = null } = rows[0] ?? {};
-	return { events: Number(count), oldestMs: oldest === null ? undefined : Number(oldest) };
-}
-
 /**
  * Deletes events that are older than `beforeMs` and that no reader may still get. The newest one stays: it
  * determines the next position. The log stays forever from the first event of an aggregate on. Only a prefix is deleted, so

@@ -116,15 +116,40 @@ export async function setParkedAside(
 	);
 }
 
-/** Counts the parked keys of a reader, by whether their next event has failed. */
-export async function countParked(
+/** The work that waits for a subscriber. */
+interface Backlog {
+	/** The events after its position, so without those of parked keys. */
+	readonly waiting: number;
+	/** The time when the oldest of them was emitted; `undefined` when none waits. */
+	readonly oldestAtMs: number | undefined;
+	/** Its parked keys: with another attempt, waiting for an operator, or without a failure. */
+	readonly keys: Readonly<Record<'retrying' | 'failed' | 'backlogged', number>>;
+}
+
+export async function countBacklog(
 	session: SqlSession,
-	reader: string,
-): Promise<{ readonly failedKeys: number; readonly backloggedKeys: number }> {
+	{
+		reader,
+		events,
+		position,
+	}: { readonly reader: string; readonly events: readonly string[]; readonly position: number },
+): Promise<Backlog> {
 	const { rows } = await session.query(sql`
-		select count(case when attempts > 0 then 1 end) as failed, count(case when attempts = 0 then 1 end) as backlogged
-		from flotilla_parked where reader = ${reader}`);
-	return { failedKeys: Number(rows[0]?.failed), backloggedKeys: Number(rows[0]?.backlogged) };
+		select * from (
+			select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
+			where position > ${position} and event in (${list(events)})
+		) as logged, (
+			select count(case when attempts > 0 and next_at_ms <> ${neverMs} then 1 end) as retrying,
+				count(case when attempts > 0 and next_at_ms = ${neverMs} then 1 end) as failed,
+				count(case when attempts = 0 then 1 end) as backlogged
+			from flotilla_parked where reader = ${reader}
+		) as parked`);
+	const { events: waiting, oldest, retrying, failed, backlogged } = rows[0] as SqlRow;
+	return {
+		waiting: Number(waiting),
+		oldestAtMs: oldest === null ? undefined : Number(oldest),
+		keys: { retrying: Number(retrying), failed: Number(failed), backlogged: Number(backlogged) },
+	};
 }
 
 /** Makes the parked keys of a reader due, except those that wait for an operator. */

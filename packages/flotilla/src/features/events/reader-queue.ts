@@ -21,8 +21,9 @@ import {
 } from './delivery-retries.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
-import { countWaiting, readEvents, type StoredEvent } from './log.ts';
+import { readEvents, type StoredEvent } from './log.ts';
 import {
+	countBacklog,
 	failedEventId,
 	listParked,
 	neverMs,
@@ -147,6 +148,8 @@ export class ReaderQueue {
 	#countedMs = Number.NEGATIVE_INFINITY;
 	readonly #waiting: Gauge;
 	readonly #age: Gauge;
+	readonly #retryingKeys: Gauge;
+	readonly #failedKeys: Gauge;
 
 	constructor(parts: ReaderQueueParts) {
 		this.#parts = parts;
@@ -165,6 +168,11 @@ export class ReaderQueue {
 			'How long the first of them has been waiting.',
 			labels,
 		);
+		const help = 'Keys whose last delivery to a subscriber has failed.';
+		const keys = (state: string) =>
+			metrics.gauge('flotilla.events.failing_keys', help, { ...labels, state });
+		this.#retryingKeys = keys('retrying');
+		this.#failedKeys = keys('failed');
 		this.events = parts.events;
 		this.#progress = new Progress(parts.position);
 		this.#savedPosition = parts.position;
@@ -245,6 +253,9 @@ export class ReaderQueue {
 		this.#ready.length = 0;
 		for (const { timer } of this.#queues.values()) timer?.cancel();
 		await this.#task.close();
+		// Another instance may deliver from now on, and the last count would keep an alert firing.
+		for (const gauge of [this.#waiting, this.#age, this.#retryingKeys, this.#failedKeys])
+			gauge.value = 0;
 		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
 		await this.#savePosition().catch(() => {});
 	}
@@ -544,12 +555,17 @@ export class ReaderQueue {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - this.#countedMs < eventLimits.countIntervalMs) return;
 		this.#countedMs = nowMs;
-		const { events, oldestMs } = await database.snapshot(
-			(session) => countWaiting(session, this.events, this.#progress.position),
+		const reader = this.#parts.subscriber.service;
+		const { waiting, oldestAtMs, keys } = await database.snapshot(
+			(session) =>
+				countBacklog(session, { reader, events: this.events, position: this.#progress.position }),
 			'read-committed',
 		);
-		this.#waiting.value = events;
-		this.#age.value = oldestMs === undefined ? 0 : Math.max(0, (clock.wallMs() - oldestMs) / 1_000);
+		this.#waiting.value = waiting;
+		this.#age.value =
+			oldestAtMs === undefined ? 0 : Math.max(0, (clock.wallMs() - oldestAtMs) / 1_000);
+		this.#retryingKeys.value = keys.retrying;
+		this.#failedKeys.value = keys.failed;
 	}
 
 	/** Saves the cursor. After a crash, later events are delivered again. */

@@ -21,6 +21,7 @@ const states = ['due', 'delayed', 'retrying', 'failed'] as const;
 export class JobCount {
 	readonly #parts: JobCountParts;
 	readonly #gauges: Readonly<Record<keyof JobCounts, Gauge>>;
+	readonly #age: Gauge;
 	#countedMs = Number.NEGATIVE_INFINITY;
 	#tookMs = 0;
 	#total = 0;
@@ -38,6 +39,11 @@ export class JobCount {
 				state,
 			});
 		this.#gauges = Object.fromEntries(states.map((state) => [state, gaugeOf(state)])) as never;
+		this.#age = telemetry.metrics.gauge(
+			'flotilla.jobs.oldest_age[s]',
+			'How long the oldest due job has waited for its first attempt.',
+			{ 'messaging.destination.name': database.name },
+		);
 	}
 
 	/** Whether the service has as many jobs as it may. */
@@ -79,6 +85,7 @@ export class JobCount {
 		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
 		this.#tookMs = clock.monotonicMs() - this.#countedMs;
 		for (const state of states) this.#gauges[state].value = counts[state];
+		this.#age.value = Math.max(0, counts.waitedMs) / 1_000;
 		this.#total = states.reduce((sum, state) => sum + counts[state], 0);
 		if (counts.failed === 0) return;
 		await database.transaction(

@@ -155,11 +155,21 @@ export const shownState = (now: Sql): Sql => sql`
 	case when state in ('parked', ${storedRejected}) then 'failed' when attempts > 0 then 'retrying'
 		when due_ms <= ${now} then 'due' else 'delayed' end`;
 
-export async function countJobs(session: SqlSession, now: Sql): Promise<JobCounts> {
+/** `due_ms` is 0 for a job without a delay, and `at` may lie in the past. */
+const dueSince = sql`case when due_ms > sent_at_ms then due_ms else sent_at_ms end`;
+
+/** `waitedMs` is the longest time for which a job has been due without its first attempt. */
+export async function countJobs(
+	session: SqlSession,
+	now: Sql,
+): Promise<JobCounts & { readonly waitedMs: number }> {
 	const { rows } = await session.query(sql`
-		select ${shownState(now)} as shown, count(*) as jobs from flotilla_jobs group by 1`);
+		select ${shownState(now)} as shown, count(*) as jobs,
+			${now} - min(case when started_ms is null then ${dueSince} end) as waited_ms
+		from flotilla_jobs group by 1`);
 	const counts = Object.fromEntries(rows.map(({ shown, jobs }) => [shown, Number(jobs)]));
-	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts };
+	const waitedMs = Number(rows.find(({ shown }) => shown === 'due')?.waited_ms ?? 0);
+	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts, waitedMs };
 }
 
 /** Deletes some of the jobs that ended with a declared error long ago. */

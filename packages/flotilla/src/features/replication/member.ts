@@ -10,6 +10,7 @@ import type { GroupAccess } from '../consensus/administration.ts';
 import { parseAddress } from '../consensus/member-list.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
 import { Group } from './group.ts';
+import { measureGroup } from './group-metrics.ts';
 import type { MemberOptions } from './options.ts';
 import { ReplicatedDatabase } from './replicated-database.ts';
 import { Roster } from './roster.ts';
@@ -81,7 +82,7 @@ export class Member implements GroupMember {
 	}
 
 	/** Lists the process in the roster while it takes calls, and describes the group to operators. */
-	readonly feature: FeatureFactory = ({ peers, services }) => {
+	readonly feature: FeatureFactory = ({ peers, services, telemetry: { metrics } }) => {
 		const { member, protocol } = this.#options;
 		const { zone, release, weight } = this.#parts.transport;
 		const traits = {
@@ -90,6 +91,7 @@ export class Member implements GroupMember {
 			...(weight && { weight }),
 		};
 		this.#group.wait.isStarting = true;
+		metrics.observe(() => measureGroup(metrics, this.#group.status, this.roster));
 		return {
 			admin: async () => {
 				const { administerReplication } = await import('./administration.ts');

@@ -28,6 +28,7 @@ export class Roster implements Registry {
 	#known = { text: '', registry: staticRegistry({}) };
 	/** The last offer of each member, by its address. */
 	readonly #offers = new Map<string, Offer | undefined>();
+	readonly #behind = new Map<string, number | null>();
 	readonly #task: BackgroundTask;
 
 	constructor(group: Group) {
@@ -61,10 +62,14 @@ export class Roster implements Registry {
 		const described = members.map(async ({ name, address, isVoter }) => {
 			const report = await this.#ask(name, address);
 			const role = name === leader ? 'leader' : isVoter ? 'follower' : 'learner';
-			const behind = report ? Math.max(0, decidedIndex - report.appliedIndex) : null;
-			return { name, address, role, behind };
+			return { name, address, role, behind: entriesBehind(report, decidedIndex) };
 		});
 		return { term, leader, decided: decidedIndex, members: await Promise.all(described) };
+	}
+
+	/** `behind` of a member at the last poll; `undefined` before the first one. */
+	lastBehind(address: string): number | null | undefined {
+		return this.#behind.get(address);
 	}
 
 	#report(): Report {
@@ -80,9 +85,11 @@ export class Roster implements Registry {
 	}
 
 	#poll(): void {
-		for (const { name, address } of this.#group.status?.members ?? []) {
+		const { decidedIndex = 0, members = [] } = this.#group.status ?? {};
+		for (const { name, address } of members) {
 			void this.#ask(name, address).then((report) => {
 				if (report !== undefined) this.#offers.set(address, report.offer);
+				this.#behind.set(address, entriesBehind(report, decidedIndex));
 				this.#update();
 			});
 		}
@@ -102,4 +109,8 @@ export class Roster implements Registry {
 		this.#known = { text, registry: staticRegistry(endpoints) };
 		this.#listeners.changed();
 	}
+}
+
+function entriesBehind(report: Report | undefined, decidedIndex: number): number | null {
+	return report ? Math.max(0, decidedIndex - report.appliedIndex) : null;
 }

@@ -56,6 +56,11 @@ export class InDoubt {
 		return this.#doubts.size === 0;
 	}
 
+	/** How long each transaction has waited in this process. */
+	agesMs(nowMs: number): readonly number[] {
+		return [...this.#doubts.values()].map(({ sinceMs }) => nowMs - sinceMs);
+	}
+
 	/** The questions to ask now. Each must end with `ended` or `unresolved`. */
 	due(nowMs: number): readonly Question[] {
 		const due = [...this.#doubts].filter(([, { askAtMs }]) => askAtMs <= nowMs);

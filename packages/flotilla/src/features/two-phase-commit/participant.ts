@@ -35,6 +35,7 @@ export class Participant {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({ clock: parts.host.clock, run: () => this.#look() });
 		parts.unit.onPrepared = (branch, committed) => this.#prepared(branch, committed);
+		parts.telemetry.metrics.observe(() => this.#measure());
 	}
 
 	/** Looks for transactions that ended processes have left. */
@@ -85,6 +86,23 @@ export class Participant {
 
 	get #nowMs(): number {
 		return this.#parts.host.clock.monotonicMs();
+	}
+
+	#measure(): void {
+		const { service, telemetry } = this.#parts;
+		const gauge = (name: string, help: string) =>
+			telemetry.metrics.gauge(name, help, { 'rpc.service': service });
+		const count = gauge(
+			'flotilla.transactions.in_doubt',
+			'Prepared transactions that wait for their outcome.',
+		);
+		const age = gauge(
+			'flotilla.transactions.in_doubt_oldest_age[s]',
+			'How long the oldest prepared transaction has waited in this process.',
+		);
+		const agesMs = this.#doubts.agesMs(this.#nowMs);
+		count.value = agesMs.length;
+		age.value = Math.max(0, ...agesMs) / 1_000;
 	}
 
 	#schedule(): void {

@@ -6,7 +6,11 @@ import type { Fleet } from 'flotilla/run';
 /** Verifies the tokens that users signs. They cannot be tokens of operators. */
 export async function customerTokens(fleet: Fleet): Promise<Verifier> {
 	const users = fleet.client(Users);
-	// Verifiers cache the fetched keys, so the key must exist before the first fetch.
-	await users.prepareKeys();
-	return jwt({ issuer: tokenIssuer, keys: () => users.keys(), scopes: ['user'] });
+	// The first token triggers this, so the gateway may start before users.
+	const keys = async () => {
+		// Without a key, a forged token would get a 503 instead of a 401.
+		await users.prepareKeys();
+		return users.keys();
+	};
+	return jwt({ issuer: tokenIssuer, keys, scopes: ['user'] });
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { openConsole } from '@flotilla/console';
 import { bearerToken, credentials, type Verifier } from '@flotilla/gateway';
 import { type Config, type ConfigSources, readConfig, serve } from '@flotilla/server';
+import { Users } from '@shop/contracts';
 import { fallback, directory as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
 import { type Fleet, writeWhole } from 'flotilla/run';
@@ -106,6 +107,8 @@ interface Access {
 }
 
 async function accessTo(fleet: Fleet, dataDir: string): Promise<Access> {
+	// Users runs in this process, so /v1/keys can have the key from the start.
+	await fleet.client(Users).prepareKeys();
 	const operator = await operatorToken(fleet, dataDir);
 	const auth = credentials(
 		bearerToken({ token: operator.token, principal: operatorPrincipal }),

@@ -31,11 +31,13 @@ export async function makeBase(
 	directory: string,
 	env: NodeJS.ProcessEnv,
 ): Promise<number> {
+	// It needs more of the C library than Node does.
+	const bundler = fileURLToPath(new URL('node_modules/@rolldown', root));
 	const script = `
 		base=$(buildah from scratch); cd "$(buildah mount $base)"
 		mkdir -p bin usr/bin etc root; mkdir -m 1777 tmp
 		cp '${node}' bin/node; cp /bin/sh /bin/rm /bin/mkdir /bin/chown bin; cp /usr/bin/env usr/bin
-		cp --parents $(ldd bin/* usr/bin/* | grep -o '[[:space:]]/[^ ]*' | sort -u) .
+		cp --parents $(ldd bin/* usr/bin/* '${bundler}'/*-gnu/*.node | grep -o '[[:space:]]/[^ ]*' | sort -u) .
 		cp -rL "$(dirname "$(readlink -f "$(command -v npm)")")/.." npm; ln -s /npm/bin/npm-cli.js bin/npm
 		cat "\${NODE_EXTRA_CA_CERTS:-/dev/null}" > etc/authorities.pem
 		printf 'registry=%s\\naudit=false\\n' "$(npm config get registry)" > root/.npmrc

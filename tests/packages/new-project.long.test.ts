@@ -71,9 +71,8 @@ function wordsOf(recipe: string, instruction: RegExp): string[] {
 	return JSON.parse(instruction.exec(recipe)?.groups?.words ?? '[]');
 }
 
-test("the files of the project's image run, and the health check succeeds", async () => {
+test('the project runs without its development dependencies, and the health check succeeds', async () => {
 	const recipe = readFileSync(join(directory, 'Dockerfile'), 'utf8');
-	const [, install = ''] = /^RUN (npm ci .*)$/m.exec(recipe) ?? [];
 	const copied = [...recipe.matchAll(/^COPY (?!--)(?<what>.*) \S+$/gm)].flatMap(
 		({ groups }) => groups?.what?.split(' ') ?? [],
 	);
@@ -82,7 +81,7 @@ test("the files of the project's image run, and the health check succeeds", asyn
 	const image = emptyDirectory('image');
 	try {
 		await must(`cp -r ${copied.join(' ')} ${image}`, directory);
-		await must(`${install} --prefer-offline --no-audit --no-fund --loglevel=error`, image);
+		await must(`npm ci --omit=dev --prefer-offline --no-audit --no-fund --loglevel=error`, image);
 		const env = environmentOf(process.execPath);
 		const installed = readdirSync(join(image, 'node_modules/@flotilla')).join();
 		assert.match(installed, /server/);
@@ -131,15 +130,18 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 	await using shop = await runReadOnly('shop:1', { directory: above, env, variables });
 	const addedMB = Math.round((shop.sizeBytes - baseBytes) / 1e6);
 	t.diagnostic(`${addedMB} MB beyond the base`);
-	assert.ok(addedMB <= 120, `${addedMB} MB`);
+	assert.ok(addedMB <= 20, `${addedMB} MB`);
 	const [, id, url = ''] = await shop.says(/runs in process (\d+).*OpenAPI +(\S+)\/openapi/s);
 	assert.match(readFileSync(`/proc/${id}/status`, 'utf8'), /^Uid:\s+1000\s/m);
 	assert.throws(() => writeFileSync(`/proc/${id}/root/app/written`, ''), { code: 'EROFS' });
 	for (const name of secrets) assert.ok(!existsSync(`/proc/${id}/root/app/${name}`), name);
+	const packages = readdirSync(`/proc/${id}/root/app/node_modules`, { recursive: true }).join();
+	assert.doesNotMatch(packages, /simulator|@flotilla\/cli|rolldown\/|amaro|typescript/);
+	assert.equal((await fetch(`${url}/docs`)).status, 200);
 	assert.ok(existsSync(`/proc/${id}/root/data/telemetry`));
 	assert.doesNotMatch(shop.output(), /Telemetry is not kept/);
 	assert.ok(
-		/retrieving transpile cache for .*src\/app\.ts\W+success/.test(shop.output()),
+		/cache for ESM .*\.bundle\/app-.* was accepted/.test(shop.output()),
 		'the app was compiled at its start',
 	);
 

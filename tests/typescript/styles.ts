@@ -104,6 +104,7 @@ export const styles: Readonly<Record<string, Style>> = {
 			import path = require('node:path');${check("path.join(__dirname, 'index.ts') === __filename")}`,
 		'package.json': '{ "type": "commonjs" }',
 	},
+	'commonjs-default': { 'index.ts': `import all from 'transpiled';${check('all.default === 1')}` },
 	'linked-workspace': { 'index.ts': from('@acme/linked') },
 	'installed-sources': { 'index.ts': from('@acme/copied') },
 };
@@ -129,6 +130,7 @@ export const surroundings: Readonly<Record<string, string>> = {
 	'node_modules/exporting/package.json': '{ "exports": "./main.mjs" }',
 	'node_modules/exporting/main.mjs': ok,
 	'node_modules/exporting/index.js': mustNotRun,
+	'node_modules/transpiled/index.js': 'exports.__esModule = true; exports.default = 1;',
 	'node_modules/stale/index.js': mustNotRun,
 	...workspace('packages/linked', '@acme/linked'),
 	...workspace('node_modules/@acme/copied', '@acme/copied'),

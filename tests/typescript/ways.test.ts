@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { on } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { ended, flotilla, start } from '../../packages/cli/src/sim/testing-command.ts';
@@ -55,8 +56,7 @@ for (const [title, node] of nodes) {
 }
 
 /** A command that serves the app until it is disposed of. */
-function serving(...args: readonly string[]) {
-	const child: ChildProcess = start(cwd, ...args);
+function serving(child: ChildProcess) {
 	const end = ended(child);
 	const output = child.stdout && on(child.stdout, 'data', { close: ['end'] });
 	child.stderr?.on('data', (text) => child.stdout?.emit('data', text));
@@ -90,14 +90,23 @@ async function reportAt(url: string): Promise<string> {
 
 for (const command of ['run', 'up']) {
 	test(`flotilla ${command} serves every style, and stacks name the line of the source`, async () => {
-		await using app = serving(command, '--port', '0');
+		await using app = serving(start(cwd, command, '--port', '0'));
 		await reportAt(await app.says(ADDRESS));
 	});
 }
 
+test('a build serves every style, and stacks name the line of the source', async () => {
+	using out = mkdtempDisposableSync(join(tmpdir(), 'build '));
+	const { code, stderr } = await flotilla(cwd, 'build', '--out', out.path);
+	assert.equal(code, 0, stderr);
+	const args = ['node_modules/flotilla/bin/flotilla.js', 'run'];
+	await using app = serving(spawn(process.execPath, args, { cwd: out.path }));
+	assert.equal(await reportAt(await app.says(ADDRESS)), 'on disk');
+});
+
 test('flotilla dev serves every style, and follows tsconfig.json and the files that an import missed', async () => {
 	const base = 'config/base.json';
-	await using dev = serving('dev');
+	await using dev = serving(start(cwd, 'dev'));
 	try {
 		const url = await dev.says(ADDRESS);
 		assert.equal(await reportAt(url), 'on disk');

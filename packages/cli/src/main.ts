@@ -8,6 +8,7 @@ import {
 	runCommand,
 } from '@flotilla/server/cli';
 import type { Command } from 'commander';
+import { addBuild } from './build/command.ts';
 import { addCall } from './call/command.ts';
 import { addCapacity } from './capacity/command.ts';
 import { addCollect } from './collect/command.ts';
@@ -70,6 +71,7 @@ export function commands(appArguments: readonly string[] = []): Command {
 	addUp(cli, upTools);
 	addMigrate(cli);
 	addBackupCommands(cli);
+	addBuild(cli);
 	addImage(cli);
 	addDeploy(cli);
 	addCapacity(cli);

@@ -7,6 +7,8 @@ import { withoutTypeExports } from './type-exports.ts';
 
 export interface Compiled {
 	readonly code: string;
+	/** The source map that `code` ends with, as JSON. */
+	readonly map?: string;
 	readonly isCommonJs: boolean;
 	/** Whether Node would make the same code of the source. */
 	readonly isOnlyStripped: boolean;
@@ -36,7 +38,7 @@ export function compile(urlWithQuery: string, source: string): Compiled {
 	if (map === undefined) return { code, isCommonJs, isOnlyStripped: code === translation.code };
 	enableSourceMaps(url);
 	const comment = `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
-	return { code: `${code}\n${comment}`, isCommonJs, isOnlyStripped: false };
+	return { code: `${code}\n${comment}`, map, isCommonJs, isOnlyStripped: false };
 }
 
 /** Declares the names in the first line, so that no line moves. */

@@ -10,6 +10,7 @@ export function addImage(cli: Command): void {
 		.argument('[APP]', 'a directory with the app and its Dockerfile')
 		.requiredOption('--tag <IMAGE>', 'the name and tag of the image', parseImage)
 		.option('--base <IMAGE>', 'a base image with Node and npm (default: that of the Dockerfile)')
+		.option('--context <DIRECTORY>', 'the directory that the Dockerfile copies from (default: APP)')
 		.option('--json', 'print the image and its builder as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: ImageOptions) => {

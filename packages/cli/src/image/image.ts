@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { exitCodes, findProject, printRows, shownPath, UsageError } from '@flotilla/server/cli';
 
 export interface ImageOptions {
 	readonly tag: string;
 	readonly base?: string;
+	readonly context?: string;
 	readonly json?: boolean;
 }
 
@@ -18,9 +19,11 @@ const RESPONSE_TIMEOUT_MS = 30_000;
  * @returns The exit code.
  * @throws {UsageError} There is no builder, or no Dockerfile.
  */
-export function buildImage(path: string | undefined, { tag, base, json }: ImageOptions): number {
+export function buildImage(path: string | undefined, options: ImageOptions): number {
 	const { directory } = findProject(path);
-	if (!existsSync(join(directory, 'Dockerfile'))) {
+	const { tag, base, context = directory, json } = options;
+	const dockerfile = join(directory, 'Dockerfile');
+	if (!existsSync(dockerfile)) {
 		throw new UsageError(
 			`${shownPath(directory)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
 		);
@@ -37,13 +40,15 @@ export function buildImage(path: string | undefined, { tag, base, json }: ImageO
 	}
 	const args = [
 		'build',
+		'--file',
+		dockerfile,
 		'--tag',
 		tag,
 		// The OCI format has no health checks.
 		...(builder === 'docker' ? [] : ['--format', 'docker']),
 		...(base === undefined ? [] : ['--build-arg', `BASE=${base}`]),
 	];
-	const { status } = spawnSync(builder, [...args, directory], { stdio: ['ignore', 2, 2] });
+	const { status } = spawnSync(builder, [...args, resolve(context)], { stdio: ['ignore', 2, 2] });
 	if (status !== 0) return exitCodes.found;
 	printRows(
 		[{ image: tag, builder }],

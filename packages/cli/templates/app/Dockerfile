@@ -1,26 +1,26 @@
 # One image for all processes: FLOTILLA_SERVE chooses their services. `flotilla image` builds it.
 ARG BASE=node:24-slim
 
-FROM $BASE AS packages
-WORKDIR /app
+FROM $BASE AS build
+WORKDIR /project
 COPY package.json package-lock.json ./
 COPY vendor ./vendor
-# Leaves out @flotilla/cli and the simulator. `flotilla run`, `migrate` and `admin` are in @flotilla/server.
-RUN npm ci --omit=dev
-# The base has a Node already. The one that npm may have brought takes 150 MB.
-RUN rm -rf node_modules/node-linux-* node_modules/.bin/node
-
-FROM $BASE
-ENV NODE_ENV=production NODE_COMPILE_CACHE=/app/.cache FLOTILLA_HOST=0.0.0.0 FLOTILLA_DATA=/data
-WORKDIR /app
-COPY --from=packages /app/node_modules ./node_modules
+# The base has a Node already, so the one that npm may have brought can go.
+RUN npm ci --include=dev && rm -rf node_modules/node-linux-* node_modules/.bin/node
 COPY *.json *.ts ./
 COPY src ./src
-RUN mkdir /data .cache && chown 1000:1000 /data .cache
+# Some versions of Node keep a compile cache for each user, so the user of the image builds.
+USER 1000:1000
+RUN node node_modules/flotilla/bin/flotilla.js build --out /tmp/app
+
+FROM $BASE
+ENV NODE_ENV=production FLOTILLA_HOST=0.0.0.0 FLOTILLA_DATA=/data
+WORKDIR /app
+# Only the build: no simulator, no bundler, and only the commands of production.
+COPY --from=build --chown=0:0 /tmp/app ./
+RUN mkdir /data && chown 1000:1000 /data
 # A number, so that Kubernetes can tell that it is not root.
 USER 1000:1000
-# Compiles the app now instead of at each start. Its modules may fail here, without their secrets.
-RUN node --import @flotilla/loader/register -e "Promise.allSettled(['./src/app.ts', './flotilla.config.ts', '@flotilla/server', '@flotilla/server/cli', '@flotilla/gateway'].map((name) => import(name))).then(() => process.exit())"
 # A process writes only here and to /tmp, so the rest may be read-only.
 VOLUME /data
 EXPOSE 8080

@@ -1,0 +1,27 @@
+# The shop's packages are workspaces, so build it from the top of the repository:
+#   npx flotilla image examples/shop/app --context . --tag shop:1.4.0
+ARG BASE=node:24-slim
+
+FROM $BASE AS build
+WORKDIR /repository
+COPY . .
+RUN npm ci --include=dev --ignore-scripts && node scripts/pages.mjs
+# Some versions of Node keep a compile cache for each user, so the user of the image builds.
+USER 1000:1000
+RUN node packages/flotilla/bin/flotilla.js build --config examples/shop/app/src/production.config.ts --out /tmp/app
+
+FROM $BASE
+ENV NODE_ENV=production FLOTILLA_HOST=0.0.0.0 FLOTILLA_DATA=/data FLOTILLA_CONFIG=/app/src/production.config.ts
+WORKDIR /app
+# Only the build: no simulator, no bundler, and only the commands of production.
+COPY --from=build --chown=0:0 /tmp/app ./
+RUN mkdir /data && chown 1000:1000 /data
+# A number, so that Kubernetes can tell that it is not root.
+USER 1000:1000
+# A process writes only here and to /tmp, so the rest may be read-only.
+VOLUME /data
+EXPOSE 8080
+HEALTHCHECK --interval=10s --timeout=3s --start-period=10s \
+	CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.FLOTILLA_PORT ?? 8080}/health/ready`).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+# Node itself, without a shell or npm around it, so that SIGTERM reaches it and it closes in peace.
+CMD ["node", "node_modules/flotilla/bin/flotilla.js", "run"]

@@ -1,0 +1,45 @@
+import { readFileSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { aliasesOf, compile, explainLoadFailure, findFile } from '@flotilla/loader';
+import type { Plugin } from 'rolldown';
+import { ownerOf } from './layout.ts';
+
+/** Any package.json with `"type": "module"`. */
+const OF_MODULES = fileURLToPath(new URL('../../package.json', import.meta.url));
+
+const isOfUser = (id: string): boolean => isAbsolute(id) && ownerOf(id) === 'user';
+
+/** Has the loader find and compile the user's modules, so that they mean the same with and without a build. */
+export function typescriptPlugin(): Plugin {
+	const modules = new Map<string, ReturnType<typeof compile>>();
+	return {
+		name: 'typescript',
+		async resolveId(specifier, importer, { kind }) {
+			if (!isOfUser(importer ?? specifier)) return null;
+			const aliased = importer && findFile(aliasesOf(specifier, pathToFileURL(importer).href));
+			const path = specifier.startsWith('file:') ? fileURLToPath(specifier) : specifier;
+			const found = await this.resolve(aliased ?? path, importer, { kind });
+			if (found === null || !isOfUser(found.id) || !/\.m?ts$/.test(found.id)) return found;
+			const module = modules.get(found.id) ?? compiled(found.id);
+			modules.set(found.id, module);
+			// The bundler imports CommonJS by Node's rules only into packages of ES modules.
+			return module.isCommonJs
+				? found
+				: { id: found.id, packageJsonPath: OF_MODULES, moduleSideEffects: true };
+		},
+		load(id) {
+			const module = modules.get(id);
+			return module && { code: module.code, map: module.map ?? null, moduleType: 'js' };
+		},
+	};
+}
+
+function compiled(file: string): ReturnType<typeof compile> {
+	try {
+		return compile(pathToFileURL(file).href, readFileSync(file, 'utf8'));
+	} catch (cause) {
+		// The bundler would print the stack.
+		throw Object.assign(new Error(explainLoadFailure(cause)), { stack: '' });
+	}
+}

@@ -1,3 +1,4 @@
+import { buildShop } from './checkout/built-shop.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noPostgres, serverVersions } from './load/missing.ts';
@@ -12,6 +13,7 @@ const listed: readonly Listed[] = [
 	{ id: 'plainProcesses', subject: 'Flotilla', variant: 'plain shop, a process each, SQLite' },
 	{ id: 'plainPostgres', subject: 'Flotilla', variant: 'plain shop, a process each, PostgreSQL' },
 	{ id: 'flotillaOneProcess', subject: 'Flotilla', variant: 'full shop, one process, SQLite' },
+	{ id: 'flotillaBuilt', subject: 'Flotilla', variant: 'full shop, built, one process, SQLite' },
 	{ id: 'flotillaSaga', subject: 'Flotilla', variant: 'full shop by a saga, one process, SQLite' },
 	{ id: 'flotillaPostgres', subject: 'Flotilla', variant: 'full shop, a process each, PostgreSQL' },
 	{ id: 'nestjsOneProcess', subject: 'NestJS', variant: 'one process, TCP, SQLite' },
@@ -74,7 +76,7 @@ export const bench: Bench = {
 			'- **The peers on PostgreSQL** use the driver postgres.js, ten connections for each service, prepared statements, and read committed: updates name their conditions, unique keys recognise what comes again, and rows are locked in one order.',
 			"- **What the peers' shops do not promise.** They send an event once, after the commit and without an acknowledgement. If a process ends between the two, or while the receiver is unavailable, the event is lost: the order stays pending forever, or pieces stay reserved, and nobody notices; [After crashes](#after-crashes) counts that. Their events are handled as they come: on PostgreSQL, an order that is cancelled while its stock is being reserved may stay reserved. Neither of them has an outbox; a team would have to add one, a relay, and deduplication, and would then pay for them too. Keys and orders do share a transaction; a repeated request returns the current order. They verify the token on every request. They have no OpenAPI document, no metrics, no health checks, no limits beyond their validation, and no configuration but the environment.",
 			'- **Lines of code** are neither blank nor comment, of the shop without tests, simulations and the goods of the catalogue; the same rule and the same formatter for all. The peers share their business code (`peers/peer-shop`), which counts in both, with the access to the database of the row (`peers/peer-databases`). The plain shop counts with its configuration file, and needs no code to run as several processes: `flotilla up` does that.',
-			'- **Cold start** is the time from the start of the processes, on an empty directory, until users, products and payments have responded through the gateway; the median of five, or a single start with `--brief`. Flotilla and Moleculer strip the types of their sources during that time; NestJS is compiled beforehand.',
+			'- **Cold start** is the time from the start of the processes, on an empty directory, until users, products and payments have responded through the gateway; the median of five, or a single start with `--brief`. Flotilla and Moleculer strip the types of their sources during that time; NestJS is compiled beforehand, but not bundled. The row "built" starts from the bundle and the compile cache of `flotilla build`.',
 		].join('\n'),
 		'**The numbers are those of shops that have been under load for a while.** After a warm-up of 5,000 orders, the better peer took 0.94x the CPU of the plain shop on PostgreSQL, and 0.74x that of the full shop. Each shop waits while the others have their rounds, so all run with `--no-memory-reducer`. Without it V8 discards the optimized code of an idle process, which also costs Flotilla more than its peers. Runs differ by a quarter on this machine: another one with the long warm-up gave 1.29x and 0.87x.',
 		'With one customer nothing comes together that could share a commit, so every step waits for its own; with 16 some do. The customers share the two cores with the shop.',
@@ -91,6 +93,14 @@ export const bench: Bench = {
 		...against('plain shop, SQLite, one process', 'plainOneProcess', inOneProcess, 0.8),
 		...against('plain shop, SQLite, a process each', 'plainProcesses', inProcesses),
 		...against('full shop, SQLite, one process', 'flotillaOneProcess', inOneProcess),
+		{
+			name: 'full shop, built, one process: cold start of NestJS over ours',
+			of: 'flotillaBuilt',
+			against: 'nestjsOneProcess',
+			concurrency: 1,
+			metric: 'coldStartMs',
+			atLeast: 1.5,
+		},
 	],
 	counted: {
 		title: 'Database work for each order',
@@ -112,7 +122,10 @@ export const bench: Bench = {
 		],
 	},
 	engines: ['postgres'],
-	prepare: compileNestjs,
+	prepare: () => {
+		compileNestjs();
+		buildShop();
+	},
 	packages: [
 		'flotilla',
 		'@flotilla/gateway',

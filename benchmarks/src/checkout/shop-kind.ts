@@ -20,3 +20,9 @@ export interface ShopKind {
 export const services: readonly string[] = ['users', 'products', 'orders', 'payments'];
 export const oneProcess: ShopKind['processes'] = [[...services, 'gateway']];
 export const processEach: ShopKind['processes'] = [...services, 'gateway'].map((name) => [name]);
+
+/**
+ * Each shop waits while the others have their rounds. In an idle process V8 would reduce the heap and discard most of the
+ * optimized code with it, so the rounds would measure the compiler in spite of the warm-up.
+ */
+export const node: readonly string[] = [process.execPath, '--no-memory-reducer'];

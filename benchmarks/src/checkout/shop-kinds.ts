@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { compiledNestjs } from '../peers/compile-nestjs.ts';
-import { oneProcess, processEach, type ShopKind } from './shop-kind.ts';
+import { builtShopCommand } from './built-shop.ts';
+import { node, oneProcess, processEach, type ShopKind } from './shop-kind.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 /** Returns the source directory of a workspace. */
@@ -15,11 +16,6 @@ const flotillaSources = ['contracts', 'users', 'products', 'orders', 'payments',
 const PARKED_DELAY_MS = 30_000;
 const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');
-/**
- * Each shop waits while the others have their rounds. In an idle process V8 would reduce the heap and discard most of the
- * optimized code with it, so the rounds would measure the compiler in spite of the warm-up.
- */
-const node = [process.execPath, '--no-memory-reducer'];
 const ofSources = [...node, '--conditions=flotilla-src'];
 
 export const plainOneProcess: ShopKind = {
@@ -45,6 +41,7 @@ export const flotillaOneProcess: ShopKind = {
 		select ordering_key as id, replace(replace(event, 'orders@1/', ''), 'opened', 'pending') as status
 		from flotilla_streams join flotilla_log using (stream, version)`,
 };
+export const flotillaBuilt: ShopKind = { ...flotillaOneProcess, command: builtShopCommand };
 export const flotillaSaga: ShopKind = {
 	...flotillaOneProcess,
 	environment: { STORE_FLEET_TOKEN: fleetToken, STORE_CHECKOUT: 'saga' },

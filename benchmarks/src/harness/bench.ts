@@ -49,7 +49,7 @@ export interface Section {
 
 /**
  * A ratio for the summary: the operations per second of `of` over those of `against`, or the
- * absolute number; or the CPU time per operation, or the latency, of `against` over that of `of`.
+ * absolute number; or the CPU time per operation, the latency or the cold start of `against` over that of `of`.
  */
 export interface Ratio {
 	readonly name: string;
@@ -58,7 +58,7 @@ export interface Ratio {
 	readonly against: string | number;
 	readonly concurrency: number;
 	/** The compared metric. Default: `value`. More is better in all cases. */
-	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms';
+	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms' | 'coldStartMs';
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number | undefined;
 }

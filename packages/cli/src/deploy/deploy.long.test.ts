@@ -29,6 +29,17 @@ export default {
 	},
 };`;
 
+test('a mesh that the files would drop is rejected, and nothing is written', () =>
+	inDirectory(
+		{ 'flotilla.config.ts': "export default { mesh: { url: 'https://mesh.example' } };" },
+		async (directory) => {
+			const { code, stderr } = await flotilla(directory, ...KUBERNETES);
+			assert.equal(code, 2);
+			assert.match(stderr, /A mesh is configured, but the files for kubernetes would not join it/);
+			assert.ok(!existsSync(join(directory, 'k8s')));
+		},
+	));
+
 test('a release needs the engine that a service declares', () => {
 	const options = { migrations: [], database: { dialect: 'postgres' } } as const;
 	const shop = app('shop', [service(contract('orders', { version: 1 }), options, () => ({}))]);

@@ -9,6 +9,7 @@ import {
 	requireOwn,
 	table,
 	UsageError,
+	warn,
 } from '@flotilla/server/cli';
 import {
 	type OpenProject,
@@ -67,10 +68,15 @@ export async function deploy(
 			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,
 		);
 	}
+	if (opened.settings.mesh?.url !== undefined) rejectDroppedMesh(target, release);
 	const makers = {
 		kubernetes: async (one: Release) => {
 			const mesh = await meshOf(opened);
 			requireTrustedProxies(one);
+			if (mesh)
+				warn(
+					'mesh.ts only narrows the NetworkPolicies. The pods join no mesh, and get no TLS from it.',
+				);
 			return kubernetesFiles(one, { namespace: one.app, ...options, mesh });
 		},
 		compose: composeFiles,
@@ -88,6 +94,15 @@ export async function deploy(
 	if (!files.some(({ state }) => state === 'stale')) return exitCodes.ok;
 	console.error('Files are out of date. Run the command without --check.');
 	return exitCodes.found;
+}
+
+/** Only a single process under systemd joins a mesh, by its configuration file. */
+function rejectDroppedMesh(target: Target, { groups }: Release): void {
+	const isAlone = groups.length === 1 && groups[0]?.max === 1;
+	if (target === 'systemd' && isAlone && !process.env.FLOTILLA_MESH) return;
+	throw new UsageError(
+		`A mesh is configured, but the files for ${target} would not join it, so nothing was written. They give no process an identity, and open no port of the mesh. Remove mesh.url and FLOTILLA_MESH to deploy with the fleet's token, or start each process with \`flotilla run --mesh\`.`,
+	);
 }
 
 function requireTrustedProxies({ trustedProxies }: Release): void {

@@ -12,6 +12,7 @@ import {
 	WAYS_OUT,
 } from '@flotilla/server/project';
 import type { App } from 'flotilla';
+import { LAUNCHER } from '../build/layout.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -33,7 +34,6 @@ export interface Release {
 export const PORTS = { http: 8080, transport: 7400, members: 7500, operations: 9090 } as const;
 
 export const USER = 1000;
-const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
 export const REGISTRY_FILE = '/etc/flotilla/registry.json';
 
 /**

@@ -169,6 +169,8 @@ export interface ProcessConfig {
 	readonly crdts?: boolean | undefined;
 	/** The memory of its container. Default: 512 for each of `cpus`. Must be an integer from 128 to 1048576. */
 	readonly memoryMiB?: number | undefined;
+	/** The cores that Kubernetes reserves for its pod, at most `cpus`. The pod may use more. Default: 0.25 for each of `cpus`. Must be a number from 0.001 to 64. */
+	readonly requestedCores?: number | undefined;
 	/** The instances in each process, one per thread. Default: 1. Must be an integer from 1 to 64. */
 	readonly cpus?: number | undefined;
 }

@@ -428,6 +428,11 @@ export const processOptions: Options = {
 		type: integer(128, 1_048_576),
 		description: 'The memory of its container. Default: 512 for each of `cpus`.',
 	},
+	requestedCores: {
+		type: number('a number from 0.001 to 64', (value) => value >= 0.001 && value <= 64),
+		description:
+			'The cores that Kubernetes reserves for its pod, at most `cpus`. The pod may use more. Default: 0.25 for each of `cpus`.',
+	},
 	cpus: { type: cpus, description: 'The instances in each process, one per thread. Default: 1.' },
 };
 

@@ -17,6 +17,7 @@ export interface ProcessGroup {
 	readonly busy: number;
 	readonly waitingSeconds: number | undefined;
 	readonly memoryMiB: number;
+	readonly requestedCores: number;
 	readonly cpus: number;
 }
 
@@ -48,6 +49,7 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 			own.some(({ uses }) => [...app.features, ...uses].some(({ name }) => name === 'crdts')),
 		hasGateway: serve === undefined || serve.length === 0,
 		memoryMiB: config.memoryMiB ?? 512 * cpus,
+		requestedCores: config.requestedCores ?? 0.25 * cpus,
 	};
 }
 
@@ -97,7 +99,7 @@ export function serveOf({ services, hasGateway }: ProcessGroup): string | undefi
 }
 
 function checkEntry(config: ProcessConfig, services: readonly string[], reject: Reject): void {
-	const { serve = [], instances } = config;
+	const { serve = [], instances, requestedCores = 0, cpus = 1 } = config;
 	const unknown = serve.find((name) => !services.includes(name));
 	if (unknown !== undefined) {
 		reject(
@@ -107,6 +109,9 @@ function checkEntry(config: ProcessConfig, services: readonly string[], reject: 
 	}
 	if (config.serve?.length === 0 && config.waitingSeconds !== undefined) {
 		reject(['waitingSeconds'], 'No event waits for a gateway. Remove it.');
+	}
+	if (requestedCores > cpus) {
+		reject(['requestedCores'], `${requestedCores} is above \`cpus\`, which is ${cpus}.`);
 	}
 	if (typeof instances === 'object' && instances[0] > instances[1]) {
 		reject(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);

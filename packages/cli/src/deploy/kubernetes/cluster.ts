@@ -54,3 +54,8 @@ export function workloadKind({
 export function meshNamesOf({ services, hasGateway }: ProcessGroup): readonly string[] {
 	return hasGateway ? ['gateway', ...services] : services;
 }
+
+/** Returns a number of cores as a quantity of Kubernetes. */
+export function millicores(cores: number): string {
+	return `${Math.round(cores * 1_000)}m`;
+}

@@ -49,6 +49,24 @@ test('every manifest matches its published schema', async () => {
 	assert.equal(new Set(all.map(({ kind }) => kind)).size, 11);
 });
 
+test('pods request fractions of a core, and scale by their use of whole ones', () => {
+	const requesting = (requestedCores: number) =>
+		objectsOf(
+			releaseOn('postgres', {
+				...APART,
+				gateway: { serve: [], instances: [2, 4], requestedCores },
+			}),
+		);
+	const objects = requesting(0.05);
+	const requests = objects
+		.filter(({ kind }) => kind === 'Deployment')
+		.map(({ spec }) => spec.template.spec.containers[0].resources.requests.cpu);
+	assert.deepEqual(requests, ['250m', '250m', '500m', '50m']);
+	const { spec } = objects.find(({ kind }) => kind === 'HorizontalPodAutoscaler');
+	assert.deepEqual(spec.metrics[0].resource.target, { type: 'AverageValue', averageValue: '600m' });
+	assert.throws(() => requesting(3), /gateway.requestedCores: 3 is above `cpus`/);
+});
+
 test('every pod has requests, limits and probes, and no root', () => {
 	for (const { kind, spec } of workloads) {
 		const { securityContext, containers, terminationGracePeriodSeconds } = spec.template.spec;

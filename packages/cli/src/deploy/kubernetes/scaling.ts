@@ -1,5 +1,5 @@
 import { hostOf } from '../release.ts';
-import { head, type Placed, workloadKind } from './cluster.ts';
+import { head, millicores, type Placed, workloadKind } from './cluster.ts';
 
 /** As near to the autoscaler of `flotilla up` as Kubernetes gets. */
 const behavior = {
@@ -22,10 +22,10 @@ export function scalingOf(placed: Placed): readonly object[] {
 		kind: workloadKind(placed),
 		name: hostOf(release, group),
 	};
-	// A pod requests a core for each event loop, so its use of them is about the time that they are busy.
-	const percent = Math.round(group.busy * 100);
+	// A busy event loop uses about a core. A utilization would be relative to the smaller request.
+	const averageValue = millicores(group.busy * group.cpus);
 	if (group.waitingSeconds === undefined) {
-		const cpu = { name: 'cpu', target: { type: 'Utilization', averageUtilization: percent } };
+		const cpu = { name: 'cpu', target: { type: 'AverageValue', averageValue } };
 		const spec = {
 			scaleTargetRef,
 			minReplicas: group.min,
@@ -41,7 +41,7 @@ export function scalingOf(placed: Placed): readonly object[] {
 		maxReplicaCount: group.max,
 		advanced: { horizontalPodAutoscalerConfig: { behavior } },
 		triggers: [
-			{ type: 'cpu', metricType: 'Utilization', metadata: { value: `${percent}` } },
+			{ type: 'cpu', metricType: 'AverageValue', metadata: { value: averageValue } },
 			waitingTrigger(placed),
 		],
 	};

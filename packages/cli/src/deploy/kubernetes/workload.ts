@@ -12,7 +12,15 @@ import {
 	USER,
 	variablesOf,
 } from '../release.ts';
-import { head, labelsOf, meshNamesOf, type Owner, type Placed, workloadKind } from './cluster.ts';
+import {
+	head,
+	labelsOf,
+	meshNamesOf,
+	millicores,
+	type Owner,
+	type Placed,
+	workloadKind,
+} from './cluster.ts';
 
 /** How long a gateway keeps serving after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
@@ -69,7 +77,7 @@ export function workloadOf(placed: Placed): object {
 export function migrationJob(owner: Owner): object {
 	const { release } = owner;
 	const container = {
-		...containerOf(release, { cpus: 1, memoryMiB: 512 }),
+		...containerOf(release, { cpus: 1, requestedCores: 0.25, memoryMiB: 512 }),
 		command: commandOf(release, 'migrate'),
 		volumeMounts: [mounted('tmp')],
 	};
@@ -172,7 +180,14 @@ function addressesOf({ release, group }: Placed): Readonly<Record<string, string
 	};
 }
 
-function containerOf(release: Release, { cpus, memoryMiB }: { cpus: number; memoryMiB: number }) {
+function containerOf(
+	release: Release,
+	{
+		cpus,
+		requestedCores,
+		memoryMiB,
+	}: Pick<Placed['group'], 'cpus' | 'requestedCores' | 'memoryMiB'>,
+) {
 	const memory = `${memoryMiB}Mi`;
 	return {
 		name: 'app',
@@ -184,7 +199,10 @@ function containerOf(release: Release, { cpus, memoryMiB }: { cpus: number; memo
 			valueFrom: { secretKeyRef: { name: release.app, key } },
 		})),
 		// Node collects garbage in further threads, so a limit of `cpus` would throttle the event loops.
-		resources: { requests: { cpu: `${cpus}`, memory }, limits: { cpu: `${cpus + 1}`, memory } },
+		resources: {
+			requests: { cpu: millicores(requestedCores), memory },
+			limits: { cpu: `${cpus + 1}`, memory },
+		},
 		securityContext: {
 			readOnlyRootFilesystem: true,
 			allowPrivilegeEscalation: false,

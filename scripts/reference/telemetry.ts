@@ -29,7 +29,9 @@ export async function metrics(): Promise<string> {
 			},
 		),
 	);
-	const rows = [...families.keys()].sort().flatMap((name) => [families.get(name) ?? []]);
+	// These appear only on a busy machine, so the page describes them apart.
+	const names = [...families.keys()].filter((name) => !name.startsWith('flotilla_admission_'));
+	const rows = names.sort().flatMap((name) => [families.get(name) ?? []]);
 	return table('metric | type | labels | what it counts', rows, 7);
 }
 

@@ -3,7 +3,9 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { postgres } from '@flotilla/postgres';
+import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
+import { migrateApp, openAppDatabases } from 'flotilla/run';
 import pg from 'pg';
 
 export const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
@@ -54,4 +56,14 @@ async function administer(statement: string) {
 	const client = new pg.Client(url);
 	await client.connect();
 	return (await client.query(statement).finally(() => client.end())).rows;
+}
+
+/** Runs a script, and returns the rows of a query after it, in the database of the first service. */
+export async function inDatabase(things: App, place: Place, script: string, query = 'select 1') {
+	await migrateApp(things, place);
+	await using opened = await openAppDatabases(things, place);
+	return await opened.plans[0]?.database.exclusive(async (session) => {
+		await session.script(script);
+		return (await session.query({ strings: [query], values: [] })).rows.map(Object.values);
+	});
 }

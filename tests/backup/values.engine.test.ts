@@ -3,8 +3,7 @@ import { after, test } from 'node:test';
 import { backUp, type RestoreOptions, restore } from '@flotilla/server/backup';
 import { type App, app, contract, service } from 'flotilla';
 import type { DatabaseDeclaration } from 'flotilla/engine';
-import { migrateApp, openAppDatabases } from 'flotilla/run';
-import { openPlaces, type Place, skip } from './testing-places.ts';
+import { inDatabase, openPlaces, type Place, skip } from './testing-places.ts';
 
 const places = openPlaces();
 after(() => places.disposeAsync());
@@ -17,16 +16,6 @@ const appWith = (sql: string, database: DatabaseDeclaration = {}) =>
 			() => ({}),
 		),
 	]);
-
-/** Runs a script, and returns the rows of a query after it. */
-async function inDatabase(things: App, place: Place, script: string, query = 'select 1') {
-	await migrateApp(things, place);
-	await using opened = await openAppDatabases(things, place);
-	return await opened.plans[0]?.database.exclusive(async (session) => {
-		await session.script(script);
-		return (await session.query({ strings: [query], values: [] })).rows.map(Object.values);
-	});
-}
 
 async function copy(things: App, from: Place, to: Place & RestoreOptions) {
 	const file = places.newPath();
@@ -132,4 +121,28 @@ test('a schema of PostgreSQL goes from PGlite to a server, and on to another lay
 	await assert.rejects(inDatabase(things, target, 'insert into audit.entries values (9)'), {
 		code: 'FLOTILLA_DATABASE_CONSTRAINT',
 	});
+});
+
+test('sequences continue, whether they were used, restarted or neither', { skip }, async () => {
+	const things = appWith(
+		`create table things (id text); create sequence unused owned by things.id; create sequence down increment -1;
+		create sequence restarted increment 5; create sequence used`,
+		{ dialect: 'postgres' },
+	);
+	const [source, target] = [await places.onServer(), await places.onServer()];
+	await inDatabase(
+		things,
+		source,
+		"insert into things values ('old-' || nextval('used')); alter sequence restarted restart 5000",
+	);
+	await copy(things, source, target);
+	const next =
+		"select concat_ws(' ', nextval('unused'), nextval('down'), nextval('restarted'), nextval('used'))";
+	assert.deepEqual(await inDatabase(things, target, 'select 1', next), [['1 -1 5000 2']]);
+});
+
+test('a number in JSON that SQLite would round fails the restore', { skip }, async () => {
+	const [things, source] = [appWith('create table things (doc jsonb)'), await places.onServer()];
+	await inDatabase(things, source, "insert into things values ('12345678901234567890123')");
+	await assert.rejects(copy(things, source, places.embedded()), /would change values/);
 });

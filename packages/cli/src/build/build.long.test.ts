@@ -71,6 +71,12 @@ test('a build migrates, from its compile cache', async () => {
 	assert.match(stderr, /cache for ESM .*\.bundle\/app-.* was accepted/);
 });
 
+test('a build backs up and restores', async () => {
+	const { file } = JSON.parse((await ended(start(['backup', scratch.path, '--json']))).stdout);
+	const { code, stderr } = await ended(start(['restore', file, '--overwrite']));
+	assert.equal(code, 0, stderr);
+});
+
 for (const command of ['run', 'up']) {
 	test(`${command} of a build has pages, threads, files of packages, and operator commands`, async () => {
 		const child = start([command, '--json', '--telemetry', 'local']);

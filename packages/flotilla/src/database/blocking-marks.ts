@@ -7,6 +7,6 @@ export const blockingMarks = {
 	moved: {
 		name: 'flotilla-moved-away',
 		problem:
-			"was moved by `flotilla move`. Use the new location. To return to this old state, delete the row 'flotilla-moved-away' from flotilla_migrations",
+			"was moved by `flotilla move`. Use the new location, or repeat the command if it was interrupted. To return to this old state, delete the row 'flotilla-moved-away' from flotilla_migrations",
 	},
 } as const;

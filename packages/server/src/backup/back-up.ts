@@ -18,6 +18,7 @@ import {
 } from './snapshot/format.ts';
 import { resultOf } from './snapshot/verify.ts';
 import { recordsOf, type TableReader } from './tables.ts';
+import { unmigratedWarnings } from './unmigrated.ts';
 
 /**
  * Writes a snapshot of all databases of an app at one moment, and of the CRDTs on this machine. The app may be running: SQLite
@@ -36,7 +37,10 @@ export async function backUp(app: App, file: string, options: CopyOptions): Prom
 	const services: ServiceHead[] = [];
 	for (const [name, reader] of source.readers) services.push(await describe(name, reader));
 	const crdts = [...new Set(journals.map(({ service }) => service))];
-	const warnings = await omissionsOf(app, source, crdts);
+	const warnings = [
+		...(await omissionsOf(app, source, crdts)),
+		...unmigratedWarnings(app, services),
+	];
 	const head = {
 		flotillaSnapshot: FORMAT,
 		app: app.name,
@@ -94,7 +98,7 @@ async function omissionsOf(
 	const omitted = [
 		...servicesWithCrdts(app)
 			.filter((name) => !crdts.includes(name))
-			.map((name) => `the CRDTs of '${name}', which are not on this machine`),
+			.map((name) => `the CRDTs of '${name}', of which this machine has none`),
 		...app.services
 			.filter(({ isMachine }) => isMachine)
 			.map(({ contract }) => `the replicated state machine '${contract.name}'`),
@@ -103,7 +107,9 @@ async function omissionsOf(
 			.map(({ service }) => `the data of '${service}', which the app no longer has`),
 	];
 	for (const reader of readers.values()) {
-		const others = reader instanceof PostgresReader ? await reader.otherSchemas() : [];
+		if (!(reader instanceof PostgresReader)) continue;
+		if (await reader.hasLargeObjects()) omitted.push('the large objects of PostgreSQL');
+		const others = await reader.otherSchemas();
 		omitted.push(
 			...others
 				.filter((name) => !declared.includes(name))

@@ -1,9 +1,10 @@
 import type { Service } from 'flotilla';
 import { blockingMarks } from 'flotilla/engine';
-import { creationScripts, type Projection, storedName } from 'flotilla/projections';
+import { creationScripts, type Projection } from 'flotilla/projections';
 import { fail } from './options.ts';
 import { RowDigest } from './row-digest.ts';
 import type { Row, ServiceHead, Table } from './snapshot/format.ts';
+import { type Generation, isOfGeneration, replacedTables, targetFor } from './table-match.ts';
 import { literal, quoted, recordsOf, type TableWriter } from './tables.ts';
 
 export interface Load {
@@ -19,18 +20,14 @@ export interface Load {
 export async function loadService(writer: TableWriter, load: Load): Promise<void> {
 	const { head, skipped } = load;
 	const outdated = await createProjections(writer, load);
-	const targets = (await writer.tables()).filter(({ name }) => name !== 'flotilla_migrations');
+	const targets = replacedTables(await writer.tables(), head, skipped).filter(
+		({ name }) => name !== 'flotilla_migrations',
+	);
 	for (const target of targets) await writer.clear(target);
 	for (const table of head.tables.filter(({ rows }) => rows > 0)) {
 		const place = `${head.name}.${table.name}`;
 		if (skipped.includes(place) || outdated.some((one) => isOfGeneration(table, one))) continue;
-		const target =
-			targets.find(({ name }) => name === table.name) ??
-			targets.find((one) => isSameName(one, table));
-		if (target === undefined)
-			fail(
-				`The snapshot has rows of ${place}, which no migration creates. Create that table, or leave it out with --skip ${place}.`,
-			);
+		const target = targetFor(table, targets, place);
 		await copyRows(writer, load, { table, target });
 	}
 	for (const { projection, number } of targets.some(({ name }) => name === 'flotilla_views')
@@ -40,7 +37,10 @@ export async function loadService(writer: TableWriter, load: Load): Promise<void
 			`delete from flotilla_views where name = ${literal(projection)} and number = ${number}`,
 		);
 	}
-	await writer.advance(head.sequences);
+	await writer.advance(
+		head.sequences.filter(({ table }) => !skipped.includes(`${head.name}.${table}`)),
+		targets,
+	);
 	await adoptIdentity(writer, head);
 }
 
@@ -58,8 +58,6 @@ async function adoptIdentity(writer: TableWriter, head: ServiceHead): Promise<vo
 		);
 	}
 }
-
-type Generation = ServiceHead['generations'][number];
 
 /** Returns the generations whose version the app no longer has. It builds its own from the log. */
 async function createProjections(
@@ -83,42 +81,24 @@ async function createProjections(
 	return outdated;
 }
 
-function isOfGeneration({ name }: Table, generation: Generation): boolean {
-	return name.toLowerCase().startsWith(storedName(generation, '').toLowerCase());
-}
-
-/** PostgreSQL folds a name without quotes to lower case, and SQLite keeps its spelling. */
-function isSameName(left: { readonly name: string }, right: { readonly name: string }): boolean {
-	return left.name.toLowerCase() === right.name.toLowerCase();
-}
-
 async function copyRows(
 	writer: TableWriter,
 	{ head, batchesOf }: Load,
 	{ table, target }: { readonly table: Table; readonly target: Table },
 ): Promise<void> {
 	const place = `${head.name}.${table.name}`;
-	// Only names and types of the target reach a statement.
-	const columns = table.columns.map(
-		(column) =>
-			target.columns.find(({ name }) => name === column.name) ??
-			target.columns.find((one) => isSameName(one, column)) ??
-			fail(
-				`The snapshot has the column ${place}.${column.name}, which no migration creates. Add it, and restore again.`,
-			),
-	);
-	const ofPostgres = writer.dialect === 'postgres' ? columns : table.columns;
+	const ofPostgres = writer.dialect === 'postgres' ? target.columns : table.columns;
 	const types = writer.dialect === head.dialect ? undefined : ofPostgres.map(({ type }) => type);
 	const [given, stored] = [new RowDigest(types), new RowDigest(types)];
 	for await (const rows of batchesOf(table.name)) {
 		await writer
-			.insert({ ...target, columns }, rows)
+			.insert(target, rows)
 			.catch((cause) =>
 				fail(`The target rejects a row of ${place}: ${(cause.cause ?? cause).message}.`, cause),
 			);
 		for (const row of rows) given.add(row);
 	}
-	for await (const row of writer.rows({ ...target, columns })) stored.add(row);
+	for await (const row of writer.rows(target)) stored.add(row);
 	if (!stored.equals(given))
 		fail(
 			`The target would change values of ${place}: the type of a column rounds, shortens or converts them. Fix the values or the type.`,

@@ -1,4 +1,5 @@
-import { blockingMarks } from 'flotilla/engine';
+import { sql } from 'flotilla';
+import { blockingMarks, type Database } from 'flotilla/engine';
 import type { PlannedDatabase } from 'flotilla/run';
 
 /** The migration that sets a mark. In a plan, it also lets a tool open a database that has the mark. */
@@ -6,4 +7,16 @@ export function markOf(
 	kind: keyof typeof blockingMarks,
 ): PlannedDatabase['plan']['platform'][number] & { readonly sql: string } {
 	return { name: blockingMarks[kind].name, sql: 'select 1', compatible: false };
+}
+
+export function removeMarks(
+	database: Database,
+	kinds: readonly (keyof typeof blockingMarks)[],
+): Promise<void> {
+	return database.exclusive(async (session) => {
+		for (const kind of kinds)
+			await session.query(
+				sql`delete from flotilla_migrations where name = ${blockingMarks[kind].name}`,
+			);
+	});
 }

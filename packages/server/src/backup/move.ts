@@ -1,11 +1,12 @@
 import { hash } from 'node:crypto';
-import { copyFile, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type App, sql } from 'flotilla';
 import type { Database, Databases } from 'flotilla/engine';
 import { findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
 import { backUp } from './back-up.ts';
-import { markOf } from './marks.ts';
+import { markOf, removeMarks } from './marks.ts';
 import { type CopyResult, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { type RestoreOptions, restore } from './restore.ts';
@@ -44,6 +45,17 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 	for (const database of onServer) await rejectIfInUse(database, sinceMs);
 	const staging = join(dataDir, 'move.partial');
 	const clean = () => rm(staging, { recursive: true, force: true });
+	const switching = join(dataDir, 'move.switching');
+	const origin = JSON.stringify(
+		await Promise.all(
+			onServer.map(({ name }) => databases?.inspect?.(name, declarationOf(app, name))),
+		),
+	);
+	// An earlier move has ended between its marks and its files.
+	if (existsSync(switching) && (await readFile(switching, 'utf8')) === origin) {
+		for (const database of onServer) await removeMarks(database, ['moved']);
+	}
+	if (target !== undefined) await rejectSameDatabase(app, onServer, target);
 	await clean();
 	try {
 		await backUp(app, join(staging, 'snapshot'), options);
@@ -52,6 +64,7 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 			dataDir: join(staging, 'data'),
 			databases: target,
 		});
+		await writeFile(switching, origin, { flush: true });
 		for (const database of onServer) await markAsMoved(database);
 		// Closing moves the log of SQLite into its file. The directory stays locked.
 		for (const { database } of source.plans) await database.close();
@@ -63,10 +76,40 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 			dataDir,
 			aside: join(dataDir, `moved.${result.takenAt.replaceAll(/[-:.]/g, '')}`),
 		});
+		await rm(switching);
 		return result;
 	} finally {
 		await clean();
 	}
+}
+
+/** Two URLs may lead to one database, which a move would then mark as moved away. */
+async function rejectSameDatabase(
+	app: App,
+	sources: readonly Database[],
+	target: Databases,
+): Promise<void> {
+	for (const source of sources) {
+		const declaration = declarationOf(app, source.name);
+		const other = await target.open(source.name, { directory: '', declaration });
+		const [own, others] = await Promise.all([source, other].map(identityOf)).finally(() =>
+			other.close(),
+		);
+		if (own === others) fail(`The target is the database that '${source.name}' has in use.`);
+	}
+}
+
+function declarationOf({ services }: App, name: string) {
+	return services.find(({ contract }) => contract.name === name)?.database;
+}
+
+async function identityOf(database: Database): Promise<unknown> {
+	const { rows } = await database.exclusive((session) =>
+		session.query(
+			sql`select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), current_schema()) as id`,
+		),
+	);
+	return rows[0]?.id;
 }
 
 async function markAsMoved(database: Database): Promise<void> {

@@ -34,10 +34,8 @@ export function checkVersion(app: App, head: Head): void {
  * The migrations that had run when the snapshot was taken. The next start runs the later ones, on the restored rows. Until the
  * restore has ended, marks keep the app from starting.
  */
-export function planAsOf(
-	{ name, migrations }: ServiceHead,
-	{ database, plan }: PlannedDatabase,
-): PlannedDatabase {
+export function planAsOf(head: ServiceHead, { database, plan }: PlannedDatabase): PlannedDatabase {
+	const { name, migrations } = head;
 	const applied = (all: readonly Migration[], owners: readonly string[]) =>
 		all.filter((one) =>
 			migrations.some(({ name, owner }) => name === one.name && owners.includes(owner)),
@@ -58,7 +56,7 @@ export function planAsOf(
 		);
 	const service = plan.declaration?.managedElsewhere
 		? plan.service
-		: applied(plan.service, ['service']);
+		: migrationsAsOf(head, plan.service, plan.declaration?.baseline);
 	return {
 		database,
 		plan: {
@@ -68,4 +66,18 @@ export function planAsOf(
 			service,
 		},
 	};
+}
+
+/** A snapshot from the time when another tool ran the migrations records none. It has the schema of the baseline. */
+export function migrationsAsOf(
+	head: ServiceHead,
+	all: readonly Migration[],
+	baseline: string | undefined,
+): readonly Migration[] {
+	const recorded = all.filter((one) =>
+		head.migrations.some(({ name, owner }) => name === one.name && owner === 'service'),
+	);
+	return recorded.length > 0
+		? recorded
+		: all.slice(0, all.findIndex(({ name }) => name === baseline) + 1);
 }

@@ -1,13 +1,21 @@
-import { type App, type Service, sql } from 'flotilla';
+import type { App, Service } from 'flotilla';
 import { blockingMarks, type Database } from 'flotilla/engine';
 import type { AppDatabases } from 'flotilla/run';
+import { removeMarks } from './marks.ts';
 import { fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
 import { replaceInPostgres } from './postgres/postgres-writer.ts';
 import { runnerOf } from './postgres/session.ts';
+import { migrationsAsOf } from './restore-plan.ts';
 import type { ServiceHead } from './snapshot/format.ts';
 import { SqliteTables } from './sqlite/sqlite-tables.ts';
+import { type Pairing, replacedTables } from './table-match.ts';
 import { recordsOf, type TableReader, type TableWriter } from './tables.ts';
+
+interface Replacing {
+	readonly overwrite?: boolean | undefined;
+	readonly skip?: readonly string[] | undefined;
+}
 
 /** A database that a restore fills. */
 export class RestoreTarget {
@@ -26,12 +34,14 @@ export class RestoreTarget {
 	 *
 	 * @param head `undefined` if the service is newer than the snapshot.
 	 */
-	check(head: ServiceHead | undefined, overwrite: boolean): Promise<void> {
+	check(head: ServiceHead | undefined, { overwrite, skip = [] }: Replacing): Promise<void> {
+		const { migrations = [], database } = this.service;
 		const { name } = this.#database;
 		return this.#read(async (reader) => {
 			const applied = (await recordsOf(reader, 'flotilla_migrations')).map((row) => row.name);
 			const allowed: readonly unknown[] = [
 				...(head?.migrations ?? []),
+				...(head ? migrationsAsOf(head, migrations, database?.baseline) : []),
 				...Object.values(blockingMarks),
 			].map((one) => one.name);
 			const later = applied.find((one) => !allowed.includes(one));
@@ -40,12 +50,23 @@ export class RestoreTarget {
 					`The database of '${name}' has the migration '${later}', which is newer than the snapshot. Restore into a new data directory or new databases.`,
 				);
 			if (overwrite || head === undefined || applied.includes(blockingMarks.restoring.name)) return;
-			for (const table of await reader.tables()) {
+			for (const table of replacedTables(await reader.tables(), head, skip)) {
 				if ((await reader.count(table)) > 0)
 					fail(
 						`The database of '${name}' is not empty. Restore into a new one, or replace its data with --overwrite.`,
 					);
 			}
+		});
+	}
+
+	/** Lists its tables. `isMigrated` says whether it has all migrations of the service that the snapshot has. */
+	pairWith(head: ServiceHead): Promise<Pairing & { readonly isMigrated: boolean }> {
+		return this.#read(async (reader) => {
+			const applied = (await recordsOf(reader, 'flotilla_migrations')).map((row) => row.name);
+			const isMigrated =
+				applied.length > 0 &&
+				head.migrations.every(({ owner, name }) => owner === 'flotilla' || applied.includes(name));
+			return { service: this.service, head, targets: await reader.tables(), isMigrated };
 		});
 	}
 
@@ -58,24 +79,19 @@ export class RestoreTarget {
 	}
 
 	/** Lets the app start on it. */
-	async release(): Promise<void> {
-		const { restoring, moved } = blockingMarks;
-		await this.#database.exclusive((session) =>
-			session.query(
-				sql`delete from flotilla_migrations where name in (${restoring.name}, ${moved.name})`,
-			),
-		);
+	release(): Promise<void> {
+		return removeMarks(this.#database, ['restoring', 'moved']);
 	}
 
-	async #read(work: (reader: TableReader) => Promise<void>): Promise<void> {
+	async #read<T>(work: (reader: TableReader) => Promise<T>): Promise<T> {
 		if (this.#database.dialect === 'postgres') {
 			return this.#database.exclusive(async (session) => {
 				const reader = new PostgresReader(runnerOf(session), this.service);
 				await reader.applySettings();
-				await work(reader);
+				return work(reader);
 			});
 		}
 		using file = new SqliteTables(this.#directory, this.service, 'read');
-		await work(file);
+		return await work(file);
 	}
 }

@@ -13,12 +13,13 @@ import { syncDirectory } from './snapshot/file.ts';
 import type { Head } from './snapshot/format.ts';
 import { RecordCursor } from './snapshot/record-cursor.ts';
 import { resultOf, verifiedHead } from './snapshot/verify.ts';
+import { matchTables } from './table-match.ts';
 
 /** The target of a restore. */
 export interface RestoreOptions extends CopyOptions {
 	/** Whether existing data is replaced. Default: a target with data is rejected. */
 	readonly overwrite?: boolean | undefined;
-	/** Tables to leave out, as `SERVICE.TABLE`: those that no migration creates any more. */
+	/** Tables to leave out, as `SERVICE.TABLE`: the target keeps its own rows of them. */
 	readonly skip?: readonly string[] | undefined;
 }
 
@@ -51,9 +52,12 @@ export async function restore(
 		const opened = await openTarget(app, options, resources);
 		const targets = await checkedTargets(app, opened, {
 			head,
-			overwrite,
+			options,
 			sinceMs: databases && sinceMs,
 		});
+		// A database that is in use as it is must not get the mark of a restore that cannot succeed.
+		const present = await pairingsOf(targets, head);
+		if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, options.skip ?? []);
 		const plans = opened.plans.flatMap((planned) =>
 			head.services
 				.filter(({ name }) => name === planned.database.name)
@@ -75,7 +79,16 @@ export async function restore(
 		serve: head.services.map(({ name }) => name),
 	});
 	await restored.record();
-	return resultOf(head);
+	return resultOf({ ...head, warnings: [...head.warnings, ...keptJournals(head, journals)] });
+}
+
+function keptJournals({ crdts }: Head, journals: readonly StoredData[]): readonly string[] {
+	return journals
+		.filter(({ service }) => !crdts.includes(service))
+		.map(
+			({ directory, service }) =>
+				`The CRDTs of '${service}' keep their present state. To empty them, delete ${journalPath(directory.path, service)}.`,
+		);
 }
 
 /** The data directory would reject a server that has lost its databases, so it is only locked then. */
@@ -95,21 +108,32 @@ async function checkedTargets(
 	opened: AppDatabases,
 	{
 		head,
-		overwrite,
+		options,
 		sinceMs,
-	}: { readonly head: Head; readonly overwrite: boolean; readonly sinceMs: number | undefined },
+	}: {
+		readonly head: Head;
+		readonly options: RestoreOptions;
+		readonly sinceMs: number | undefined;
+	},
 ): Promise<ReadonlyMap<string, RestoreTarget>> {
 	const targets = new Map<string, RestoreTarget>();
 	for (const { database } of opened.plans) {
 		const target = new RestoreTarget(app, opened, database);
 		const own = head.services.find(({ name }) => name === database.name);
-		await target.check(own, overwrite);
-		if (overwrite && sinceMs !== undefined) await rejectIfInUse(database, sinceMs);
+		await target.check(own, options);
+		if (options.overwrite && sinceMs !== undefined) await rejectIfInUse(database, sinceMs);
 		if ((await database.prepared()).length > 0)
 			fail(`'${database.name}' has a transaction in doubt. Restore into a new database.`);
 		if (own !== undefined) targets.set(database.name, target);
 	}
 	return targets;
+}
+
+async function pairingsOf(targets: ReadonlyMap<string, RestoreTarget>, { services }: Head) {
+	const pairings = [];
+	for (const own of services)
+		pairings.push(await (targets.get(own.name) as RestoreTarget).pairWith(own));
+	return pairings;
 }
 
 async function fill(
@@ -121,6 +145,7 @@ async function fill(
 	}: { readonly file: string; readonly head: Head; readonly journals: readonly StoredData[] },
 	options: RestoreOptions,
 ): Promise<void> {
+	const skipped = matchTables(await pairingsOf(targets, head), options.skip ?? []);
 	await using cursor = new RecordCursor(file, options);
 	for (const own of head.services) {
 		const target = targets.get(own.name) as RestoreTarget;
@@ -130,7 +155,7 @@ async function fill(
 			loadService(writer, {
 				service: target.service,
 				head: own,
-				skipped: options.skip ?? [],
+				skipped,
 				batchesOf,
 			}),
 		);

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { isSameDecimal } from 'flotilla/engine';
 import type { Row, Value } from './snapshot/format.ts';
 
 type Canonical = (value: Value) => unknown;
@@ -27,7 +28,7 @@ export class RowDigest {
 }
 
 function canonicalOf(type: string): Canonical {
-	if (type === 'jsonb') return (value) => [JSON.parse(String(plain(value)), withSortedKeys)];
+	if (type === 'jsonb') return (value) => [JSON.parse(String(plain(value)), canonicalJson)];
 	if (type.startsWith('numeric'))
 		return (value) => String(plain(value)).replace(/\.0+$|(?<=\.\d*[1-9])0+$/, '');
 	if (/^timestamp.* with time zone$/.test(type))
@@ -42,7 +43,9 @@ function plain(value: Value): Value {
 	return 'real' in value ? String(Number(value.real)) : value;
 }
 
-function withSortedKeys(_key: string, value: unknown): unknown {
+/** Sorts keys, and keeps the digits of a number that a double would round. */
+function canonicalJson(_key: string, value: unknown, { source = '' } = {}): unknown {
+	if (typeof value === 'number' && !isSameDecimal(source, String(value))) return source;
 	if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
 	return Object.fromEntries(
 		Object.entries(value).toSorted(([left], [right]) => (left < right ? -1 : 1)),

@@ -18,8 +18,8 @@ export interface TableWriter extends TableReader {
 	run(statement: string): Promise<unknown>;
 	clear(table: Table): Promise<unknown>;
 	insert(table: Table, rows: readonly Row[]): Promise<unknown>;
-	/** Moves each sequence past the given value, and past the rows of its column. */
-	advance(sequences: readonly Sequence[]): Promise<void>;
+	/** Sets the given sequences, and moves the others of `tables` past the rows of their columns. */
+	advance(sequences: readonly Sequence[], tables: readonly Table[]): Promise<void>;
 }
 
 export function quoted(name: string): string {

@@ -48,16 +48,18 @@ export class PostgresReader implements TableReader {
 
 	async tables(): Promise<readonly Table[]> {
 		const rows = await this.#run(`
-			select name, target, json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum)::text as columns
+			select name, target, concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), r.oid) as id,
+				json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum)::text as columns
 			from ${this.relations} r join pg_attribute on attrelid = r.oid
-			where relkind = 'r' and attnum > 0 and not attisdropped and attgenerated = '' group by name, target order by name`);
+			where relkind = 'r' and attnum > 0 and not attisdropped and attgenerated = '' group by name, target, r.oid order by name`);
 		this.#targets = new Map(rows.map(({ name, target }) => [name, target]));
 		const twice = rows.find(({ name, target }) => this.#targets.get(name) !== target);
 		if (twice !== undefined)
 			fail(
 				`The platform's schema and that of the service both have a table '${twice.name}'. Rename one.`,
 			);
-		return rows.map(({ name, columns }) => ({
+		return rows.map(({ name, id, columns }) => ({
+			id: String(id),
 			name: String(name),
 			columns: JSON.parse(String(columns)),
 		}));
@@ -75,6 +77,10 @@ export class PostgresReader implements TableReader {
 			where relkind = 'r' and nspname !~ '^(pg_|information_schema$)' and ${NO_EXTENSION} and c.oid not in (select oid from ${this.relations} r)
 			group by nspname having not bool_or(relname ~ '^flotilla_') order by 1`);
 		return rows.map(({ name }) => String(name));
+	}
+
+	async hasLargeObjects(): Promise<boolean> {
+		return (await this.#run('select 1 as found from pg_largeobject_metadata limit 1')).length > 0;
 	}
 
 	async count(table: Table): Promise<number> {
@@ -108,18 +114,24 @@ export class PostgresReader implements TableReader {
 	}
 
 	async sequences(): Promise<readonly Sequence[]> {
-		const used = (await this.allSequences()).filter(({ value }) => value !== null);
-		return used.map(({ name, owner, value }) => ({
-			name: String(name),
-			table: owner as string | null,
-			value: String(value),
-		}));
+		const sequences: Sequence[] = [];
+		for (const { name, oid, owner, target } of await this.allSequences()) {
+			const [state] = await this.#run(`
+				select (last_value::numeric - case when is_called then 0 else seqincrement end)::text as value
+				from ${target}, pg_sequence where seqrelid = ${oid}`);
+			sequences.push({
+				name: String(name),
+				table: owner as string | null,
+				value: String(state?.value),
+			});
+		}
+		return sequences;
 	}
 
-	/** Also the unused ones. `largest` is a query for the largest value in the column that one numbers. */
+	/** `largest` is a query for the largest value in the column that one numbers. */
 	allSequences(): ReturnType<Run> {
 		return this.#run(`
-			select s.name, s.oid::text, t.name as owner, pg_sequence_last_value(s.oid)::text as value,
+			select s.name, s.oid::text, t.name as owner, s.target,
 				'select max(' || quote_ident(attname) || ') from ' || t.target as largest
 			from ${this.relations} s
 				left join pg_depend on classid = 'pg_class'::regclass and objid = s.oid and deptype in ('a', 'i')
@@ -139,9 +151,10 @@ const converterOf = new Map<string, (text: string) => Value>([
 	['bytea', (text) => ({ base64: Buffer.from(text.slice(2), 'hex').toString('base64') })],
 ]);
 
+/** Skips comments and strings. */
 function schemasCreatedBy(script: string): readonly string[] {
 	const found = script.matchAll(
-		/\bcreate\s+schema\s+(?:if\s+not\s+exists\s+)?(?:"([^"]+)"|(\w+))/gi,
+		/--.*|\/\*[\s\S]*?\*\/|'[^']*'|\bcreate\s+schema\s+(?:if\s+not\s+exists\s+)?(?:"([^"]+)"|(\w+))/gi,
 	);
-	return [...found].map(([, exact, plain = '']) => exact ?? plain.toLowerCase());
+	return [...found].flatMap(([, exact, plain]) => exact ?? plain?.toLowerCase() ?? []);
 }

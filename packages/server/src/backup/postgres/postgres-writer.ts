@@ -1,6 +1,6 @@
 import type { Service } from 'flotilla';
 import type { Database, SqlSession } from 'flotilla/engine';
-import type { Sequence, Value } from '../snapshot/format.ts';
+import type { Sequence, Table, Value } from '../snapshot/format.ts';
 import { quoted, type TableWriter } from '../tables.ts';
 import { PostgresReader } from './postgres-reader.ts';
 import { type Run, runnerOf } from './session.ts';
@@ -59,7 +59,7 @@ function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {
 				values: [JSON.stringify(rows.map((row) => row.map(textOf)))],
 			});
 		},
-		advance: (sequences) => advance(run, reader, sequences),
+		advance: (sequences, tables) => advance(run, reader, sequences, tables),
 	};
 }
 
@@ -67,15 +67,18 @@ async function advance(
 	run: Run,
 	reader: PostgresReader,
 	given: readonly Sequence[],
+	tables: readonly Table[],
 ): Promise<void> {
 	for (const { name, oid, owner, largest } of await reader.allSequences()) {
-		// SQLite names a sequence after its table, and has none for a key without `autoincrement`.
 		const same = given.find((one) => one.name === name);
+		if (same === undefined && !tables.some((table) => table.name === owner)) continue;
+		// SQLite names a sequence after its table, and has none for a key without `autoincrement`.
 		const ofTable = given.find((one) => one.name === owner);
-		const value = same?.value ?? `greatest(${ofTable?.value ?? null}, (${largest})::bigint)`;
-		await run(
-			`select setval(seqrelid, ${value})::text from pg_sequence where seqrelid = ${oid} and ${value} >= seqmin`,
-		);
+		const value = same?.value ?? `greatest(0, ${ofTable?.value ?? null}, (${largest})::bigint)`;
+		// The value before the first one is out of range.
+		await run(`
+			select setval(seqrelid, least(greatest(${value}, seqmin), seqmax)::bigint, ${value} between seqmin and seqmax)::text
+			from pg_sequence where seqrelid = ${oid}`);
 	}
 }
 

@@ -16,6 +16,8 @@ export type Row = readonly Value[];
 export interface Table {
 	/** With its schema, if that is neither the platform's nor the service's own. */
 	readonly name: string;
+	/** Identifies a table of PostgreSQL, through whichever service or URL it is reached, until the server restarts. */
+	readonly id?: string | undefined;
 	readonly columns: readonly { readonly name: string; readonly type: string }[];
 }
 
@@ -23,7 +25,7 @@ export interface Sequence {
 	readonly name: string;
 	/** The table whose column it numbers. */
 	readonly table: string | null;
-	/** The last value that it has handed out. */
+	/** The value before the next one that it hands out. */
 	readonly value: string;
 }
 
@@ -90,7 +92,12 @@ export const headSchema: z.ZodType<Head> = z.object({
 				z.object({ projection: z.string().regex(/^\w+$/), version: z.int(), number: z.int() }),
 			),
 			tables: z.array(
-				z.object({ name, columns: z.array(z.object({ name, type: z.string() })), rows: z.int() }),
+				z.object({
+					name,
+					id: z.string().optional(),
+					columns: z.array(z.object({ name, type: z.string() })),
+					rows: z.int(),
+				}),
 			),
 			sequences: z.array(z.object({ name, table: name.nullable(), value: integer })),
 		}),

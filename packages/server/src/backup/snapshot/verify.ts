@@ -23,6 +23,8 @@ export async function verifiedHead(file: string, { signal, onProgress }: Observe
 	);
 	for await (const record of records) {
 		signal?.throwIfAborted();
+		if ('crdt' in record && !head.crdts.includes(record.service))
+			fail(`${file} is damaged: it has unlisted CRDTs of '${record.service}'.`);
 		if (!('table' in record)) continue;
 		const key = `${record.service}.${record.table}`;
 		missing.set(key, (missing.get(key) ?? 0) - record.rows.length);

@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { ExternalApiOptions } from '@flotilla/gateway/external';
 import { simulate } from '@flotilla/simulator';
+import { app, contract, service } from 'flotilla';
 import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
 import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
@@ -49,6 +50,19 @@ test('the gateway does not serve an external API, and the start needs its URL', 
 	await assert.rejects(openApp(billingApp()), /BANK_URL/);
 	await using served = await openApp(billingApp({ url: 'http://127.0.0.1:1' }));
 	assert.equal((await served.send('GET /rate')).status, 404);
+});
+
+test('a process that does not need an API says why it has no client', async () => {
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'external-'));
+	const idle = service(contract('idle', { version: 1 }), {}, () => ({}));
+	await using fleet = await run(app('idle', [idle, ...billingApp().externalApis]), {
+		dataDir: directory.path,
+		logLevel: 'error',
+	});
+	assert.throws(
+		() => fleet.client(Bank),
+		/No service of this process needs the external API 'bank'/,
+	);
 });
 
 const faults: Record<string, (response: ServerResponse) => unknown> = {

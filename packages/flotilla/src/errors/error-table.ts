@@ -38,10 +38,10 @@ export const errorTable = {
 		remedy: 'Fix the fields listed in the message.',
 	},
 	FLOTILLA_OUTPUT_INVALID: {
-		when: 'A handler returned a value that does not match the output schema of its operation.',
+		when: 'A handler or an external API returned a value that does not match the output schema of its operation.',
 		effect: 'unknown',
 		status: 500,
-		remedy: 'This is a bug in the service: fix the handler or the contract.',
+		remedy: 'Fix the contract, or the handler if it is yours.',
 	},
 	FLOTILLA_DEADLINE_EXCEEDED: {
 		when: 'The deadline of the call passed before its response arrived.',

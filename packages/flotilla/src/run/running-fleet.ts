@@ -95,6 +95,7 @@ export class RunningFleet implements Fleet {
 	readonly #peers: Peers;
 	readonly #registry: DatabaseRegistry | undefined;
 	readonly #member: GroupMember | undefined;
+	readonly #absentApis: App['externalApis'];
 	readonly #features: readonly FeatureInstance[];
 	readonly #health: HealthCheck;
 	readonly #quarantine: Quarantine;
@@ -163,7 +164,9 @@ export class RunningFleet implements Fleet {
 			},
 			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
-		const external = parts.external?.externalApisFeature(externalApisOf(app, services), {
+		const neededApis = externalApisOf(app, services);
+		this.#absentApis = app.externalApis.filter((api) => !neededApis.includes(api));
+		const external = parts.external?.externalApisFeature(neededApis, {
 			...parts,
 			calls,
 		});
@@ -233,6 +236,11 @@ export class RunningFleet implements Fleet {
 		contract: C,
 		caller?: Pick<CallOrigin, 'principal' | 'trace' | 'clientAddress'>,
 	): Client<C> {
+		if (this.#absentApis.some((api) => api.contract === contract)) {
+			throw new TypeError(
+				`No service of this process needs the external API '${contract.name}', so it has no client here. Add it to the \`needs\` of one.`,
+			);
+		}
 		const origin = { ...caller, isExternal: caller !== undefined, seen: this.#seen };
 		return createClient(contract, {
 			invoke: (operation, input, options) =>

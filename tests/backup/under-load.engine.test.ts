@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
@@ -101,10 +102,10 @@ for (const engine of ['SQLite', 'PostgreSQL']) {
 		places.defer(async () => void (child.kill() && (await ended)));
 		const orders: string[] = [];
 		child.on('message', (id) => orders.push(String(id)));
-		await Promise.race([once(child, 'message'), ended]);
 		const taken = [];
 		while (taken.length < BACKUPS) {
-			await sleep(Math.random() * 200);
+			for (let left = randomInt(1, 16); left > 0; left--)
+				await Promise.race([once(child, 'message'), ended]);
 			const [file, acknowledged] = [places.newPath(), [...orders]];
 			taken.push({ file, acknowledged, ...(await backUp(shop, file, source)) });
 		}

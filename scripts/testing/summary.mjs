@@ -35,7 +35,7 @@ export function summaryOf(results, { leftOut, wallMs }) {
 			'FAILED:',
 			failures.flatMap(({ headline, details }) => [
 				`  ${headline}`,
-				...details.slice(0, 4).map(indent),
+				...details.slice(0, 12).map(indent),
 			]),
 		),
 		...(passed + failures.length === 0 ? ['', 'No test ran.'] : []),

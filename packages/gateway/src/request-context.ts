@@ -84,6 +84,8 @@ export class RequestContext<
 	waitedMs = 0;
 	/** The end of its present turn, on the monotonic clock. */
 	turnEndMs: number = Number.NEGATIVE_INFINITY;
+	/** Whether that turn lasts until its next call begins. */
+	keepsTurn = false;
 	/** The rates that it has used. */
 	rates: UsedRates | undefined = undefined;
 	/** Whether its next call has been counted for its address already. */

@@ -54,7 +54,7 @@ export class GraphqlHandler {
 		// Introspection and wrong documents call no operation, and cost more than most calls.
 		await pipeline.prepay(request);
 		const body = isPost ? await bodies.receive(context, limits.bodyBytes) : undefined;
-		await pipeline.awaitTurn(wholeRequest, request);
+		if (isPost) await pipeline.awaitTurn(wholeRequest, request);
 		const cost = this.#newCost(context);
 		const operation = this.#bind(this.#read(context, body), cost, isPost);
 		if (operation.errors !== undefined) {
@@ -63,6 +63,8 @@ export class GraphqlHandler {
 		if (operation.type === OperationTypeNode.SUBSCRIPTION) {
 			return this.#subscribe(context, request, operation);
 		}
+		// After a slow validation or a pause of the process, the first call would queue again, and its rejection would be no 503.
+		request.record.keepsTurn = true;
 		const outcome = await execute(operation, new RequestCalls(pipeline, request, cost));
 		return this.#respond(context, outcome, cost.effect);
 	}

@@ -42,7 +42,14 @@ function guest(more: Partial<GatewayRequest> = {}): GatewayRequest {
 		address: '192.0.2.1',
 		trace: TraceContext.root(gateway.fleet.host.random),
 		gone: new Cancellation(),
-		record: { attempt: undefined, isReplay: false, waitedMs: 0, turnEndMs: 0, rates: undefined },
+		record: {
+			attempt: undefined,
+			isReplay: false,
+			waitedMs: 0,
+			turnEndMs: 0,
+			keepsTurn: false,
+			rates: undefined,
+		},
 		...more,
 	};
 }
@@ -105,6 +112,22 @@ test('a command with an awaited outcome waits for the CPU only to parse a large 
 	void own.invoke(start, { id: 'a' }, admission);
 	await new Promise(setImmediate);
 	assert.deepEqual(asked, ['jobs@1/start', 'jobs@1/start']);
+});
+
+test('a request that keeps its turn starts one call at once, and queues for the next', async () => {
+	const { own, asked } = saturated();
+	const request = guest({ timeoutMs: 20 });
+	request.record.keepsTurn = true;
+	const held = operation('held');
+	const admitted = own.admit(held, request);
+	await new Promise(setImmediate);
+	assert.equal(asked.length, 0);
+	const first = own.invoke(held, { name: 'ada' }, await admitted);
+	assert.equal(asked.length, 0);
+	void own.invoke(held, { name: 'ada' }, await admitted);
+	assert.deepEqual(asked, [held.address]);
+	await assert.rejects(first, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+	gateway.handlers.release('held');
 });
 
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };

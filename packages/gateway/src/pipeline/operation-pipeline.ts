@@ -50,6 +50,8 @@ export interface RequestRecord extends RateRecord {
 	waitedMs: number;
 	/** The end of its present turn, on the monotonic clock. */
 	turnEndMs: number;
+	/** Whether that turn lasts until its next call begins, however long that takes. */
+	keepsTurn: boolean;
 }
 
 /** A request that may call an operation. */
@@ -168,7 +170,7 @@ export class OperationPipeline {
 		const { record, gone } = request;
 		const { clock } = this.#fleet.host;
 		const nowMs = clock.monotonicMs();
-		if (nowMs < record.turnEndMs) return undefined;
+		if (nowMs < record.turnEndMs || record.keepsTurn) return undefined;
 		const admitted = this.#cpu.admit(this.#newRequest(operation, request));
 		if (admitted === undefined) record.turnEndMs = nowMs + admissionLimits.turnMs;
 		return admitted?.then((waitedMs) => {
@@ -207,6 +209,7 @@ export class OperationPipeline {
 
 	#call(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
 		const turn = this.awaitTurn(operation, admission.request);
+		admission.request.record.keepsTurn = false;
 		if (turn === undefined) return this.#callNow(operation, input, admission);
 		return turn.then(() => this.#callNow(operation, input, admission));
 	}
@@ -229,6 +232,7 @@ export class OperationPipeline {
 		const { limits, host } = this.#fleet;
 		const { request } = admission;
 		const { record, waitMs = wait.condition.waitMs } = request;
+		record.keepsTurn = false;
 		const place = await wait.admission.enter(this.#newRequest(operation, request));
 		record.waitedMs += place.waitedMs;
 		let outcomeMs: number | undefined;

@@ -26,6 +26,7 @@ import type {
 	Transform,
 	Verifier,
 } from '@flotilla/gateway';
+import type { MeshPolicy } from '@flotilla/mesh';
 import type { App } from 'flotilla';
 import type { ContractsLock } from 'flotilla/gateway';
 import type { Address, Registry, RunOptions, TlsOptions } from 'flotilla/run';

@@ -81,6 +81,7 @@ class Control extends Machine {
 		const { snapshots } = this;
 		return {
 			join: () => assert.fail(),
+			delegate: () => assert.fail(),
 			status: () => assert.fail(),
 			renew: async ({ publicKey }) => ({ certificate: this.state.renew(caller(), publicKey) }),
 			report: async (report) => this.state.report(caller(), report),

@@ -9,5 +9,6 @@ export { type MeshProxy, type MeshProxyOptions, meshProxy } from './external/pro
 export { meshLimits } from './limits.ts';
 export { type JoinOptions, storedIdentity } from './member/join.ts';
 export { type MeshRunOptions, runInMesh } from './member/run-in-mesh.ts';
+export { joinAsSponsor, type MeshSponsor, sponsorAt } from './member/sponsor.ts';
 export { type Decision, decide, mayConnect } from './policy/decide.ts';
 export { type MeshPolicy, type MeshRule, mesh } from './policy/policy.ts';

@@ -8,6 +8,8 @@ export const meshLimits = {
 	endpoints: 1_000,
 	/** The processes with a certificate, and the join tokens of the last ten minutes. Further ones are rejected. */
 	processes: 10_000,
+	/** The processes and threads that one process lets join, with their unused tokens. Further ones are rejected. */
+	delegated: 500,
 	/** The services in one certificate. A token for more is rejected. */
 	servicesOfProcess: 100,
 	/** The pairs of caller and callee whose calls are counted. Calls of further pairs are only decided. */

@@ -7,6 +7,7 @@ export { importModule } from './project/import-module.ts';
 export { lockPath, parseLock, readLock } from './project/lock-file.ts';
 export { type OpenProject, openProject } from './project/open-project.ts';
 export {
+	checkMembers,
 	checkSqlite,
 	groupOf,
 	groupsOf,

@@ -1,4 +1,5 @@
 import {
+	checkMembers,
 	checkSqlite,
 	registryOf as configuredRegistry,
 	groupOf,
@@ -99,18 +100,6 @@ function checkSharing({ name, hasGateway, crdts, max, cpus }: ProcessGroup, reje
 		[name, max > 1 ? 'instances' : 'cpus'],
 		'Instances of the whole app do not connect to each other, so their CRDTs would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
 	);
-}
-
-function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, reject: Reject): void {
-	if (!hasGateway)
-		reject(
-			[name, 'serve'],
-			'A member of replicated databases runs the whole app. Keep one process, without `serve`.',
-		);
-	if (min !== max || ![3, 5, 7].includes(min))
-		reject([name, 'instances'], 'Replicated databases need 3, 5 or 7 members.');
-	if (cpus > 1)
-		reject([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
 }
 
 /** Whether the data directory of a process must outlive it. */

@@ -69,6 +69,6 @@ test('the commands run a mesh: an agent outlives its command, and a control plan
 	assert.deepEqual(left.match(/erp-\w+/g), [processes[1].name]);
 	await assert.rejects(
 		shell(`FLOTILLA_MESH=${url} ${flotilla} up '${template}/app.ts' --data up --port 0`),
-		/cannot join a mesh/,
+		/no certificate yet.*flotilla mesh token gateway,/,
 	);
 });

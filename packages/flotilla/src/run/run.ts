@@ -165,7 +165,7 @@ export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'
  */
 export async function checkData(
 	app: App,
-	options: Pick<RunOptions, 'dataDir' | 'databases'>,
+	options: Pick<RunOptions, 'dataDir' | 'appDir' | 'databases'>,
 ): Promise<void> {
 	const host = nodeHost();
 	const storage = await Storage.find(app, { ...options, services: app.services, host });

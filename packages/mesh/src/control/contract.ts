@@ -74,6 +74,13 @@ export const Control = contract('mesh', {
 			http: 'POST /renewals',
 			auth,
 		},
+		delegate: {
+			...command,
+			input: z.object({ services: z.array(ServiceName).max(meshLimits.servicesOfProcess) }),
+			output: z.object({ token: z.string() }),
+			http: 'POST /delegations',
+			auth,
+		},
 		report: {
 			...command,
 			input: Report,

@@ -39,6 +39,7 @@ export function controlClient(url: string, tls: TlsOptions): ControlClient {
 	return {
 		join: (input) => client.join(input).catch(explained),
 		renew: (input) => client.renew(input).catch(explained),
+		delegate: (input) => client.delegate(input).catch(explained),
 		report: (report) =>
 			client.report({ ...report, calls: report.calls.map(toWireCount) } as never).catch(explained),
 		status: () => client.status().catch(explained) as never,

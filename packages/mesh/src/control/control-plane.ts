@@ -35,7 +35,7 @@ export interface ControlPlane extends AsyncDisposable {
 	setPolicy(policy: MeshPolicy | Promise<MeshPolicy>): Promise<void>;
 	/** Begins to replace the authority. Each step waits for every process whose certificate may be valid. */
 	rotate(): Promise<void>;
-	/** Takes a process out of the registry and ends its renewals. Its certificate counts until it expires, or until a rotation. */
+	/** Takes a process, and those that it let join, out of the registry and ends their renewals. Its certificate counts until it expires, or until a rotation. */
 	remove(process: string): Promise<void>;
 }
 
@@ -97,7 +97,7 @@ export async function serveMesh(
 				by: 'principal',
 				requests: meshLimits.requestsPerMinute,
 				perSeconds: 60,
-				operations: ['mesh.status'],
+				operations: ['mesh.status', 'mesh.delegate'],
 			},
 		],
 	});

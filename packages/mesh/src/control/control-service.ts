@@ -43,6 +43,10 @@ export function controlService(
 				}),
 			renew: ({ publicKey }, call) =>
 				respond('renew', () => ({ certificate: state.renew(processOf(call), publicKey) })),
+			delegate: ({ services }, call) =>
+				respond('delegate', () =>
+					store.saved({ token: state.delegate(processOf(call), services) }),
+				),
 			report: (report, call) =>
 				respond('report', () => {
 					const isKnown = isDeepStrictEqual(state.instanceOf(processOf(call)), report.instance);

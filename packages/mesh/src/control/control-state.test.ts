@@ -52,6 +52,27 @@ test('a join token gives one key a certificate for its services, within ten minu
 	assert.throws(() => state.setPolicy({ ...policy, domain: 'other' }), /signs for shop.internal/);
 });
 
+test('a process lets others join with its own services, and its removal removes them', () => {
+	const { state, trust } = open();
+	const joined = (token: string) => trust.identify(state.join(token, publicKey)).name;
+	const other = joined(state.newToken(['orders']));
+	const supervisor = joined(state.newToken(['orders', 'products']));
+	const child = joined(state.delegate(supervisor, ['orders']));
+	assert.throws(() => state.delegate(child, ['products']), /names only orders/);
+	const thread = joined(state.delegate(child, ['orders']));
+	assert.throws(() => state.delegate(thread, ['orders']), /has 2 sponsors/);
+	const unused = Array.from({ length: 498 }, () => state.delegate(child, ['orders']));
+	assert.throws(() => state.delegate(supervisor, ['orders']), /has let 500 processes join/);
+	state.delegate(other, ['orders']);
+
+	state.remove(supervisor);
+	assert.deepEqual(
+		state.status.processes.map(({ name }) => name),
+		[other],
+	);
+	assert.throws(() => joined(unused[0] as string), /is unknown/);
+});
+
 test('600 processes may join in a minute, and strangers do not count', () => {
 	const { state } = open();
 	const token = state.newToken(['orders']);

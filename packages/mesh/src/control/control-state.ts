@@ -28,8 +28,7 @@ import {
 import { type Joined, Roster } from './roster.ts';
 import { type Authorities, nextStep, trusted } from './rotation.ts';
 
-interface Token {
-	readonly services: readonly string[];
+interface Token extends Pick<Joined, 'services' | 'sponsors'> {
 	readonly expiresAtMs: number;
 	/** A process that has lost the response to its join gets it again. Only its key can use that certificate. */
 	readonly used?: { readonly publicKey: string; readonly certificate: string };
@@ -44,6 +43,9 @@ export interface StoredControl {
 	readonly tokens: readonly (readonly [string, Token])[];
 	readonly processes: readonly Joined[];
 }
+
+/** `flotilla up` sponsors its processes, and these their threads. */
+const SPONSORS_MAX = 2;
 
 export interface ControlParts {
 	readonly host: Pick<Host, 'clock' | 'crypto'>;
@@ -106,7 +108,7 @@ export class ControlState {
 	get status(): MeshStatus {
 		const { domain, allow, enforce = true } = this.#policy;
 		const processes = this.#roster.all.map((process) => {
-			const { instance: _instance, trusts: _trusts, ...shown } = process;
+			const { instance: _instance, trusts: _trusts, sponsors: _sponsors, ...shown } = process;
 			return { ...shown, silentMs: Math.round(this.#roster.silentMs(process, this.#nowMs)) };
 		});
 		return {
@@ -142,7 +144,7 @@ export class ControlState {
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a service is unknown. `FLOTILLA_OVERLOADED` */
-	newToken(services: readonly string[]): string {
+	newToken(services: readonly string[], sponsors?: readonly string[]): string {
 		this.#checkServices(services);
 		if (this.#tokens.size >= meshLimits.processes) {
 			throw new FlotillaError(
@@ -152,8 +154,40 @@ export class ControlState {
 		}
 		const token = encodeJoinToken(this.#randomHex(32), this.snapshot.authorities);
 		const expiresAtMs = this.#wallMs + meshLimits.joinTokenMs;
-		this.#tokens.set(hash('sha256', token), { services: [...new Set(services)], expiresAtMs });
+		this.#tokens.set(hash('sha256', token), {
+			services: [...new Set(services)],
+			sponsors,
+			expiresAtMs,
+		});
 		return token;
+	}
+
+	/**
+	 * Makes a token for a process or thread that `name` starts. It grants nothing that `name` lacks.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`, or like `newToken`.
+	 */
+	delegate(name: string, services: readonly string[]): string {
+		const sponsor = this.#roster.get(name);
+		const lacking = services.find((service) => !sponsor.services.includes(service));
+		if (lacking !== undefined) {
+			const message = `${name} cannot let '${lacking}' join: its certificate names only ${sponsor.services.join(', ')}.`;
+			throw new FlotillaError('FLOTILLA_FORBIDDEN', message);
+		}
+		const sponsors = [...(sponsor.sponsors ?? []), name];
+		if (sponsors.length > SPONSORS_MAX) {
+			const message = `${name} cannot let others join: it has ${SPONSORS_MAX} sponsors itself.`;
+			throw new FlotillaError('FLOTILLA_FORBIDDEN', message);
+		}
+		const unused = this.#tokens.values().filter(({ used }) => used === undefined);
+		const related = [...this.#roster.all, ...unused].filter(
+			(one) => one.sponsors?.[0] === sponsors[0],
+		);
+		if (related.length >= meshLimits.delegated) {
+			const message = `${sponsors[0]} has let ${meshLimits.delegated} processes join.`;
+			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
+		}
+		return this.newToken(services, sponsors);
 	}
 
 	/** Exchanges a token for a certificate. Throws `FLOTILLA_UNAUTHENTICATED`, or like `admit`. */
@@ -164,7 +198,7 @@ export class ControlState {
 			throw rejectedToken('is unknown, or older than 10 minutes');
 		if (token.used?.publicKey === publicKey) return token.used.certificate;
 		if (token.used !== undefined) throw rejectedToken('was used by another process');
-		const certificate = this.admit(token.services, publicKey);
+		const certificate = this.admit(token.services, publicKey, token.sponsors);
 		this.#tokens.set(digest, { ...token, used: { publicKey, certificate } });
 		return certificate;
 	}
@@ -174,14 +208,14 @@ export class ControlState {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */
-	admit(services: readonly string[], publicKey: string): string {
+	admit(services: readonly string[], publicKey: string, sponsors?: readonly string[]): string {
 		this.#checkServices(services);
 		const retryAfterMs = this.#joins.take('', this.#nowMs);
 		if (retryAfterMs > 0) {
 			const message = `${meshLimits.joinsPerMinute} processes have joined within a minute.`;
 			throw new FlotillaError('FLOTILLA_RATE_LIMITED', message, { details: { retryAfterMs } });
 		}
-		const process = { name: `${services[0]}-${this.#randomHex(6)}`, services };
+		const process = { name: `${services[0]}-${this.#randomHex(6)}`, services, sponsors };
 		const certificate = this.#sign(process, publicKey);
 		const issuedAtMs = Math.floor(this.#wallMs);
 		const leaf = {
@@ -213,8 +247,8 @@ export class ControlState {
 	}
 
 	report(name: string, { calls, meshTimeMs, ...report }: Report): ReportResponse {
-		const { services } = this.#roster.get(name);
-		this.#roster.heard({ ...report, name, services }, this.#nowMs);
+		const { services, sponsors } = this.#roster.get(name);
+		this.#roster.heard({ ...report, name, services, sponsors }, this.#nowMs);
 		this.#calls.add(
 			calls.filter(({ from, to }) => services.includes(to) && this.#services.includes(from)),
 		);
@@ -233,16 +267,24 @@ export class ControlState {
 		this.#authorities = { ...this.#authorities, next };
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: there is no such process. */
+	/**
+	 * Removes a process and all that it has let join, because the thief of its key may be among them.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: there is no such process.
+	 */
 	remove(name: string): void {
-		const names = this.#roster.all.map((process) => process.name);
-		if (!names.includes(name))
+		const { all } = this.#roster;
+		const removed = all.filter((one) => one.name === name || one.sponsors?.includes(name));
+		if (removed.length === 0) {
+			const names = all.map((process) => process.name);
 			invalid(`Nothing was removed: ${unknownName('process', name, names)}`);
-		this.#roster.remove(name);
-		// A repeated join would get the latest snapshot.
-		for (const [digest, { used }] of this.#tokens) {
-			if (used && new X509Certificate(used.certificate).subjectAltName?.includes(`/${name},`))
-				this.#tokens.delete(digest);
+		}
+		for (const process of removed) this.#roster.remove(process.name);
+		for (const [digest, { used, sponsors }] of this.#tokens) {
+			// A repeated join would get the latest snapshot.
+			const isOwn =
+				used && new X509Certificate(used.certificate).subjectAltName?.includes(`/${name},`);
+			if (isOwn || sponsors?.includes(name)) this.#tokens.delete(digest);
 		}
 	}
 

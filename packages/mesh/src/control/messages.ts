@@ -97,6 +97,8 @@ export interface ControlClient {
 		publicKey: string;
 	}): Promise<{ certificate: string; snapshot: Snapshot }>;
 	renew(input: { publicKey: string }): Promise<{ certificate: string }>;
+	/** Returns a join token for some services of the caller. */
+	delegate(input: { services: string[] }): Promise<{ token: string }>;
 	report(report: Report): Promise<ReportResponse>;
 	/** Yields a whole snapshot, then the parts that change. */
 	follow(): AsyncIterable<Partial<Snapshot>>;

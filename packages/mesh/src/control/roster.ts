@@ -7,6 +7,8 @@ import type { MeshInstance, Report } from './messages.ts';
 export interface Joined extends Omit<Report, 'calls' | 'meshTimeMs'> {
 	readonly name: string;
 	readonly services: readonly string[];
+	/** The process that let it join, after the one that let that join. Absent if an operator or Kubernetes did. */
+	readonly sponsors?: readonly string[] | undefined;
 }
 
 /** The processes of a mesh, and its registry. Times are monotonic, so a wall clock that jumps removes no process. */

@@ -8,6 +8,9 @@ interface UpOptions extends Readonly<Record<string, unknown>> {
 	readonly json?: boolean;
 }
 
+/** The flags of a part that mean the same for all processes. */
+const FLEET_FLAGS = ['members', 'protocol', 'mesh', 'listen'];
+
 /** `flotilla up`: runs each service of an app in its own processes. */
 export function addUp(cli: Command, tools?: UpTools): void {
 	addFlags(
@@ -15,7 +18,7 @@ export function addUp(cli: Command, tools?: UpTools): void {
 			.command('up')
 			.description('Run an app on this machine, with one process per service')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
-		(name) => !partFlags.includes(name),
+		(name) => !partFlags.includes(name) || FLEET_FLAGS.includes(name),
 	)
 		.option(
 			'--instances <COUNTS>',
@@ -40,6 +43,7 @@ const EXAMPLES = `
 Examples:
   flotilla up
   flotilla up --instances products=3 --database postgres://shop@localhost/shop
+  flotilla up --members a=127.0.0.1:7501,b=127.0.0.1:7502,c=127.0.0.1:7503
   flotilla up --restart products
 
 A process that ends is started again. Ctrl-C lets running calls end, then stops all of them. The

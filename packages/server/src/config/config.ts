@@ -11,6 +11,7 @@ import type {
 	Transform,
 	Verifier,
 } from '@flotilla/gateway';
+import type { MeshPolicy } from '@flotilla/mesh';
 import type { App } from 'flotilla';
 import type { ContractsLock } from 'flotilla/gateway';
 import type { Address, Registry, RunOptions, TlsOptions } from 'flotilla/run';
@@ -145,6 +146,8 @@ export interface TransportConfig {
 
 /** The keys of `mesh`. */
 export interface MeshConfig {
+	/** The rules of the mesh. Without `url`, `flotilla up` or a process with the whole app runs the control plane itself. */
+	readonly policy?: MeshPolicy | undefined;
 	/** The control plane of the mesh that this process joins. Variable: `FLOTILLA_MESH`. */
 	readonly url?: string | undefined;
 	/** The join token for the first start in the mesh. Variable: `FLOTILLA_JOIN_TOKEN`. */

@@ -370,6 +370,11 @@ const transport: Options = {
 };
 
 const mesh: Options = {
+	policy: {
+		type: instance('MeshPolicy', 'mesh({ domain, allow })', 'allow'),
+		description:
+			'The rules of the mesh. Without `url`, `flotilla up` or a process with the whole app runs the control plane itself.',
+	},
 	url: {
 		type: string('an https:// URL', (text) => text.startsWith('https://')),
 		description:

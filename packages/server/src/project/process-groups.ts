@@ -92,6 +92,22 @@ export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, reject
 	);
 }
 
+/** Rejects a group whose instances cannot be the members of replicated databases. */
+export function checkMembers(
+	{ name, hasGateway, min, max, cpus }: ProcessGroup,
+	reject: Reject,
+): void {
+	if (!hasGateway)
+		reject(
+			[name, 'serve'],
+			'A member of replicated databases runs the whole app. Keep one process, without `serve`.',
+		);
+	if (min !== max || ![3, 5, 7].includes(min))
+		reject([name, 'instances'], 'Replicated databases need 3, 5 or 7 members.');
+	if (cpus > 1)
+		reject([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
+}
+
 /** Returns the setting `serve` of a process; `undefined` for the whole app. */
 export function serveOf({ services, hasGateway }: ProcessGroup): string | undefined {
 	if (services.length === 0) return 'none';

@@ -3,7 +3,9 @@ import { rejectUnknownOptions } from 'flotilla/gateway';
 import type { Config, Settings } from '../config/config.ts';
 import { type ConfigSources, readConfig } from '../config/read-config.ts';
 import { importApp } from '../project/app-module.ts';
-import { type Server, startInstance } from './instance.ts';
+import { closingWith, type Server, startInstance } from './instance.ts';
+import type { Launch } from './launch.ts';
+import { certifiedNames, checkOwnControlPlane, joinVariables, openSponsor } from './mesh.ts';
 import { checkWorkers, startWorkers } from './workers.ts';
 
 /** Where `serve` reads more configuration, and what it adds to the app. */
@@ -32,9 +34,32 @@ export async function serve(config: Config, options: ServeOptions = {}): Promise
 	const loaded = await appOf(settings);
 	const app = { ...loaded, features: [...loaded.features, ...features] };
 	const launch = { app, settings, config, sources };
-	if (settings.cpus === 1) return startInstance(launch);
-	checkWorkers(launch);
-	return startWorkers(launch, await startInstance(launch));
+	if (settings.cpus > 1) checkWorkers(launch);
+	const { policy, url } = settings.mesh ?? {};
+	return policy !== undefined && url === undefined ? startWithControlPlane(launch) : start(launch);
+}
+
+async function start(launch: Launch): Promise<Server> {
+	const first = await startInstance(launch);
+	return launch.settings.cpus === 1 ? first : startWorkers(launch, first);
+}
+
+async function startWithControlPlane({
+	app,
+	settings,
+	config,
+	sources: given,
+}: Launch): Promise<Server> {
+	checkOwnControlPlane(settings);
+	await using opened = new AsyncDisposableStack();
+	const sponsor = opened.use(await openSponsor(app, settings));
+	const joining = await joinVariables(sponsor, certifiedNames(app));
+	const sources = { ...given, environment: { ...(given.environment ?? process.env), ...joining } };
+	const server = opened.use(
+		await start({ app, settings: await readConfig(config, sources), config, sources }),
+	);
+	const resources = opened.move();
+	return closingWith(server, () => resources.disposeAsync());
 }
 
 async function appOf({ app }: Settings): Promise<App> {

@@ -2,8 +2,6 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { FlotillaError } from 'flotilla';
-import type { Address } from 'flotilla/run';
-import { addressOf, formatAddress } from '../config/address.ts';
 import type { Config } from '../config/config.ts';
 import { type ConfigSources, configFileOf } from '../config/read-config.ts';
 import { checkSqlite, groupOf } from '../project/process-groups.ts';
@@ -11,7 +9,9 @@ import { appDirOf } from './data-directory.ts';
 import { defined } from './defined.ts';
 import { closingWith, type Server } from './instance.ts';
 import type { Launch } from './launch.ts';
+import { certifiedNames, joinVariables } from './mesh.ts';
 import { hasGateway, isReplicated } from './part.ts';
+import { shiftedPorts } from './shifted-ports.ts';
 
 /** Whether the kernel spreads the connections of one port over its listeners. */
 export const CAN_SHARE_PORTS: boolean = process.platform === 'linux';
@@ -24,7 +24,7 @@ export interface WorkerRequest {
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: this configuration cannot run in several threads. */
 export function checkWorkers({ app, settings, config }: Launch): void {
-	const { cpus, serve, mesh, databases, reusePort, transport } = settings;
+	const { cpus, serve, databases, reusePort, transport } = settings;
 	const reject = (problem: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `'cpus' is ${cpus}. ${problem}`);
 	};
@@ -32,7 +32,6 @@ export function checkWorkers({ app, settings, config }: Launch): void {
 		reject('Only Linux lets several gateways share a port. Set it to 1.');
 	if (reusePort === false) reject("The threads share a port. Remove 'reusePort'.");
 	if (isReplicated(settings)) reject('A member has one copy of the data. Set it to 1.');
-	if (mesh?.url !== undefined) reject('A join token admits one instance to a mesh. Set it to 1.');
 	if (transport?.instance !== undefined)
 		reject("Each thread needs its own name. Remove 'transport.instance'.");
 	if (databases === undefined) {
@@ -60,8 +59,8 @@ function isData(value: unknown): boolean {
  */
 export async function startWorkers(launch: Launch, first: Server): Promise<Server> {
 	const started = await Promise.allSettled(
-		Array.from({ length: launch.settings.cpus - 1 }, (_, index) =>
-			startWorker(requestOf(launch, first, index + 1)),
+		Array.from({ length: launch.settings.cpus - 1 }, async (_, index) =>
+			startWorker(await requestOf(launch, first, index + 1)),
 		),
 	);
 	const workers = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
@@ -81,31 +80,27 @@ export async function startWorkers(launch: Launch, first: Server): Promise<Serve
 }
 
 /** The differences from the first instance are passed as flags, which override all other sources. */
-function requestOf(launch: Launch, first: Server, offset: number): WorkerRequest {
+async function requestOf(launch: Launch, first: Server, offset: number): Promise<WorkerRequest> {
 	const { app, config, settings, sources } = launch;
-	const { telemetry = 'local', transport, operations } = settings;
+	const { telemetry = 'local', mesh: { url } = {} } = settings;
+	const sponsor =
+		url === undefined ? undefined : (await import('@flotilla/mesh')).sponsorAt(url, first.dataDir);
+	const joining = await joinVariables(sponsor, certifiedNames(app, settings.serve));
+	const ports = shiftedPorts(settings, offset);
 	const flags = defined({
 		cpus: '1',
 		data: join(first.dataDir, `worker-${offset + 1}`),
 		port: first.gateway && `${first.gateway.address.port}`,
-		listen: shifted(transport?.listen, offset),
-		operations: shifted(operations, offset),
 		telemetry: telemetry === 'local' ? (first.collector?.url ?? 'off') : undefined,
 	});
 	return {
 		config: { ...config, appDir: appDirOf(app, settings), reusePort: true },
 		sources: {
 			file: configFileOf(sources),
-			environment: { ...(sources.environment ?? process.env) },
-			flags: { ...sources.flags, ...flags },
+			environment: { ...(sources.environment ?? process.env), ...ports.environment, ...joining },
+			flags: { ...sources.flags, ...ports.flags, ...flags },
 		},
 	};
-}
-
-/** Returns an address with a later port. Port 0 stays, because it means any. */
-function shifted(given: string | Address | false | undefined, by: number): string | undefined {
-	const address = given ? addressOf(given) : undefined;
-	return address && formatAddress({ ...address, port: address.port && address.port + by });
 }
 
 async function startWorker(

@@ -2,28 +2,30 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotilla/run';
+import { checkData, checkOptions, staticRegistry } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
+import type { OpenProject } from '../project/open-project.ts';
 import { isOwn } from '../project/ownership.ts';
+import { databasesOf } from '../serve/database.ts';
+import { defined } from '../serve/defined.ts';
 import { isReplicated } from '../serve/part.ts';
 import { adviseOn } from '../serve/port-in-use.ts';
+import type { FleetLayout } from './layout.ts';
+import type { Planned } from './plan.ts';
+import { checkMemberAddresses } from './replicated-group.ts';
 
 /**
  * Rejects what would end every process again and again, before the first one starts. Then keeps other fleets of the
  * app out of the directory until this process ends, because both would write the same registry file.
  *
+ * @returns The port of the gateway, or a free one if that is 0.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_LOCKED`
  */
-export async function admitFleet(app: App, settings: Settings, directory: string): Promise<void> {
+export async function admitFleet(app: App, settings: Settings, directory: string): Promise<number> {
 	const { host, port, policies = {}, lanes = {}, settings: ofServices = {} } = settings;
-	if (settings.mesh?.url !== undefined) {
+	if (settings.transport?.instance !== undefined) {
 		const message =
-			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh.url` (FLOTILLA_MESH).';
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-	}
-	if (isReplicated(settings)) {
-		const message =
-			'`flotilla up` cannot run replicated databases. Start each member with `flotilla run --member`.';
+			"Each process of `flotilla up` needs its own name. Remove 'transport.instance'.";
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	const { network, disk } = nodeHost();
@@ -45,8 +47,10 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 		const message = `Another \`flotilla up\` runs '${app.name}' in ${directory}.`;
 		throw new FlotillaError('FLOTILLA_LOCKED', message, { details: { path: directory }, cause });
 	}
+	if (isReplicated(settings)) await checkMemberAddresses(settings);
 	const listener = await network.listen({ host, port }, () => {}).catch(adviseOn(port));
 	await listener.close();
+	return listener.address.port;
 }
 
 /**
@@ -55,12 +59,21 @@ export async function admitFleet(app: App, settings: Settings, directory: string
  * @throws {FlotillaError} The errors of `checkData`.
  */
 export async function admitData(
-	app: App,
-	dataDir: string,
-	databases: RunOptions['databases'],
+	{ app, settings }: OpenProject,
+	plan: readonly Planned[],
+	{ appDir, dataOf }: FleetLayout,
 ): Promise<void> {
+	if (isReplicated(settings)) {
+		for (const planned of plan) {
+			const databases = await databasesOf(app, { ...settings, member: planned.name });
+			await checkOptions(app, defined({ databases }));
+			await checkData(app, { dataDir: dataOf(planned), appDir, ...defined({ databases }) });
+		}
+		return;
+	}
+	const databases = await databasesOf(app, settings);
 	try {
-		await checkData(app, { dataDir, ...(databases && { databases }) });
+		await checkData(app, { dataDir: appDir, ...defined({ databases }) });
 	} catch (error) {
 		// The processes restart until the server is available, and check for themselves.
 		if (!isFlotillaError(error, 'FLOTILLA_DATABASE_UNAVAILABLE')) throw error;

@@ -13,6 +13,8 @@ export interface ChildOptions<Message> {
 	readonly entry: URL;
 	/** The first argument of the child, as JSON. */
 	readonly request: object;
+	/** Changes of its environment. Unlike arguments, other users cannot read them. */
+	readonly variables?: NodeJS.ProcessEnv;
 	readonly onMessage: (message: Message) => void;
 	/** Receives its standard error. */
 	readonly onErrorOutput: (text: string) => void;
@@ -29,10 +31,11 @@ export class AppChild<Message> {
 	readonly ended: Promise<Ended>;
 	readonly #process: ChildProcess;
 
-	constructor({ entry, request, onMessage, onErrorOutput }: ChildOptions<Message>) {
+	constructor({ entry, request, variables, onMessage, onErrorOutput }: ChildOptions<Message>) {
 		// This file and the entry point are either both compiled or both TypeScript.
 		const module = `${fileURLToPath(entry)}${extname(import.meta.url)}`;
 		const child = fork(module, [JSON.stringify(request)], {
+			env: { ...process.env, ...variables },
 			stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
 			// Ctrl-C in a terminal then reaches only this process, which asks the child once. A child that is asked twice
 			// drops its calls.

@@ -12,6 +12,8 @@ export interface MemberOptions {
 	readonly entry: URL;
 	/** Returns what it is to run, each time. */
 	readonly request: () => MemberRequest;
+	/** Returns the changes of its environment, each time. */
+	readonly variables: () => Promise<NodeJS.ProcessEnv>;
 	/** Prints a line of its log, or about it. */
 	readonly print: (line: string) => void;
 	/** Called when it runs, each time. */
@@ -37,7 +39,9 @@ export class Member {
 		const { name, print, onEnded } = this.#options;
 		const { signal } = this.#stopped;
 		while (!signal.aborted) {
-			const { code, signal: killer, hasRun } = await this.#runOnce();
+			const variables = await this.#options.variables();
+			if (signal.aborted) return;
+			const { code, signal: killer, hasRun } = await this.#runOnce(variables);
 			onEnded();
 			if (signal.aborted) return;
 			// A process that was asked to stop, as in a rolling restart, has not failed.
@@ -65,7 +69,7 @@ export class Member {
 		this.#child?.kill();
 	}
 
-	async #runOnce() {
+	async #runOnce(variables: NodeJS.ProcessEnv) {
 		const { entry, request, print, onRunning } = this.#options;
 		const log = new LogView((text) => {
 			const line = text.trimEnd();
@@ -77,6 +81,7 @@ export class Member {
 		this.#child = new AppChild<MemberMessage>({
 			entry,
 			request: request(),
+			variables,
 			onMessage: (message) => {
 				hasRun = true;
 				onRunning(message);

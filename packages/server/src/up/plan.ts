@@ -12,6 +12,8 @@ export interface Planned {
 	readonly group: ProcessGroup;
 	/** Whether it only runs while the load needs it. */
 	readonly isSpare: boolean;
+	/** Whether it is the member `name` of a replicated group. */
+	readonly isMember?: boolean;
 }
 
 /**
@@ -49,6 +51,11 @@ export function planOf(
 			isSpare: index >= group.min,
 		}));
 	});
+}
+
+/** The instances of the processes that come earlier in the plan. Each takes one port of every kind. */
+export function instancesBefore(planned: Planned, plan: readonly Planned[]): number {
+	return plan.slice(0, plan.indexOf(planned)).reduce((sum, { group }) => sum + group.cpus, 0);
 }
 
 function countsOf(text = ''): ReadonlyMap<string, Pick<ProcessGroup, 'min' | 'max'>> {

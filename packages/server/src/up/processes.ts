@@ -10,9 +10,10 @@ export interface ProcessesParts {
 	/** The entry point of the processes, without its extension. */
 	readonly entry: URL;
 	readonly plan: readonly Planned[];
-	/** Lists the running instances, unless they find each other by their database server. */
+	/** Lists the running instances, unless they find each other by their database server, their group or a mesh. */
 	readonly registry: RegistryFile | undefined;
 	readonly requestOf: (planned: Planned) => MemberRequest;
+	readonly variablesOf: (planned: Planned) => Promise<NodeJS.ProcessEnv>;
 	/** Called when one runs, each time. */
 	readonly onRunning: (planned: Planned, message: MemberMessage) => void;
 	/** Called when one has ended, each time. */
@@ -30,11 +31,12 @@ export class Processes {
 
 	/** Resolves when the process was stopped, or has ended too often. */
 	start(planned: Planned): Promise<void> {
-		const { entry, registry, requestOf, onRunning, onEnded } = this.#parts;
+		const { entry, registry, requestOf, variablesOf, onRunning, onEnded } = this.#parts;
 		const member = new Member({
 			name: planned.name,
 			entry,
 			request: () => requestOf(planned),
+			variables: () => variablesOf(planned),
 			print: (text) => this.print(planned, text),
 			onRunning: (message) => {
 				registry?.set(planned, message.addresses);

@@ -1,26 +1,31 @@
 import { join } from 'node:path';
 import type { Collector } from '@flotilla/opentelemetry/collector';
 import type { App } from 'flotilla';
-import { addressLines, type GatewayAddresses } from '../commands/addresses.ts';
+import { addressLines } from '../commands/addresses.ts';
 import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
 import { stopTimeoutOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { warnOfConnectionTotal } from '../project/connection-total.ts';
-import { openProject } from '../project/open-project.ts';
+import { type OpenProject, openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
-import { appDirOf } from '../serve/data-directory.ts';
 import { databasesOf } from '../serve/database.ts';
+import { joinVariables, openSponsor } from '../serve/mesh.ts';
+import { isReplicated } from '../serve/part.ts';
+import { shiftedPorts } from '../serve/shifted-ports.ts';
 import { runId, telemetryDirectory } from '../serve/telemetry.ts';
+import { CAN_SHARE_PORTS } from '../serve/workers.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { warn } from '../terminal/warn.ts';
 import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
-import type { MemberMessage } from './messages.ts';
-import { type Planned, planOf } from './plan.ts';
+import { layoutOf } from './layout.ts';
+import { instancesBefore, type Planned, planOf } from './plan.ts';
 import { Processes } from './processes.ts';
 import { RegistryFile } from './registry-file.ts';
+import { planMembers } from './replicated-group.ts';
+import { type Opening, StartOrder } from './start-order.ts';
 
 export interface UpRequest {
 	readonly path: string | undefined;
@@ -50,69 +55,45 @@ export interface FleetPlace {
 }
 
 /**
- * Runs the configured processes of an app, or else one for each service and one for the gateway.
+ * Runs the configured processes of an app, the members of its group, or else one for each service and one for the gateway.
  *
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} There is no such app, or the instances are impossible. Nothing was started.
  */
 export async function up({ path, flags, instances, json, tools }: UpRequest): Promise<number> {
 	const opened = await openProject(path, flags);
-	const { project, settings, app } = opened;
-	const plan = planOf(opened, instances, settings.databases !== undefined);
-	const root = join(project.directory, '.flotilla');
-	const appDir = appDirOf(app, settings);
+	const { settings, app } = opened;
+	const isGroup = isReplicated(settings);
+	const plan = isGroup
+		? planMembers(opened, instances)
+		: planOf(opened, instances, settings.databases !== undefined);
+	const layout = layoutOf(opened);
+	const { root, appDir, fleetDir, dataOf } = layout;
 	// Rejects a malformed URL, and connects to nothing.
-	const databases = await databasesOf(app, settings);
-	await admitFleet(app, settings, settings.dataDir ?? root);
-	await admitData(app, appDir, databases);
-	if (databases) await warnOfConnectionTotal(opened, [...new Set(plan.map(({ group }) => group))]);
+	const server = isGroup ? undefined : await databasesOf(app, settings);
+	const freePort = await admitFleet(app, settings, root);
+	await admitData(opened, plan, layout);
+	if (server) await warnOfConnectionTotal(opened, [...new Set(plan.map(({ group }) => group))]);
+	await using sponsor = await openSponsor(app, settings);
 	using interruption = new Interruption();
-	// On a database server, processes that others start can join. A configured registry then lists only the services
-	// of external processes, if there are any.
-	const hasRegistry =
-		settings.databases !== undefined &&
-		(settings.transport?.registry === undefined || app.external.length > 0);
-	using registry = hasRegistry
-		? undefined
-		: new RegistryFile(join(settings.dataDir ?? root, `${app.name}.instances.json`), {
-				services: app.external.map(({ name, version }) => `${name}@${version}`),
-				registry: settings.transport?.registry,
-			});
-	const dataOf = ({ name }: Planned): string =>
-		settings.dataDir === undefined
-			? join(root, `${app.name}-${name}`)
-			: join(settings.dataDir, name);
-	const fleetData = settings.dataDir ?? join(root, `${app.name}.fleet`);
+	using registry = sponsor || isGroup ? undefined : registryFileOf(opened, root);
 	// The processes inherit the id.
 	runId();
 	const isLocal =
 		settings.telemetry === undefined
 			? tools !== undefined || settings.alertWebhook !== undefined
 			: settings.telemetry === 'local';
-	await using collector = isLocal ? await fleetCollector(settings, fleetData) : undefined;
-	const place = {
-		root: settings.dataDir ?? root,
-		data: fleetData,
-		processes: plan.map(dataOf),
-		host: settings.host,
-	};
+	await using collector = isLocal ? await fleetCollector(settings, fleetDir) : undefined;
+	const place = { root, data: fleetDir, processes: plan.map(dataOf), host: settings.host };
 	await using served = collector && (await tools?.openConsole(collector, place));
 	const telemetry = isLocal ? (collector?.url ?? 'off') : flags.telemetry;
 	const stopMs = stopTimeoutOf(settings);
-	const always = plan.filter(({ isSpare }) => !isSpare);
-	const gateways = always.filter(({ group }) => group.hasGateway);
-	const [firstGateway, ...otherGateways] = gateways as [Planned, ...Planned[]];
-	const started = new Map<Planned, MemberMessage>();
-	/** Those that have run, or ended before. */
-	const tried = new Set<Planned>();
-	let gateway: Promise<void> | undefined;
-	/**
-	 * Before it opens, the gateway may call services, for the keys of tokens. So it starts last, but does not wait for
-	 * services that cannot start.
-	 */
-	const startGateway = (): void => {
-		if (tried.size < always.length - gateways.length || interruption.signal.aborted) return;
-		gateway ??= processes.start(firstGateway);
+	const order = new StartOrder(plan);
+	const portsOf = (planned: Planned) => shiftedPorts(settings, instancesBefore(planned, plan));
+	const runs: Promise<void>[] = [];
+	const startDue = (): void => {
+		if (!interruption.signal.aborted)
+			runs.push(...order.takeDue().map((one) => processes.start(one)));
 	};
 	using scaling = new DisposableStack();
 	const processes = new Processes({
@@ -120,52 +101,68 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 		plan,
 		registry,
 		requestOf: (planned) => {
-			const { group } = planned;
+			const { group, name } = planned;
 			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };
 			// With port 0, clients keep the address that the first process of the gateway got.
-			const url = started.get(firstGateway)?.gateway?.url;
-			const port = (url && new URL(url).port) || flags.port;
+			const port = (order.gateway && new URL(order.gateway.url).port) || flags.port;
+			const common = { port, telemetry, registry: registry?.path ?? flags.registry };
+			const shift = CAN_SHARE_PORTS ? 0 : plan.indexOf(planned);
+			const member = isGroup && { member: name, port: `${freePort + shift}` };
 			return {
 				path,
-				defaults: { appDir, ...(group.max > 1 && { reusePort: true }) },
+				defaults: { appDir, ...(group.max > 1 && CAN_SHARE_PORTS && { reusePort: true }) },
 				stopMs,
-				flags: { ...flags, ...own, port, telemetry, registry: registry?.path ?? flags.registry },
+				flags: { ...flags, ...portsOf(planned).flags, ...own, ...common, ...member },
 			};
 		},
+		variablesOf: async (planned) => {
+			const { hasGateway, services } = planned.group;
+			const joining = await joinVariables(
+				sponsor,
+				hasGateway ? ['gateway', ...services] : services,
+			);
+			return { ...portsOf(planned).environment, ...joining };
+		},
 		onRunning: (planned, message) => {
-			const isFirst = !started.has(planned);
-			if (isFirst) started.set(planned, message);
-			tried.add(planned);
-			startGateway();
-			if (message.gateway === undefined || !isFirst || interruption.signal.aborted) return;
-			// Only now is their port known.
-			if (planned === firstGateway) for (const other of otherGateways) void processes.start(other);
-			if (planned.isSpare || !gateways.every((one) => started.has(one))) return;
-			const running = always.filter((one) => started.has(one));
-			const addresses = { ...message.gateway, consoleUrl: served && collector?.url };
-			greet(app, { running, missing: always.length - running.length, gateway: addresses }, json);
+			const opening = order.running(planned, message.gateway);
+			startDue();
+			if (opening === undefined || interruption.signal.aborted) return;
+			const gateway = { ...opening.gateway, consoleUrl: served && collector?.url };
+			greet(app, { ...opening, gateway }, json);
 			scaling.use(new Autoscaling({ plan, processes, dataOf }));
 		},
 		onEnded: (planned) => {
-			tried.add(planned);
-			startGateway();
+			order.ended(planned);
+			startDue();
 		},
 	});
 	interruption.onImpatience = () => processes.killAll();
-	const services = Promise.all(
-		always.filter(({ group }) => !group.hasGateway).map((planned) => processes.start(planned)),
-	);
-	startGateway();
-	await Promise.race([interruption.requested(), services.then(() => gateway)]);
+	startDue();
+	await Promise.race([interruption.requested(), allOf(runs)]);
 	scaling.dispose();
 	// Ends all faults: a frozen process could not stop.
 	await served?.[Symbol.asyncDispose]();
 	// The last calls of the gateway may still need any service.
 	await Promise.all(plan.filter(({ group }) => group.hasGateway).map((one) => processes.stop(one)));
 	await processes.stopAll();
-	await Promise.all([services, gateway]);
+	await allOf(runs);
 	// Without a request to stop, all processes stay down.
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
+}
+
+/** Unlike `Promise.all`, it also waits for promises that are added meanwhile. */
+async function allOf(promises: readonly Promise<void>[]): Promise<void> {
+	for (const promise of promises) await promise;
+}
+
+function registryFileOf({ app, settings }: OpenProject, root: string): RegistryFile | undefined {
+	const registry = settings.transport?.registry;
+	// On a database server, processes that others start can join. A configured registry then lists only the services
+	// of external processes, if there are any.
+	if (settings.databases !== undefined && (registry === undefined || app.external.length > 0))
+		return undefined;
+	const services = app.external.map(({ name, version }) => `${name}@${version}`);
+	return new RegistryFile(join(root, `${app.name}.instances.json`), { services, registry });
 }
 
 /** Opens one collector for all processes. */
@@ -182,14 +179,7 @@ async function fleetCollector(settings: Settings, data: string): Promise<Collect
 	);
 }
 
-interface Greeting {
-	readonly running: readonly Planned[];
-	/** The number of processes that could not start yet. */
-	readonly missing: number;
-	readonly gateway: GatewayAddresses;
-}
-
-function greet({ name }: App, { running, missing, gateway }: Greeting, json: boolean): void {
+function greet({ name }: App, { running, missing, gateway }: Opening, json: boolean): void {
 	const processes = running.map((planned) => planned.name);
 	if (json) {
 		console.log(JSON.stringify({ app: name, url: gateway.url, processes }));

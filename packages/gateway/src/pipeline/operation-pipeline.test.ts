@@ -116,7 +116,7 @@ test('a command with an awaited outcome waits for the CPU only to parse a large 
 
 test('a request that keeps its turn starts one call at once, and queues for the next', async () => {
 	const { own, asked } = saturated();
-	const request = guest({ timeoutMs: 20 });
+	const request = guest();
 	request.record.keepsTurn = true;
 	const held = operation('held');
 	const admitted = own.admit(held, request);
@@ -126,8 +126,8 @@ test('a request that keeps its turn starts one call at once, and queues for the 
 	assert.equal(asked.length, 0);
 	void own.invoke(held, { name: 'ada' }, await admitted);
 	assert.deepEqual(asked, [held.address]);
-	await assert.rejects(first, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 	gateway.handlers.release('held');
+	await first;
 });
 
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts';
 const server = 'packages/flotilla/src/database/server';
 const events = 'packages/flotilla/src/features/events';
 const tallies = ['bursts are counted once and mirrored in order'];
+const seats = ['the last seat is sold once'];
 
 /** Bugs in group commit on a database server, and in the delivery that instances share. */
 export const groupBugs: readonly Mutant[] = [
@@ -35,6 +36,20 @@ export const groupBugs: readonly Mutant[] = [
 			["culprit !== member.index) return 'again';", 'culprit !== member.index) return outcome;'],
 		],
 		simulations: tallies,
+	},
+	{
+		name: 'group: a prediction is never checked',
+		story: 'A write that has always changed one row will do so again.',
+		file: `${server}/transaction-group.ts`,
+		changes: [['return result.changes === changes;', 'return true;']],
+		simulations: seats,
+	},
+	{
+		name: 'group: the commit overtakes the check of a prediction',
+		story: 'The server rolls back if a statement fails, so the commit can go with the last write.',
+		file: `${server}/transaction-group.ts`,
+		changes: [['if (this.#hasPredicted) await connection.settled();', '']],
+		simulations: seats,
 	},
 	{
 		name: 'shares: the cursor follows the fastest share',

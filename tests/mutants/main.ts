@@ -44,6 +44,7 @@ const files = [
 	'../simulation/replicated-list.sim.ts',
 	'../simulation/scores.sim.ts',
 	'../simulation/replicated.sim.ts',
+	'../simulation/seats.sim.ts',
 	'../simulation/stalls.sim.ts',
 	'../simulation/tallies.sim.ts',
 	'../simulation/tills.sim.ts',

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, service } from 'flotilla';
+import { app, app, contract, contract, service, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
 import { parse } from 'yaml';
 import { flotilla, inDirectory } from '../sim/testing-command.ts';
@@ -186,7 +186,9 @@ test('each instance with CRDTs gets a lasting volume, also on PostgreSQL', () =>
 	];
 	assert.deepEqual([volumes, deploy.replicas], [['visits-data:/data'], 1]);
 	const whole = { all: { instances: 2, crdts: true } };
-	assert.throws(() => releaseOn('postgres', whole), /CRDTs would differ/);
+	assert.equal(releaseOn('postgres', whole).groups[0]?.max, 2);
+	const stateless = app('prices', [service(contract('prices', { version: 1 }), () => ({}))]);
+	assert.throws(() => releaseOn('sqlite', whole, stateless), /CRDTs would differ/);
 });
 
 test('a configuration is named from the root of its package, by a path that no reader expands', () =>

@@ -67,7 +67,8 @@ export function releaseOf(
 	for (const group of groups) {
 		if (storage === 'sqlite') checkAlone(group, reject);
 		if (storage === 'replicated') checkMembers(group, reject);
-		else if ((transport?.registry ?? mesh?.url) === undefined) checkSharing(group, reject);
+		if (storage === 'sqlite' && (transport?.registry ?? mesh?.url) === undefined)
+			checkSharing(group, reject);
 	}
 	const known = configuredRegistry(settings);
 	const elsewhere = app.external.map(({ name, version }) => [
@@ -98,7 +99,7 @@ function checkSharing({ name, hasGateway, crdts, max, cpus }: ProcessGroup, reje
 	if (!hasGateway || !crdts || max * cpus === 1) return;
 	reject(
 		[name, max > 1 ? 'instances' : 'cpus'],
-		'Instances of the whole app do not connect to each other, so their CRDTs would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
+		'On SQLite, instances of the whole app do not find each other, so their CRDTs would differ. Use --storage postgres, or one instance.',
 	);
 }
 

@@ -44,7 +44,7 @@ export class RunningCommand implements AsyncDisposable {
 	}
 
 	/** Waits until the command prints a match, after the previous match. */
-	async says(stream: 'stdout' | 'stderr', pattern: RegExp): Promise<string> {
+	async says(stream: 'stdout' | 'stderr', pattern: RegExp, lateMs = LATE_MS): Promise<string> {
 		const found = Promise.withResolvers<string>();
 		const check = (): void => {
 			const match = pattern.exec(this.#texts[stream].slice(this.#seen[stream]));
@@ -57,7 +57,7 @@ export class RunningCommand implements AsyncDisposable {
 		check();
 		const fail = (how: string): void =>
 			found.reject(new Error(`${how} without ${pattern}:\n${this.stdout}\n${this.stderr}`));
-		const late = setTimeout(() => fail('it has been silent'), LATE_MS);
+		const late = setTimeout(() => fail('it has been silent'), lateMs);
 		void this.#ended.then(() => fail('it ended'));
 		return found.promise.finally(() => clearTimeout(late));
 	}

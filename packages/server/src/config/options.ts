@@ -466,7 +466,7 @@ const fleet: Options = {
 	transport: {
 		type: group('TransportConfig', transport),
 		description:
-			'The connections to other processes. Used only with `serve`, `member`, `mesh.url` or `transport.registry`.',
+			'The connections to other processes. Used with `serve`, `member`, `mesh` or `transport.registry`, and on a database server also with `cpus` or `transport.listen`.',
 	},
 	mesh: {
 		type: group('MeshConfig', mesh),

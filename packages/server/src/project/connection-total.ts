@@ -19,7 +19,7 @@ export async function warnOfConnectionTotal(
 ): Promise<void> {
 	const limits = resolveLimits(runLimitsOf(settings));
 	const hasRegistry =
-		groups.length > 1 &&
+		(groups.length > 1 || groups.some(({ max, cpus }) => max * cpus > 1)) &&
 		(settings.transport?.registry ?? settings.mesh?.url ?? settings.mesh?.policy) === undefined;
 	const planned = groups.map(({ databases, max, cpus }) => ({
 		databases,

@@ -6,13 +6,14 @@ import { addressOf } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
+import { groupOf } from '../project/process-groups.ts';
 import { directoriesOf } from './data-directory.ts';
 import { databasesOf } from './database.ts';
 import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { gatewayRulesOf } from './gateway-rules.ts';
 import type { Launch } from './launch.ts';
-import { hasGateway, transportOf } from './part.ts';
+import { hasGateway, hasPeers, transportOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
 import { RUNNING_FILE } from './running-description.ts';
 import { telemetryOf } from './telemetry.ts';
@@ -49,6 +50,7 @@ export async function startInstance(launch: Launch): Promise<Server> {
 		...defined({ databases, telemetry: telemetry?.feature }),
 	};
 	const fleet = opened.use(await runServices(launch, options));
+	warnOfIsolatedCrdts(launch, fleet);
 	const gateway = listener && opened.use(await openGateway(settings, fleet, listener));
 	if (gateway !== undefined) {
 		opened.use(followConfiguration(launch, fleet, gateway));
@@ -74,6 +76,17 @@ export function closingWith(
 		return closing;
 	};
 	return { ...server, close: closeOnce, [Symbol.asyncDispose]: closeOnce };
+}
+
+/** A process cannot know whether it is the only one on its database server. */
+function warnOfIsolatedCrdts({ app, settings }: Launch, { telemetry }: Fleet): void {
+	if (settings.databases === undefined || hasPeers(settings) || !groupOf(app, app.name, {}).crdts)
+		return;
+	telemetry.log(
+		'warn',
+		"the CRDTs stay in this process; to run several, set 'transport.listen'",
+		{},
+	);
 }
 
 async function bind(settings: Settings): Promise<GatewayListener> {

@@ -15,11 +15,19 @@ export function isReplicated({ member, members, databases }: Settings): boolean 
 	);
 }
 
+/** Whether an instance connects to others. Those of the whole app need that for CRDTs, and find each other by their database server. */
+export function hasPeers(settings: Settings): boolean {
+	const { serve, mesh, transport, databases, cpus, reusePort = cpus > 1 } = settings;
+	if (isReplicated(settings) || (transport?.registry ?? serve ?? mesh?.url) !== undefined)
+		return true;
+	return databases !== undefined && (reusePort || transport?.listen !== undefined);
+}
+
 /** Returns `undefined` for a process that runs the whole app alone. */
 export function transportOf(settings: Settings): TransportOptions | undefined {
-	const { serve, mesh, transport = {} } = settings;
+	if (!hasPeers(settings)) return undefined;
+	const { serve, transport = {} } = settings;
 	const { listen = '127.0.0.1:0', registry, ...others } = transport;
-	if (!isReplicated(settings) && (registry ?? serve ?? mesh?.url) === undefined) return undefined;
 	return {
 		...defined(others),
 		...defined({

@@ -6,6 +6,7 @@ import { importApp } from '../project/app-module.ts';
 import { closingWith, type Server, startInstance } from './instance.ts';
 import type { Launch } from './launch.ts';
 import { certifiedNames, checkOwnControlPlane, joinVariables, openSponsor } from './mesh.ts';
+import { isReplicated } from './part.ts';
 import { checkWorkers, startWorkers } from './workers.ts';
 
 /** Where `serve` reads more configuration, and what it adds to the app. */
@@ -31,6 +32,10 @@ export async function serve(config: Config, options: ServeOptions = {}): Promise
 	rejectUnknownOptions<ServeOptions>('options', options, known);
 	const { features = [], ...sources } = options;
 	const settings = await readConfig(config, sources);
+	if (settings.serve !== undefined && isReplicated(settings)) {
+		const message = "A member of replicated databases runs the whole app. Remove 'serve'.";
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 	const loaded = await appOf(settings);
 	const app = { ...loaded, features: [...loaded.features, ...features] };
 	const launch = { app, settings, config, sources };

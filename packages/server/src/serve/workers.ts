@@ -10,7 +10,7 @@ import { defined } from './defined.ts';
 import { closingWith, type Server } from './instance.ts';
 import type { Launch } from './launch.ts';
 import { certifiedNames, joinVariables } from './mesh.ts';
-import { hasGateway, isReplicated } from './part.ts';
+import { hasGateway, hasPeers, isReplicated } from './part.ts';
 import { shiftedPorts } from './shifted-ports.ts';
 
 /** Whether the kernel spreads the connections of one port over its listeners. */
@@ -37,6 +37,10 @@ export function checkWorkers({ app, settings, config }: Launch): void {
 	if (databases === undefined) {
 		const group = groupOf(app, app.name, { cpus, ...(serve && { serve }) });
 		checkSqlite(group, (_, problem) => reject(problem));
+		if (group.crdts && !hasPeers(settings) && settings.mesh?.policy === undefined)
+			reject(
+				"The threads would not find each other, so their CRDTs would differ. Set it to 1, or set 'databases'.",
+			);
 	}
 	const keys = Object.entries(config).flatMap(([key, value]) => (isData(value) ? [] : `'${key}'`));
 	if (keys.length === 0) return;

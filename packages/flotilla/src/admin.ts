@@ -46,11 +46,17 @@ export {
 	type AdminScope,
 	adminContract,
 } from './admin/contract.ts';
+export { CredentialsAdmin } from './admin/credentials-contract.ts';
 export { type AdminEndpoint, type LocalPort, localEndpoints } from './admin/http-route.ts';
 export { type LeaseStatus, LeasesAdmin } from './admin/lease-contract.ts';
 export { type OperationDescription, OperationsAdmin } from './admin/operations-contract.ts';
 export type { Listing, Pager, SortKey } from './admin/page.ts';
-export { type LinkStatus, ProcessesAdmin, type ProcessStatus } from './admin/process-contract.ts';
+export {
+	type LinkStatus,
+	ProcessesAdmin,
+	ProcessHealth,
+	ProcessStatus,
+} from './admin/process-contract.ts';
 export type { QueueFilter } from './admin/queue-filter.ts';
 export type { AdminCallOptions, AdminPage, AdminRequest } from './admin/request.ts';
 export type { AdminFailure } from './admin/route.ts';

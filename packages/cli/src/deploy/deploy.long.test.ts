@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, app, contract, contract, service, service } from 'flotilla';
+import { app, contract, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
 import { parse } from 'yaml';
 import { flotilla, inDirectory } from '../sim/testing-command.ts';

@@ -47,7 +47,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		await callers;
 		assert.match(restarted.stdout, /^(who: process \d+ has replaced \d+\n){2}$/, restarted.stderr);
 		const { stdout } = await flotilla(directory, 'status');
-		assert.equal(stdout.match(/^processes +\d+ +.* who@1 +\S+$/gm)?.length, 2, stdout);
+		assert.equal(stdout.match(/^processes +\d+ +.* who@1 +\S+ +\w\S* +-$/gm)?.length, 2, stdout);
 		assert.match(stdout, /the gateway/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);

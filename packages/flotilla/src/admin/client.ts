@@ -3,7 +3,8 @@ import { knownFields } from '../contract/unknown-fields.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { AdminContract, AdminDefinition, AdminOperation, AdminScope } from './contract.ts';
 import { encodeCursor } from './cursor.ts';
-import { type AdminEndpoint, httpRoute } from './http-route.ts';
+import { endpointRoute } from './endpoint-route.ts';
+import type { AdminEndpoint } from './http-route.ts';
 import { adminLimits } from './limits.ts';
 import { type AdminCallOptions, type AdminPage, type AdminRequest, execute } from './request.ts';
 import { type AdminFailure, combine } from './route.ts';
@@ -53,7 +54,7 @@ type AdminCalls<Operations, Scope extends AdminScope> = {
  * const app = connectAdmin({ url: '10.0.0.4:9090', token });
  */
 export function connectAdmin(endpoints: AdminEndpoint | readonly AdminEndpoint[]): AdminConnection {
-	const routes = [endpoints].flat().map(httpRoute);
+	const routes = [endpoints].flat().map(endpointRoute);
 	if (routes.length === 0) {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', 'connectAdmin() needs an endpoint.');
 	}

@@ -17,6 +17,8 @@ export interface AdminEndpoint {
 	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
 	readonly forward?: boolean | undefined;
+	/** For a `url` that stands for several processes: returns their present addresses. Each request uses the first that responds. */
+	readonly resolve?: (() => Promise<readonly string[]>) | undefined;
 }
 
 /** A process on this machine, as the `operations.json` in its data directory describes it. */

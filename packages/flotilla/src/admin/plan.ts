@@ -1,4 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { gatewayIdentity } from '../transport/mesh.ts';
 import {
 	type AdminFailure,
 	errorOf,
@@ -58,9 +59,18 @@ export function planRequest(operation: string, survey: Survey, selection: Select
 	const isHarmless = ({ services }: AdminFailure): boolean => {
 		if (offer?.scope === 'app') return true;
 		const relevant = services.filter((service) => service === (selection.service ?? service));
-		return offer?.scope === 'service' && services.length > 0 && relevant.every(isCovered);
+		return (
+			offer?.scope === 'service' &&
+			services.length > 0 &&
+			relevant.every((name) => isGateway(name, survey) || isCovered(name))
+		);
 	};
 	return { targets, failures, isComplete: failures.every(isHarmless) };
+}
+
+/** A gateway keeps no data. Outside of a mesh, a service may have its name. */
+function isGateway(name: string, { processes }: Survey): boolean {
+	return name === gatewayIdentity && !processes.some(({ expected }) => expected.includes(name));
 }
 
 function targetsIn(process: SurveyedProcess, { service }: Selection): readonly Target[] {

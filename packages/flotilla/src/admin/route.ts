@@ -196,6 +196,15 @@ export interface NamedRoute extends Route {
 	readonly services?: readonly string[];
 }
 
+/** Creates a route that only reports why it leads nowhere. */
+export function brokenRoute(
+	place: Pick<NamedRoute, 'name' | 'services'>,
+	error: unknown,
+): NamedRoute {
+	const fail = (): Promise<never> => Promise.reject(error);
+	return { ...place, survey: fail, run: fail };
+}
+
 /** Joins routes into one. A route that fails hides no other. Earlier routes are preferred. */
 export function combine(routes: readonly NamedRoute[]): Route {
 	return {

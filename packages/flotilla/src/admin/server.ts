@@ -17,7 +17,7 @@ import {
 export interface AdminServerParts extends LocalProcess, PeerParts {
 	/** The `admin` members of the features. */
 	readonly loaders: readonly AdminLoader[];
-	/** Finds the other processes of the app on this machine. */
+	/** Finds the processes of the app that the registry may not list. */
 	readonly neighbours: () => Promise<readonly NamedRoute[]>;
 }
 

@@ -1,4 +1,5 @@
 import { channel } from 'node:diagnostics_channel';
+import { hostname } from 'node:os';
 import { endProcess } from './end-process.ts';
 import { onNpmStopped } from './npm-stop.ts';
 import { onStopSignal } from './stop-signals.ts';
@@ -43,6 +44,11 @@ export function announceScript(): void {
 export function processUsage(): { readonly cpuMs: number; readonly residentBytes: number } {
 	const { user, system } = process.cpuUsage();
 	return { cpuMs: Math.round((user + system) / 1_000), residentBytes: process.memoryUsage.rss() };
+}
+
+/** Returns the host name of this machine, container or pod. */
+export function machineName(): string {
+	return hostname();
 }
 
 /** Whether a process with this id runs, and this user may signal it. */

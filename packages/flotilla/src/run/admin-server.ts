@@ -4,22 +4,26 @@ import { AdminServer } from '../admin/server.ts';
 import { administerWork } from '../admin/work-administration.ts';
 import type { Database } from '../host/database.ts';
 import type { Tokens } from '../host/secrets.ts';
+import type { GroupMember } from '../service/database-group.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { administerLeases } from './lease-status.ts';
 import { neighbourRoutes } from './neighbour-routes.ts';
-import { administerProcess } from './process-status.ts';
+import { administerProcess, type ProcessFacts } from './process-status.ts';
+import type { RunOptions } from './run-options.ts';
+import { absentMemberRoutes, gatewayRoutes } from './unlisted-routes.ts';
 
 export interface AdminParts
-	extends Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits'> {
+	extends ProcessFacts,
+		Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits'> {
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly features: readonly FeatureInstance[];
 	readonly token: Tokens | undefined;
 	readonly directory: { readonly path: string };
 	readonly appDir: string | undefined;
-	readonly startedAtMs: number;
-	readonly isSimulated: boolean;
+	readonly adminGateways: RunOptions['adminGateways'];
+	readonly member: GroupMember | undefined;
 }
 
 export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
@@ -32,7 +36,11 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		instance: peers.instance,
 		services: namesOf(services),
 		expected: namesOf(peers.instances === undefined ? services : app.services),
-		neighbours: async () => (isSimulated ? [] : neighbourRoutes(host.disk, app.name, place)),
+		neighbours: async () => [
+			...(isSimulated ? [] : await neighbourRoutes(host.disk, app.name, place)),
+			...(await gatewayRoutes(parts.adminGateways, parts.token)),
+			...absentMemberRoutes(parts.member, namesOf(services)),
+		],
 		loaders: [
 			() => administerProcess(parts, parts),
 			() => administerLeases(parts.databases, parts.limits.leaseMs),

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { httpRoute } from '../admin/http-route.ts';
-import type { NamedRoute } from '../admin/route.ts';
+import { brokenRoute, type NamedRoute } from '../admin/route.ts';
 import type { Disk } from '../host/disk.ts';
 import { readWhole } from '../host/whole-file.ts';
 import { isRunning } from '../node/process.ts';
@@ -29,8 +29,7 @@ export async function neighbourRoutes(
 		return (await Promise.all(others.map(({ path }) => routesTo(disk, path)))).flat();
 	} catch (error) {
 		// A damaged directory is reported, and does not hide the processes that the registry lists.
-		const fail = (): Promise<never> => Promise.reject(error);
-		return [{ name: place.appDir ?? place.dataDir, survey: fail, run: fail }];
+		return [brokenRoute({ name: place.appDir ?? place.dataDir }, error)];
 	}
 }
 

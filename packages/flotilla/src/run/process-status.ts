@@ -1,15 +1,23 @@
 import { type Administration, administer } from '../admin/administer.ts';
 import { ProcessesAdmin } from '../admin/process-contract.ts';
-import { processUsage, thisProcess } from '../node/process.ts';
+import { machineName, processUsage, thisProcess } from '../node/process.ts';
 import { addressesServed } from '../service/app.ts';
 import type { FeatureParts } from '../service/feature.ts';
+import type { Health } from './fleet.ts';
+
+export interface ProcessFacts {
+	readonly startedAtMs: number;
+	readonly isSimulated: boolean;
+	readonly release: string | undefined;
+	readonly health: () => Promise<Health>;
+}
 
 const unmeasured = { processId: 0, busyMs: 0, cpuMs: 0, residentBytes: 0 };
 
 /** Implements `ProcessesAdmin`. A simulated process reports no resource usage, which would differ between runs. */
 export function administerProcess(
 	{ app, services, peers }: Pick<FeatureParts, 'app' | 'services' | 'peers'>,
-	{ startedAtMs, isSimulated }: { readonly startedAtMs: number; readonly isSimulated: boolean },
+	{ startedAtMs, isSimulated, release, health }: ProcessFacts,
 ): Administration {
 	return administer(ProcessesAdmin, {
 		queries: {
@@ -19,14 +27,21 @@ export function administerProcess(
 				serves: addressesServed(services),
 				startedAtMs,
 				endpoint: peers.address ? `${peers.address.host}:${peers.address.port}` : null,
-				...(isSimulated ? unmeasured : measured()),
+				...(isSimulated ? { ...unmeasured, version: release } : measured(release)),
 				links: peers.instances?.links ?? [],
 			}),
+			health,
 		},
 	});
 }
 
-function measured(): typeof unmeasured {
-	const { id, busyMs } = thisProcess();
-	return { processId: id, busyMs: Math.round(busyMs), ...processUsage() };
+function measured(release: string | undefined) {
+	const { id, busyMs, environment } = thisProcess();
+	return {
+		version: release ?? (environment.FLOTILLA_RELEASE || environment.FLOTILLA_IMAGE),
+		machine: machineName(),
+		processId: id,
+		busyMs: Math.round(busyMs),
+		...processUsage(),
+	};
 }

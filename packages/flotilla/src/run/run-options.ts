@@ -76,6 +76,11 @@ export interface RunOptions {
 	 * `NEW,OLD` accepts both. `file:/PATH` names a file, which is read each second.
 	 */
 	readonly adminToken?: string;
+	/**
+	 * Returns the operations ports of the app's gateways as `HOST:PORT`, for each request of an operator. No registry lists
+	 * them, so by default the operator API covers only those of this machine. Needs `adminToken`, which is sent there.
+	 */
+	readonly adminGateways?: () => Promise<readonly string[]>;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
 	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. By default they stay in memory. */
@@ -104,6 +109,7 @@ const runOptions: OptionNames<RunOptions> = {
 	lockStore: true,
 	operations: true,
 	adminToken: true,
+	adminGateways: true,
 	limits: true,
 	host: true,
 	telemetry: true,

@@ -103,6 +103,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			adminToken: secrets.adminToken,
+			adminGateways: options.adminGateways,
 			appDir: options.appDir,
 			isSimulated: options.host !== undefined,
 			observers: observersOf(options, secretFiles),
@@ -198,6 +199,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 		: undefined;
 	const secrets = secretFiles ?? options;
 	checkProcessTokens(secrets.transport?.token, secrets.adminToken);
+	checkAdminGateways(options);
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
@@ -237,6 +239,13 @@ function observersOf(
 
 function hasSecretFiles({ adminToken, transport }: Omit<RunOptions, 'dataDir'>): boolean {
 	return [adminToken, transport?.token, ...Object.values(transport?.tls ?? {})].some(namesFile);
+}
+
+function checkAdminGateways({ adminGateways, adminToken }: Omit<RunOptions, 'dataDir'>): void {
+	if (adminGateways === undefined || adminToken !== undefined) return;
+	const message =
+		"'adminGateways' needs the operator token. Set 'adminToken' or FLOTILLA_ADMIN_TOKEN.";
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransactions'>): number {

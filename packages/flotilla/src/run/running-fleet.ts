@@ -42,6 +42,7 @@ import { HealthCheck } from './health.ts';
 import type * as Networking from './networking.ts';
 import { closeDatabases } from './open-databases.ts';
 import { OperationsPort, type OperationsPortParts } from './operations-port.ts';
+import type { RunOptions } from './run-options.ts';
 
 interface RunningFleetParts {
 	readonly app: App;
@@ -56,6 +57,7 @@ interface RunningFleetParts {
 	readonly admitting: typeof Admitting | undefined;
 	readonly broker: Broker | undefined;
 	readonly adminToken: Tokens | undefined;
+	readonly adminGateways: RunOptions['adminGateways'];
 	readonly isSimulated: boolean;
 	readonly appDir: string | undefined;
 	/** Loaded if the app has external APIs. */
@@ -297,6 +299,8 @@ export class RunningFleet implements Fleet {
 			token: parts.adminToken,
 			features: this.#features,
 			startedAtMs,
+			release: parts.transport?.release,
+			health: () => this.health({ cached: true }),
 		};
 		let loading: Promise<AdminServer> | undefined;
 		const load = (): Promise<AdminServer> => {

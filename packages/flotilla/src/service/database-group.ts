@@ -29,7 +29,10 @@ export interface GroupMemberParts {
 /** A process as a member of a group. Open its databases, `join`, then use them. */
 export interface GroupMember extends Databases {
 	/** Lists the processes of the group that accept calls. */
-	readonly roster: Registry;
+	readonly roster: Registry & {
+		/** The names of the members that it does not list, because they do not respond. */
+		absent(): readonly string[];
+	};
 	readonly feature: FeatureFactory;
 	/** Waits until this member has caught up with a majority. */
 	join(): Promise<void>;

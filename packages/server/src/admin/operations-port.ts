@@ -15,6 +15,7 @@ import { upwards } from '../project/project.ts';
 import { directoriesIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
+import { lookUp } from './look-up.ts';
 
 /** The operations port of a local process, and its token. */
 export interface OperationsPort {
@@ -50,7 +51,9 @@ export function connectTo({ address, data }: TargetArguments): AdminConnection {
 /** @throws {UsageError} `FLOTILLA_ADMIN_TOKEN` is not set. */
 export function remoteEndpoint(url: string): AdminEndpoint {
 	const token = process.env.FLOTILLA_ADMIN_TOKEN;
-	if (token) return { url, token: followSecret('FLOTILLA_ADMIN_TOKEN', token) };
+	if (token) {
+		return { url, token: followSecret('FLOTILLA_ADMIN_TOKEN', token), resolve: () => lookUp(url) };
+	}
 	throw new UsageError('An address needs the operator token of the app. Set FLOTILLA_ADMIN_TOKEN.');
 }
 

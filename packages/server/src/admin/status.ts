@@ -24,12 +24,14 @@ export async function status(options: TargetArguments): Promise<void> {
 	]);
 	const rows = processes.items
 		.toSorted((left, right) => String(left.serves).localeCompare(String(right.serves)))
-		.map(({ app: name, processId, startedAtMs, serves, instance }) => [
+		.map(({ app: name, processId, startedAtMs, serves, instance, machine, version }) => [
 			name,
 			String(processId),
 			duration(Date.now() - startedAtMs),
 			serves.join(', ') || 'the gateway',
 			instance,
+			machine ?? '-',
+			version ?? '-',
 		]);
 	const problems = new Set([
 		...processes.failures.map(describeFailure),
@@ -38,7 +40,10 @@ export async function status(options: TargetArguments): Promise<void> {
 			? [`The event backlog is unknown. ${readers.message}`]
 			: [...readers.failures.map(describeFailure), ...readers.items.flatMap(backlog)]),
 	]);
-	const all = table([['APP', 'PROCESS', 'SINCE', 'RUNS', 'INSTANCE'], ...rows]);
+	const all = table([
+		['APP', 'PROCESS', 'SINCE', 'RUNS', 'INSTANCE', 'MACHINE', 'VERSION'],
+		...rows,
+	]);
 	printRows(processes.items, options.json, () =>
 		[all, ...(problems.size === 0 ? [] : ['', ...problems])].join('\n'),
 	);

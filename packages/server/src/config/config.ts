@@ -106,6 +106,8 @@ export interface Config {
 	readonly operations?: string | Address | false | undefined;
 	/** The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both. Variable: `FLOTILLA_ADMIN_TOKEN`. */
 	readonly adminToken?: string | undefined;
+	/** The operations ports of the gateways, so that operators see them from every machine. A host name stands for all its addresses. Needs `adminToken`. Variable: `FLOTILLA_ADMIN_GATEWAYS`. */
+	readonly adminGateways?: readonly string[] | NonNullable<RunOptions['adminGateways']> | undefined;
 	/** The lowest level that is logged. Default: `info`. Variable: `FLOTILLA_LOG_LEVEL`. */
 	readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | undefined;
 	/** An OTLP/HTTP receiver for the telemetry, local to store it in the data directory, or off. Default: `local` for a whole app or `flotilla up`, if `@flotilla/cli` starts it or `alertWebhook` is set; otherwise `off`. Variable: `FLOTILLA_TELEMETRY`. */

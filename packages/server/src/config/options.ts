@@ -34,10 +34,8 @@ const secret = string(
 );
 const pemFile = path('the path of a PEM file');
 
-const address = either(
-	string('HOST:PORT', (text) => addressOf(text) !== undefined),
-	object('Address', { host: string(), port }, ['host', 'port']),
-);
+const hostAndPort = string('HOST:PORT', (text) => addressOf(text) !== undefined);
+const address = either(hostAndPort, object('Address', { host: string(), port }, ['host', 'port']));
 
 const httpUrl = string(
 	'an HTTP URL without credentials',
@@ -510,6 +508,15 @@ const operations: Options = {
 		description:
 			'The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both.',
 		variable: 'FLOTILLA_ADMIN_TOKEN',
+	},
+	adminGateways: {
+		type: either(
+			list(hostAndPort, 'a list of HOST:PORT'),
+			callback("NonNullable<RunOptions['adminGateways']>", 'a function that returns one'),
+		),
+		description:
+			'The operations ports of the gateways, so that [operators see them](admin.md#reach-an-app) from every machine. A host name stands for all its addresses. Needs `adminToken`.',
+		variable: 'FLOTILLA_ADMIN_GATEWAYS',
 	},
 	logLevel: {
 		type: oneOf('debug', 'info', 'warn', 'error'),

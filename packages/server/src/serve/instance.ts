@@ -7,6 +7,7 @@ import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
 import { groupOf } from '../project/process-groups.ts';
+import { CurrentVerifier } from './current-verifier.ts';
 import { directoriesOf } from './data-directory.ts';
 import { databasesOf } from './database.ts';
 import { defined } from './defined.ts';
@@ -49,9 +50,12 @@ export async function startInstance(launch: Launch): Promise<Server> {
 		...directories,
 		...defined({ databases, telemetry: telemetry?.feature }),
 	};
-	const fleet = opened.use(await runServices(launch, options));
+	const verifier = new CurrentVerifier();
+	const features = listener ? [...app.features, verifier.feature] : app.features;
+	const fleet = opened.use(await runServices({ ...launch, app: { ...app, features } }, options));
 	warnOfIsolatedCrdts(launch, fleet);
-	const gateway = listener && opened.use(await openGateway(settings, fleet, listener));
+	const gateway =
+		listener && opened.use(await openGateway(settings, { fleet, listener, verifier }));
 	if (gateway !== undefined) {
 		opened.use(followConfiguration(launch, fleet, gateway));
 		await writeRunning(fleet, dataDir, { url: gateway.url, hasDeveloper: false });
@@ -105,6 +109,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 		...defined({ serve, logLevel, broker, lockStore, policies, middleware, rerunTransactions }),
 		...defined({
 			adminToken,
+			adminGateways: adminGatewaysOf(settings),
 			lanes: settings.lanes,
 			settings: settings.settings,
 			transport: transportOf(settings),
@@ -126,19 +131,31 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 	return runInMesh(app, { ...options, mesh: { ...mesh, url: mesh.url, lock } });
 }
 
+function adminGatewaysOf({ adminGateways }: Settings): RunOptions['adminGateways'] {
+	if (typeof adminGateways !== 'object') return adminGateways;
+	return async () => (await import('../admin/look-up.ts')).lookUpEach(adminGateways);
+}
+
+interface GatewayParts {
+	readonly fleet: Fleet;
+	readonly listener: GatewayListener;
+	readonly verifier: CurrentVerifier;
+}
+
 async function openGateway(
 	settings: Settings,
-	fleet: Fleet,
-	listener: GatewayListener,
+	{ fleet, listener, verifier }: GatewayParts,
 ): Promise<Gateway> {
 	const { tls, rateStore } = settings;
 	const { gateway } = await import('@flotilla/gateway');
-	return gateway(fleet, {
+	const rules = await gatewayRulesOf(settings, fleet);
+	const opened = await gateway(fleet, {
 		listener,
 		limits: gatewayLimitsOf(settings),
 		...defined({ tls, rateStore, grpc: grpcOf(settings) }),
-		...(await gatewayRulesOf(settings, fleet)),
+		...rules,
 	});
+	return verifier.follow(opened, rules);
 }
 
 function grpcOf({ grpc, projectDir }: Settings): Exclude<Settings['grpc'], false> {

@@ -45,6 +45,12 @@ export class Roster implements Registry {
 		return this.#known.registry.instancesOf(service);
 	}
 
+	absent(): readonly string[] {
+		return (this.#group.status?.members ?? [])
+			.filter(({ address }) => this.#behind.get(address) === null && !this.#offers.get(address))
+			.map(({ name }) => name);
+	}
+
 	/** Shows this process to the others, and begins to follow them. */
 	enter(offer: Offer): void {
 		this.#offer = offer;

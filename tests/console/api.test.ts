@@ -11,9 +11,14 @@ import { found, troubledApp } from './testing-troubled-app.ts';
 const confirmed = { confirm: true } as const;
 
 /** The different statuses that all operations give to a request without input. */
-async function statuses(url: string, headers: Record<string, string>): Promise<number[]> {
+async function statuses(
+	url: string,
+	headers: Record<string, string>,
+	only?: string,
+): Promise<number[]> {
 	const seen = new Set<number>();
-	for (const { http } of Console.operations.values()) {
+	for (const { http, kind } of Console.operations.values()) {
+		if (kind !== (only ?? kind)) continue;
 		const { statusCode, body } = await request(url + http?.path, {
 			method: String(http?.method),
 			headers: { 'content-type': 'application/json', ...headers },
@@ -52,12 +57,15 @@ test('in development this machine needs no token, but pages of strangers and pro
 	assert.ok('/api/v1/traces' in paths && '/api/v1/decide-job' in paths);
 });
 
-test('outside development every operation needs the scope operator', async () => {
+test('outside development every operation needs a role, and every command that of an operator', async () => {
 	const auth = async (scope: string) => ({ subject: 'ada', issuer: 'test', scopes: [scope] });
 	await using app = await troubledApp({ isDevelopment: false, auth });
 	const withToken = (token: string) => statuses(app.url, { authorization: `Bearer ${token}` });
 	assert.deepEqual(await statuses(app.url, {}), [401]);
 	assert.deepEqual(await withToken('user'), [403]);
+	const viewer = { authorization: 'Bearer viewer' };
+	assert.deepEqual(await statuses(app.url, viewer, 'query'), admitted);
+	assert.deepEqual(await statuses(app.url, viewer, 'command'), [403]);
 	assert.deepEqual(await withToken('operator'), admitted);
 	assert.deepEqual(await withToken(app.token), admitted);
 	assert.equal((await stat(join(app.data, 'telemetry/console-token'))).mode & 0o777, 0o600);

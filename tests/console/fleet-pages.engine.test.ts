@@ -41,11 +41,11 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 	};
 
 	await t.test(
-		'Work shows a lock with its waiter, a transaction in doubt, and a member that is unavailable',
+		'Work shows a lock with its waiter and a transaction in doubt, and Processes a lost member',
 		async () => {
 			await using opened = new AsyncDisposableStack();
 			const members = await freeAddresses(['a', 'b', 'c']);
-			const transport = { token: 'the token of this test, which is long enough' };
+			const transport = { token: 'the token of this test, which is long enough', release: '1.4.0' };
 			const start = async (member: string) =>
 				opened.use(
 					await run(office(), {
@@ -78,14 +78,23 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 			void Promise.allSettled([write(), write()]);
 
 			await row(/^annual report lock reports .* m?s \S+/);
-			await row(/^c .* unreachable$/);
-			await row(/^[ab] .* leader \d+ 0 entries$/);
 			await page
 				.getByRole('region', { name: 'in doubt' })
 				.getByText(/exchange\s*owes the decision/)
 				.waitFor();
 			await page.setViewportSize({ width: 1_440, height: 1_300 });
 			await check(tab, 'coordination');
+
+			await page.keyboard.type('gp');
+			await row(/^c .* unreachable$/);
+			await row(/^[ab] .* leader \d+ 0 entries$/);
+			await row(/^reports@1 member [ab] leader .* 1\.4\.0 ready .* % .* % .* MB$/);
+			await page
+				.getByRole('region', { name: 'Unreachable' })
+				.getByText(/^reports \(/)
+				.first()
+				.waitFor();
+			await check(tab, 'processes');
 		},
 	);
 
@@ -115,6 +124,21 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 		});
 		await page.waitForURL(/fromMs=\d+&toMs=\d+/);
 	});
+
+	await t.test(
+		'a viewer sees its name, and cannot press the buttons that change something',
+		async () => {
+			const auth = async () => ({ subject: 'grace', issuer: 'test', scopes: ['viewer'] });
+			await using guarded = await troubledApp({ auth });
+			await guarded.plan({ guest: 'ada' });
+			await using other = await browser.open(`${guarded.url}/#/work`);
+			await other.page.evaluate("sessionStorage.setItem('flotilla-console-token', 'any')");
+			await other.page.reload();
+			await other.page.getByText(/grace\s*read-only/).waitFor();
+			await other.page.getByRole('button', { name: 'Discard', disabled: true }).first().waitFor();
+			await other.picture('console-viewer');
+		},
+	);
 
 	await t.test('Mesh shows the calls that were allowed, were denied, and would be', async () => {
 		await using mesh = await TestMesh.open();

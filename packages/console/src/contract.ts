@@ -15,6 +15,8 @@ import {
 	JobFilter,
 	JobSummary,
 	LockStatus,
+	ProcessHealth,
+	ProcessStatus,
 	ReaderStatus,
 	SagaFilter,
 	SagaSummary,
@@ -24,7 +26,6 @@ import { contract, error } from 'flotilla/client';
 import { z } from 'zod';
 import { limits } from './limits.ts';
 
-const auth = 'operator';
 const name = z.string().min(1).max(limits.nameLength);
 const processName = name.describe('As `faults` names it.');
 
@@ -71,11 +72,20 @@ const Work = z.object({
 	sagas: z.array(ofService(SagaSummary)),
 	transactions: z.array(ofService(TransactionInDoubt)).describe('Once for each participant.'),
 	locks: z.array(ofService(LockStatus)),
-	groups: z.array(GroupStatus),
 });
 
 /** The work that is waiting in the app now. */
 export type Work = z.infer<typeof Work>;
+
+const FleetStatus = z.object({
+	nowMs: z.number().describe('When the processes were asked.'),
+	processes: z.array(ProcessStatus.and(z.object({ health: ProcessHealth.optional() }))),
+	unreachable: z.array(z.object({ name: z.string(), reason: z.string() })),
+	groups: z.array(GroupStatus.and(z.object({ instance: z.string() }))),
+});
+
+/** The processes of the app now, and its replicated group as each member sees it. */
+export type FleetStatus = z.infer<typeof FleetStatus>;
 
 const BulkProposal = z.object({
 	list: z.enum(['sagas', 'jobs', 'work']),
@@ -114,7 +124,7 @@ const pageOf = <Item extends z.ZodType>(item: Item) =>
 	});
 
 const get = (path: string, description: string) =>
-	({ description, auth, http: `GET /${path}` }) as const;
+	({ description, auth: 'viewer', http: `GET /${path}` }) as const;
 
 const stored = <Name extends QueryName>(query: Name, description: string) => ({
 	...get(query, description),
@@ -125,7 +135,7 @@ const stored = <Name extends QueryName>(query: Name, description: string) => ({
 const change = <Fields extends z.ZodRawShape>(path: string, description: string, fields: Fields) =>
 	({
 		description,
-		auth,
+		auth: 'operator',
 		http: `POST /${path}`,
 		input: z
 			.object({ confirm: z.literal(true).describe('States that you mean it.') })
@@ -163,8 +173,19 @@ export const Console = contract('console', {
 		slos: stored('slos', 'Lists the SLOs of operations.'),
 		alerts: stored('alerts', 'Lists missed SLOs.'),
 		status: stored('status', 'Returns the size of the store and its warnings.'),
+		session: {
+			...get('session', 'Returns the name and the role of the caller.'),
+			input: z.object({}),
+			output: z.object({ subject: z.string(), role: z.enum(['viewer', 'operator']) }),
+		},
+		fleet: {
+			...get('fleet', 'Lists the running processes, and those that do not respond.'),
+			input: z.object({}),
+			output: FleetStatus,
+			timeoutMs: 3 * limits.healthMs,
+		},
 		work: {
-			...get('work', 'Lists waiting events, jobs, sagas, transactions, locks and members.'),
+			...get('work', 'Lists waiting events, jobs, sagas, transactions and locks.'),
 			input: z.object({}),
 			output: Work,
 		},
@@ -238,7 +259,7 @@ export const Console = contract('console', {
 		}),
 		prepareBulk: {
 			description: 'Begins to count the items of a bulk action. It changes nothing.',
-			auth,
+			auth: 'operator',
 			http: 'POST /prepare-bulk',
 			input: BulkProposal,
 			output: z.object({ id: z.string() }),

@@ -10,6 +10,10 @@ export const limits = {
 	questionMs: 2_000,
 	/** If a process takes longer to respond to a change, the outcome is unknown. */
 	changeMs: 8_000,
+	/** The wait for the health of a process, whose checks take up to 5 seconds by default. */
+	healthMs: 7_000,
+	/** The tokens that the app verifies at once; further requests get 503. Strangers must not fill its operations port. */
+	verificationsInFlight: 32,
 	/** The longest fault. */
 	faultSeconds: 300,
 	/** The entries of the audit log; the oldest go. */

@@ -1,4 +1,4 @@
-import type { Verifier } from '@flotilla/gateway';
+import type { GatewayTlsOptions, Verifier } from '@flotilla/gateway';
 import type { Collector } from '@flotilla/opentelemetry/collector';
 import type { AdminEndpoint } from 'flotilla/admin';
 import type { InjectFault } from './faults.ts';
@@ -9,9 +9,14 @@ export interface ConsoleOptions {
 	readonly collector: Collector;
 	/** The directory of the collector. The console keeps its token and its audit log there. */
 	readonly directory: string;
-	/** Whether everybody on this machine is an operator; never with `NODE_ENV=production`. Others always need the scope `operator`. */
+	/** Whether everybody on this machine is an operator; never with `NODE_ENV=production`. Others always sign in. */
 	readonly isDevelopment: boolean;
-	/** Verifies other credentials than the console's own token, so that the audit log names people. */
+	/** The PEM files with which the console serves only HTTPS. It follows their renewal. OTLP on its port stays plain. */
+	readonly tls?: GatewayTlsOptions | undefined;
+	/**
+	 * Verifies other credentials than the console's own token, and gives the scope `viewer` or `operator`. By default a
+	 * gateway of the app verifies tokens, which need `console:viewer` or `console:operator`.
+	 */
 	readonly auth?: Verifier | undefined;
 	/** Returns the data directories of the processes whose work it shows. No other user may be able to write to them. */
 	readonly dataDirectories: () => readonly string[];

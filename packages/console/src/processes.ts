@@ -36,9 +36,11 @@ export async function processesOn(
 export function connectTo(
 	local: readonly LocalProcess[],
 	remote: AdminEndpoint | undefined,
+	overrides: Pick<AdminEndpoint, 'forward'> = {},
 ): AdminConnection | undefined {
 	const endpoints = [...localEndpoints(local), ...(remote ? [remote] : [])];
-	return endpoints.length === 0 ? undefined : connectAdmin(endpoints);
+	if (endpoints.length === 0) return undefined;
+	return connectAdmin(endpoints.map((endpoint) => ({ ...endpoint, ...overrides })));
 }
 
 async function processOn(data: string): Promise<readonly LocalProcess[]> {

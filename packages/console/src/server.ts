@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { bearerToken, credentials, gateway, loopback } from '@flotilla/gateway';
+import { gateway } from '@flotilla/gateway';
 import { app } from 'flotilla';
 import { run } from 'flotilla/run';
+import { consoleVerifier } from './access.ts';
 import { AuditLog } from './audit-log.ts';
 import { BulkActions } from './bulk-actions.ts';
 import { Faults } from './faults.ts';
@@ -11,21 +12,14 @@ import { consoleService } from './service.ts';
 
 const page = new URL('../dist/page/', import.meta.url);
 
-const operator = (subject: string) => ({ subject, issuer: 'console', scopes: ['operator'] });
-
 /** Runs the console as a separate app behind a gateway, so its requests are not among the telemetry that it shows. */
 export async function serveConsole(
 	options: ConsoleOptions,
 	token: string,
 ): Promise<AsyncDisposable> {
-	const { collector, directory, injectFault } = options;
-	const isDevelopment = options.isDevelopment && process.env.NODE_ENV !== 'production';
+	const { collector, directory, injectFault, tls } = options;
 	const { store, listener } = collector;
-	const auth = credentials(
-		bearerToken({ token, principal: operator('console-token') }),
-		...(options.auth ? [options.auth] : []),
-		...(isDevelopment ? [loopback({ principal: operator('developer') })] : []),
-	);
+	const auth = consoleVerifier(options, token);
 	await using opened = new AsyncDisposableStack();
 	const audit = opened.use(new AuditLog(join(directory, 'audit.sqlite')));
 	const service = consoleService({
@@ -47,6 +41,7 @@ export async function serveConsole(
 		await gateway(fleet, {
 			listener,
 			auth,
+			...(tls && { tls }),
 			title: 'Flotilla console',
 			pages: [{ at: '/', directory: page }],
 			limits: { drainMs: 1_000 },

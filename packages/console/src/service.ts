@@ -16,6 +16,7 @@ import type { AuditLog } from './audit-log.ts';
 import type { BulkActions } from './bulk-actions.ts';
 import { type AuditEntry, Console } from './contract.ts';
 import type { Faults } from './faults.ts';
+import { readFleet } from './fleet.ts';
 import { limits } from './limits.ts';
 import { connectTo, type LocalProcess } from './processes.ts';
 import { Lists, nowhere, readWork, search } from './work.ts';
@@ -56,6 +57,11 @@ export function consoleService(parts: ConsoleParts): Service {
 		queries: {
 			...queriesOf(store),
 			trace: async (input) => ({ trace: await store.trace(input) }),
+			session: (_, { principal }) => ({
+				subject: nameOf(principal),
+				role: principal?.scopes.includes('operator') ? 'operator' : 'viewer',
+			}),
+			fleet: async () => readFleet(await connect()),
 			work: async () => readWork(await connect()),
 			sagas: async ({ service, cursor, ...filter }, { errors }) => {
 				const { list } = adminClient(SagasAdmin, await connect());

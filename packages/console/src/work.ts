@@ -12,7 +12,6 @@ import {
 	LeasesAdmin,
 	LocksAdmin,
 	ProcessesAdmin,
-	ReplicationAdmin,
 	SagasAdmin,
 	TransactionsAdmin,
 	WorkAdmin,
@@ -76,31 +75,29 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 	const listWork = adminClient(WorkAdmin, app).list;
 	const listJobs = adminClient(JobsAdmin, app).list;
 	const listSagas = adminClient(SagasAdmin, app).list;
-	const [processes, readers, failed, jobs, sagas, transactions, locks, leases, groups] =
-		await Promise.all([
-			lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
-			lists.all('subscribers', (page) => adminClient(EventsAdmin, app).readers({}, page)),
-			lists.first(
-				'pieces of failed work',
-				(page) => listWork({ state: 'failed' }, page),
-				(page) => listWork({ state: 'retrying' }, page),
-			),
-			lists.first(
-				'jobs',
-				(page) => listJobs({ failing: true }, page),
-				(page) => listJobs({ failing: false }, page),
-			),
-			lists.first(
-				'sagas',
-				(page) => listSagas({ failing: true }, page),
-				(page) => listSagas({ failing: false, open: true }, page),
-				(page) => listSagas({ open: false }, page),
-			),
-			lists.first('transactions', (page) => adminClient(TransactionsAdmin, app).list({}, page)),
-			lists.first('locks', (page) => adminClient(LocksAdmin, app).list({}, page)),
-			lists.first('leases', (page) => adminClient(LeasesAdmin, app).list({}, page)),
-			lists.all('members', (page) => adminClient(ReplicationAdmin, app).status({}, page)),
-		]);
+	const [processes, readers, failed, jobs, sagas, transactions, locks, leases] = await Promise.all([
+		lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
+		lists.all('subscribers', (page) => adminClient(EventsAdmin, app).readers({}, page)),
+		lists.first(
+			'pieces of failed work',
+			(page) => listWork({ state: 'failed' }, page),
+			(page) => listWork({ state: 'retrying' }, page),
+		),
+		lists.first(
+			'jobs',
+			(page) => listJobs({ failing: true }, page),
+			(page) => listJobs({ failing: false }, page),
+		),
+		lists.first(
+			'sagas',
+			(page) => listSagas({ failing: true }, page),
+			(page) => listSagas({ failing: false, open: true }, page),
+			(page) => listSagas({ open: false }, page),
+		),
+		lists.first('transactions', (page) => adminClient(TransactionsAdmin, app).list({}, page)),
+		lists.first('locks', (page) => adminClient(LocksAdmin, app).list({}, page)),
+		lists.first('leases', (page) => adminClient(LeasesAdmin, app).list({}, page)),
+	]);
 	return {
 		asked: processes.length,
 		unreachable: [...lists.unreachable],
@@ -120,7 +117,6 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 				waiters: [],
 			})),
 		],
-		groups: [...groups],
 	};
 }
 
@@ -130,7 +126,7 @@ export const nowhere: AdminConnection = {
 };
 
 /** A local process has the name of its data directory, as on the other pages. */
-function placeOf({ process, services }: AdminFailure): string {
+export function placeOf({ process, services }: AdminFailure): string {
 	if (process === undefined) return services.join(', ');
 	if (isAbsolute(process)) return basename(process);
 	return services.length === 0 ? process : `${services.join(', ')} (${process})`;

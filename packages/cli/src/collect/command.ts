@@ -24,6 +24,11 @@ export function addCollect(cli: Command): void {
 				'FLOTILLA_ALERT_WEBHOOK',
 			),
 		)
+		.option(
+			'--tls-certificate <FILE>',
+			'a PEM certificate, with which the console serves only HTTPS',
+		)
+		.option('--tls-private-key <FILE>', 'the private key of that certificate')
 		.option('--json', 'print the address as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (request: CollectRequest) => {
@@ -38,4 +43,5 @@ Examples:
   flotilla run --telemetry http://10.0.0.2:4318
 
 With FLOTILLA_TELEMETRY_TOKEN, senders need OTEL_EXPORTER_OTLP_HEADERS=authorization=Bearer%20TOKEN.
-Exit codes: 0 stopped by SIGTERM or Ctrl-C, 1 it could not start`;
+With FLOTILLA_ADMIN_ADDRESS and FLOTILLA_ADMIN_TOKEN, the console operates an app on other machines.
+Exit codes: 0 stopped by SIGTERM or Ctrl-C, 1 it could not start, 2 an option is unusable`;

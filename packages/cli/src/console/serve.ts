@@ -6,7 +6,7 @@ import { findOperationsPorts, remoteEndpoint } from '@flotilla/server/admin';
 import { warn } from '@flotilla/server/cli';
 import { telemetryDirectory } from '@flotilla/server/project';
 
-interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
+interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault' | 'tls'> {
 	/** The data directory with the telemetry. */
 	readonly data: string;
 	/** The data directories of processes or fleets, as `--data` names them; `undefined` for all that run here. */

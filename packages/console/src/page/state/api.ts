@@ -30,6 +30,8 @@ const RESPONSE_TIMEOUT_MS = 20_000;
 
 export const token = signal(recall('sessionStorage', TOKEN_NAME) ?? '');
 export const isLockedOut = signal(false);
+/** Only disables buttons: the server checks the role. */
+export const isReadOnly = signal(false);
 const changesMade = signal(0);
 
 export function signIn(given: string): void {

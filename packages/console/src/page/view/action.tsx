@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import type { InputOf } from 'flotilla/client';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Commands, newKey, send } from '../state/api.ts';
+import { type Commands, isReadOnly, newKey, send } from '../state/api.ts';
 import { Notice } from './elements.tsx';
 
 interface Proposal {
@@ -28,7 +28,7 @@ export function Action<Name extends keyof Commands>(
 		proposed.value = proposal;
 	};
 	return (
-		<button type="button" onClick={propose}>
+		<button type="button" disabled={isReadOnly.value} onClick={propose}>
 			{proposal.label}
 		</button>
 	);

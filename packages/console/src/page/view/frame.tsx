@@ -1,5 +1,5 @@
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
-import { isLockedOut, signIn, token, useQuery } from '../state/api.ts';
+import { isLockedOut, token, useQuery } from '../state/api.ts';
 import { change, linkTo, pageName, parameters } from '../state/location.ts';
 import { toggleColourScheme } from '../state/preferences.ts';
 import { isLive, setClock, timeRange, USUAL_MINUTES } from '../state/time.ts';
@@ -9,7 +9,7 @@ import { bytes, duration, time } from './format.ts';
 import { Icon } from './icon.tsx';
 import { type Page, pages } from './pages.ts';
 import { listenForShortcuts } from './shortcuts.ts';
-import { SignIn } from './sign-in.tsx';
+import { Session, SignIn } from './sign-in.tsx';
 
 const RANGES_MINUTES = [1, 5, 15, 60, 360, 1_440, 10_080, 43_200];
 
@@ -55,17 +55,7 @@ function SignedIn() {
 					>
 						<Icon name="scheme" />
 					</button>
-					{token.value && (
-						<button
-							type="button"
-							onClick={() => {
-								signIn('');
-								location.reload();
-							}}
-						>
-							Sign out
-						</button>
-					)}
+					{token.value && <Session />}
 				</header>
 				{status?.warnings.map((warning) => (
 					<Notice key={warning} tone="warn">

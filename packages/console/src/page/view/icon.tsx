@@ -3,6 +3,7 @@ const PATHS = {
 	traces: 'M3 5h13M7 10h14M9 15h6M13 20h6',
 	logs: 'M4 6h1M9 6h11M4 12h1M9 12h11M4 18h1M9 18h7',
 	metrics: 'M3 3v18h18M7 15l4-5 4 3 5-7',
+	processes: 'M3 4h18v6H3zM3 14h18v6H3zM7 7h1M7 17h1',
 	work: 'M3 13l3-8h12l3 8v6H3zM3 13h5l2 3h4l2-3h5',
 	alerts: 'M4 17h16l-2-3V9A6 6 0 0 0 6 9v5zM10 21h4',
 	runs: 'M4 8h15l-4-4M20 16H5l4 4',

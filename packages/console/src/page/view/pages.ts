@@ -6,6 +6,7 @@ import { LogsPage } from '../logs/logs-page.tsx';
 import { MapPage } from '../map/map-page.tsx';
 import { MeshPage } from '../mesh/mesh-page.tsx';
 import { MetricsPage } from '../metrics/metrics-page.tsx';
+import { ProcessesPage } from '../processes/processes-page.tsx';
 import { RunsPage } from '../runs/runs-page.tsx';
 import { TracesPage } from '../traces/traces-page.tsx';
 import { WorkPage } from '../work/work-page.tsx';
@@ -26,6 +27,7 @@ export const pages: readonly [Page, ...Page[]] = [
 	{ name: 'traces', title: 'Traces', key: 't', View: TracesPage, hasRange: true },
 	{ name: 'logs', title: 'Logs', key: 'l', View: LogsPage, hasRange: true },
 	{ name: 'metrics', title: 'Metrics', key: 'e', View: MetricsPage, hasRange: true },
+	{ name: 'processes', title: 'Processes', key: 'p', View: ProcessesPage },
 	{ name: 'work', title: 'Work', key: 'w', View: WorkPage },
 	{ name: 'alerts', title: 'Alerts', key: 'a', View: AlertsPage, hasRange: true },
 	{ name: 'runs', title: 'Runs', key: 'r', View: RunsPage },

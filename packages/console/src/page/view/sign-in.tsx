@@ -1,5 +1,6 @@
-import { signIn, token } from '../state/api.ts';
-import { Notice } from './elements.tsx';
+import { useLayoutEffect } from 'preact/hooks';
+import { isReadOnly, signIn, token, useQuery } from '../state/api.ts';
+import { Badge, Notice } from './elements.tsx';
 
 export function SignIn() {
 	const submit = (event: SubmitEvent): void => {
@@ -11,8 +12,9 @@ export function SignIn() {
 			<form class="card padded" onSubmit={submit}>
 				<h1>Flotilla console</h1>
 				<p>
-					Sign in with a token that has the scope <code>operator</code>. The collector keeps one in
-					the file <code>console-token</code> in its directory.
+					Sign in with a token of your app that has the scope <code>console:viewer</code> or{' '}
+					<code>console:operator</code>. The collector keeps another one in the file{' '}
+					<code>console-token</code> in its directory.
 				</p>
 				{token.value && (
 					<Notice tone="bad">The token is invalid, has expired, or lacks the scope.</Notice>
@@ -26,5 +28,26 @@ export function SignIn() {
 				</button>
 			</form>
 		</main>
+	);
+}
+
+/** The user who has signed in. */
+export function Session() {
+	const session = useQuery('session', {}, { everyMs: 60_000 }).value;
+	useLayoutEffect(() => {
+		isReadOnly.value = session?.role === 'viewer';
+	}, [session]);
+	const signOut = (): void => {
+		signIn('');
+		location.reload();
+	};
+	return (
+		<>
+			<span class="quiet">{session?.subject}</span>
+			{isReadOnly.value && <Badge>read-only</Badge>}
+			<button type="button" onClick={signOut}>
+				Sign out
+			</button>
+		</>
 	);
 }

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { BulkAction, BulkProposal } from '../../contract.ts';
-import { newKey, send, useQuery } from '../state/api.ts';
+import { isReadOnly, newKey, send, useQuery } from '../state/api.ts';
 import { Action, Dialog } from '../view/action.tsx';
 import { Badge, Card, ErrorText, Meter, Notice, type Tone } from '../view/elements.tsx';
 import { count, counted, duration } from '../view/format.ts';
@@ -43,7 +43,7 @@ export function BulkButton({ label, ...proposal }: BulkProposal & { readonly lab
 		proposed.value = proposal;
 	};
 	return (
-		<button type="button" onClick={propose}>
+		<button type="button" disabled={isReadOnly.value} onClick={propose}>
 			{label ?? `${ACTIONS[proposal.action].verb} all`}…
 		</button>
 	);

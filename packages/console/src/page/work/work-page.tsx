@@ -4,7 +4,7 @@ import { parameters } from '../state/location.ts';
 import { Facts, Loaded, Notice } from '../view/elements.tsx';
 import { count } from '../view/format.ts';
 import { BulkActions } from './bulk.tsx';
-import { Locks, Members, Transactions } from './coordination.tsx';
+import { Locks, Transactions } from './coordination.tsx';
 import { FailedWork } from './failed-work.tsx';
 import { JobFinder, SagaFinder } from './finder.tsx';
 import { Jobs, Readers } from './queues.tsx';
@@ -36,7 +36,7 @@ function Overview() {
 
 function AllWork(work: Result<'work'>) {
 	const { asked, unreachable, truncated } = work;
-	const { readers, failed, jobs, sagas, transactions, locks, groups } = work;
+	const { readers, failed, jobs, sagas, transactions, locks } = work;
 	if (asked === 0)
 		return (
 			<p class="card empty">
@@ -73,7 +73,6 @@ function AllWork(work: Result<'work'>) {
 			<Jobs {...work} />
 			<Readers {...work} />
 			{locks.length > 0 && <Locks {...work} />}
-			<Members groups={groups} />
 		</>
 	);
 }

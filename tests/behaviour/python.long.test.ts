@@ -8,10 +8,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { type Collector, openCollector } from '@flotilla/opentelemetry/collector';
 import { Orders, Recommendations, Users } from '@shop/contracts';
 import { app } from 'flotilla';
 import { httpClient } from 'flotilla/client';
 import { type Fleet, fileRegistry, run } from 'flotilla/run';
+import { found } from '../console/testing-troubled-app.ts';
 import { type Running, startInShell } from '../packages/running.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -40,9 +42,17 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	const elsewhere = join(data, 'elsewhere.json');
 	await writeFile(elsewhere, JSON.stringify({ recommendations: [wire.address] }));
 	const registry = join(data, 'shop.instances.json');
+	const collector = opened.use(
+		await openCollector({ directory: join(data, 'kept'), port: 0, token }),
+	);
+	const env = {
+		...process.env,
+		FLOTILLA_TELEMETRY: collector.url,
+		OTEL_EXPORTER_OTLP_HEADERS: `authorization=${encodeURIComponent(`Bearer ${token}`)}`,
+	};
 	const python = async (secret = `${token},an old token of Python`): Promise<Running> => {
 		const line = `python3 ${directory}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.db`;
-		const running = startInShell(line, root, { ...process.env, FLOTILLA_FLEET_TOKEN: secret });
+		const running = startInShell(line, root, { ...env, FLOTILLA_FLEET_TOKEN: secret });
 		opened.use(running);
 		const [, port] = await running.says(/listens at 127\.0\.0\.1:(\d+)/);
 		wire.port = Number(port);
@@ -55,7 +65,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	const up = startInShell(
 		`${process.execPath} --conditions=flotilla-src packages/flotilla/bin/flotilla.js up --config examples/shop/app/src/fleet.config.ts --port 0 --data ${data}`,
 		root,
-		{ ...process.env, FLOTILLA_FLEET_TOKEN: `file:${data}/token`, FLOTILLA_REGISTRY: elsewhere },
+		{ ...env, FLOTILLA_FLEET_TOKEN: `file:${data}/token`, FLOTILLA_REGISTRY: elsewhere },
 	);
 	opened.use(up);
 	const [, url = ''] = await up.says(/OpenAPI +(http:\S+)\/openapi\.json/);
@@ -113,9 +123,39 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	}
 	assert.deepEqual(known(await overHttp()), expected);
 
+	await order(url, ['COF-001']);
+	await checkTelemetry(collector);
+
 	const deaf = await python('a token that is another one');
 	await deaf.says(/not subscribed to orders@1 yet: .*FLOTILLA_UNAUTHENTICATED/);
 });
+
+/** Waits for the log of the service, and for a trace that leads into it and out again. */
+async function checkTelemetry({ store }: Collector): Promise<void> {
+	const service = 'recommendations';
+	await found(
+		() => store.logs({ service, level: 'warn' }),
+		({ rows }) => rows[0],
+	);
+	await found(
+		() => store.operations({ service }),
+		({ rows }) => rows.find(({ kind }) => kind === 'consumer'),
+	);
+	const paths = async (): Promise<string[]> => {
+		const { rows } = await store.traces({ service });
+		const traces = await Promise.all(rows.map(({ traceId }) => store.trace({ traceId })));
+		const spans = new Map(
+			traces.flatMap((trace) => trace?.spans ?? []).map((one) => [one.spanId, one]),
+		);
+		const pathTo = (id = ''): string => {
+			const span = spans.get(id);
+			return span ? `${pathTo(span.parentId)} ${span.service}:${span.kind}` : '';
+		};
+		return [...spans.keys()].map(pathTo);
+	};
+	const wanted = ':client recommendations:server recommendations:client products:server';
+	await found(paths, (all) => all.some((path) => path.endsWith(wanted)));
+}
 
 /** Orders one piece of each product as a new customer. */
 async function order(url: string, skus: readonly string[]): Promise<void> {

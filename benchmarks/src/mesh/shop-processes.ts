@@ -75,7 +75,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 				`--listen=${python}`,
 				`--data=${directory}/python.sqlite`,
 			],
-			environment,
+			{ ...environment, FLOTILLA_TELEMETRY: 'off' },
 		);
 		this.url = (await join('gateway', run('none'))).url;
 	}

@@ -6,12 +6,15 @@ import hmac
 import json
 import logging
 import math
+import os
 import random
 import re
 import secrets
 import signal
 import ssl
 import struct
+
+import telemetry
 
 GREETING, HELLO, WELCOME, CLOSING, PING, PONG, DRAINING = range(1, 8)
 REQUEST, CANCEL, CREDIT, MESSAGE = range(16, 20)
@@ -22,7 +25,7 @@ CALL_HEAD = struct.Struct(">16s8sdBBHI")
 CALL_FLAGS = {"sampled": 1, "internal": 2, "background": 4, "accepted": 32}
 CALL_OPTIONS = ("from", "principal", "principalToken", "clientAddress", "tracestate", "schemaVersion")
 # A nested call inherits these from the call that is being served.
-PASSED_ON = ("principal", "principalToken", "clientAddress", "background", "accepted", "traceId", "sampled", "tracestate")
+PASSED_ON = ("principal", "principalToken", "clientAddress", "background", "accepted", "sampled", "tracestate")
 
 FRAME_BYTES = 16_777_216
 HANDSHAKE_BYTES = 16_384
@@ -83,7 +86,7 @@ def encode_call(call):
     """The content of a call, from the fields that `decode_call` returns. Only `to` is required."""
     address = call["to"].encode()
     options = bytes_of({name: call[name] for name in CALL_OPTIONS if name in call} or None)
-    trace = call.get("traceId") or secrets.token_bytes(16), secrets.token_bytes(8)
+    trace = call.get("traceId") or secrets.token_bytes(16), call.get("spanId") or secrets.token_bytes(8)
     flags = sum(bit for name, bit in CALL_FLAGS.items() if call.get(name))
     timeout, depth = call.get("timeoutMs", math.inf), min(call.get("depth", 0), 255)
     head = CALL_HEAD.pack(*trace, timeout, flags, depth, len(address), len(options))
@@ -93,7 +96,7 @@ def encode_call(call):
 def decode_call(content):
     if len(content) < CALL_HEAD.size:
         raise malformed("it is shorter than the head of a call")
-    trace_id, _, timeout, flags, depth, address_size, options_size = CALL_HEAD.unpack_from(content)
+    trace_id, span_id, timeout, flags, depth, address_size, options_size = CALL_HEAD.unpack_from(content)
     options_at = CALL_HEAD.size + address_size
     input_at = options_at + options_size
     if input_at > len(content) or not timeout >= 0:
@@ -106,10 +109,17 @@ def decode_call(content):
         **{name: bool(flags & bit) for name, bit in CALL_FLAGS.items()},
         "to": content[CALL_HEAD.size : options_at].decode(errors="replace"),
         "traceId": trace_id if any(trace_id) else None,
+        "spanId": span_id if any(span_id) else None,
         "timeoutMs": timeout,
         "depth": depth,
         "input": json_of(content[input_at:] or b"null"),
     }
+
+
+def parent_of(event):
+    """The ids of the span that emitted an event."""
+    found = re.match(r"00-([0-9a-f]{32})-([0-9a-f]{16})-", event.get("context", {}).get("traceparent", ""))
+    return {"traceId": bytes.fromhex(found[1]), "spanId": bytes.fromhex(found[2])} if found else {}
 
 
 def error_of(body):
@@ -342,7 +352,8 @@ class Call:
             **{"from": self.caller, "internal": True, "depth": self.request["depth"] + 1, **passed_on},
         }
         try:
-            return await self.fleet.ask(address.split("/")[0], "call", encode_call(call), seconds)
+            with telemetry.span(address, telemetry.CLIENT, self.request, Rejection) as ids:
+                return await self.fleet.ask(address.split("/")[0], "call", encode_call({**call, **ids}), seconds)
         except FlotillaError as error:
             # Says that not this service failed, so that callers do not avoid its instances.
             error.body["details"].setdefault("operation", address)
@@ -381,6 +392,9 @@ class Service:
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, stopped.set)
         server = await self.start(host, port, registry, token, mesh)
+        collector = os.environ.get("FLOTILLA_TELEMETRY") or "off"
+        if collector != "off":
+            telemetry.Exporter(collector, self.name, self.member.instance).start()
         host, port = server.sockets[0].getsockname()[:2]
         print(f"{self.name}@{self.version} listens at {host}:{port}", flush=True)
         await stopped.wait()
@@ -491,10 +505,11 @@ class Service:
         handler, auth = self.queries[request["to"]]
         if auth != "public" and not request.get("internal"):
             check_scope(request.get("principal"), auth)
-        call = Call(self, request)
         try:
-            async with asyncio.timeout_at(call.ends_at):
-                return await handler(request.get("input"), call)
+            with telemetry.span(request["to"], telemetry.SERVER, request, Rejection) as ids:
+                call = Call(self, {**request, **ids})
+                async with asyncio.timeout_at(call.ends_at):
+                    return await handler(request.get("input"), call)
         except TimeoutError:
             raise FlotillaError("FLOTILLA_DEADLINE_EXCEEDED", f"{request['to']} took too long.") from None
 
@@ -507,7 +522,8 @@ class Service:
             raise FlotillaError("FLOTILLA_NOT_LISTENING", f"{self.name} does not subscribe to {event['event']}.")
         if event.get("schemaVersion", 1) != 1:
             raise FlotillaError("FLOTILLA_EVENT_UNREADABLE", f"{self.name} reads only schema version 1 of {event['event']}.")
-        self.subscribers[event["event"]](event)
+        with telemetry.span(f"{self.name} on {event['event']}", telemetry.CONSUMER, parent_of(event)):
+            self.subscribers[event["event"]](event)
 
 
 async def reject(code, message):

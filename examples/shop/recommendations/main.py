@@ -95,6 +95,8 @@ def fleet_token():
 
 if __name__ == "__main__":
     logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
+    # The collector of `flotilla up`.
+    os.environ.setdefault("FLOTILLA_TELEMETRY", "http://127.0.0.1:4318")
     given = parser.parse_args()
     host, port = given.listen.rsplit(":", 1)
     database = open_database(given.data)

@@ -1,12 +1,20 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, mkdtempDisposableSync, renameSync } from 'node:fs';
+import {
+	appendFileSync,
+	existsSync,
+	globSync,
+	mkdtempDisposableSync,
+	readFileSync,
+	renameSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { ended, flotilla, inDirectory } from '../sim/testing-command.ts';
 import { LAUNCHER } from './layout.ts';
+import { BUNDLE } from './runtime/manifest.ts';
 
 const PROJECT = {
 	'package.json': '{ "type": "module" }',
@@ -100,6 +108,27 @@ for (const command of ['run', 'up']) {
 		assert.doesNotMatch(stderr, /Telemetry is not kept/);
 	});
 }
+
+test('a build collects telemetry and serves the console, without a simulator or injected faults', async () => {
+	const data = `--data=${join(scratch.path, 'console')}`;
+	const child = start(['collect', '--json', '--port=0', data], { FLOTILLA_ALERT_WEBHOOK: '' });
+	const end = ended(child);
+	try {
+		const failed = end.then(({ stderr }) => assert.fail(stderr));
+		const { url } = JSON.parse((await Promise.race([once(child.stdout, 'data'), failed]))[0]);
+		assert.equal((await fetch(`${url}/health/ready`)).status, 200);
+		assert.match(await (await fetch(url)).text(), /Flotilla console/);
+		assert.equal((await ended(start(['logs', data]))).code, 0);
+	} finally {
+		child.kill();
+	}
+	assert.equal((await end).code, 0);
+	const sources = globSync(join(out, BUNDLE, '*.map'))
+		.flatMap((map) => JSON.parse(readFileSync(map, 'utf8')).sources)
+		.join();
+	assert.match(sources, /members\/members/);
+	assert.doesNotMatch(sources, /simulator|drill|network-cut|call-delay/);
+});
 
 test('a build leaves out secrets, and says so', () => {
 	assert.ok(!existsSync(join(out, 'public/.env')));

@@ -1,5 +1,4 @@
-import { dirname, extname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { dirname, extname, join, resolve, sep } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { UsageError } from '@flotilla/server/cli';
 import { build, type InputOptions, type OutputChunk, type OutputOptions } from 'rolldown';
@@ -22,7 +21,7 @@ const extension = extname(import.meta.filename);
 const runtime = (name: string): string => join(import.meta.dirname, 'runtime', name + extension);
 
 /** The module with the commands of production. */
-export const COMMANDS: string = fileURLToPath(import.meta.resolve('@flotilla/server/cli'));
+export const COMMANDS: string = runtime('commands');
 
 const OPTIONS: InputOptions = {
 	platform: 'node',
@@ -90,7 +89,7 @@ function outputOptions(root: string): OutputOptions {
 		// By default the shared modules of the platform make over 100 small chunks, which are slow to load.
 		codeSplitting: {
 			includeDependenciesRecursively: false,
-			groups: [{ name: 'platform', test: (id) => ownerOf(id) === 'platform', minShareCount: 2 }],
+			groups: [{ name: 'platform', test: isCommon, minShareCount: 2 }],
 		},
 		comments: { legal: true, annotation: false, jsdoc: false },
 		sourcemap: true,
@@ -98,6 +97,14 @@ function outputOptions(root: string): OutputOptions {
 		sourcemapPathTransform: (source, map) =>
 			pathBetween(MANIFEST, placeOf(root, resolve(dirname(map), source))),
 	};
+}
+
+/** Several commands share these, but most processes need none of them. */
+const RARE =
+	/\/(?:(?:src|dist|features)\/(?:replication|consensus)[./](?!admin-contract)|(?:protocols|console)\/(?:src|dist)\/)/;
+
+function isCommon(file: string): boolean {
+	return ownerOf(file) === 'platform' && !RARE.test(file.replaceAll(sep, '/'));
 }
 
 function reject(reasons: readonly string[]): never {

@@ -46,6 +46,11 @@ export function addDeploy(cli: Command): void {
 			like(`(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*`, 'shop.example'),
 		)
 		.option(
+			'--console-tls <SECRET>',
+			'a TLS secret of Kubernetes, with which the console serves HTTPS',
+			like(`${LABEL}(?:\\.${LABEL})*`, 'console-tls'),
+		)
+		.option(
 			'--trusted-proxies <LIST>',
 			'the subnets of the proxies in front of the gateway; kubernetes requires them (default: as configured)',
 		)

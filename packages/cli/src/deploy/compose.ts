@@ -1,6 +1,15 @@
 import type { ProcessGroup } from '@flotilla/server/project';
 import { type Files, yamlOf } from './files.ts';
 import {
+	ADMIN_TOKEN,
+	COLLECT,
+	CONSOLE,
+	hasConsole,
+	OPTIONAL_SECRETS,
+	operationsVariables,
+	throughGateway,
+} from './operations.ts';
+import {
 	commandOf,
 	hostOf,
 	keepsData,
@@ -13,8 +22,6 @@ import {
 	variablesOf,
 } from './release.ts';
 
-const IS_READY = `fetch('http://127.0.0.1:${PORTS.operations}/health/ready').then(({ ok }) => process.exit(ok ? 0 : 1))`;
-
 /** Describes the fewest instances of each process for Docker Compose, which does not scale. */
 export function composeFiles(release: Release): Files {
 	const { app, groups, storage } = release;
@@ -24,6 +31,10 @@ export function composeFiles(release: Release): Files {
 	const volumes = groups
 		.filter((group) => keepsData(release, group))
 		.map(({ name }) => [`${name}-data`, {}]);
+	if (hasConsole(release)) {
+		services.push([hostOf(release, CONSOLE), consoleOf(release)]);
+		volumes.push(['console-data', {}]);
+	}
 	return {
 		'compose.yaml': yamlOf({
 			name: app,
@@ -61,7 +72,11 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		...container,
 		// Only the container knows the name by which others reach it.
 		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.transport}`],
-		environment: { ...container.environment, ...variablesOf(release, group) },
+		environment: {
+			...container.environment,
+			...variablesOf(release, group),
+			...operationsVariables(release),
+		},
 		...(group.hasGateway && {
 			// Operators reach the whole app through the gateway's operations port, on this machine or through an SSH tunnel.
 			ports: [
@@ -76,7 +91,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		...(release.storage === 'postgres' && {
 			depends_on: { migrate: { condition: 'service_completed_successfully' } },
 		}),
-		healthcheck: { test: ['CMD', 'node', '-e', IS_READY], interval: '10s', start_period: '60s' },
+		healthcheck: healthCheckOf(PORTS.operations),
 		restart: 'unless-stopped',
 		stop_grace_period: `${release.stopSeconds}s`,
 		deploy: {
@@ -85,4 +100,27 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 			resources: { limits: { memory: `${group.memoryMiB}M` } },
 		},
 	};
+}
+
+function consoleOf(release: Release): object {
+	const { env_file: _, environment, ...container } = containerOf(release);
+	return {
+		...container,
+		command: COLLECT,
+		environment: {
+			[ADMIN_TOKEN]: environment[ADMIN_TOKEN],
+			...Object.fromEntries(OPTIONAL_SECRETS.map((name) => [name, `\${${name}:-}`])),
+			...throughGateway(release),
+		},
+		ports: [`127.0.0.1:\${CONSOLE_PORT:-${CONSOLE.port}}:${CONSOLE.port}`],
+		volumes: ['console-data:/data'],
+		healthcheck: healthCheckOf(CONSOLE.port),
+		restart: 'unless-stopped',
+		deploy: { resources: { limits: { memory: `${CONSOLE.memoryMiB}M` } } },
+	};
+}
+
+function healthCheckOf(port: number): object {
+	const isReady = `fetch('http://127.0.0.1:${port}/health/ready').then(({ ok }) => process.exit(ok ? 0 : 1))`;
+	return { test: ['CMD', 'node', '-e', isReady], interval: '10s', start_period: '60s' };
 }

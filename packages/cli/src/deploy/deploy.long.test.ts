@@ -102,7 +102,7 @@ test('two runs make the same files, without secrets, and --check finds a change'
 		async (directory) => {
 			assert.equal((await flotilla(directory, ...KUBERNETES)).code, 0);
 			const files = globSync(join(directory, 'k8s/**/*.*'));
-			assert.equal(files.length, 4);
+			assert.equal(files.length, 5);
 			for (const file of files) assert.doesNotMatch(readFileSync(file, 'utf8'), /hunter2/);
 			assert.equal((await flotilla(directory, ...KUBERNETES, '--check')).code, 0);
 			appendFileSync(join(directory, 'k8s/migrate.yaml'), '# changed\n');
@@ -153,7 +153,7 @@ test('on SQLite, the registry of Compose names its services, and databases have 
 	const { services, volumes } = parse(files['compose.yaml'] ?? '');
 	const { prices } = JSON.parse(files['shop.generated-registry.json'] ?? '');
 	assert.equal(services[prices[1].host].environment.FLOTILLA_SERVE, 'prices');
-	assert.deepEqual(Object.keys(volumes), ['orders-data', 'users-data']);
+	assert.deepEqual(Object.keys(volumes), ['orders-data', 'users-data', 'console-data']);
 });
 
 test('on PostgreSQL, nothing starts before the migrations and checks have passed', () => {

@@ -35,6 +35,7 @@ export interface DeployOptions {
 	readonly namespace?: string;
 	readonly gateway: string;
 	readonly hostname?: string;
+	readonly consoleTls?: string;
 	readonly prometheus: string;
 	readonly trustedProxies?: string;
 	readonly config?: string;
@@ -56,6 +57,9 @@ export async function deploy(
 	const { out, image = '', storage, config = configNamed({}), check = false, json } = options;
 	if (image === '' && target !== 'systemd') {
 		throw new UsageError(`${target} needs --image, such as registry.example/shop:1.4.0.`);
+	}
+	if (options.consoleTls !== undefined && target !== 'kubernetes') {
+		throw new UsageError('--console-tls applies only to kubernetes, so nothing was written.');
 	}
 	const opened = await openProject(path, { config, trustedProxies: options.trustedProxies });
 	const release = releaseOf(opened, {
@@ -86,6 +90,9 @@ export async function deploy(
 	const files = syncFiles(await makers[target](release), { out, target, app: release.app, check });
 	printRows(files, json, () => table(files.map(({ path: file, state }) => [state, file])));
 	if (release.storage === 'postgres') await warnOfConnectionTotal(opened, release.groups);
+	if (opened.settings.alertWebhook && release.telemetry === 'console' && target !== 'systemd') {
+		warn('The collector does not read `alertWebhook`. Add FLOTILLA_ALERT_WEBHOOK to the secrets.');
+	}
 	if (files.some(({ state }) => state === 'yours')) {
 		console.error(
 			"Files marked 'yours' were neither changed nor checked. Delete one to get the generated version.",

@@ -21,6 +21,8 @@ export interface Release {
 	readonly image: string;
 	readonly storage: Storage;
 	readonly groups: readonly ProcessGroup[];
+	/** Where the processes send telemetry. With `off`, there is no console either. */
+	readonly telemetry: 'console' | 'configured' | 'off';
 	/** The arguments by which a command finds the app, if it is not the usual one. They need no quotes. */
 	readonly arguments: readonly string[];
 	/** The services that run externally, with their configured addresses. */
@@ -65,6 +67,8 @@ export function releaseOf(
 		groupOf(app, 'app', { cpus, instances: storage === 'replicated' ? 3 : 1 }),
 	];
 	for (const group of groups) {
+		if (group.name === 'console')
+			reject([group.name], 'The console has this name. Choose another.');
 		if (storage === 'sqlite') checkAlone(group, reject);
 		if (storage === 'replicated') checkMembers(group, reject);
 		if (storage === 'sqlite' && (transport?.registry ?? mesh?.url) === undefined)
@@ -79,11 +83,17 @@ export function releaseOf(
 		...given,
 		app: app.name,
 		storage,
+		telemetry: telemetryOf(settings),
 		groups,
 		elsewhere: Object.fromEntries(elsewhere),
 		trustedProxies,
 		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
 	};
+}
+
+function telemetryOf({ telemetry = 'local' }: OpenProject['settings']): Release['telemetry'] {
+	if (telemetry === 'local') return 'console';
+	return telemetry === 'off' ? 'off' : 'configured';
 }
 
 function checkAlone(group: ProcessGroup, reject: Reject): void {
@@ -133,7 +143,11 @@ export function registryOf(release: Release): string | undefined {
 
 /** Returns the variables that an operator must provide. */
 export function secretsOf({ storage }: Release): readonly string[] {
-	return ['FLOTILLA_FLEET_TOKEN', ...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : [])];
+	return [
+		'FLOTILLA_FLEET_TOKEN',
+		'FLOTILLA_ADMIN_TOKEN',
+		...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : []),
+	];
 }
 
 /** Returns the variables of a container, except its own address. */

@@ -1,3 +1,4 @@
+import type { Command } from 'commander';
 import { addBackupCommands } from './backup.ts';
 import { createCli, runCommand } from './cli.ts';
 import { addMigrate } from './migrate.ts';
@@ -10,8 +11,9 @@ import { addUp } from './up.ts';
  * these commands and all others, is not installed.
  *
  * @param args The arguments after `flotilla`.
+ * @param addMore Adds the commands that only a build has.
  */
-export function main(args: readonly string[]): Promise<void> {
+export function main(args: readonly string[], addMore?: (cli: Command) => void): Promise<void> {
 	return runCommand(args, (appArguments) => {
 		const cli = createCli();
 		cli.commandsGroup('Run and deploy:');
@@ -21,6 +23,7 @@ export function main(args: readonly string[]): Promise<void> {
 		addBackupCommands(cli);
 		cli.commandsGroup('Operate a running app:');
 		addOperatorCommands(cli);
+		addMore?.(cli);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
 		return cli.showHelpAfterError(hint).addHelpText('after', hint);
 	});

@@ -8,6 +8,8 @@ export interface Cluster {
 	/** `NAME` or `NAMESPACE/NAME`. */
 	readonly gateway: string;
 	readonly hostname?: string;
+	/** The secret with the certificate of the console. */
+	readonly consoleTls?: string;
 	/** `http://SERVICE.NAMESPACE:PORT`. */
 	readonly prometheus: string;
 	readonly mesh: MeshPolicy | undefined;

@@ -15,6 +15,7 @@ function objectsOf(release: Release, policy?: MeshPolicy) {
 		namespace: 'no',
 		gateway: 'in/public',
 		hostname: 'shop.example',
+		consoleTls: 'certificate',
 		prometheus: 'http://p.monitoring',
 	};
 	return Object.entries(kubernetesFiles(release, { ...cluster, mesh: policy }))
@@ -142,4 +143,24 @@ test('the rules of a mesh decide which pods reach a process', () => {
 	assert.equal(reaching('shop-orders'), 'shop-orders shop-prices shop-gateway');
 	assert.equal(reaching('shop-users'), 'shop-users');
 	assert.equal(reaching('shop-users', false), 'shop-orders shop-users shop-prices shop-gateway');
+});
+
+test('pods and console find each other by Services, unless telemetry is configured otherwise', () => {
+	const targetOf = (release: Release, from: string, variable: string): string | undefined => {
+		const objects = objectsOf(release);
+		const { spec } = objects.find((one) => one.metadata.name === from && one.spec?.template);
+		const { env = [] }: IContainer = spec.template.spec.containers[0];
+		const host = env.find(({ name }) => name === variable)?.value?.match(/([\w-]+):\d/)?.[1];
+		const found = objects.find(
+			({ kind, metadata }) => kind === 'Service' && metadata.name === host,
+		);
+		return found?.spec.selector['app.kubernetes.io/name'];
+	};
+	assert.equal(targetOf(scaled, 'shop-orders', 'FLOTILLA_TELEMETRY'), 'console');
+	assert.equal(targetOf(scaled, 'shop-orders', 'FLOTILLA_ADMIN_GATEWAYS'), 'gateway');
+	assert.equal(targetOf(scaled, 'shop-console', 'FLOTILLA_ADMIN_ADDRESS'), 'gateway');
+	assert.equal(targetOf(releaseOn('replicated'), 'shop-console', 'FLOTILLA_ADMIN_ADDRESS'), 'app');
+	const configured = { ...scaled, telemetry: 'configured' } as const;
+	assert.equal(targetOf(configured, 'shop-orders', 'FLOTILLA_TELEMETRY'), undefined);
+	assert.doesNotMatch(JSON.stringify(objectsOf({ ...scaled, telemetry: 'off' })), /console/);
 });

@@ -1,7 +1,9 @@
 import { posix } from 'node:path';
 import { type Files, yamlOf } from '../files.ts';
+import { hasConsole } from '../operations.ts';
 import { REGISTRY_FILE, type Release, registryOf } from '../release.ts';
 import { type Cluster, head, labelsOf, type Placed } from './cluster.ts';
+import { consoleObjects } from './console.ts';
 import { networkOf } from './network.ts';
 import { rolloutScript } from './rollout-script.ts';
 import { scalingOf } from './scaling.ts';
@@ -27,6 +29,9 @@ export function kubernetesFiles(release: Release, cluster: Cluster): Files {
 			}),
 		}),
 		...Object.fromEntries(processes),
+		...(hasConsole(release) && {
+			'processes/console.yaml': yamlOf(...consoleObjects(release, cluster)),
+		}),
 		'rollout.sh': rolloutScript(release, cluster),
 	};
 }

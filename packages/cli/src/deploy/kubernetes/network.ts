@@ -1,16 +1,11 @@
 import { mayConnect } from '@flotilla/mesh';
-import { keepsData, PORTS, portsFrom } from '../release.ts';
+import { PORTS, portsFrom } from '../release.ts';
 import { head, labelsOf, meshNamesOf, type Placed } from './cluster.ts';
 
 /** Returns the objects that let traffic reach a group, and keep other traffic out. */
 export function networkOf(placed: Placed): readonly object[] {
-	const { release, group } = placed;
-	const hasPeers = !group.hasGateway || keepsData(release, group);
-	return [
-		...(hasPeers ? [peerService(placed)] : []),
-		...(group.hasGateway ? routeOf(placed) : []),
-		policyOf(placed),
-	];
+	const { group } = placed;
+	return [peerService(placed), ...(group.hasGateway ? routeOf(placed) : []), policyOf(placed)];
 }
 
 function peerService(placed: Placed): object {
@@ -48,7 +43,8 @@ function routeOf(placed: Placed): readonly object[] {
 }
 
 function policyOf(placed: Placed): object {
-	const { cluster, group } = placed;
+	const { release, cluster, group } = placed;
+	const app = { podSelector: { matchLabels: { 'app.kubernetes.io/part-of': release.app } } };
 	const [, monitoring] = new URL(cluster.prometheus).hostname.split('.');
 	const rule = (ports: readonly number[], from?: readonly object[]) => ({
 		from,
@@ -64,6 +60,8 @@ function policyOf(placed: Placed): object {
 				...(group.services.length > 0 ? [rule(peerPorts(placed), peersOf(placed))] : []),
 				rule(portsFrom(PORTS.operations, group), [
 					{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': monitoring } } },
+					// The console and the other pods send the requests of operators there.
+					...(group.hasGateway ? [app] : []),
 				]),
 			],
 		},

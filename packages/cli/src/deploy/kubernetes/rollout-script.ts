@@ -1,4 +1,5 @@
 import { repositoryOf } from '../../image/reference.ts';
+import { CONSOLE, hasConsole } from '../operations.ts';
 import { hostOf, type Release, secretsOf } from '../release.ts';
 import { type Cluster, workloadKind } from './cluster.ts';
 
@@ -8,8 +9,9 @@ export function rolloutScript(release: Release, { namespace }: Cluster): string 
 	const workloads = groups.map(
 		(group) => `${workloadKind({ release, group }).toLowerCase()}/${hostOf(release, group)}`,
 	);
+	if (hasConsole(release)) workloads.push(`statefulset/${hostOf(release, CONSOLE)}`);
 	return `# Usage: [TIMEOUT=10m] sh rollout.sh [IMAGE]
-# Needs the secret '${app}' with ${secretsOf(release).join(' and ')}.
+# Needs the secret '${app}' with ${secretsOf(release).join(', ')}.
 set -eu
 directory=$(dirname "$0")
 image=\${1:-${image}}

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { operationsVariables, throughGateway } from '../operations.ts';
 import {
 	commandOf,
 	hostOf,
@@ -25,7 +26,7 @@ import {
 /** How long a gateway keeps serving after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
 
-const POD = {
+export const POD: object = {
 	automountServiceAccountToken: false,
 	// Their variables, such as ORDERS_PORT, could be taken for settings.
 	enableServiceLinks: false,
@@ -40,8 +41,13 @@ const POD = {
 };
 
 /** Has room for the telemetry that a whole app keeps. */
-const scratch = (name: string) => ({ name, emptyDir: { sizeLimit: '4Gi' } });
-const mounted = (name: string) => ({ name, mountPath: `/${name}` });
+export const scratch = (name: string): object => ({ name, emptyDir: { sizeLimit: '4Gi' } });
+export const mounted = (name: string): object => ({ name, mountPath: `/${name}` });
+
+export const DATA_CLAIM: object = {
+	metadata: { name: 'data' },
+	spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Gi' } } },
+};
 
 /** Returns the Deployment of a group, or its StatefulSet if it keeps data. */
 export function workloadOf(placed: Placed): object {
@@ -50,12 +56,7 @@ export function workloadOf(placed: Placed): object {
 		serviceName: hostOf(release, group),
 		// No member is ready before the others run, and a rollback must replace a pod that is not ready.
 		podManagementPolicy: 'Parallel',
-		volumeClaimTemplates: [
-			{
-				metadata: { name: 'data' },
-				spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Gi' } } },
-			},
-		],
+		volumeClaimTemplates: [DATA_CLAIM],
 	};
 	const stateless = {
 		strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: '25%' } },
@@ -135,13 +136,13 @@ function podOf(placed: Placed): object {
 function processOf(placed: Placed): object {
 	const { release, group } = placed;
 	const container = containerOf(release, group);
-	const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
-		httpGet: { path: `/health/${path}`, port: 'operations' },
-		periodSeconds,
-		timeoutSeconds: 5,
-		failureThreshold,
+	const variables = Object.entries({
+		...variablesOf(release, group),
+		...operationsVariables(release),
+		// The rules of a mesh keep other pods from reaching all processes.
+		...(placed.cluster.mesh && !group.hasGateway && throughGateway(release)),
+		...addressesOf(placed),
 	});
-	const variables = Object.entries({ ...variablesOf(release, group), ...addressesOf(placed) });
 	return {
 		...container,
 		command: commandOf(release, 'run'),
@@ -155,9 +156,7 @@ function processOf(placed: Placed): object {
 			name: index === 0 ? 'operations' : `operations-${index + 1}`,
 			containerPort,
 		})),
-		startupProbe: probe('live', 2, 150),
-		livenessProbe: probe('live', 10, 6),
-		readinessProbe: probe('ready', 5, 3),
+		...probesOf(),
 		...(group.hasGateway && { lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } } }),
 		volumeMounts: [
 			mounted('tmp'),
@@ -166,6 +165,20 @@ function processOf(placed: Placed): object {
 				? [{ name: 'registry', mountPath: posix.dirname(REGISTRY_FILE) }]
 				: []),
 		],
+	};
+}
+
+export function probesOf(scheme?: 'HTTPS'): object {
+	const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
+		httpGet: { path: `/health/${path}`, port: 'operations', scheme },
+		periodSeconds,
+		timeoutSeconds: 5,
+		failureThreshold,
+	});
+	return {
+		startupProbe: probe('live', 2, 150),
+		livenessProbe: probe('live', 10, 6),
+		readinessProbe: probe('ready', 5, 3),
 	};
 }
 
@@ -180,14 +193,14 @@ function addressesOf({ release, group }: Placed): Readonly<Record<string, string
 	};
 }
 
-function containerOf(
+export function containerOf(
 	release: Release,
 	{
 		cpus,
 		requestedCores,
 		memoryMiB,
 	}: Pick<Placed['group'], 'cpus' | 'requestedCores' | 'memoryMiB'>,
-) {
+): Record<'env' | 'envFrom', readonly object[]> & Record<string, unknown> {
 	const memory = `${memoryMiB}Mi`;
 	return {
 		name: 'app',

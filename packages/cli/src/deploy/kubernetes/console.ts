@@ -1,0 +1,61 @@
+import { ADMIN_TOKEN, COLLECT, CONSOLE, OPTIONAL_SECRETS, throughGateway } from '../operations.ts';
+import { hostOf, type Release } from '../release.ts';
+import { type Cluster, head, labelsOf, type Owner } from './cluster.ts';
+import { containerOf, DATA_CLAIM, mounted, POD, probesOf, scratch } from './workload.ts';
+
+const TLS_ARGUMENTS = ['--tls-certificate', '/tls/tls.crt', '--tls-private-key', '/tls/tls.key'];
+
+/** Returns the objects of the collector and its console. A volume keeps the telemetry and the audit log. */
+export function consoleObjects(release: Release, cluster: Cluster): readonly object[] {
+	const owner = { release, cluster, group: CONSOLE };
+	const labels = labelsOf(owner);
+	const ports = [{ port: CONSOLE.port }];
+	const app = { podSelector: { matchLabels: { 'app.kubernetes.io/part-of': release.app } } };
+	return [
+		{ ...head('v1', 'Service', owner), spec: { selector: labels, ports } },
+		{
+			...head('networking.k8s.io/v1', 'NetworkPolicy', owner),
+			spec: {
+				podSelector: { matchLabels: labels },
+				policyTypes: ['Ingress'],
+				ingress: [{ from: [app], ports }],
+			},
+		},
+		{
+			...head('apps/v1', 'StatefulSet', owner),
+			spec: {
+				replicas: 1,
+				serviceName: hostOf(release, CONSOLE),
+				// A rollback must replace a pod that is not ready.
+				podManagementPolicy: 'Parallel',
+				selector: { matchLabels: labels },
+				volumeClaimTemplates: [DATA_CLAIM],
+				template: { metadata: { labels }, spec: podOf(owner) },
+			},
+		},
+	];
+}
+
+function podOf({ release, cluster: { consoleTls } }: Owner): object {
+	const tls = consoleTls ? [{ name: 'tls', secret: { secretName: consoleTls } }] : [];
+	const { envFrom: _, ...common } = containerOf(release, CONSOLE);
+	const secrets = [ADMIN_TOKEN, ...OPTIONAL_SECRETS].map((key) => ({
+		name: key,
+		valueFrom: { secretKeyRef: { name: release.app, key, optional: key !== ADMIN_TOKEN } },
+	}));
+	const variables = Object.entries(throughGateway(release));
+	const container = {
+		...common,
+		command: [...COLLECT, ...(consoleTls ? TLS_ARGUMENTS : [])],
+		env: [...secrets, ...variables.map(([name, value]) => ({ name, value }))],
+		ports: [{ name: 'operations', containerPort: CONSOLE.port }],
+		...probesOf(consoleTls ? 'HTTPS' : undefined),
+		volumeMounts: ['tmp', 'data', ...tls.map(({ name }) => name)].map(mounted),
+	};
+	return {
+		...POD,
+		terminationGracePeriodSeconds: release.stopSeconds,
+		containers: [container],
+		volumes: [scratch('tmp'), ...tls],
+	};
+}

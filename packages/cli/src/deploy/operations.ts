@@ -1,0 +1,59 @@
+// The operations plane of a release in containers: the collector with its console, and the variables that connect it.
+
+import { LAUNCHER } from '../build/layout.ts';
+import { hostOf, PORTS, portsFrom, type Release } from './release.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+export const CONSOLE = {
+	name: 'console',
+	port: 4318,
+	cpus: 1,
+	requestedCores: 0.1,
+	memoryMiB: 768,
+} as const;
+
+export const ADMIN_TOKEN = 'FLOTILLA_ADMIN_TOKEN';
+
+/** Beside the operator token, the console gets only these secrets of the app. */
+export const OPTIONAL_SECRETS = ['FLOTILLA_TELEMETRY_TOKEN', 'FLOTILLA_ALERT_WEBHOOK'] as const;
+
+export const COLLECT: readonly string[] = [
+	'node',
+	LAUNCHER,
+	'collect',
+	'--host',
+	'0.0.0.0',
+	'--data',
+	'/data/console',
+];
+
+export function hasConsole({ telemetry }: Release): boolean {
+	return telemetry !== 'off';
+}
+
+/** Returns the variable that sends the requests of operators through a gateway. */
+export function throughGateway(release: Release): Variables {
+	return { FLOTILLA_ADMIN_ADDRESS: gatewayPorts(release)[0] ?? '' };
+}
+
+/** Returns the variables by which operators see a process, and the whole app from its container. */
+export function operationsVariables(release: Release): Variables {
+	const { image, storage, telemetry } = release;
+	return {
+		FLOTILLA_IMAGE: image,
+		// Members know each other.
+		...(storage !== 'replicated' && { FLOTILLA_ADMIN_GATEWAYS: gatewayPorts(release).join() }),
+		...(telemetry === 'console' && {
+			FLOTILLA_TELEMETRY: `http://${hostOf(release, CONSOLE)}:${CONSOLE.port}`,
+		}),
+	};
+}
+
+function gatewayPorts(release: Release): readonly string[] {
+	return release.groups
+		.filter(({ hasGateway }) => hasGateway)
+		.flatMap((group) =>
+			portsFrom(PORTS.operations, group).map((port) => `${hostOf(release, group)}:${port}`),
+		);
+}

@@ -4,6 +4,7 @@ const directory = 'packages/flotilla/src/features/consensus';
 const list = ['three members of Raft keep a list'];
 const disks = ['the disks of a group fail'];
 const harmed = ['a lost log is the only fault'];
+const restored = ['a member of Raft returns with an older copy'];
 
 /** Bugs in the runtime of Raft and Paxos. */
 export const runtimeBugs: readonly Mutant[] = [
@@ -34,6 +35,13 @@ export const runtimeBugs: readonly Mutant[] = [
 		file: `${directory}/segment.ts`,
 		changes: [["? 'torn' : 'damaged'", "? 'torn' : 'torn'"]],
 		simulations: harmed,
+	},
+	{
+		name: 'runtime: only the leader knows the end of a log',
+		story: 'The leader notices a member that has lost entries, so followers need not.',
+		file: `${directory}/group-port.ts`,
+		changes: [['if (to !== identity.id) network.notify(', 'if (false) network.notify(']],
+		simulations: restored,
 	},
 	{
 		name: 'runtime: a sync vouches for later records',

@@ -58,6 +58,33 @@ async function harmAndUse(world: World): Promise<void> {
 	await Promise.all([useList(world), world.sleep(world.random.next() * forMs * 0.7).then(harm)]);
 }
 
+/** Only lists-1 and lists-2 get a write. Then the first returns without it, while the second is down. */
+async function restoreOlderCopy(world: World): Promise<void> {
+	const lists = world.client(Lists);
+	const append = (item: string) => world.retry(() => lists.append({ item }, hasty));
+	await world.retry(() => lists.harm({ kind: 'take a copy' }, hasty));
+	await append('first');
+	// Followers report to each other where their logs end, and then save that.
+	await world.sleep(12_000);
+	const cut = world.faults.partition(['lists-3'], ['lists-1', 'lists-2']);
+	await append('second');
+	world.faults.powerLoss('lists-2');
+	world.faults.powerLoss('lists-3');
+	const kind = world.random.next() < 0.5 ? 'restore files' : 'restore volume';
+	const restored = world.retry(() => lists.harm({ kind }, hasty));
+	await world.sleep(5_000);
+	cut.rejoin();
+	world.faults.restart('lists-3');
+	await world.sleep(5_000);
+	world.faults.restart('lists-2');
+	await restored;
+	for (const silent = new Set(world.instances('lists')); silent.size > 0; await world.sleep(200)) {
+		const { member, items } = await world.retry(() => lists.read(undefined, hasty));
+		assert.ok(items.includes('second'), 'an acknowledged entry is lost');
+		silent.delete(member);
+	}
+}
+
 export const raftList: Simulation = simulation(
 	'three members of Raft keep a list',
 	app,
@@ -100,3 +127,5 @@ export const harmedAlone: Simulation = simulation(
 	{ ...group('raft', 3), faults: 'none' },
 	harmAndUse,
 );
+export const restoredRaft: Simulation = simulation('a member of Raft returns with an older copy', app, { ...group('raft', 3), faults: 'none', forMs: 60_000 }, restoreOlderCopy);
+export const restoredPaxos: Simulation = simulation('a member of Paxos returns with an older copy', app, { ...group('paxos', 3), faults: 'none', forMs: 60_000 }, restoreOlderCopy);

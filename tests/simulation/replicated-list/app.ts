@@ -51,7 +51,7 @@ const lists = service(Lists, { settings: Settings }, (environment) => {
 			async harm({ kind }) {
 				const { member, host } = network;
 				if (member !== victim) throw new FlotillaError('FLOTILLA_UNAVAILABLE', `Ask ${victim}.`);
-				if ((await host.disk.list('/data'))?.includes('harmed')) return;
+				if ((await host.disk.list('/data'))?.includes(markerOf(kind))) return;
 				await writeWhole(host.disk, '/data', 'harm', kind, 0o600);
 				host.end('the scenario damages its directory');
 			},
@@ -59,10 +59,15 @@ const lists = service(Lists, { settings: Settings }, (environment) => {
 	};
 });
 
-/** Returns whether the directory was ever damaged. */
-async function harm({ disk }: Host): Promise<boolean> {
-	const kind = await readWhole(disk, '/data', 'harm');
-	if (kind === undefined) return (await disk.list('/data'))?.includes('harmed') === true;
+async function copyFiles(disk: Host['disk'], { from, to }: Record<'from' | 'to', string>): Promise<void> {
+	await disk.makeDirectory(to);
+	for (const name of (await disk.list(to)) ?? []) await disk.remove(`${to}/${name}`);
+	for (const name of (await disk.list(from)) ?? []) {
+		await writeWhole(disk, to, name, await readBytes(disk, `${from}/${name}`), 0o600);
+	}
+}
+
+async function damageFiles(disk: Host['disk'], kind: string): Promise<void> {
 	for (const name of (await disk.list(directory)) ?? []) {
 		if (kind === 'delete all files') await disk.remove(`${directory}/${name}`);
 		else if (/^log-[\d-]+$/.test(name)) {
@@ -71,10 +76,25 @@ async function harm({ disk }: Host): Promise<boolean> {
 			await writeWhole(disk, directory, name, bytes.with(at, (bytes[at] ?? 0) ^ 4), 0o600);
 		}
 	}
+}
+
+/** Returns how the directory was damaged, if it ever was. */
+async function harm({ disk }: Host): Promise<string | undefined> {
+	const kind = await readWhole(disk, '/data', 'harm');
+	if (kind === undefined) return readWhole(disk, '/data', 'harmed');
+	if (kind === 'take a copy') await copyFiles(disk, { from: directory, to: '/data/copy' });
+	else if (kind.startsWith('restore')) await copyFiles(disk, { from: '/data/copy', to: directory });
+	else await damageFiles(disk, kind);
+	// A snapshot of a volume leaves no trace in the directory.
+	if (kind === 'restore volume') await disk.remove(`${directory}/witness.json`);
 	await disk.syncDirectory(directory);
-	await disk.rename('/data/harm', '/data/harmed');
+	await disk.rename('/data/harm', `/data/${markerOf(kind)}`);
 	await disk.syncDirectory('/data');
-	return true;
+	return readWhole(disk, '/data', 'harmed');
+}
+
+function markerOf(kind: string): string {
+	return kind === 'take a copy' ? 'copied' : 'harmed';
 }
 
 /** Plays the operator, as long as this member waits with an empty directory. */
@@ -89,11 +109,12 @@ async function whileWaiting(replace: () => Promise<void>): Promise<void> {
 const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 	async start() {
 		if (settings === undefined) return;
-		const isHarmed = await harm(host);
+		const harmed = await harm(host);
 		const write = (record: LogRecord): void => {
 			host.logs.write(record);
-			// Crashes, power losses and failed syncs must never look like damage.
-			if (record.level === 'error' && !isHarmed) setTimeout(() => assert.fail(record.message));
+			// Crashes, power losses and failed syncs must never look like damage, nor damage like a copy.
+			const isExpected = /copy/.test(`${record.fields.error}`) ? harmed?.startsWith('restore') : harmed;
+			if (record.level === 'error' && !isExpected) setTimeout(() => assert.fail(record.message));
 		};
 		const names = Array.from({ length: settings.size }, (_, at) => `lists-${at + 1}`);
 		const access = {
@@ -104,7 +125,7 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 		network = await MemberNetwork.open({ ...access, member: instance });
 		const replace = () =>
 			replaceMember(access, { member: victim, by: victim, timeoutMs: 3_000 }).catch(() => {});
-		if (isHarmed) void whileWaiting(replace);
+		if (harmed) void whileWaiting(replace);
 		replica = await startReplica(network, {
 			group: 'list',
 			directory,

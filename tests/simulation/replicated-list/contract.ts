@@ -15,9 +15,9 @@ export const Lists = contract('lists', {
 	commands: {
 		/** Does nothing if the list has the item. */
 		append: { input: z.object({ item: z.string() }), idempotent: true },
-		/** Ends the first member, and damages its directory once before it starts again. */
+		/** Ends the first member, and copies its directory, or damages it once, before it starts again. */
 		harm: {
-			input: z.object({ kind: z.enum(['flip a bit', 'delete all files']) }),
+			input: z.object({ kind: z.enum(['flip a bit', 'delete all files', 'take a copy', 'restore files', 'restore volume']) }),
 			idempotent: true,
 		},
 	},

@@ -23,6 +23,8 @@ export interface Disk {
 	protectDirectory(path: string, known: string): Promise<void>;
 	/** Returns the sorted names in a directory; `undefined` if it does not exist. */
 	list(path: string): Promise<readonly string[] | undefined>;
+	/** Identifies a file on its volume. Writes and renames keep the id; a copy has another one. */
+	fileId(path: string): Promise<string>;
 	/** Makes created, renamed and removed names in the directory durable. */
 	syncDirectory(path: string): Promise<void>;
 	/**

@@ -3,6 +3,7 @@ import type { Disk } from './disk.ts';
 /**
  * Writes a small file atomically: after a crash it is complete or absent.
  *
+ * @param content A function gets the path of the new, empty file.
  * @param mode Permission bits, such as 0o600.
  * @param extension Of the temporary file. Processes that write the same file at once need one each.
  */
@@ -10,7 +11,7 @@ export async function writeWhole(
 	disk: Disk,
 	directory: string,
 	name: string,
-	content: string | Uint8Array,
+	content: string | Uint8Array | ((path: string) => Promise<string>),
 	mode: number,
 	extension = 'new',
 ): Promise<void> {
@@ -18,7 +19,8 @@ export async function writeWhole(
 	await disk.remove(temporary);
 	const file = await disk.open(temporary, { create: true, mode });
 	try {
-		await file.append(typeof content === 'string' ? new TextEncoder().encode(content) : content);
+		const data = typeof content === 'function' ? await content(temporary) : content;
+		await file.append(typeof data === 'string' ? new TextEncoder().encode(data) : data);
 		await file.sync();
 	} finally {
 		await file.close();

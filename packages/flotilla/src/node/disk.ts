@@ -1,4 +1,4 @@
-import { constants, open, readdir, rename, unlink } from 'node:fs/promises';
+import { constants, open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Disk, DiskFile, DiskLock, OpenOptions } from '../host/disk.ts';
 import { attempt, diskError } from './disk-error.ts';
@@ -56,6 +56,13 @@ export class NodeDisk implements Disk {
 			if (isMissing(error)) return undefined;
 			throw diskError(error, { action: 'list', path, effect: 'none' });
 		}
+	}
+
+	async fileId(path: string): Promise<string> {
+		const inspecting = { action: 'inspect', path, effect: 'none' } as const;
+		const { ino, birthtimeNs } = await attempt(stat(path, { bigint: true }), inspecting);
+		// File systems reuse inodes at once. The number of the device may change at a reboot.
+		return `${ino}-${birthtimeNs}`;
 	}
 
 	syncDirectory(path: string): Promise<void> {

@@ -176,6 +176,15 @@ class ProcessDisk implements Disk {
 		});
 	}
 
+	fileId(path: string): Promise<string> {
+		const name = resolve(path);
+		return this.#run('inspect', name, nameMs, () => {
+			const file = this.#options.names.file(name);
+			if (file === undefined) throw diskError('ENOENT', { action: 'inspect', path, effect: 'none' });
+			return `${file.id}`;
+		});
+	}
+
 	syncDirectory(path: string): Promise<void> {
 		const { names, operations, process } = this.#options;
 		const name = resolve(path);

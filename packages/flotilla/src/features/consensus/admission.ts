@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Identity, nameOf } from './identity.ts';
 import type { ReplicaStatus } from './replica.ts';
+import type { LogEnds } from './witness.ts';
 
 /** A member's response to the `report` request. */
 export interface Report extends Identity {
@@ -10,6 +11,8 @@ export interface Report extends Identity {
 	readonly ids: readonly string[];
 	/** Absent while it waits to enter. */
 	readonly status?: ReplicaStatus;
+	/** Absent while it has no log, and in earlier versions. */
+	readonly logEnds?: LogEnds;
 }
 
 /** The body of the request `replace`, with ids. Repeat it until the reports show the change. */

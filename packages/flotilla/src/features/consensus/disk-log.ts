@@ -20,6 +20,8 @@ export interface Damage {
  * ones. Call one method at a time, and only `close` after a failure.
  */
 export class DiskLog {
+	/** Where the durable records end. A later end sorts after an earlier one, also across restarts. */
+	syncedEnd = '';
 	readonly #place: Place;
 	#generation: number;
 	#segment = 0;
@@ -74,6 +76,7 @@ export class DiskLog {
 		this.#file ??= await this.#place.host.disk.open(this.#path);
 		await this.#file.append(this.#encode(records, this.#end));
 		await this.#file.sync();
+		this.#synced();
 	}
 
 	/** Replaces all records. A crash keeps the old ones or the new ones. */
@@ -110,6 +113,12 @@ export class DiskLog {
 	async #writeSegment(bytes: Uint8Array): Promise<void> {
 		await this.close();
 		await writeWhole(this.#place.host.disk, this.#place.directory, this.#name, bytes, 0o600);
+		this.#synced();
+	}
+
+	#synced(): void {
+		const numbers = [this.#generation, this.#segment, this.#end.offset];
+		this.syncedEnd = numbers.map((number) => number.toString(36).padStart(6, '0')).join('');
 	}
 }
 

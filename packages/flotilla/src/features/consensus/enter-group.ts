@@ -4,11 +4,17 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { parseBody } from '../../transport/frame.ts';
 import { admit, type Replacement, type Report } from './admission.ts';
 import { DiskLog } from './disk-log.ts';
-import { type Identity, writeIdentity } from './identity.ts';
+import { type Identity, nameOf, writeIdentity } from './identity.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { ReplicaOptions } from './replica.ts';
+import { witnessFile } from './witness.ts';
 
-const askEveryMs = 100;
+export const askEveryMs = 100;
+
+interface Entering extends Pick<ReplicaOptions, 'directory' | 'signal'> {
+	readonly identity: Identity;
+	readonly state?: ReplicaOptions['state'];
+}
 
 /** Asks the other members until this one may enter, then gives it an empty log. Throws like `admit`. */
 export async function enterGroup(
@@ -17,11 +23,13 @@ export async function enterGroup(
 		identity,
 		directory,
 		signal,
-	}: Pick<ReplicaOptions, 'directory' | 'signal'> & { identity: Identity },
+		state,
+	}: Entering,
 ): Promise<Identity> {
-	const { host, member } = network;
+	const { host } = network;
 	const { group } = identity;
 	const own = { ...identity, listed: [...network.members.keys()].sort(), ids: [] };
+	if (identity.replaces !== undefined) await rejectIfRunning(network, directory);
 	let stopResponding: (() => void) | undefined;
 	try {
 		for (let round = 0; !signal?.aborted; round++) {
@@ -35,6 +43,10 @@ export async function enterGroup(
 			}
 			if ('founders' in verdict) {
 				const entered = { ...identity, ...verdict, replaces: undefined };
+				if (identity.replaces !== undefined) {
+ await state?.clear?.();
+ await host.disk.remove(`${directory}/${witnessFile}`);
+}
 				await DiskLog.create({ host, directory });
 				await writeIdentity({ host, directory }, entered);
 				return entered;
@@ -48,11 +60,24 @@ export async function enterGroup(
 	} finally {
 		stopResponding?.();
 	}
-	const message = `The member ${member} stopped before it had entered the group ${group}.`;
-	throw new FlotillaError('FLOTILLA_CANCELLED', message, { effect: 'none' });
+	throw cancelled(network, group);
 }
 
-async function survey(network: MemberNetwork, { listed }: Report) {
+export function cancelled({ member }: MemberNetwork, group: string): FlotillaError {
+	const message = `The member ${member} stopped before it had entered the group ${group}.`;
+	return new FlotillaError('FLOTILLA_CANCELLED', message, { effect: 'none' });
+}
+
+/** A copy on another machine must not have its original removed. This process does not respond yet. */
+async function rejectIfRunning(network: MemberNetwork, directory: string): Promise<void> {
+	const { member } = network;
+	const report = await network.request(member, 'report', '').catch(() => undefined);
+	if (report === undefined) return;
+	const message = `Another process runs as ${member} at ${network.addressOf(member)}, so ${directory} cannot take its place. The group is unchanged. Stop one of the two.`;
+	throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
+}
+
+export async function survey(network: MemberNetwork, { listed }: Report): Promise<{ readonly reports: ReadonlyMap<string, Report>; readonly errors: readonly string[] }> {
 	const reports = new Map<string, Report>();
 	const errors: string[] = [];
 	const ask = async (name: string): Promise<void> => {
@@ -73,9 +98,13 @@ function askForReplacement(
 	reports: ReadonlyMap<string, Report>,
 ): void {
 	if (replaces === undefined) return;
-	const body = JSON.stringify({ remove: replaces, add: id } satisfies Replacement);
 	const fellows = [...reports.values()].filter((other) => `${other.founders}` === `${founders}`);
-	for (const to of new Set(fellows.flatMap(({ ids }) => ids))) {
-		if (to !== replaces) network.notify(to, 'replace', body);
+	const known = [...new Set(fellows.flatMap(({ ids }) => ids))];
+	const others = known.filter((other) => nameOf(other) !== network.member);
+	// This member may have had further ids since its directory was copied.
+	const former = known.filter((other) => other !== id && !others.includes(other));
+	for (const remove of new Set([replaces, ...former])) {
+		const body = JSON.stringify({ remove, add: id } satisfies Replacement);
+		for (const to of others) network.notify(to, 'replace', body);
 	}
 }

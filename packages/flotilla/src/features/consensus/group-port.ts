@@ -1,6 +1,10 @@
 import type { LogInput, Status } from '@flotilla/protocols';
 import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { errorText } from '../../errors/error-text.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { DiskLog } from './disk-log.ts';
+import type { Witness } from './witness.ts';
 import { fieldsOf, optional, text } from '../../transport/fields.ts';
 import { textOf } from '../../transport/frame.ts';
 import type { Replacement, Report } from './admission.ts';
@@ -13,6 +17,10 @@ import type { ReplicaStatus } from './replica.ts';
 interface PortParts {
 	readonly network: MemberNetwork;
 	readonly identity: Identity;
+	readonly log: DiskLog;
+	readonly witness: Witness;
+	/** Another member has seen this member's log end later than it does now. */
+	readonly exposed: (by: string) => void;
 	readonly inspect: () => Status;
 	readonly status: () => ReplicaStatus;
 	readonly receive: (from: string, message: Uint8Array) => void;
@@ -27,6 +35,7 @@ export class GroupPort {
 	readonly #origin: string;
 	readonly #heardAtMs = new Map<string, number>();
 	readonly #stops: (() => void)[];
+	readonly #witnessing: BackgroundTask;
 
 	constructor(parts: PortParts) {
 		this.#parts = parts;
@@ -34,6 +43,7 @@ export class GroupPort {
 		this.#origin = hex(network.host.crypto.digest(identity.founders.join(' ')).subarray(0, 8));
 		this.#stops = [
 			network.handle(`log/${this.#origin}`, (body) => this.#receive(body)),
+			network.handle(`ends/${this.#origin}`, (body) => this.#receive(body)),
 			network.handle('report', () => JSON.stringify(this.#report())),
 			network.handle('replace', (body) => {
 				const fields = fieldsOf(body);
@@ -44,33 +54,70 @@ export class GroupPort {
 				return '';
 			}),
 		];
+		this.#witnessing = new BackgroundTask({
+			clock: network.host.clock,
+			intervalMs: consensusLimits.witnessIntervalMs,
+			run: () => this.#exchangeEnds(),
+		});
+		this.#witnessing.start(consensusLimits.witnessIntervalMs);
 	}
 
 	send(to: string, message: Uint8Array): void {
-		const { network, identity } = this.#parts;
-		network.notify(to, `log/${this.#origin}`, joined([utf8(`${identity.id} ${to}\n`), message]));
+		this.#parts.network.notify(to, `log/${this.#origin}`, joined([this.#headFor(to), message]));
 	}
 
-	close(): void {
+	stop(): void {
 		for (const stop of this.#stops.splice(0)) stop();
+		this.#witnessing.stop();
+	}
+
+	async close(): Promise<void> {
+		await this.#witnessing.close();
+		await this.#saveWitness();
+	}
+
+	#headFor(to: string): Uint8Array {
+		const { identity, log, witness } = this.#parts;
+		return utf8(`${identity.id} ${to} ${log.syncedEnd} ${witness.logEndOf(to)}\n`);
 	}
 
 	#receive(body: Uint8Array): '' {
-		const { network, identity, receive } = this.#parts;
+		const { network, identity, log, witness, exposed, receive } = this.#parts;
 		const end = body.indexOf(10);
-		const [from = '', to] = textOf(body.subarray(0, end)).split(' ');
+		// Earlier versions send no ends.
+		const [from = '', to, senderEnd = '', ownEnd = ''] = textOf(body.subarray(0, end)).split(' ');
 		// The message may be for a former log at this address.
 		if (to !== identity.id) return '';
-		this.#heardAtMs.set(from, network.host.clock.monotonicMs());
-		receive(from, body.slice(end + 1));
+		witness.record(from, senderEnd);
+		if (ownEnd > log.syncedEnd) exposed(nameOf(from));
+		else if (end + 1 < body.length) {
+			this.#heardAtMs.set(from, network.host.clock.monotonicMs());
+			receive(from, body.slice(end + 1));
+		}
 		return '';
 	}
 
+	/** Followers send each other nothing else, and the leader may be gone when one returns with an older log. */
+	#exchangeEnds(): Promise<void> {
+		const { network, identity } = this.#parts;
+		for (const to of this.#report().ids) {
+			if (to !== identity.id) network.notify(to, `ends/${this.#origin}`, this.#headFor(to));
+		}
+		return this.#saveWitness();
+	}
+
+	#saveWitness(): Promise<void> {
+		const { network, witness } = this.#parts;
+		return witness.save().catch((error) => {
+			network.log('warn', 'this member could not save the ends of the logs', { error: errorText(error) });
+		});
+	}
+
 	#report(): Report {
-		const { network, identity, inspect, status } = this.#parts;
+		const { network, identity, inspect, status, witness } = this.#parts;
 		const { voters, learners } = inspect().decided.membership;
 		const listed = [...network.members.keys()].sort();
-		return { ...identity, listed, ids: [...voters, ...learners], status: status() };
+		return { ...identity, listed, ids: [...voters, ...learners], status: status(), logEnds: witness.logEnds };
 	}
 
 	/** Proposes the next step of a replacement. The removal comes first, so the majority never grows. */

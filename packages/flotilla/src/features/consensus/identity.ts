@@ -1,10 +1,8 @@
-import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { readWhole, writeWhole } from '../../host/whole-file.ts';
+import { decodeChecked, encodeChecked } from './checked-json.ts';
 import type { Place } from './disk-log.ts';
 
-/** The format of all files in the directory of a member. */
-const format = 1;
 const fileName = 'member.json';
 
 /** The owner of a directory. */
@@ -18,7 +16,7 @@ export interface Identity {
 	readonly id: string;
 	/** The ids of the first members; empty until this member has entered the group. */
 	readonly founders: readonly string[];
-	/** The former id of a member with a damaged log, until the group has replaced it. */
+	/** The former id of a member with a damaged or outdated log, until the group has replaced it. */
 	readonly replaces?: string | undefined;
 }
 
@@ -31,8 +29,7 @@ export function firstAddressOf(id: string): string {
 }
 
 export async function writeIdentity({ host, directory }: Place, identity: Identity): Promise<void> {
-	const checksum = hex(host.crypto.digest(JSON.stringify(identity)));
-	const text = `${JSON.stringify({ format, checksum, ...identity })}\n`;
+	const text = encodeChecked({ host, directory }, identity);
 	await writeWhole(host.disk, directory, fileName, text, 0o600);
 }
 
@@ -53,15 +50,8 @@ export async function readIdentity(
 		if (hasLog) throw mismatch(`has a log, but no ${fileName} that names its member`);
 		return undefined;
 	}
-	const { format: found, checksum, ...rest } = parsed(text);
-	if (typeof found === 'number' && found > format) {
-		const message = `The directory ${directory} has format ${found}; this version supports up to ${format}.`;
-		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
-	}
-	if (checksum !== hex(host.crypto.digest(JSON.stringify(rest)))) {
-		throw mismatch(`has a damaged ${fileName}`);
-	}
-	const identity = rest as Identity;
+	const identity = decodeChecked<Identity>({ host, directory }, text);
+	if (identity === undefined) throw mismatch(`has a damaged ${fileName}`);
 	const [owner, self] = [identity, expected].map(
 		({ id, protocol, group }) => `the member ${nameOf(id)} of the ${protocol} group ${group}`,
 	);
@@ -69,12 +59,4 @@ export async function readIdentity(
 	// The last process may have ended between a rename and its sync.
 	await host.disk.syncDirectory(directory);
 	return identity;
-}
-
-function parsed(text: string): { readonly format?: unknown; readonly checksum?: unknown } {
-	try {
-		return JSON.parse(text) ?? {};
-	} catch {
-		return {};
-	}
 }

@@ -19,4 +19,8 @@ export const consensusLimits = {
 	queuedMessages: 16,
 	/** Timeout for the response of a member, and for a lagging member to catch up with a read. */
 	responseTimeoutMs: 2_000,
+	/** Interval at which a member reports the end of its log to all others, and saves their reports. */
+	witnessIntervalMs: 5_000,
+	/** Logs of present and former members whose ends a member remembers; beyond it, the oldest is forgotten. */
+	witnessedLogs: 64,
 } as const;

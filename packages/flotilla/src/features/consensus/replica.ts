@@ -58,6 +58,8 @@ export interface ReplicatedState {
 	snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 	/** Replaces the state atomically by a verified snapshot of any member, cut into other chunks. */
 	restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+	/** Empties a state that outlives its process, before the member rejoins with a new log. */
+	clear?(): Promise<void>;
 }
 
 /** A proposal on its way. */

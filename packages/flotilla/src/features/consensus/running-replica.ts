@@ -1,6 +1,7 @@
 import type { Formats, LogCore, LogEffects, LogInput, Status } from '@flotilla/protocols';
 import { sleep } from '../../call/sleep.ts';
 import { hex } from '../../context/hex.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { Applier } from './applier.ts';
 import { CoreDriver } from './core-driver.ts';
 import type { DiskLog } from './disk-log.ts';
@@ -11,6 +12,7 @@ import type { MemberNetwork } from './member-network.ts';
 import type { Proposed, Replica, ReplicaOptions, ReplicaStatus } from './replica.ts';
 import { Snapshots } from './snapshots.ts';
 import { Waiters } from './waiters.ts';
+import type { Witness } from './witness.ts';
 
 const handOverMs = 500;
 
@@ -22,7 +24,10 @@ export interface ReplicaParts extends ReplicaOptions {
 	readonly formats: Formats<unknown, unknown>;
 	readonly core: LogCore<unknown, unknown>;
 	readonly log: DiskLog;
+	readonly witness: Witness;
 	readonly stateIndex: number;
+	/** Gives the log up durably, so that the next start rejoins the group without it. */
+	readonly retire: (reason: string) => Promise<void>;
 }
 
 /** Carries out the effects of Raft or Paxos. docs/reference/protocols.md lists the duties. */
@@ -57,9 +62,9 @@ export class RunningReplica implements Replica {
 		this.#applier = new Applier({ ...parts, position, failed, advanced: () => this.#advanced() });
 		this.#snapshots = new Snapshots({ ...parts, applier: this.#applier, step, failed });
 		this.#port = new GroupPort({
-			network,
-			identity,
+			...parts,
 			step,
+			exposed: (by) => void this.#endAsOlderCopy(by).catch(failed),
 			inspect: () => core.inspect(),
 			status: () => this.status,
 			nextId: () => this.#nextId(),
@@ -133,7 +138,7 @@ export class RunningReplica implements Replica {
 	async close(): Promise<void> {
 		await this.#handOver();
 		this.#stop();
-		await Promise.all([this.#driver.close(), this.#applier.close()]);
+		await Promise.all([this.#driver.close(), this.#applier.close(), this.#port.close()]);
 		await this.#snapshots.close();
 	}
 
@@ -200,9 +205,17 @@ export class RunningReplica implements Replica {
 		}
 	}
 
+	async #endAsOlderCopy(witness: string): Promise<never> {
+		const { directory, retire } = this.#parts;
+		const reason = `${directory} is an older copy, or its disk has lost writes: ${witness} has seen a longer log`;
+		this.#stop();
+		await retire(reason);
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', `${reason}. Start this member again, and it rejoins empty.`);
+	}
+
 	#stop(): void {
 		this.#isStopped = true;
-		this.#port.close();
+		this.#port.stop();
 		this.#waiters.close();
 	}
 }

@@ -139,7 +139,7 @@ export class Store {
 	}
 
 	/** Replaces the content by a dump, atomically. */
-	restore(statements: AsyncIterable<string>): Promise<void> {
+	restore(statements: AsyncIterable<string> | Iterable<string>): Promise<void> {
 		return this.local.withWriter(async () => {
 			this.#begin();
 			empty(this.#writer);
@@ -149,6 +149,10 @@ export class Store {
 			this.onChange();
 			this.local.purge();
 		});
+	}
+
+	clear(): Promise<void> {
+		return this.restore([appliedTable]);
 	}
 
 	/** SQLite records a change of the key 1 into 1.0 wrongly, and then reports that as damage of the file. */

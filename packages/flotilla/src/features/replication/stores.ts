@@ -101,6 +101,10 @@ export class Stores implements ReplicatedState {
 		this.#advance(index);
 	}
 
+	async clear(): Promise<void> {
+		for (const store of this.#stores.values()) await (await store).clear();
+	}
+
 	async close(): Promise<void> {
 		for (const opened of await Promise.allSettled(this.#stores.values())) {
 			if (opened.status === 'fulfilled') await opened.value.local.close();

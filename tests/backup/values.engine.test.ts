@@ -48,6 +48,23 @@ test('a value that PostgreSQL would change or reject fails the restore', { skip 
 	await assert.rejects(copy(things, source, target), /would change values of things.things/);
 });
 
+test('a string that is not UTF-8 keeps its bytes in SQLite, and PostgreSQL rejects it by name', async (t) => {
+	const things = appWith('create table things (id bigint, word text)');
+	const [source, target] = [places.embedded(), places.embedded()];
+	const rows =
+		"insert into things values (1, 'a' || char(0) || 'b'), (2, char(65533)), (3, cast(x'61ff' as text)), (4, x'ff'), (5, '')";
+	const query = 'select id, typeof(word), hex(word) from things';
+	const before = await inDatabase(things, source, rows, query);
+	await copy(things, source, target);
+	assert.deepEqual(await inDatabase(things, target, 'select 1', query), before);
+	await t.test('PostgreSQL', { skip }, async () => {
+		await assert.rejects(
+			copy(things, source, await places.onServer()),
+			/things.things: a string in the column word is not valid UTF-8/,
+		);
+	});
+});
+
 test('a table that no migration creates is left out only on request', async () => {
 	const things = appWith('create table things (id bigint)');
 	const [source, target] = [places.embedded(), places.embedded()];

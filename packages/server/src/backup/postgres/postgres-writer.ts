@@ -1,6 +1,6 @@
 import type { Service } from 'flotilla';
 import type { Database, SqlSession } from 'flotilla/engine';
-import type { Sequence, Table, Value } from '../snapshot/format.ts';
+import { isInvalidText, type Sequence, type Table, type Value } from '../snapshot/format.ts';
 import { quoted, type TableWriter } from '../tables.ts';
 import { PostgresReader } from './postgres-reader.ts';
 import { type Run, runnerOf } from './session.ts';
@@ -50,7 +50,9 @@ function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {
 		run,
 		// Unlike DELETE, it never cascades to the table of another app.
 		clear: (table) => run(`truncate only ${reader.targetOf(table)}`),
-		insert(table, rows) {
+		async insert(table, rows) {
+			const invalid = rows.map((row) => table.columns[row.findIndex(isInvalidText)]).find(Boolean);
+			if (invalid) throw new Error(`a string in the column ${invalid.name} is not valid UTF-8`);
 			const names = table.columns.map(({ name }) => quoted(name));
 			const values = table.columns.map(({ type }, index) => `(given ->> ${index})::${type}`);
 			const start = `insert into ${reader.targetOf(table)} (${names}) overriding system value select ${values} from jsonb_array_elements(`;

@@ -10,7 +10,8 @@ export type Value =
 	| number
 	| { readonly integer: string }
 	| { readonly real: string }
-	| { readonly base64: string };
+	/** With `isText`, a string of SQLite that is not valid UTF-8. */
+	| { readonly base64: string; readonly isText?: true };
 export type Row = readonly Value[];
 
 export interface Table {
@@ -106,7 +107,7 @@ export const headSchema: z.ZodType<Head> = z.object({
 });
 
 const tagged = z.union([
-	z.strictObject({ base64: z.string() }),
+	z.strictObject({ base64: z.string(), isText: z.literal(true).optional() }),
 	z.strictObject({ real: z.string() }),
 	z.strictObject({ integer }),
 ]);
@@ -124,4 +125,8 @@ export const recordSchema: z.ZodType<SnapshotRecord> = z.union([
 
 export function integerValue(value: bigint | string): Value {
 	return Number.isSafeInteger(Number(value)) ? Number(value) : { integer: String(value) };
+}
+
+export function isInvalidText(value: Value): boolean {
+	return typeof value === 'object' && value !== null && 'isText' in value;
 }

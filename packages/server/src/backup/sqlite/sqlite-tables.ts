@@ -1,7 +1,9 @@
+import { isUtf8 } from 'node:buffer';
 import { DatabaseSync, type SQLInputValue, type SQLOutputValue } from 'node:sqlite';
 import type { Service } from 'flotilla';
 import {
 	integerValue,
+	isInvalidText,
 	type Row,
 	type Sequence,
 	type Table,
@@ -72,10 +74,38 @@ export class SqliteTables implements TableWriter, Disposable {
 	}
 
 	*rows(table: Table): Iterable<Row> {
-		const select = this.connection.prepare(`select ${columnsOf(table)} from ${quoted(table.name)}`);
+		let count = 0;
+		for (const row of this.#select(`${columnsOf(table)} from ${quoted(table.name)}`)) {
+			// The driver replaces bytes that are not UTF-8.
+			if (row.some((value) => typeof value === 'string' && value.includes('\ufffd')))
+				return yield* this.#exactRows(table, count);
+			count++;
+			yield row.map(portable);
+		}
+	}
+
+	/** Also reads the bytes of each text, which is slower. */
+	*#exactRows(table: Table, offset: number): Iterable<Row> {
+		const names = table.columns.map(({ name }) => quoted(name));
+		const texts = names.map((name) => `iif(typeof(${name}) = 'text', cast(${name} as blob), null)`);
+		for (const row of this.#select(`${names}, ${texts} from ${quoted(table.name)}`, offset)) {
+			yield row.slice(0, names.length).map((value, index) => {
+				const bytes = row[names.length + index] as Uint8Array | null;
+				return bytes === null || isUtf8(bytes)
+					? portable(value)
+					: { base64: Buffer.from(bytes).toString('base64'), isText: true };
+			});
+		}
+	}
+
+	/** Yields the rows in the order of the table itself. */
+	*#select(columnsFromTable: string, offset = 0): Iterable<readonly SQLOutputValue[]> {
+		const select = this.connection.prepare(
+			`select ${columnsFromTable} not indexed limit -1 offset ${offset}`,
+		);
 		select.setReadBigInts(true);
 		select.setReturnArrays(true);
-		for (const row of select.iterate()) yield Object.values(row).map(portable);
+		for (const row of select.iterate()) yield Object.values(row);
 	}
 
 	async sequences(): Promise<readonly Sequence[]> {
@@ -98,10 +128,17 @@ export class SqliteTables implements TableWriter, Disposable {
 	}
 
 	async insert(table: Table, rows: readonly Row[]): Promise<void> {
-		const insert = this.connection.prepare(
-			`insert into ${quoted(table.name)} (${columnsOf(table)}) values (${table.columns.map(() => '?')})`,
-		);
-		for (const row of rows) insert.run(...row.map(parameterOf));
+		const prepare = (values: readonly string[]) =>
+			this.connection.prepare(
+				`insert into ${quoted(table.name)} (${columnsOf(table)}) values (${values})`,
+			);
+		const usual = prepare(table.columns.map(() => '?'));
+		for (const row of rows) {
+			const insert = row.some(isInvalidText)
+				? prepare(row.map((value) => (isInvalidText(value) ? 'cast(? as text)' : '?')))
+				: usual;
+			insert.run(...row.map(parameterOf));
+		}
 	}
 
 	async advance(sequences: readonly Sequence[]): Promise<void> {

@@ -11,13 +11,18 @@ const RUNS = /^my-app runs$/gm;
 /** Executes the code blocks of a page in order, and compares the output with the page. */
 export class Follower implements AsyncDisposable {
 	readonly #env: NodeJS.ProcessEnv;
+	readonly #greeting: RegExp;
 	#directory: string;
 	/** The output of the last command. */
 	#seen = '';
 	#background: Running | undefined;
 	#starts = 0;
+	/** The last command, if it is repeated until it prints the text that follows it. */
+	#polled: string | undefined;
 
-	constructor(directory: string, env: NodeJS.ProcessEnv) {
+	/** @param greeting Shows that a command in the background is ready. */
+	constructor(directory: string, env: NodeJS.ProcessEnv, greeting = /^ {2}npx flotilla call /m) {
+		this.#greeting = greeting;
 		this.#directory = directory;
 		this.#env = env;
 	}
@@ -25,6 +30,9 @@ export class Follower implements AsyncDisposable {
 	async follow(fence: Fence): Promise<void> {
 		const { language, words, code } = fence;
 		if (words.includes('shown')) return;
+		if (words.includes('stopped')) await this.#background?.stop('SIGINT');
+		if (this.#polled !== undefined) await this.#poll(this.#polled, code);
+		this.#polled = words.includes('until') ? code : undefined;
 		if (language === 'text') this.#compare(code, words.includes('roughly'));
 		else if (language === 'sh' && words.includes('background')) await this.#start(code.trim());
 		else if (language === 'sh') await this.#run(code, words.includes('fails'));
@@ -44,10 +52,16 @@ export class Follower implements AsyncDisposable {
 		this.#seen = lines.join('\n');
 	}
 
+	async #poll(command: string, expected: string): Promise<void> {
+		const untilMs = performance.now() + 60_000;
+		while (this.#seen !== expected.trim() && performance.now() < untilMs)
+			await this.#run(command, false);
+	}
+
 	async #start(line: string): Promise<void> {
 		this.#background = startInShell(line, this.#directory, this.#env);
 		this.#starts = 1;
-		await this.#background.says(/^ {2}npx flotilla call /m);
+		await this.#background.says(this.#greeting);
 		this.#seen = this.#background.output();
 	}
 

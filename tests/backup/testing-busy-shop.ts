@@ -3,13 +3,17 @@ import { postgres } from '@flotilla/postgres';
 import { GiftCards, Orders, Products, Wallets } from '@shop/contracts';
 import { run } from 'flotilla/run';
 import shop from '../../examples/shop/app/src/app.ts';
+import { groupIn } from './testing-places.ts';
 
 const [dataDir = '', url, prefix = ''] = process.argv.slice(2);
-const fleet = await run(shop, {
-	dataDir,
-	logLevel: 'error',
-	...(url && { databases: postgres({ url, prefix }) }),
-});
+const group = url === 'replicated' ? await (await groupIn(dataDir)).startAll(shop) : undefined;
+const fleet =
+	group?.c ??
+	(await run(shop, {
+		dataDir,
+		logLevel: 'error',
+		...(url && { databases: postgres({ url, prefix }) }),
+	}));
 const products = fleet.client(Products);
 await products.adjustStock({
 	sku: 'COF-001',
@@ -39,4 +43,4 @@ async function keepShopping(): Promise<void> {
 	}
 }
 await Promise.all(Array.from({ length: 8 }, keepShopping));
-await fleet.close();
+await (group ?? fleet).close();

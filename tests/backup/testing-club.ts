@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { app, contract, type Migration, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
 import { projection } from 'flotilla/projections';
@@ -32,7 +33,7 @@ const letters = service(
 		migrations: [
 			{
 				name: '0001',
-				sql: "create table letters (name text not null); insert into letters values ('first')",
+				sql: "create table letters (name text not null, id text primary key); insert into letters values ('first', '')",
 			},
 		],
 	},
@@ -44,11 +45,13 @@ const letters = service(
 				),
 		},
 		commands: {
-			send: ({ name }) => tx(async (t) => void (await t.run`insert into letters values (${name})`)),
+			send: ({ name }) =>
+				tx(async (t) => void (await t.run`insert into letters values (${name}, ${randomUUID()})`)),
 		},
 		on: {
 			members: {
-				joined: ({ name }, { t }) => t.run`insert into letters values (${`${name} event`})`,
+				joined: ({ name }, { t }) =>
+					t.run`insert into letters values (${`${name} event`}, ${randomUUID()})`,
 			},
 		},
 	}),

@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { postgres } from '@flotilla/postgres';
 import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
-import { migrateApp, openAppDatabases } from 'flotilla/run';
+import { replicated } from 'flotilla/replication';
+import { type Fleet, migrateApp, openAppDatabases, run } from 'flotilla/run';
 import pg from 'pg';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 
 export const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
 export const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
@@ -15,6 +17,33 @@ export interface Place {
 	readonly dataDir: string;
 	readonly databases?: Databases;
 	readonly logLevel: 'error';
+}
+
+/** The members a, b and c, in subdirectories of a data directory. */
+export async function groupIn(dataDir: string, protocol: 'raft' | 'paxos' = 'raft') {
+	const members = await freeAddresses(['a', 'b', 'c']);
+	const transport = { token: 'the token of this test' };
+	const start = (app: App, member: string): Promise<Fleet> =>
+		run(app, {
+			dataDir: join(dataDir, member),
+			appDir: dataDir,
+			logLevel: 'error',
+			transport,
+			limits: { drainMs: 1_000 },
+			databases: replicated({ member, members, protocol }),
+		});
+	return {
+		location: { dataDir, memberDirs: Object.keys(members).map((name) => join(dataDir, name)) },
+		list: Object.entries(members)
+			.map((entry) => entry.join('='))
+			.join(),
+		start,
+		async startAll(app: App) {
+			const [a, b, c] = await Promise.all([start(app, 'a'), start(app, 'b'), start(app, 'c')]);
+			const close = async () => void (await Promise.all([a.close(), b.close(), c.close()]));
+			return { a, b, c, close, [Symbol.asyncDispose]: close };
+		},
+	};
 }
 
 /** Hands out empty locations for data, and removes them at the end. */

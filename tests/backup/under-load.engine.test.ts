@@ -13,8 +13,8 @@ import shop from '../../examples/shop/app/src/app.ts';
 import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
 import { dropDatabases, openPlaces, skip, url } from './testing-places.ts';
 
-/** For each engine. */
-const BACKUPS = 10;
+/** Three shops in a group are costly. */
+const BACKUPS = { SQLite: 10, PostgreSQL: 10, replicated: 3 };
 
 const eventsOf = (name: string) =>
 	`select ordering_key from orders.flotilla_log where event = 'orders@1/${name}'`;
@@ -82,20 +82,23 @@ function unevenly(databases: Databases, t: TestContext): Databases {
 	return databases;
 }
 
-for (const engine of ['SQLite', 'PostgreSQL']) {
-	test(`backups of the busy shop on ${engine} show one moment`, {
+for (const [engine, backups] of Object.entries(BACKUPS)) {
+	test(`backups of the busy shop show one moment: ${engine}`, {
 		skip: engine === 'PostgreSQL' && skip,
 	}, async (t) => {
 		await using places = openPlaces();
 		const prefix = `test_busy_${process.pid}_`;
+		const dataDir = places.newPath();
 		const source = {
-			dataDir: places.newPath(),
-			databases: engine === 'SQLite' ? undefined : unevenly(postgres({ url, prefix }), t),
+			dataDir,
+			// Not the member that takes the orders.
+			memberDirs: engine === 'replicated' ? [`${dataDir}/a`] : undefined,
+			databases: engine === 'PostgreSQL' ? unevenly(postgres({ url, prefix }), t) : undefined,
 		};
 		if (source.databases) places.defer(() => dropDatabases(prefix));
 		const child = fork(
 			new URL('./testing-busy-shop.ts', import.meta.url),
-			[source.dataDir, ...(source.databases ? [url, prefix] : [])],
+			[dataDir, ...({ PostgreSQL: [url, prefix], replicated: [engine] }[engine] ?? [])],
 			{ execArgv: ['--conditions=flotilla-src'] },
 		);
 		const ended = once(child, 'exit');
@@ -103,7 +106,7 @@ for (const engine of ['SQLite', 'PostgreSQL']) {
 		const orders: string[] = [];
 		child.on('message', (id) => orders.push(String(id)));
 		const taken = [];
-		while (taken.length < BACKUPS) {
+		while (taken.length < backups) {
 			for (let left = randomInt(1, 16); left > 0; left--)
 				await Promise.race([once(child, 'message'), ended]);
 			const [file, acknowledged] = [places.newPath(), [...orders]];
@@ -114,7 +117,7 @@ for (const engine of ['SQLite', 'PostgreSQL']) {
 		t.diagnostic(
 			`${orders.length} orders; pauses of ${taken.map(({ lockedMs }) => lockedMs).join(', ')} ms`,
 		);
-		assert.ok(orders.length > 2 * BACKUPS);
+		assert.ok(orders.length > 2 * backups);
 		for (const { file, acknowledged } of taken) {
 			const target = places.embedded();
 			await restore(shop, file, target);

@@ -127,5 +127,15 @@ export const harmedAlone: Simulation = simulation(
 	{ ...group('raft', 3), faults: 'none' },
 	harmAndUse,
 );
-export const restoredRaft: Simulation = simulation('a member of Raft returns with an older copy', app, { ...group('raft', 3), faults: 'none', forMs: 60_000 }, restoreOlderCopy);
-export const restoredPaxos: Simulation = simulation('a member of Paxos returns with an older copy', app, { ...group('paxos', 3), faults: 'none', forMs: 60_000 }, restoreOlderCopy);
+export const restoredRaft: Simulation = simulation(
+	'a member of Raft returns with an older copy',
+	app,
+	{ ...group('raft', 3), faults: 'none', forMs: 60_000 },
+	restoreOlderCopy,
+);
+export const restoredPaxos: Simulation = simulation(
+	'a member of Paxos returns with an older copy',
+	app,
+	{ ...group('paxos', 3), faults: 'none', forMs: 60_000 },
+	restoreOlderCopy,
+);

@@ -99,6 +99,7 @@ export {
 } from './features/projections/admin-contract.ts';
 export {
 	GroupStatus,
+	type MemberPosition,
 	MembersAdmin,
 	ReplicationAdmin,
 } from './features/replication/admin-contract.ts';

@@ -59,7 +59,10 @@ const lists = service(Lists, { settings: Settings }, (environment) => {
 	};
 });
 
-async function copyFiles(disk: Host['disk'], { from, to }: Record<'from' | 'to', string>): Promise<void> {
+async function copyFiles(
+	disk: Host['disk'],
+	{ from, to }: Record<'from' | 'to', string>,
+): Promise<void> {
 	await disk.makeDirectory(to);
 	for (const name of (await disk.list(to)) ?? []) await disk.remove(`${to}/${name}`);
 	for (const name of (await disk.list(from)) ?? []) {
@@ -113,7 +116,9 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 		const write = (record: LogRecord): void => {
 			host.logs.write(record);
 			// Crashes, power losses and failed syncs must never look like damage, nor damage like a copy.
-			const isExpected = /copy/.test(`${record.fields.error}`) ? harmed?.startsWith('restore') : harmed;
+			const isExpected = /copy/.test(`${record.fields.error}`)
+				? harmed?.startsWith('restore')
+				: harmed;
 			if (record.level === 'error' && !isExpected) setTimeout(() => assert.fail(record.message));
 		};
 		const names = Array.from({ length: settings.size }, (_, at) => `lists-${at + 1}`);

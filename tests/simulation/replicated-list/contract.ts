@@ -17,7 +17,15 @@ export const Lists = contract('lists', {
 		append: { input: z.object({ item: z.string() }), idempotent: true },
 		/** Ends the first member, and copies its directory, or damages it once, before it starts again. */
 		harm: {
-			input: z.object({ kind: z.enum(['flip a bit', 'delete all files', 'take a copy', 'restore files', 'restore volume']) }),
+			input: z.object({
+				kind: z.enum([
+					'flip a bit',
+					'delete all files',
+					'take a copy',
+					'restore files',
+					'restore volume',
+				]),
+			}),
 			idempotent: true,
 		},
 	},

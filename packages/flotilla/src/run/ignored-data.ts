@@ -28,6 +28,8 @@ export function ignoredData(start: Start): readonly string[] {
 	// Each rule may assume that those before it hold.
 	for (const rule of [
 		otherEngine,
+		otherMember,
+		killedRestore,
 		otherDatabase,
 		copies,
 		otherProcess,
@@ -51,6 +53,20 @@ function* otherEngine({ directories, served }: Start): Iterable<string> {
 	const target = served.values().find((one) => one !== undefined && one.engine !== 'replicated');
 	if (member === undefined || target === undefined) return;
 	yield `${member.path} belongs to a member of a group, but this start would use ${target.location}. Run it with 'member' and 'members'. To start empty, or if you have moved the data, move that directory away.`;
+}
+
+/** `flotilla up`, `restore` and `move` give each member a directory inside that of the app. */
+function* otherMember({ directories: { own, main, all }, served }: Start): Iterable<string> {
+	const members = all.filter(({ names }) => names.includes('replicated'));
+	const isMember = served.values().some((one) => one?.engine === 'replicated');
+	if (!isMember || own !== main || members.length === 0 || members.includes(own)) return;
+	yield `The members have their data in ${members.map(({ path }) => path).join(', ')}, but this one would start empty in ${own.path}. Start it with its own directory.`;
+}
+
+function* killedRestore({ directories: { own }, served }: Start): Iterable<string> {
+	if (served.size === 0 || own.names.includes('replicated')) return;
+	if (!own.names.includes('replicated.partial')) return;
+	yield `${own.path} has an incomplete restore. Run \`flotilla restore\` or \`flotilla move\` again.`;
 }
 
 function* otherDatabase({ stored, served }: Start): Iterable<string> {

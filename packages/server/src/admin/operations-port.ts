@@ -100,7 +100,8 @@ export function findOperationsPorts(data: string | undefined): readonly Operatio
 	);
 }
 
-function readPort(data: string): OperationsPort | undefined {
+/** Returns `undefined` unless a process of this user runs in that data directory. */
+export function readPort(data: string): OperationsPort | undefined {
 	try {
 		const text = readOwn(data, 'operations.json');
 		const { app, services, url, token, processId } = JSON.parse(text) as Readonly<

@@ -3,9 +3,16 @@ import type { App } from 'flotilla';
 import { blockingMarks } from 'flotilla/engine';
 import type { StoredData } from 'flotilla/run';
 import { crdtRecords, servicesWithCrdts } from './crdt-files.ts';
+import { openGroup } from './group/group-source.ts';
 import { backupLimits } from './limits.ts';
 import { openSource, type Source } from './open-source.ts';
-import { type CopyOptions, type CopyResult, fail } from './options.ts';
+import {
+	type BackUpOptions,
+	type CopyOptions,
+	type CopyResult,
+	checkLocation,
+	fail,
+} from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
 import { writeSnapshot } from './snapshot/file.ts';
 import {
@@ -22,14 +29,27 @@ import { unmigratedWarnings } from './unmigrated.ts';
 
 /**
  * Writes a snapshot of all databases of an app at one moment, and of the CRDTs on this machine. The app may be running: SQLite
- * needs no pause, and PostgreSQL holds writes back for a moment. It changes no data.
+ * and replicated databases need no pause, and PostgreSQL holds writes back for a moment. It changes no data.
  *
  * @throws {FlotillaError} `FLOTILLA_BACKUP_FAILED`, `FLOTILLA_DATA_MISMATCH`, or an error of a database. There is no file then.
  */
-export async function backUp(app: App, file: string, options: CopyOptions): Promise<CopyResult> {
+export async function backUp(app: App, file: string, options: BackUpOptions): Promise<CopyResult> {
+	checkLocation(options);
 	if (existsSync(file)) fail(`${file} exists. Name another file.`);
 	await using opened = new AsyncDisposableStack();
-	const source = await openSource(app, options, opened);
+	const { memberDirs } = options;
+	const source = memberDirs
+		? await openGroup(app, { ...options, memberDirs }, opened)
+		: await openSource(app, options, opened);
+	return await writeSource(app, file, { ...options, source });
+}
+
+/** The part of `backUp` that follows the opening of the databases. */
+export async function writeSource(
+	app: App,
+	file: string,
+	{ source, ...options }: CopyOptions & { readonly source: Source },
+): Promise<CopyResult> {
 	const takenAt = new Date().toISOString();
 	const journals = source.stored.filter(
 		({ kind, service }) => kind === 'shared' && servicesWithCrdts(app).includes(service),
@@ -38,6 +58,7 @@ export async function backUp(app: App, file: string, options: CopyOptions): Prom
 	for (const [name, reader] of source.readers) services.push(await describe(name, reader));
 	const crdts = [...new Set(journals.map(({ service }) => service))];
 	const warnings = [
+		...(source.warnings ?? []),
 		...(await omissionsOf(app, source, crdts)),
 		...unmigratedWarnings(app, services),
 	];
@@ -74,7 +95,7 @@ async function describe(service: string, reader: TableReader): Promise<ServiceHe
 	}));
 	const tables = [];
 	for (const table of await reader.tables()) {
-		if (table.name !== 'flotilla_migrations')
+		if (table.name !== 'flotilla_migrations' && table.name !== 'flotilla_applied')
 			tables.push({ ...table, rows: await reader.count(table) });
 	}
 	return {

@@ -8,4 +8,6 @@ export const backupLimits = {
 	recordBytes: 134_217_728,
 	/** How long a backup looks for a moment at which all databases agree. */
 	momentWaitMs: 60_000,
+	/** How long the members of a stopped group may take to apply their logs. */
+	catchUpMs: 600_000,
 } as const;

@@ -5,18 +5,37 @@ import { join, resolve } from 'node:path';
 import { type App, sql } from 'flotilla';
 import type { Database, Databases } from 'flotilla/engine';
 import { findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
-import { backUp } from './back-up.ts';
+import { backUp, writeSource } from './back-up.ts';
+import { catchUp, openMember } from './group/group-source.ts';
+import { GroupTarget } from './group/group-target.ts';
+import {
+	findGroupData,
+	type GroupLocation,
+	hasMember,
+	lockMembers,
+	rejectUnreplicated,
+	setMemberAside,
+} from './group/member-directories.ts';
 import { markOf, removeMarks } from './marks.ts';
-import { type CopyResult, fail } from './options.ts';
+import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { type RestoreOptions, restore } from './restore.ts';
 import { syncDirectory } from './snapshot/file.ts';
 
 /** The present location of an app's data, and the new one. */
 export interface MoveOptions extends RestoreOptions {
-	/** A database server, or `embedded` for files in the data directory. */
-	readonly to: Databases | 'embedded';
+	/** A database server, `embedded` for files in the data directory, or all members of a new group, in directories inside it. */
+	readonly to: Databases | 'embedded' | { readonly memberDirs: readonly string[] };
 }
+
+/** The locked source of a move. */
+interface Origin {
+	backUp(file: string): Promise<unknown>;
+	/** Prepares the switch to the verified copy. Returns the files that must then go aside. */
+	retire(): Promise<readonly StoredData[]>;
+}
+
+const SWITCHING = 'move.switching';
 
 /**
  * Moves the databases of a stopped app to another engine, server or layout, through a snapshot in its data directory. The source is
@@ -26,13 +45,95 @@ export interface MoveOptions extends RestoreOptions {
  * @throws {FlotillaError} Like `backUp` and `restore`.
  */
 export async function move(app: App, { to, ...options }: MoveOptions): Promise<CopyResult> {
+	checkMove({ to, ...options });
+	const { dataDir, signal } = options;
+	const server = to !== 'embedded' && 'open' in to ? to : undefined;
+	await using locked = new AsyncDisposableStack();
+	const { memberDirs } = options;
+	const origin = memberDirs
+		? await lockGroup(app, { ...options, memberDirs }, locked)
+		: await lockDatabases(app, { ...options, server }, locked);
+	const group = isGroup(to)
+		? await GroupTarget.open(app, { ...options, ...to }, locked)
+		: undefined;
+	const staging = join(dataDir, 'move.partial');
+	const [file, staged] = [join(staging, 'snapshot'), join(staging, 'data')];
+	const clean = () => rm(staging, { recursive: true, force: true });
+	await clean();
+	locked.defer(clean);
+	await origin.backUp(file);
+	const result = await restore(app, file, {
+		...options,
+		dataDir: staged,
+		databases: server,
+		memberDirs: undefined,
+	});
+	await group?.prepare(staged, signal);
+	const aside = `moved.${result.takenAt.replaceAll(/[-:.]/g, '')}`;
+	const old = await origin.retire();
+	await group?.install(staged);
+	await switchFiles(old, {
+		staged,
+		arriving: group ? [] : await databaseFilesIn(staged),
+		dataDir,
+		aside: join(dataDir, aside),
+	});
+	for (const directory of memberDirs ?? []) await setMemberAside(directory, aside);
+	await rm(join(dataDir, SWITCHING), { force: true });
+	return result;
+}
+
+function isGroup(to: MoveOptions['to']): to is Pick<GroupLocation, 'memberDirs'> {
+	return to !== 'embedded' && 'memberDirs' in to;
+}
+
+function checkMove({ to, ...options }: MoveOptions): void {
+	checkLocation(options);
+	const { databases, memberDirs } = options;
+	if (to === 'embedded' && !databases && !memberDirs) fail('The databases are embedded already.');
+	if (isGroup(to) && memberDirs) fail('The databases are replicated already.');
+	const members = isGroup(to) ? to.memberDirs : memberDirs;
+	if (members && members.length < 3)
+		fail(
+			'A move needs the directories of all members on this machine. Otherwise use `flotilla backup` and `flotilla restore`.',
+		);
+}
+
+async function lockGroup(
+	app: App,
+	options: CopyOptions & GroupLocation,
+	locked: AsyncDisposableStack,
+): Promise<Origin> {
+	const { dataDir, memberDirs, signal } = options;
+	const missing = memberDirs.find((one) => !hasMember(one));
+	if (missing) fail(`No member has data in ${missing}. A move needs the directories of all.`);
+	rejectUnreplicated(await findGroupData(app, options));
+	const tie = await lockMembers(app, options, locked);
+	locked.use(await openAppDatabases(app, { dataDir, serve: [] }));
+	await catchUp(memberDirs, signal);
+	return {
+		async backUp(file) {
+			await using opened = new AsyncDisposableStack();
+			const source = await openMember(
+				app,
+				{ ...options, directory: memberDirs[0] as string },
+				opened,
+			);
+			await writeSource(app, file, { ...options, source });
+		},
+		retire: () => tie().then(() => []),
+	};
+}
+
+async function lockDatabases(
+	app: App,
+	{ server, ...options }: CopyOptions & { readonly server: Databases | undefined },
+	locked: AsyncDisposableStack,
+): Promise<Origin> {
 	const { dataDir, databases } = options;
-	const target = to === 'embedded' ? undefined : to;
-	if (databases === undefined && target === undefined) fail('The databases are embedded already.');
 	const location = { dataDir, ...(databases && { databases }) };
 	const sinceMs = performance.now();
 	const present = await findAppData(app, location);
-	await using locked = new AsyncDisposableStack();
 	// This locks the directory and the SQLite files. PGlite allows one connection, which the backup needs.
 	const names = app.services.map(({ contract }) => contract.name);
 	const serve = databases
@@ -43,9 +144,7 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 	const source = locked.use(await openAppDatabases(app, { ...location, serve }));
 	const onServer = databases ? source.plans.map(({ database }) => database) : [];
 	for (const database of onServer) await rejectIfInUse(database, sinceMs);
-	const staging = join(dataDir, 'move.partial');
-	const clean = () => rm(staging, { recursive: true, force: true });
-	const switching = join(dataDir, 'move.switching');
+	const switching = join(dataDir, SWITCHING);
 	const origin = JSON.stringify(
 		await Promise.all(
 			onServer.map(({ name }) => databases?.inspect?.(name, declarationOf(app, name))),
@@ -55,32 +154,19 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 	if (existsSync(switching) && (await readFile(switching, 'utf8')) === origin) {
 		for (const database of onServer) await removeMarks(database, ['moved']);
 	}
-	if (target !== undefined) await rejectSameDatabase(app, onServer, target);
-	await clean();
-	try {
-		await backUp(app, join(staging, 'snapshot'), options);
-		const result = await restore(app, join(staging, 'snapshot'), {
-			...options,
-			dataDir: join(staging, 'data'),
-			databases: target,
-		});
-		await writeFile(switching, origin, { flush: true });
-		for (const database of onServer) await markAsMoved(database);
-		// Closing moves the log of SQLite into its file. The directory stays locked.
-		for (const { database } of source.plans) await database.close();
-		const old = (await findAppData(app, location)).filter(
-			({ kind, service }) => kind !== 'shared' && kind !== 'machine' && names.includes(service),
-		);
-		await switchFiles(old, {
-			staged: join(staging, 'data'),
-			dataDir,
-			aside: join(dataDir, `moved.${result.takenAt.replaceAll(/[-:.]/g, '')}`),
-		});
-		await rm(switching);
-		return result;
-	} finally {
-		await clean();
-	}
+	if (server !== undefined) await rejectSameDatabase(app, onServer, server);
+	return {
+		backUp: (file) => backUp(app, file, options),
+		async retire() {
+			await writeFile(switching, origin, { flush: true });
+			for (const database of onServer) await markAsMoved(database);
+			// Closing moves the log of SQLite into its file. The directory stays locked.
+			for (const { database } of source.plans) await database.close();
+			return (await findAppData(app, location)).filter(
+				({ kind, service }) => kind !== 'shared' && kind !== 'machine' && names.includes(service),
+			);
+		},
+	};
 }
 
 /** Two URLs may lead to one database, which a move would then mark as moved away. */
@@ -121,21 +207,29 @@ async function markAsMoved(database: Database): Promise<void> {
 	);
 }
 
+async function databaseFilesIn(directory: string): Promise<readonly string[]> {
+	return (await readdir(directory))
+		.filter((name) => /\.(?:pglite|sqlite|sqlite-wal|storage\.json)$/.test(name))
+		.toSorted();
+}
+
 /** The new files come before the old ones go. After a crash in between, a start finds both, and says which to remove. */
 async function switchFiles(
 	old: readonly StoredData[],
-	{ staged, dataDir, aside }: Readonly<Record<'staged' | 'dataDir' | 'aside', string>>,
+	{
+		staged,
+		arriving,
+		dataDir,
+		aside,
+	}: Readonly<Record<'staged' | 'dataDir' | 'aside', string> & { arriving: readonly string[] }>,
 ): Promise<void> {
 	const files = old.flatMap(({ directory, files }) =>
 		files.map((name) => ({ name, path: join(directory.path, name) })),
 	);
-	const arriving = (await readdir(staged))
-		.filter((name) => /\.(?:pglite|sqlite|sqlite-wal|storage\.json)$/.test(name))
-		.toSorted();
 	const replaced = files.filter(({ path }) =>
 		arriving.some((name) => resolve(dataDir, name) === path),
 	);
-	await mkdir(aside, { mode: 0o700 });
+	if (files.length > 0) await mkdir(aside, { mode: 0o700 });
 	for (const { name, path } of replaced) await copyFile(path, join(aside, name));
 	for (const name of arriving) await rename(join(staged, name), join(dataDir, name));
 	await syncDirectory(dataDir);

@@ -15,6 +15,7 @@ export interface Source {
 	readonly readers: ReadonlyMap<string, TableReader>;
 	readonly stored: readonly StoredData[];
 	readonly lockedMs: number;
+	readonly warnings?: readonly string[];
 }
 
 /** The app may be running, unless it has a database on PGlite. `opened` gets the connections. */
@@ -45,7 +46,7 @@ export async function openSource(
 	}
 	await beginAtOneMoment(
 		files.map(({ connection }) => connection),
-		signal,
+		{ signal },
 	);
 	return { readers, stored, lockedMs: 0 };
 }
@@ -123,7 +124,7 @@ function inOrderOfWrites(left: string, right: string): number {
 	return rank(left) - rank(right);
 }
 
-function noDatabase(service: string, location: string): never {
+export function noDatabase(service: string, location: string): never {
 	fail(
 		`'${service}' has no database in ${location}. Use the settings and the version with which the app runs.`,
 	);

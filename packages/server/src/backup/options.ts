@@ -7,8 +7,16 @@ export interface CopyOptions {
 	readonly dataDir: string;
 	/** A database server. Default: the embedded databases in the directory. */
 	readonly databases?: Databases | undefined;
+	/** For replicated databases, instead of `databases`: the data directories of the members on this machine. */
+	readonly memberDirs?: readonly string[] | undefined;
 	readonly signal?: AbortSignal | undefined;
 	readonly onProgress?: ((progress: CopyProgress) => void) | undefined;
+}
+
+/** The source of a backup. */
+export interface BackUpOptions extends CopyOptions {
+	/** Whether a member without a majority is read as it is, with a warning. Default: the backup fails. */
+	readonly allowStale?: boolean | undefined;
 }
 
 /** The state of a copy. */
@@ -31,4 +39,8 @@ export interface CopyResult {
 
 export function fail(message: string, cause?: unknown): never {
 	throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { cause });
+}
+
+export function checkLocation({ databases, memberDirs }: CopyOptions): void {
+	if (databases && memberDirs) throw new TypeError("Give either 'databases' or 'memberDirs'.");
 }

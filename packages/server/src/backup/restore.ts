@@ -1,11 +1,18 @@
 import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { type App, FlotillaError } from 'flotilla';
 import { type AppDatabases, findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
 import { journalPath } from './crdt-files.ts';
+import { GroupTarget } from './group/group-target.ts';
+import {
+	findGroupData,
+	type GroupLocation,
+	hasMember,
+	rejectUnreplicated,
+} from './group/member-directories.ts';
 import { loadService } from './load-service.ts';
-import { type CopyOptions, type CopyResult, fail } from './options.ts';
+import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { checkVersion, planAsOf } from './restore-plan.ts';
 import { RestoreTarget } from './restore-target.ts';
@@ -23,8 +30,13 @@ export interface RestoreOptions extends CopyOptions {
 	readonly skip?: readonly string[] | undefined;
 }
 
+interface Verified {
+	readonly file: string;
+	readonly head: Head;
+}
+
 /**
- * Restores a snapshot into SQLite, PGlite or PostgreSQL in any layout. The app must be stopped; it may be a later version, whose
+ * Restores a snapshot into SQLite, PGlite, PostgreSQL in any layout, or the members of a new group. The app must be stopped; it may be a later version, whose
  * further migrations run at its next start. The whole file is verified before anything is written, and each table after it.
  *
  * @throws {FlotillaError} With `effect: 'unknown'`, the target is incomplete, and the app does not start on it until a restore succeeds.
@@ -34,19 +46,67 @@ export async function restore(
 	file: string,
 	options: RestoreOptions,
 ): Promise<CopyResult> {
-	const { dataDir, databases, overwrite = false } = options;
+	checkLocation(options);
+	const { memberDirs } = options;
 	const head = await verifiedHead(file, options);
 	checkVersion(app, head);
+	return memberDirs
+		? restoreMembers(app, { file, head }, { ...options, memberDirs })
+		: restoreDatabases(app, { file, head }, options);
+}
+
+/** Restores into temporary SQLite files, whose content becomes the first state of each member. */
+async function restoreMembers(
+	app: App,
+	snapshot: Verified,
+	options: RestoreOptions & GroupLocation,
+): Promise<CopyResult> {
+	const { memberDirs, signal } = options;
+	const stored = await findGroupData(app, options);
+	rejectUnreplicated(stored);
+	const isTarget = (path: string) =>
+		!hasMember(path) || memberDirs.some((one) => resolve(one) === path);
+	const journals = stored.filter(
+		({ kind, directory }) => kind === 'shared' && isTarget(directory.path),
+	);
+	checkJournals(journals, options);
+	await using locked = new AsyncDisposableStack();
+	const target = await GroupTarget.open(app, options, locked);
+	const staged = join(memberDirs[0] as string, 'restore.partial');
+	const clean = () => rm(staged, { recursive: true, force: true });
+	await clean();
+	locked.defer(clean);
+	const result = await restoreDatabases(app, snapshot, { ...options, dataDir: staged }).catch(
+		(error) => {
+			// Only the temporary files are incomplete.
+			throw error?.effect === 'unknown' ? (error.cause ?? error) : error;
+		},
+	);
+	await target.prepare(staged, signal);
+	await removeJournals(snapshot.head, journals)
+		.then(() => target.install(staged))
+		.catch(incomplete);
+	return { ...result, warnings: [...result.warnings, ...keptJournals(snapshot.head, journals)] };
+}
+
+async function restoreDatabases(
+	app: App,
+	{ file, head }: Verified,
+	options: RestoreOptions,
+): Promise<CopyResult> {
+	const { dataDir, databases } = options;
 	const location = { dataDir, ...(databases && { databases }) };
 	const sinceMs = performance.now();
 	const stored = await findAppData(app, { dataDir, serve: [] });
 	const journals = stored.filter(({ kind }) => kind === 'shared');
 	if (databases && stored.some(({ kind }) => kind === 'sqlite' || kind === 'pglite'))
 		fail(`${dataDir} has embedded databases. Use a new data directory, or \`flotilla move\`.`);
-	if (journals[0] && !overwrite)
+	const member = stored.find(({ kind }) => kind === 'replicated');
+	if (member)
 		fail(
-			`${journals[0].directory.path} has CRDTs. Restore into a new data directory, or replace them with --overwrite.`,
+			`${member.directory.path} belongs to a member. Set 'members', or use a new data directory.`,
 		);
+	checkJournals(journals, options);
 	{
 		await using resources = new AsyncDisposableStack();
 		const opened = await openTarget(app, options, resources);
@@ -64,14 +124,7 @@ export async function restore(
 				.map((one) => planAsOf(one, planned)),
 		);
 		await opened.migrate(plans);
-		await fill(targets, { file, head, journals }, options).catch((cause) => {
-			const reason = String(cause?.message ?? cause).replace(
-				/^FLOTILLA_BACKUP_FAILED: | Its source is unchanged\.$/g,
-				'',
-			);
-			const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;
-			throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
-		});
+		await fill(targets, { file, head, journals }, options).catch(incomplete);
 	}
 	// Only now do the databases have the id of their data.
 	await using restored = await openAppDatabases(app, {
@@ -80,6 +133,28 @@ export async function restore(
 	});
 	await restored.record();
 	return resultOf({ ...head, warnings: [...head.warnings, ...keptJournals(head, journals)] });
+}
+
+function incomplete(cause: Error | undefined): never {
+	const reason = String(cause?.message ?? cause).replace(
+		/^FLOTILLA_BACKUP_FAILED: | Its source is unchanged\.$/g,
+		'',
+	);
+	const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;
+	throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
+}
+
+function checkJournals([journal]: readonly StoredData[], { overwrite }: RestoreOptions): void {
+	if (journal && !overwrite)
+		fail(
+			`${journal.directory.path} has CRDTs. Restore into a new data directory, or replace them with --overwrite.`,
+		);
+}
+
+/** A journal that the snapshot lacks is the only copy, and stays. */
+async function removeJournals({ crdts }: Head, journals: readonly StoredData[]): Promise<void> {
+	for (const { directory, service } of journals.filter((one) => crdts.includes(one.service)))
+		await rm(journalPath(directory.path, service));
 }
 
 function keptJournals({ crdts }: Head, journals: readonly StoredData[]): readonly string[] {
@@ -138,11 +213,7 @@ async function pairingsOf(targets: ReadonlyMap<string, RestoreTarget>, { service
 
 async function fill(
 	targets: ReadonlyMap<string, RestoreTarget>,
-	{
-		file,
-		head,
-		journals,
-	}: { readonly file: string; readonly head: Head; readonly journals: readonly StoredData[] },
+	{ file, head, journals }: Verified & { readonly journals: readonly StoredData[] },
 	options: RestoreOptions,
 ): Promise<void> {
 	const skipped = matchTables(await pairingsOf(targets, head), options.skip ?? []);
@@ -160,9 +231,7 @@ async function fill(
 			}),
 		);
 	}
-	// A journal that the snapshot lacks is the only copy.
-	for (const { directory, service } of journals.filter((one) => head.crdts.includes(one.service)))
-		await rm(journalPath(directory.path, service));
+	await removeJournals(head, journals);
 	await writeJournals(cursor, options.dataDir);
 	for (const target of targets.values()) await target.release();
 }

@@ -2,17 +2,20 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
+import { parseMembers, replicated } from 'flotilla/replication';
 import { backUp } from '../backup/back-up.ts';
 import { move } from '../backup/move.ts';
 import type { CopyOptions, CopyProgress, CopyResult } from '../backup/options.ts';
 import { restore } from '../backup/restore.ts';
 import { keepNewest, snapshotName } from '../backup/retention.ts';
 import { verifySnapshot } from '../backup/snapshot/verify.ts';
+import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { type OpenProject, openProject } from '../project/open-project.ts';
-import { appDirOf } from '../serve/data-directory.ts';
+import { openProject } from '../project/open-project.ts';
+import { appDirOf, directoriesOf } from '../serve/data-directory.ts';
 import { databasesOf } from '../serve/database.ts';
+import { isReplicated } from '../serve/part.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
@@ -25,6 +28,7 @@ import { UsageError } from '../usage-error.ts';
 export interface CopyArguments {
 	readonly every?: number;
 	readonly keep?: number;
+	readonly allowStale?: boolean;
 	readonly check?: boolean;
 	readonly overwrite?: boolean;
 	readonly skip?: readonly string[];
@@ -44,7 +48,7 @@ const WEEK_MS = 604_800_000;
 export async function backUpApp(
 	directory: string,
 	named: Named,
-	{ every, keep, json }: CopyArguments,
+	{ every, keep, allowStale, json }: CopyArguments,
 ): Promise<number> {
 	if (every !== undefined && (every < 1_000 || every > WEEK_MS))
 		throw new UsageError('--every must be 1s to 168h.');
@@ -53,7 +57,7 @@ export async function backUpApp(
 	const once = async (observers: Observers) => {
 		const latest = snapshotName(app.name, new Date());
 		const file = join(directory, latest);
-		await backUp(app, file, { ...location, ...observers });
+		await backUp(app, file, { ...location, ...observers, allowStale });
 		const result = await verifySnapshot(file, observers);
 		if (keep !== undefined) await keepNewest(directory, { app: app.name, latest, keep });
 		return { ...result, file };
@@ -100,18 +104,8 @@ export async function moveApp(
 	named: Named,
 	{ overwrite, skip, json }: CopyArguments,
 ): Promise<number> {
-	if (!/^(?:sqlite$|postgres(?:ql)?:\/\/)/.test(target))
-		throw new UsageError(
-			'The target must be sqlite, or a URL such as postgres://user@host/database.',
-		);
-	const { app, settings, location } = await locate(named);
-	const to =
-		target === 'sqlite'
-			? 'embedded'
-			: ((await serverOf(app, { ...settings, databases: target })) as Databases);
+	const { app, location, to, next } = await locateMove(target, named);
 	using interruption = new Interruption();
-	const next =
-		to === 'embedded' ? 'without FLOTILLA_DATABASE' : 'with that URL in FLOTILLA_DATABASE';
 	return await report(
 		(observers) => move(app, { ...location, ...observers, to, overwrite, skip }),
 		{ interruption, json },
@@ -119,23 +113,60 @@ export async function moveApp(
 	);
 }
 
-async function locate({ path, flags }: Named) {
+async function locateMove(target: string, { path, flags }: Named) {
+	const isGroup = /^[\w-]+=/.test(target);
+	if (!isGroup && !/^(?:sqlite$|postgres(?:ql)?:\/\/)/.test(target))
+		throw new UsageError(
+			'The target must be sqlite, a URL such as postgres://user@host/database, or members such as a=HOST:PORT,b=….',
+		);
 	const { app, settings } = await openProject(path, flags);
+	const { member: _member, members: _members, protocol: _protocol, ...alone } = settings;
+	// The configuration may name the new members already.
+	const location = await locationOf(app, isGroup ? alone : settings);
+	if (isGroup) {
+		const to = { memberDirs: memberDirsOf(app, { ...settings, members: target }) };
+		return {
+			app,
+			location,
+			to,
+			next: 'with that list in FLOTILLA_MEMBERS, and without FLOTILLA_DATABASE',
+		};
+	}
+	const old = location.memberDirs ? 'FLOTILLA_MEMBERS' : 'FLOTILLA_DATABASE';
+	if (target === 'sqlite')
+		return { app, location, to: 'embedded' as const, next: `without ${old}` };
+	const to = (await databasesOf(app, { ...alone, databases: target })) as Databases;
 	return {
 		app,
-		settings,
-		location: { dataDir: appDirOf(app, settings), databases: await serverOf(app, settings) },
+		location,
+		to,
+		next: `with that URL in FLOTILLA_DATABASE${location.memberDirs ? `, and without ${old}` : ''}`,
 	};
 }
 
-async function serverOf(
-	app: App,
-	settings: OpenProject['settings'],
-): Promise<Databases | undefined> {
-	const databases = await databasesOf(app, settings);
-	if (databases === undefined || 'open' in databases) return databases;
-	throw new UsageError(
-		'Snapshots do not support replicated databases. Nothing was changed. Stop all members, and copy their directories together.',
+async function locate({ path, flags }: Named) {
+	const { app, settings } = await openProject(path, flags);
+	return { app, location: await locationOf(app, settings) };
+}
+
+async function locationOf(app: App, settings: Settings): Promise<CopyOptions> {
+	const dataDir = appDirOf(app, settings);
+	if (isReplicated(settings)) return { dataDir, memberDirs: memberDirsOf(app, settings) };
+	return { dataDir, databases: (await databasesOf(app, settings)) as Databases | undefined };
+}
+
+/** The directory of `member`, or without one those of all members under `flotilla up`. */
+function memberDirsOf(app: App, settings: Settings): readonly string[] {
+	const { member, members, dataDir } = settings;
+	if (members === undefined) return [directoriesOf(app, settings).dataDir];
+	const names = Object.keys(parseMembers(members));
+	// Rejects a list with which no member would start.
+	replicated({ member: member ?? (names[0] as string), members });
+	if (member !== undefined) return [directoriesOf(app, settings).dataDir];
+	return names.map((name) =>
+		dataDir === undefined
+			? directoriesOf(app, { ...settings, member: name }).dataDir
+			: join(dataDir, name),
 	);
 }
 

@@ -19,10 +19,11 @@ export function addBackupCommands(cli: Command): void {
 			'--keep <COUNT>',
 			'after each backup, delete all but this many snapshots of the app',
 			wholeNumber(1, 1_000_000),
-		);
+		)
+		.option('--allow-stale', 'read a member of a group even without a majority');
 	const restore = cli
 		.command('restore')
-		.description('Restore a snapshot into SQLite or PostgreSQL')
+		.description('Restore a snapshot into SQLite, PostgreSQL or a replicated group')
 		.argument('<FILE>', 'the snapshot');
 	withTarget(withApp(restore, 'restoreApp', RESTORE_EXAMPLES)).option(
 		'--check',
@@ -31,7 +32,7 @@ export function addBackupCommands(cli: Command): void {
 	const move = cli
 		.command('move')
 		.description('Move the data of a stopped app to another database')
-		.argument('<TARGET>', 'the URL of a PostgreSQL server, or sqlite');
+		.argument('<TARGET>', 'the URL of a PostgreSQL server, a list of members, or sqlite');
 	withTarget(withApp(move, 'moveApp', MOVE_EXAMPLES));
 }
 
@@ -44,7 +45,7 @@ function withApp(
 		'[APP]',
 		'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts',
 	);
-	return addFlags(command, (name) => ['data', 'database'].includes(name))
+	return addFlags(command, (name) => ['data', 'database', 'member', 'members'].includes(name))
 		.option('--json', 'print the result as JSON')
 		.addHelpText(
 			'after',
@@ -79,4 +80,5 @@ Examples:
 const MOVE_EXAMPLES = `
 Examples:
   flotilla move postgres://shop@db/shop
+  flotilla move a=127.0.0.1:7501,b=127.0.0.1:7502,c=127.0.0.1:7503
   FLOTILLA_DATABASE=postgres://shop@db/shop flotilla move sqlite`;

@@ -180,7 +180,8 @@ class ProcessDisk implements Disk {
 		const name = resolve(path);
 		return this.#run('inspect', name, nameMs, () => {
 			const file = this.#options.names.file(name);
-			if (file === undefined) throw diskError('ENOENT', { action: 'inspect', path, effect: 'none' });
+			if (file === undefined)
+				throw diskError('ENOENT', { action: 'inspect', path, effect: 'none' });
 			return `${file.id}`;
 		});
 	}

@@ -36,6 +36,7 @@ export function admit(
 	const others = [...reports.values()];
 	const isFounded = [own, ...others].some(({ founders }) => founders.length > 0);
 	for (const [listedAs, other] of reports) checkAgreement(own, { listedAs, other, isFounded });
+	if (own.replaces === undefined) checkSeeds(own, others);
 	const witness = others.find(({ founders, ids }) => [...founders, ...ids].includes(own.id));
 	if (witness !== undefined) return { founders: witness.founders };
 	if (!isFounded) {
@@ -55,6 +56,22 @@ export function admit(
 		);
 	}
 	return { waitsFor: `\`flotilla members replace OLD --by ${name}\`` };
+}
+
+/** Founders with different first states would apply the same entries to different rows. */
+function checkSeeds(own: Report, others: readonly Report[]): void {
+	const reject = (reason: string): never => {
+		const message = `${reason}. This member has not joined. Restore the same snapshot at all members, with the same version and options. To replace one member of a group, give it an empty directory.`;
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
+	};
+	const describe = ({ id, seed }: Report): string =>
+		`${nameOf(id)} ${seed ? `was restored to the state ${seed.digest}` : 'is empty'}`;
+	const { founders } = others.find((other) => other.founders.length > 0) ?? {};
+	const isFounder = ({ id }: Report): boolean => founders?.includes(id) ?? true;
+	if (isFounder(own)) {
+		const other = others.filter(isFounder).find(({ seed }) => seed?.digest !== own.seed?.digest);
+		if (other !== undefined) reject(`${describe(own)}, but ${describe(other)}`);
+	} else if (own.seed !== undefined) reject(`${describe(own)}, but its group exists already`);
 }
 
 function checkAgreement(

@@ -18,14 +18,20 @@ export async function checkCopy(parts: Omit<ReplicaParts, 'retire'>): Promise<'r
 	try {
 		for (let round = 0; !signal?.aborted; round++) {
 			const { reports, errors } = await survey(network, own);
-			const fellows = [...reports.values()].filter(({ founders }) => `${founders}` === `${own.founders}`);
+			const fellows = [...reports.values()].filter(
+				({ founders }) => `${founders}` === `${own.founders}`,
+			);
 			const isOlder = fellows.some(({ logEnds }) => (logEnds?.[own.id] ?? '') > log.syncedEnd);
 			if (isOlder || haveMajority(fellows, listed.length)) return 'rejoin';
 			// The directories were copied together, and no majority is left to rejoin.
 			if (fellows.length === listed.length - 1) return 'resume';
 			if (round % 100 === 20) {
 				const remedy = `Start them. If this member has not run since the copy was made, you may delete ${directory}/${witnessFile} and restart it.`;
-				network.log('warn', 'the directory is a copy: this member waits for the others', { group, errors, remedy });
+				network.log('warn', 'the directory is a copy: this member waits for the others', {
+					group,
+					errors,
+					remedy,
+				});
 			}
 			await sleep(network.host.clock, askEveryMs, undefined);
 		}

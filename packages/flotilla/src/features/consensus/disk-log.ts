@@ -28,10 +28,10 @@ export class DiskLog {
 	#end: SegmentEnd = { offset: 0, chain: 0n };
 	#file: DiskFile | undefined;
 
-	/** Writes an empty log, in place of any other. */
-	static async create(place: Place): Promise<void> {
+	/** Writes a new log, in place of any other. */
+	static async create(place: Place, records: readonly Uint8Array[] = []): Promise<void> {
 		const log = new DiskLog(place, (await lastGeneration(place)).generation);
-		await log.startOver([]);
+		await log.startOver(records);
 		await log.close();
 	}
 

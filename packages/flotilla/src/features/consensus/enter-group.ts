@@ -7,6 +7,7 @@ import { DiskLog } from './disk-log.ts';
 import { type Identity, nameOf, writeIdentity } from './identity.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { ReplicaOptions } from './replica.ts';
+import { seedRecord } from './seed.ts';
 import { witnessFile } from './witness.ts';
 
 export const askEveryMs = 100;
@@ -16,18 +17,13 @@ interface Entering extends Pick<ReplicaOptions, 'directory' | 'signal'> {
 	readonly state?: ReplicaOptions['state'];
 }
 
-/** Asks the other members until this one may enter, then gives it an empty log. Throws like `admit`. */
+/** Asks the other members until this one may enter, then gives it a new log. Throws like `admit`. */
 export async function enterGroup(
 	network: MemberNetwork,
-	{
-		identity,
-		directory,
-		signal,
-		state,
-	}: Entering,
+	{ identity, directory, signal, state }: Entering,
 ): Promise<Identity> {
 	const { host } = network;
-	const { group } = identity;
+	const { group, seed } = identity;
 	const own = { ...identity, listed: [...network.members.keys()].sort(), ids: [] };
 	if (identity.replaces !== undefined) await rejectIfRunning(network, directory);
 	let stopResponding: (() => void) | undefined;
@@ -44,10 +40,10 @@ export async function enterGroup(
 			if ('founders' in verdict) {
 				const entered = { ...identity, ...verdict, replaces: undefined };
 				if (identity.replaces !== undefined) {
- await state?.clear?.();
- await host.disk.remove(`${directory}/${witnessFile}`);
-}
-				await DiskLog.create({ host, directory });
+					await state?.clear?.();
+					await host.disk.remove(`${directory}/${witnessFile}`);
+				}
+				await DiskLog.create({ host, directory }, seed ? [seedRecord(seed, entered)] : []);
 				await writeIdentity({ host, directory }, entered);
 				return entered;
 			}
@@ -77,7 +73,10 @@ async function rejectIfRunning(network: MemberNetwork, directory: string): Promi
 	throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 }
 
-export async function survey(network: MemberNetwork, { listed }: Report): Promise<{ readonly reports: ReadonlyMap<string, Report>; readonly errors: readonly string[] }> {
+export async function survey(
+	network: MemberNetwork,
+	{ listed }: Report,
+): Promise<{ readonly reports: ReadonlyMap<string, Report>; readonly errors: readonly string[] }> {
 	const reports = new Map<string, Report>();
 	const errors: string[] = [];
 	const ask = async (name: string): Promise<void> => {

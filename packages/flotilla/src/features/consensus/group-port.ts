@@ -1,18 +1,18 @@
 import type { LogInput, Status } from '@flotilla/protocols';
 import { hex } from '../../context/hex.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { errorText } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import type { DiskLog } from './disk-log.ts';
-import type { Witness } from './witness.ts';
 import { fieldsOf, optional, text } from '../../transport/fields.ts';
 import { textOf } from '../../transport/frame.ts';
 import type { Replacement, Report } from './admission.ts';
 import { joined, utf8 } from './bytes.ts';
+import type { DiskLog } from './disk-log.ts';
 import { type Identity, nameOf } from './identity.ts';
 import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { ReplicaStatus } from './replica.ts';
+import type { Witness } from './witness.ts';
 
 interface PortParts {
 	readonly network: MemberNetwork;
@@ -109,7 +109,9 @@ export class GroupPort {
 	#saveWitness(): Promise<void> {
 		const { network, witness } = this.#parts;
 		return witness.save().catch((error) => {
-			network.log('warn', 'this member could not save the ends of the logs', { error: errorText(error) });
+			network.log('warn', 'this member could not save the ends of the logs', {
+				error: errorText(error),
+			});
 		});
 	}
 
@@ -117,7 +119,13 @@ export class GroupPort {
 		const { network, identity, inspect, status, witness } = this.#parts;
 		const { voters, learners } = inspect().decided.membership;
 		const listed = [...network.members.keys()].sort();
-		return { ...identity, listed, ids: [...voters, ...learners], status: status(), logEnds: witness.logEnds };
+		return {
+			...identity,
+			listed,
+			ids: [...voters, ...learners],
+			status: status(),
+			logEnds: witness.logEnds,
+		};
 	}
 
 	/** Proposes the next step of a replacement. The removal comes first, so the majority never grows. */

@@ -2,6 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { readWhole, writeWhole } from '../../host/whole-file.ts';
 import { decodeChecked, encodeChecked } from './checked-json.ts';
 import type { Place } from './disk-log.ts';
+import type { Seed } from './seed.ts';
 
 const fileName = 'member.json';
 
@@ -18,6 +19,8 @@ export interface Identity {
 	readonly founders: readonly string[];
 	/** The former id of a member with a damaged or outdated log, until the group has replaced it. */
 	readonly replaces?: string | undefined;
+	/** The first state of the group, if this member was to found it from a backup. */
+	readonly seed?: Seed | undefined;
 }
 
 export function nameOf(id: string): string {
@@ -40,19 +43,19 @@ export async function writeIdentity({ host, directory }: Place, identity: Identi
  */
 export async function readIdentity(
 	{ host, directory }: Place,
-	expected: Pick<Identity, 'id' | 'group' | 'protocol'>,
+	expected?: Pick<Identity, 'id' | 'group' | 'protocol'>,
 ): Promise<Identity | undefined> {
 	const text = await readWhole(host.disk, directory, fileName);
 	const mismatch = (reason: string) =>
 		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The directory ${directory} ${reason}.`);
 	if (text === undefined) {
-		const hasLog = (await host.disk.list(directory))?.some((name) => name.startsWith('log-'));
+		const hasLog = (await host.disk.list(directory))?.some((name) => /^log-\d/.test(name));
 		if (hasLog) throw mismatch(`has a log, but no ${fileName} that names its member`);
 		return undefined;
 	}
 	const identity = decodeChecked<Identity>({ host, directory }, text);
 	if (identity === undefined) throw mismatch(`has a damaged ${fileName}`);
-	const [owner, self] = [identity, expected].map(
+	const [owner, self] = [identity, expected ?? identity].map(
 		({ id, protocol, group }) => `the member ${nameOf(id)} of the ${protocol} group ${group}`,
 	);
 	if (owner !== self) throw mismatch(`belongs to ${owner}, not to ${self}`);

@@ -8,7 +8,9 @@ import { Witness } from './witness.ts';
 
 /** Returns a function that writes the present files of a member back, in place as `cp` does. */
 function copyOf({ directory }: TestGroup, member: string): () => void {
-	const paths = readdirSync(`${directory}/${member}`).map((name) => `${directory}/${member}/${name}`);
+	const paths = readdirSync(`${directory}/${member}`).map(
+		(name) => `${directory}/${member}/${name}`,
+	);
 	const files = new Map(paths.map((path) => [path, readFileSync(path)]));
 	return () => {
 		for (const [path, bytes] of files) writeFileSync(path, bytes);
@@ -40,7 +42,10 @@ for (const protocol of ['raft', 'paxos'] as const) {
 			const { group, restore } = await withOlderCopy(t, protocol);
 			const { replica } = await group.start('c');
 			const started = group.start('b');
-			await until(() => replica.status.leader ?? group.logged.find(({ message }) => /is a copy/.test(message)));
+			await until(
+				() =>
+					replica.status.leader ?? group.logged.find(({ message }) => /is a copy/.test(message)),
+			);
 			await group.start('a');
 			await started;
 			for (const member of 'abc') assert.deepEqual(await group.read(member), ['first', 'second']);
@@ -88,7 +93,9 @@ test('directories that were copied together resume', { timeout: 120_000 }, async
 	for (const member of 'abc') assert.deepEqual(await group.read(member), ['first']);
 });
 
-test('a copy does not displace its running original', { skip: process.platform !== 'linux' }, async (t) => {
+test('a copy does not displace its running original', {
+	skip: process.platform !== 'linux',
+}, async (t) => {
 	const group = await TestGroup.prepare(t);
 	await group.startAll();
 	await group.stop('b');

@@ -210,7 +210,10 @@ export class RunningReplica implements Replica {
 		const reason = `${directory} is an older copy, or its disk has lost writes: ${witness} has seen a longer log`;
 		this.#stop();
 		await retire(reason);
-		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', `${reason}. Start this member again, and it rejoins empty.`);
+		throw new FlotillaError(
+			'FLOTILLA_DATA_MISMATCH',
+			`${reason}. Start this member again, and it rejoins empty.`,
+		);
 	}
 
 	#stop(): void {

@@ -5,6 +5,7 @@ import { inspectMembers, replaceMember } from './administration.ts';
 import { utf8 } from './bytes.ts';
 import { enterGroup } from './enter-group.ts';
 import { MemberNetwork } from './member-network.ts';
+import { seedIndex, writeSeed } from './seed.ts';
 import { freeAddresses, TestGroup, until } from './testing-group.ts';
 
 const timeoutMs = 120_000;
@@ -34,6 +35,13 @@ function lacks(path: string, text: string): boolean {
 		if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
 		throw error;
 	}
+}
+
+function seed({ host, directory }: TestGroup, member: string, item: string): Promise<void> {
+	return writeSeed(
+		{ host, directory: `${directory}/${member}` },
+		ReadableStream.from([utf8(JSON.stringify([seedIndex, [item]]))]),
+	);
 }
 
 for (const protocol of ['raft', 'paxos'] as const) {
@@ -76,6 +84,15 @@ for (const protocol of ['raft', 'paxos'] as const) {
 			});
 		}
 
+		test('a group begins with its seed, and passes it to a member whose own is damaged', async (t) => {
+			const group = await TestGroup.prepare(t, { protocol });
+			for (const member of 'abc') await seed(group, member, 'seed');
+			flipBit(`${group.directory}/c/snapshot-*`);
+			await group.startAll();
+			await group.append('first');
+			for (const member of 'abc') assert.deepEqual(await group.read(member), ['seed', 'first']);
+		});
+
 		test('d replaces the dead c, although the others have only damaged snapshots', async (t) => {
 			const group = await TestGroup.prepare(t, { protocol });
 			await group.startAll();
@@ -108,6 +125,19 @@ describe('rejections', { timeout: 5 * timeoutMs }, () => {
 		await until(() => group.start('c').catch(() => undefined));
 		await replaced;
 		assert.deepEqual(await group.read('c'), ['first']);
+	});
+
+	test('members with different seeds, or with and without one, found no group', async (t) => {
+		const group = await TestGroup.prepare(t);
+		await seed(group, 'a', 'one');
+		await seed(group, 'b', 'another');
+		const stop = new AbortController();
+		const waiting = group.start('a', { signal: stop.signal });
+		await until(async () => (await inspectMembers(group))[0]?.role === 'waiting');
+		await assert.rejects(group.start('b'), /b was restored to the state .*, but a was restored/);
+		await assert.rejects(group.start('c'), /c is empty, but a was restored/);
+		stop.abort();
+		await assert.rejects(waiting, { code: 'FLOTILLA_CANCELLED' });
 	});
 
 	test('a successor with the old name stays a member, even if it falls silent after it has entered', async (t) => {

@@ -9,6 +9,7 @@ import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { Replica, ReplicaOptions } from './replica.ts';
 import { type ReplicaParts, RunningReplica } from './running-replica.ts';
+import { readSeed } from './seed.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
 import { Witness } from './witness.ts';
 
@@ -58,14 +59,21 @@ export async function startReplica(
 async function resume(parts: Omit<ReplicaParts, 'retire'>): Promise<Replica> {
 	const place = { host: parts.network.host, directory: parts.directory };
 	await parts.witness.save();
-	return new RunningReplica({ ...parts, retire: (reason) => writeIdentity(place, successorOf(parts, reason)) });
+	return new RunningReplica({
+		...parts,
+		retire: (reason) => writeIdentity(place, successorOf(parts, reason)),
+	});
 }
 
 /** Logs why the member gives its log up, and returns the identity with which it rejoins. */
-function successorOf({ network, identity }: Pick<ReplicaParts, 'network' | 'identity'>, error: string): Identity {
-	const message = 'the log is damaged or outdated: this member votes for nothing until it has a new copy';
+function successorOf(
+	{ network, identity }: Pick<ReplicaParts, 'network' | 'identity'>,
+	error: string,
+): Identity {
+	const message =
+		'the log is damaged or outdated: this member votes for nothing until it has a new copy';
 	network.log('error', message, { group: identity.group, error });
-	return { ...identity, id: drawId(network), replaces: identity.id };
+	return { ...identity, id: drawId(network), replaces: identity.id, seed: undefined };
 }
 
 async function identify({
@@ -77,7 +85,8 @@ async function identify({
 }: Start): Promise<Identity> {
 	const { host, members } = network;
 	const fresh = { group, protocol: formats.name, id: drawId(network), founders: [] };
-	const identity = (await readIdentity({ host, directory }, fresh)) ?? fresh;
+	const place = { host, directory };
+	const identity = (await readIdentity(place, fresh)) ?? { ...fresh, seed: await readSeed(place) };
 	const size = identity.founders.length;
 	if (size === 0 && stateIndex > 0) {
 		const message = `The data of ${group} has entry ${stateIndex} of a log that is missing from ${directory}.`;

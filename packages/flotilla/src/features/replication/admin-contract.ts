@@ -38,10 +38,23 @@ export const GroupStatus: SchemaOf<GroupStatus> = objectOf<GroupStatus>({
 	),
 });
 
+/** The databases of a member that has every acknowledged write. */
+export interface MemberPosition {
+	/** The index of the last entry of the log that has changed each database. */
+	readonly entries: Readonly<Record<string, number>>;
+	/** Whether the entries in the request are known to be those of one position of the log. */
+	readonly isOneMoment: boolean;
+}
+
+const Entries = z.record(z.string(), z.number());
+
 /** The admin operations for replicated databases. */
 export const ReplicationAdmin: AdminContract<{
 	scope: 'process';
-	queries: { status: AdminOperation<NoInput, GroupStatus> };
+	queries: {
+		status: AdminOperation<NoInput, GroupStatus>;
+		position: AdminOperation<{ entries?: Record<string, number> | undefined }, MemberPosition>;
+	};
 }> = adminContract('replication', {
 	scope: 'process',
 	queries: {
@@ -49,6 +62,15 @@ export const ReplicationAdmin: AdminContract<{
 			description: 'Show the leader and the lag of all members, as each member sees them.',
 			input: NoInput,
 			output: GroupStatus,
+		},
+		position: {
+			description:
+				'Catch up with a majority, and show the last entry of each database. Backups use it.',
+			input: z.object({
+				entries: Entries.optional().describe('The entries that a backup has read.'),
+			}),
+			output: objectOf<MemberPosition>({ entries: Entries, isOneMoment: z.boolean() }),
+			timeoutMs: 60_000,
 		},
 	},
 });

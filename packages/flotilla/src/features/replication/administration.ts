@@ -2,11 +2,13 @@ import { type Administration, administer } from '../../admin/administer.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { type GroupAccess, inspectMembers, replaceMember } from '../consensus/administration.ts';
 import { MembersAdmin, ReplicationAdmin } from './admin-contract.ts';
+import type { Group } from './group.ts';
 import type { Roster } from './roster.ts';
 
 interface AdministeredMember {
 	readonly member: string;
 	readonly protocol: string;
+	readonly group: Group;
 	readonly roster: Roster;
 	/** Returns the credentials of this process, and the members that it knows now. */
 	readonly access: () => GroupAccess;
@@ -19,12 +21,19 @@ const REPLACE_STEP_MS = 5_000;
 export function administerReplication({
 	member,
 	protocol,
+	group,
 	roster,
 	access,
 }: AdministeredMember): readonly Administration[] {
 	return [
 		administer(ReplicationAdmin, {
-			queries: { status: async () => ({ member, protocol, ...(await roster.describe()) }) },
+			queries: {
+				status: async () => ({ member, protocol, ...(await roster.describe()) }),
+				position: async ({ entries = {} }) => {
+					await group.current();
+					return group.stores.positionOf(entries);
+				},
+			},
 		}),
 		administer(MembersAdmin, {
 			queries: {

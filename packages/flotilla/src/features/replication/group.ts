@@ -64,15 +64,20 @@ export class Group {
 		return this.#replica?.status;
 	}
 
-	/** Opens the log in `directory`, and waits without a limit until this member has caught up with a majority. */
+	/** Opens the log in `directory`, and waits until this member has caught up with a majority, or `signal` aborts. */
 	async join(
 		directory: string,
-		{ protocol, snapshotAfterEntries: entries }: MemberOptions,
+		{
+			protocol,
+			snapshotAfterEntries: entries,
+			signal,
+		}: MemberOptions & { readonly signal?: AbortSignal },
 	): Promise<void> {
 		this.#replica = await startReplica(this.network, {
 			group: 'databases',
 			directory,
 			protocol,
+			signal,
 			state: this.stores,
 			changed: () => this.#leaderChanged(),
 			// A short log in memory too, or members that lag would hardly ever need a snapshot.
@@ -84,7 +89,7 @@ export class Group {
 		const warning = this.network.host.clock.setTimer(replicationLimits.quorumTimeoutMs, () =>
 			this.network.log('warn', 'this member waits for a majority', {}),
 		);
-		await this.#untilResponse(() => this.current());
+		await this.#untilResponse(() => this.current(), signal);
 		warning.cancel();
 	}
 
@@ -170,8 +175,8 @@ export class Group {
 		await this.#untilResponse(() => this.wait.retry(() => this.#ask('propose', entry)));
 	}
 
-	async #untilResponse(ask: () => Promise<unknown>): Promise<void> {
-		while (!this.#isClosed) {
+	async #untilResponse(ask: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+		while (!this.#isClosed && !signal?.aborted) {
 			try {
 				await ask();
 				return;

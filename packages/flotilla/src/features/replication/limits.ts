@@ -21,4 +21,6 @@ export const replicationLimits = {
 	purgeDelayMs: 60_000,
 	/** How far an entry may advance the clock of a member: a day. A later time is ignored. */
 	clockJumpMs: 86_400_000,
+	/** Recent states of each database that a member can confirm to a backup, which otherwise reads a newer one. */
+	recentStates: 1_024,
 } as const;

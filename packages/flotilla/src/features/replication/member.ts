@@ -1,6 +1,7 @@
 import type { EmbeddedDatabases } from '../../database/sqlite/sqlite-database.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
 import { addressesServed } from '../../service/app.ts';
 import type { GroupMember, GroupMemberParts } from '../../service/database-group.ts';
 import type { FeatureFactory } from '../../service/feature.ts';
@@ -29,6 +30,12 @@ export function transportOfMember(
 	};
 }
 
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
+export function sqliteFilesOf({ databases }: Host): EmbeddedDatabases {
+	if ('openFile' in databases) return databases as EmbeddedDatabases;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', 'This host has no SQLite files to replicate.');
+}
+
 /** See `GroupMember`. */
 export class Member implements GroupMember {
 	readonly roster: Roster;
@@ -39,13 +46,7 @@ export class Member implements GroupMember {
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
 	static async listen(options: MemberOptions, parts: GroupMemberParts): Promise<Member> {
 		const { host, transport, directory, rerunShare, limits } = parts;
-		if (!('openFile' in host.databases)) {
-			throw new FlotillaError(
-				'FLOTILLA_CONFIGURATION',
-				'This host has no SQLite files to replicate.',
-			);
-		}
-		const files = host.databases as EmbeddedDatabases;
+		const files = sqliteFilesOf(host);
 		const network = await MemberNetwork.open({
 			...transport,
 			...options,
@@ -98,6 +99,7 @@ export class Member implements GroupMember {
 				return administerReplication({
 					member,
 					protocol,
+					group: this.#group,
 					roster: this.roster,
 					access: () => this.#access(),
 				});

@@ -64,6 +64,25 @@ export function guardTables(connection: SqliteConnection): void {
 	}
 }
 
+/** Rejects a database that was filled outside of a group with anything that a group would have rejected. */
+export function checkContent(connection: SqliteConnection): void {
+	const runsCode = `
+		select iif(type = 'table', 'virtual table', type) as kind, name from sqlite_schema
+		where type = 'trigger' or type = 'table' and rootpage = 0`;
+	const [found] = connection.prepare(runsCode).all([]);
+	if (found) throw unreplicable(`the ${found.kind} ${found.name}. Do its work in the transactions`);
+	for (const table of tablesOf(connection)) {
+		checkTable(table);
+		const hasNull = table.key.map((column) => `${column} is null`).join(' or ');
+		if (
+			connection.prepare(`select 1 from ${quoted(table.name)} where ${hasNull} limit 1`).all([])
+				.length > 0
+		) {
+			throw unreplicable(`a row of ${table.name} with a null in its primary key. Give it a value`);
+		}
+	}
+}
+
 function checkTable({ name, sql, key }: Table): void {
 	if (key.length === 0) throw unreplicable(`the table ${name}, which has no primary key. Add one`);
 	if (/\bon\s+conflict\b/i.test(withoutTextsAndComments(sql))) {

@@ -4,6 +4,7 @@ import { isConstraint, isDiskFailure, isFatal } from '../../database/sqlite/sqli
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dump, empty, sequencesOf } from './dump.ts';
 import type { Changes, Step } from './entry.ts';
+import { replicationLimits } from './limits.ts';
 import { checkForeignKeys, guardTables, tablesOf, unreplicable } from './schema-rules.ts';
 
 /** Decided changes, with the index of their entry. */
@@ -12,7 +13,7 @@ export interface Numbered {
 	readonly changes: Changes;
 }
 
-const appliedTable = `
+export const appliedTable = `
 	create table if not exists flotilla_applied (slot integer not null primary key, entry integer not null);
 	insert into flotilla_applied values (0, 0) on conflict do nothing`;
 
@@ -28,6 +29,8 @@ export class Store {
 	onChange: (changes?: Changes) => void = () => {};
 	readonly #writer: ChangesetConnection;
 	#index: number;
+	/** For recent values of `index`, the entry that changed this copy next. */
+	readonly #successors = new Map<number, number>();
 	/** The id of the changes in the open transaction that waits for its decision. */
 	#staged: string | undefined;
 
@@ -58,6 +61,11 @@ export class Store {
 	/** The index of the last entry that has changed this copy. */
 	get index(): number {
 		return this.#index;
+	}
+
+	/** Whether the state after `entry` is known to be that at `position` of the log, up to which all entries are applied. */
+	isStateAt(entry: number, position: number): boolean {
+		return entry === this.#index || (this.#successors.get(entry) ?? 0) > position;
 	}
 
 	/** Takes the writing connection for transactions, until the returned function is called. */
@@ -106,6 +114,7 @@ export class Store {
 		for (const entry of entries) {
 			if (entry.index <= index || entry.changes.base !== index) continue;
 			effective.push(entry.changes);
+			this.#remember(index, entry.index);
 			index = entry.index;
 		}
 		if (effective.length === 0) return;
@@ -153,6 +162,13 @@ export class Store {
 
 	clear(): Promise<void> {
 		return this.restore([appliedTable]);
+	}
+
+	#remember(entry: number, successor: number): void {
+		this.#successors.set(entry, successor);
+		if (this.#successors.size <= replicationLimits.recentStates) return;
+		const [oldest = 0] = this.#successors.keys();
+		this.#successors.delete(oldest);
 	}
 
 	/** SQLite records a change of the key 1 into 1.0 wrongly, and then reports that as damage of the file. */

@@ -1,5 +1,6 @@
 import type { SqliteFile } from '../../database/sqlite/sqlite-database.ts';
 import type { LogEntry, ReplicatedState } from '../consensus/replica.ts';
+import type { MemberPosition } from './admin-contract.ts';
 import { checkFormat, decodeEntry, encodeLine, format } from './entry.ts';
 import type { GroupClock } from './group-clock.ts';
 import { type Numbered, Store } from './store.ts';
@@ -48,6 +49,20 @@ export class Stores implements ReplicatedState {
 
 	appliedIndex(): number {
 		return this.#index;
+	}
+
+	/** @param seen The last entry that a reader of the files has seen in each database. */
+	async positionOf(seen: MemberPosition['entries']): Promise<MemberPosition> {
+		const stores = new Map(
+			(await Promise.all(this.#stores.values())).map((one) => [one.file.name, one]),
+		);
+		const position = Math.max(0, ...Object.values(seen));
+		return {
+			entries: Object.fromEntries([...stores].map(([name, { index }]) => [name, index])),
+			isOneMoment:
+				position <= this.#index &&
+				Object.entries(seen).every(([name, entry]) => stores.get(name)?.isStateAt(entry, position)),
+		};
 	}
 
 	async apply(entries: readonly LogEntry[]): Promise<void> {

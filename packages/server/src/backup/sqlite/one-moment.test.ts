@@ -22,7 +22,7 @@ test('commits between the beginnings of two reads never show an effect without i
 			return prepare(text).get();
 		},
 	}));
-	await beginAtOneMoment([cause, effect], undefined);
+	await beginAtOneMoment([cause, effect], {});
 	const [causes, effects] = [cause, effect].map((one) =>
 		one.prepare('select count(*) from steps').get(),
 	);

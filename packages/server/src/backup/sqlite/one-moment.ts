@@ -3,6 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backupLimits } from '../limits.ts';
 import { fail } from '../options.ts';
 
+interface MomentOptions {
+	readonly signal?: AbortSignal | undefined;
+	/** A further condition on the moment that the open transactions show. */
+	readonly accepts?: (() => Promise<boolean>) | undefined;
+}
+
 /**
  * Begins a read transaction in each database, so that all show one moment, without a lock. It reads the versions of all, and then
  * begins all. If no version has changed, each had its state at the time between the two rounds.
@@ -11,7 +17,7 @@ import { fail } from '../options.ts';
  */
 export async function beginAtOneMoment(
 	connections: readonly DatabaseSync[],
-	signal: AbortSignal | undefined,
+	{ signal, accepts = async () => true }: MomentOptions,
 ): Promise<void> {
 	const statements = connections.map((one) => one.prepare('pragma data_version'));
 	const versions = (): string => statements.map((one) => one.get()?.data_version).join();
@@ -20,7 +26,7 @@ export async function beginAtOneMoment(
 		const before = versions();
 		for (const connection of connections) connection.exec('begin');
 		// The first read of a transaction fixes its state.
-		if (versions() === before && !connections.some(isInDoubt)) return;
+		if (versions() === before && !connections.some(isInDoubt) && (await accepts())) return;
 		for (const connection of connections) connection.exec('rollback');
 		await sleep(1, undefined, { signal });
 	}

@@ -8,6 +8,7 @@ import { certifiedClients } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
 import { checkedServices } from '../policy/names.ts';
 import type { MeshPolicy } from '../policy/policy.ts';
+import { syncWithCluster } from './cluster-sync.ts';
 import { controlService } from './control-service.ts';
 import { ControlStore } from './control-store.ts';
 import type { KubernetesOptions } from './kubernetes.ts';
@@ -60,6 +61,7 @@ export async function serveMesh(
 	const parts = { host: nodeHost(), policy, contracts, certificateMs };
 	await makeDataDirectory(parts.host.disk, dataDir);
 	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
+	if (kubernetes !== undefined) opened.use(syncWithCluster(store, kubernetes, parts.host));
 	const actions = actionsOf(store);
 	const features = [
 		feature({ name: 'meshControl', create: () => ({ admin: () => administerMesh(actions) }) }),

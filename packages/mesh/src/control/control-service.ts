@@ -5,7 +5,7 @@ import { authoritiesIn } from '../identity/join-token.ts';
 import { fromWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';
 import type { ControlStore } from './control-store.ts';
-import { accountOf, type KubernetesOptions } from './kubernetes.ts';
+import { type KubernetesOptions, reviewToken } from './kubernetes.ts';
 
 /** Serves the processes of a mesh. The schemas of the contract check each result. */
 export function controlService(
@@ -16,10 +16,8 @@ export function controlService(
 	const join = async (token: string, publicKey: string): Promise<string> => {
 		if (kubernetes === undefined || authoritiesIn(token) !== undefined)
 			return state.join(token, publicKey);
-		return state.admit(
-			[await accountOf(token, snapshots.latest.policy.domain, kubernetes)],
-			publicKey,
-		);
+		const { services, pod } = await reviewToken(token, snapshots.latest.policy.domain, kubernetes);
+		return state.admit(services, publicKey, { pod });
 	};
 	return service(Control, () => ({
 		queries: {

@@ -9,8 +9,9 @@ import {
 	signLeaf,
 } from '../identity/certificates.ts';
 import { TrustStore } from '../identity/trust-store.ts';
+import { removeEndedPods } from './cluster-sync.ts';
 import { ControlState } from './control-state.ts';
-import { accountIn } from './kubernetes.ts';
+import { accountIn, servicesOf } from './kubernetes.ts';
 import { Roster } from './roster.ts';
 
 const policy = { domain: 'shop.internal', allow: [], external: ['orders', 'products'] };
@@ -186,4 +187,34 @@ test('a pod needs the namespace and the audience of the mesh', () => {
 	]) {
 		assert.throws(() => account(change), { code: 'FLOTILLA_UNAUTHENTICATED' });
 	}
+});
+
+test('a pod gets the services of its account, or the one with its name', () => {
+	const cluster = { namespace: 'shop', accounts: { back: ['orders', 'products'] } };
+	assert.deepEqual(servicesOf('back', cluster), ['orders', 'products']);
+	assert.deepEqual(servicesOf('constructor', cluster), ['constructor']);
+});
+
+test('a silent process is removed only if its pod has ended', async () => {
+	const { state, time } = open();
+	const pod = (uid: string, phase = 'Running') => ({ metadata: { uid }, status: { phase } });
+	const pods = new Map([
+		['cut-off', pod('cut-off')],
+		['evicted', pod('evicted', 'Failed')],
+		['same-volume', pod('successor')],
+		['new-volume', pod('joined-again')],
+	]);
+	for (const name of ['deleted', ...pods.keys()])
+		state.admit(['orders'], publicKey, { pod: { name, uid: name } });
+	state.admit(['orders'], publicKey, { pod: { name: 'new-volume', uid: 'joined-again' } });
+	state.admit(['orders'], publicKey);
+	for (const { pod: _, ...process } of state.stored.processes)
+		state.report(process.name, { ...process, calls: [], meshTimeMs: 0 });
+	const leftAt = async (nowMs: number) => {
+		time.nowMs = nowMs;
+		await removeEndedPods(state, async (name) => pods.get(name));
+		return state.stored.processes.map((process) => process.pod?.uid);
+	};
+	assert.equal((await leftAt(29_999)).length, 7);
+	assert.deepEqual(await leftAt(30_000), ['cut-off', 'same-volume', 'joined-again', undefined]);
 });

@@ -105,10 +105,21 @@ export class ControlState {
 		};
 	}
 
+	/** The processes that have not reported for a while. */
+	get silent(): readonly Joined[] {
+		return this.#roster.silent(this.#nowMs);
+	}
+
 	get status(): MeshStatus {
 		const { domain, allow, enforce = true } = this.#policy;
 		const processes = this.#roster.all.map((process) => {
-			const { instance: _instance, trusts: _trusts, sponsors: _sponsors, ...shown } = process;
+			const {
+				instance: _instance,
+				trusts: _trusts,
+				sponsors: _sponsors,
+				pod: _pod,
+				...shown
+			} = process;
 			return { ...shown, silentMs: Math.round(this.#roster.silentMs(process, this.#nowMs)) };
 		});
 		return {
@@ -198,7 +209,7 @@ export class ControlState {
 			throw rejectedToken('is unknown, or older than 10 minutes');
 		if (token.used?.publicKey === publicKey) return token.used.certificate;
 		if (token.used !== undefined) throw rejectedToken('was used by another process');
-		const certificate = this.admit(token.services, publicKey, token.sponsors);
+		const certificate = this.admit(token.services, publicKey, { sponsors: token.sponsors });
 		this.#tokens.set(digest, { ...token, used: { publicKey, certificate } });
 		return certificate;
 	}
@@ -208,14 +219,18 @@ export class ControlState {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */
-	admit(services: readonly string[], publicKey: string, sponsors?: readonly string[]): string {
+	admit(
+		services: readonly string[],
+		publicKey: string,
+		origin?: Pick<Joined, 'sponsors' | 'pod'>,
+	): string {
 		this.#checkServices(services);
 		const retryAfterMs = this.#joins.take('', this.#nowMs);
 		if (retryAfterMs > 0) {
 			const message = `${meshLimits.joinsPerMinute} processes have joined within a minute.`;
 			throw new FlotillaError('FLOTILLA_RATE_LIMITED', message, { details: { retryAfterMs } });
 		}
-		const process = { name: `${services[0]}-${this.#randomHex(6)}`, services, sponsors };
+		const process = { name: `${services[0]}-${this.#randomHex(6)}`, services, ...origin };
 		const certificate = this.#sign(process, publicKey);
 		const issuedAtMs = Math.floor(this.#wallMs);
 		const leaf = {
@@ -247,8 +262,8 @@ export class ControlState {
 	}
 
 	report(name: string, { calls, meshTimeMs, ...report }: Report): ReportResponse {
-		const { services, sponsors } = this.#roster.get(name);
-		this.#roster.heard({ ...report, name, services, sponsors }, this.#nowMs);
+		const { services, sponsors, pod } = this.#roster.get(name);
+		this.#roster.heard({ ...report, name, services, sponsors, pod }, this.#nowMs);
 		this.#calls.add(
 			calls.filter(({ from, to }) => services.includes(to) && this.#services.includes(from)),
 		);

@@ -1,12 +1,15 @@
-import { readFile } from 'node:fs/promises';
 import { FlotillaError } from 'flotilla';
-import { Agent, request } from 'undici';
-import { meshLimits } from '../limits.ts';
+import { callApi } from './kubernetes-api.ts';
+import type { Pod } from './roster.ts';
 
 /** The cluster whose pods may join with the token of their service account. */
 export interface KubernetesOptions {
-	/** The namespace of the pods. A pod may run the service that has the name of its account. */
+	/** The namespace of the pods. */
 	readonly namespace: string;
+	/** The services that the pods of each account may run. Any other account may run the service with its name. */
+	readonly accounts?: Readonly<Record<string, readonly string[]>> | undefined;
+	/** An existing ConfigMap, in whose key `authorities.pem` the control plane keeps the authorities for new pods. */
+	readonly configMap?: string | undefined;
 	/** The API server. Default: that of the cluster in which the control plane runs. */
 	readonly url?: string;
 	/** The directory with `token` and `ca.crt` of the control plane. Default: that of its pod. */
@@ -17,24 +20,47 @@ export interface KubernetesOptions {
 interface Review {
 	readonly authenticated?: boolean;
 	readonly audiences?: readonly string[];
-	readonly user?: { readonly username?: string };
+	readonly user?: {
+		readonly username?: string;
+		readonly extra?: Readonly<Record<string, readonly string[]>>;
+	};
 }
 
 /**
- * Asks the API server for the account of a token. It also rejects tokens of pods that are gone.
+ * Asks the API server for the account and the pod of a token. It also rejects tokens of pods that are gone.
  *
  * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`; `FLOTILLA_UNAVAILABLE`: the API server gave no review.
  */
-export async function accountOf(
+export async function reviewToken(
 	token: string,
 	audience: string,
 	cluster: KubernetesOptions,
-): Promise<string> {
-	const review = await reviewOf({ token, audiences: [audience] }, cluster).catch((cause: Error) => {
+): Promise<{ readonly services: readonly string[]; readonly pod: Pod | undefined }> {
+	const apiVersion = 'authentication.k8s.io/v1';
+	const response = await callApi<{ status: Review }>(cluster, {
+		method: 'POST',
+		path: `/apis/${apiVersion}/tokenreviews`,
+		body: { apiVersion, kind: 'TokenReview', spec: { token, audiences: [audience] } },
+	}).catch((cause: Error) => {
 		const message = `Kubernetes did not review the token: ${cause.message}.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });
 	});
-	return accountIn(review, audience, cluster.namespace);
+	const review = response?.status ?? {};
+	const account = accountIn(review, audience, cluster.namespace);
+	return { services: servicesOf(account, cluster), pod: podIn(review) };
+}
+
+export function servicesOf(
+	account: string,
+	{ accounts = {} }: KubernetesOptions,
+): readonly string[] {
+	return new Map(Object.entries(accounts)).get(account) ?? [account];
+}
+
+function podIn({ user }: Review): Pod | undefined {
+	const name = user?.extra?.['authentication.kubernetes.io/pod-name']?.[0];
+	const uid = user?.extra?.['authentication.kubernetes.io/pod-uid']?.[0];
+	return name && uid ? { name, uid } : undefined;
 }
 
 /** @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED` */
@@ -53,33 +79,4 @@ export function accountIn(
 	}
 	const message = `The token must belong to a service account in '${namespace}', and have the audience '${audience}'.`;
 	throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
-}
-
-async function reviewOf(spec: object, cluster: KubernetesOptions): Promise<Review> {
-	const {
-		url = 'https://kubernetes.default.svc',
-		directory = '/var/run/secrets/kubernetes.io/serviceaccount',
-	} = cluster;
-	// Read each time, because Kubernetes replaces both files.
-	const own = await readFile(`${directory}/token`, 'utf8');
-	const dispatcher = new Agent({ connect: { ca: await readFile(`${directory}/ca.crt`) } });
-	try {
-		const { statusCode, body } = await request(
-			`${url}/apis/authentication.k8s.io/v1/tokenreviews`,
-			{
-				method: 'POST',
-				headers: { authorization: `Bearer ${own.trim()}`, 'content-type': 'application/json' },
-				body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec }),
-				signal: AbortSignal.timeout(meshLimits.reportMs / 2),
-				dispatcher,
-			},
-		);
-		const text = await body.text();
-		if (statusCode === 201) return JSON.parse(text).status;
-		throw new Error(
-			`it responded with ${statusCode}. The control plane needs the role system:auth-delegator`,
-		);
-	} finally {
-		await dispatcher.destroy();
-	}
 }

@@ -3,12 +3,19 @@ import { serviceName } from 'flotilla/engine';
 import { meshLimits } from '../limits.ts';
 import type { MeshInstance, Report } from './messages.ts';
 
+/** The pod of Kubernetes from which a process has joined. */
+export interface Pod {
+	readonly name: string;
+	readonly uid: string;
+}
+
 /** A process that has joined, with its last report. */
 export interface Joined extends Omit<Report, 'calls' | 'meshTimeMs'> {
 	readonly name: string;
 	readonly services: readonly string[];
 	/** The process that let it join, after the one that let that join. Absent if an operator or Kubernetes did. */
 	readonly sponsors?: readonly string[] | undefined;
+	readonly pod?: Pod | undefined;
 }
 
 /** The processes of a mesh, and its registry. Times are monotonic, so a wall clock that jumps removes no process. */
@@ -65,6 +72,10 @@ export class Roster {
 
 	silentMs({ name }: Joined, nowMs: number): number {
 		return nowMs - (this.#heardAtMs.get(name) ?? nowMs);
+	}
+
+	silent(nowMs: number): Joined[] {
+		return this.all.filter((one) => !this.#isHeard(one, nowMs));
 	}
 
 	/** A silent instance stays while one of its services has no other: its callers may still reach it. */

@@ -1,5 +1,6 @@
 import {
 	addBackupCommands,
+	addMesh,
 	addMigrate,
 	addOperatorCommands,
 	addRun,
@@ -23,7 +24,6 @@ import { addImage } from './image/command.ts';
 import { addLoad } from './load/command.ts';
 import { addMaelstrom } from './maelstrom/command.ts';
 import { addMembers } from './members/command.ts';
-import { addMesh } from './mesh/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
 import { addSim } from './sim/command.ts';

@@ -5,6 +5,7 @@ export { addressLines, type GatewayAddresses, gatewayAddresses } from './command
 export { addBackupCommands } from './commands/backup.ts';
 export { createCli, runCommand } from './commands/cli.ts';
 export { main } from './commands/main.ts';
+export { addMesh } from './commands/mesh.ts';
 export { addMigrate } from './commands/migrate.ts';
 export { addressOption } from './commands/operator-command.ts';
 export { addOperatorCommands } from './commands/operator-commands.ts';

@@ -1,8 +1,10 @@
 // For @flotilla/cli: loads and starts the app of a project. Not a stable interface.
 
 export { runLimitsOf, stopTimeoutOf } from './config/limits.ts';
+export { loadPolicy } from './mesh/load-policy.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
 export { warnOfConnectionTotal } from './project/connection-total.ts';
+export { type FoundContracts, findContracts } from './project/find-contracts.ts';
 export { importModule } from './project/import-module.ts';
 export { lockPath, parseLock, readLock } from './project/lock-file.ts';
 export { type OpenProject, openProject } from './project/open-project.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
-import { lockPath, readLock, readSettings } from '@flotilla/server/project';
+import { findContracts, lockPath, readLock, readSettings } from '@flotilla/server/project';
 import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,
@@ -9,7 +9,6 @@ import {
 	type OpenApiOptions,
 	openApiDocument,
 } from 'flotilla/gateway';
-import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';
 

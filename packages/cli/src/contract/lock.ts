@@ -1,6 +1,12 @@
 import { text } from 'node:stream/consumers';
 import { exitCodes, paint, printRows, shownPath, table, UsageError } from '@flotilla/server/cli';
-import { lockPath, parseLock, readLock } from '@flotilla/server/project';
+import {
+	type FoundContracts,
+	findContracts,
+	lockPath,
+	parseLock,
+	readLock,
+} from '@flotilla/server/project';
 import { lockAggregates } from 'flotilla/event-sourcing';
 import {
 	type ContractChange,
@@ -10,7 +16,6 @@ import {
 	type Party,
 	parties,
 } from 'flotilla/gateway';
-import { type FoundContracts, findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeLock } from './write-lock.ts';
 

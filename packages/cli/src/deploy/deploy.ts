@@ -12,12 +12,12 @@ import {
 	warn,
 } from '@flotilla/server/cli';
 import {
+	loadPolicy,
 	type OpenProject,
 	openProject,
 	type Storage,
 	warnOfConnectionTotal,
 } from '@flotilla/server/project';
-import { loadPolicy } from '../mesh/load-policy.ts';
 import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
 import { syncFiles } from './files.ts';

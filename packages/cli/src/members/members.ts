@@ -11,7 +11,7 @@ import {
 	table,
 	UsageError,
 } from '@flotilla/server/cli';
-import { readSettings } from '@flotilla/server/project';
+import { findContracts, readSettings } from '@flotilla/server/project';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, secretReader, withToken } from 'flotilla/engine';
 import {
@@ -21,7 +21,6 @@ import {
 	parseMembers,
 	replaceMember,
 } from 'flotilla/replication';
-import { findContracts } from '../contract/find-contracts.ts';
 
 type Options = {
 	readonly address?: string;

@@ -1,8 +1,7 @@
 import { findRoute } from '@flotilla/gateway';
 import { details, exitCodes, findProject, UsageError } from '@flotilla/server/cli';
-import { readSettings } from '@flotilla/server/project';
+import { findContracts, readSettings } from '@flotilla/server/project';
 import { basePathOf } from 'flotilla/gateway';
-import { findContracts } from '../contract/find-contracts.ts';
 
 interface Asked {
 	/** In capitals. */

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { addBackupCommands } from './backup.ts';
 import { createCli, runCommand } from './cli.ts';
+import { addMesh } from './mesh.ts';
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
 import { addRun } from './run.ts';
@@ -21,6 +22,7 @@ export function main(args: readonly string[], addMore?: (cli: Command) => void):
 		addUp(cli);
 		addMigrate(cli);
 		addBackupCommands(cli);
+		addMesh(cli);
 		cli.commandsGroup('Operate a running app:');
 		addOperatorCommands(cli);
 		addMore?.(cli);

@@ -1,8 +1,11 @@
 import type { MeshStatus } from '@flotilla/mesh';
 import { MeshAdmin, MeshControlAdmin } from '@flotilla/mesh/admin';
-import { connectTo, found, type TargetArguments } from '@flotilla/server/admin';
-import { duration, printRows, table } from '@flotilla/server/cli';
 import { type AdminPage, adminClient } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../admin/operations-port.ts';
+import { found } from '../admin/print-page.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { duration } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
 
 const NO_CONTROL_PLANE = 'This process is not the control plane of a mesh.';
 

@@ -3,9 +3,10 @@ import { open, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { printRows, UsageError } from '@flotilla/server/cli';
 import { nodeHost } from 'flotilla/engine';
 import { main } from 'flotilla/run';
+import { printRows } from '../terminal/print-rows.ts';
+import { UsageError } from '../usage-error.ts';
 import { addressIn } from './address.ts';
 
 interface Options {

@@ -1,38 +1,36 @@
 import { resolve } from 'node:path';
-import { type ControlPlane, type ExportOptions, exportMesh, serveMesh } from '@flotilla/mesh';
-import { fileVersion, printRows, WatchedFiles } from '@flotilla/server/cli';
+import type { ControlPlane, ExportOptions } from '@flotilla/mesh';
 import { main } from 'flotilla/run';
-import { findContracts } from '../contract/find-contracts.ts';
+import { WatchedFiles } from '../config/watched-files.ts';
+import { printRows } from '../terminal/print-rows.ts';
 import { addressIn } from './address.ts';
-import { loadPolicy } from './load-policy.ts';
+import { type ClusterFlags, clusterOf } from './cluster-flags.ts';
+import { findPolicy, loadPolicy, type PolicyFlags } from './load-policy.ts';
 
-interface Options {
-	readonly app?: string;
+interface Options extends PolicyFlags {
 	readonly json?: boolean;
 }
 
-interface ServeOptions extends Options {
+interface ServeOptions extends Options, ClusterFlags {
 	readonly data: string;
 	readonly listen: string;
 	readonly operations: string;
 	readonly certificateSeconds: string;
-	readonly kubernetes?: string;
 }
 
 /** Runs a control plane until the process is asked to stop. */
-export async function serve(file: string, options: ServeOptions): Promise<void> {
+export async function serve(named: string | undefined, options: ServeOptions): Promise<void> {
 	const listen = addressIn('--listen', options.listen);
 	const operations = addressIn('--operations', options.operations);
 	const adminToken = process.env.FLOTILLA_ADMIN_TOKEN;
 	const dataDir = resolve(options.data);
-	const version = fileVersion(file);
-	const policy = await loadPolicy(file);
-	const { contracts } = await findContracts(options.app);
+	const kubernetes = clusterOf(options);
+	const { policy, contracts, source } = await findPolicy(named, options);
+	// With a static import, a build would put the mesh into the chunk that every process loads.
+	const { serveMesh } = await import('@flotilla/mesh');
 	await main(async ({ id: processId }) => {
 		const opened = new AsyncDisposableStack();
 		const certificateMs = Number(options.certificateSeconds) * 1_000;
-		const kubernetes =
-			options.kubernetes === undefined ? undefined : { namespace: options.kubernetes };
 		const plane = opened.use(
 			await serveMesh(policy, {
 				dataDir,
@@ -44,11 +42,14 @@ export async function serve(file: string, options: ServeOptions): Promise<void> 
 				...(adminToken && { adminToken }),
 			}),
 		);
-		const watched = opened.use(new WatchedFiles());
-		watched.use(resolve(file), version);
-		follow(file, watched, plane).catch(({ name, message }: Error) => {
-			if (name !== 'AbortError') console.error(`${file} is no longer watched: ${message}`);
-		});
+		if (source !== undefined) {
+			const { file, version } = source;
+			const watched = opened.use(new WatchedFiles());
+			watched.use(resolve(file), version);
+			follow(file, watched, plane).catch(({ name, message }: Error) => {
+				if (name !== 'AbortError') console.error(`${file} is no longer watched: ${message}`);
+			});
+		}
 		const { url } = plane;
 		printRows(
 			[{ url, processId, data: dataDir }],
@@ -73,11 +74,11 @@ async function follow(file: string, watched: WatchedFiles, plane: ControlPlane):
 /** Prints the resources to standard output, and their limits to standard error. */
 export async function exportTo(
 	to: ExportOptions['to'],
-	file: string,
+	file: string | undefined,
 	options: Options & { readonly namespace?: string },
 ): Promise<void> {
-	const policy = await loadPolicy(file);
-	const { name, contracts } = await findContracts(options.app);
+	const { policy, name, contracts } = await findPolicy(file, options);
+	const { exportMesh } = await import('@flotilla/mesh');
 	const { resources, notes } = exportMesh(policy, {
 		to,
 		contracts,

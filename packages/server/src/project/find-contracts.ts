@@ -1,8 +1,13 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { appSourceOf, exitCodes, findProject, shownPath, UsageError } from '@flotilla/server/cli';
-import { contractsIn, hasBrand, importModule, readSettings } from '@flotilla/server/project';
 import type { App, Contract, Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
+import { exitCodes } from '../exit-codes.ts';
+import { shownPath } from '../terminal/shown-path.ts';
+import { UsageError } from '../usage-error.ts';
+import { contractsIn, hasBrand } from './app-module.ts';
+import { importModule } from './import-module.ts';
+import { appSourceOf, findProject } from './project.ts';
+import { readSettings } from './project-settings.ts';
 
 export interface FoundContracts {
 	/** The name of the app; without an app, the names of the contracts. */

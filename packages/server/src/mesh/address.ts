@@ -1,5 +1,6 @@
-import { addressOf, UsageError } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
+import { addressOf } from '../config/address.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** @throws {UsageError} The value of the option is no address. */
 export function addressIn(option: string, text: string): Address {

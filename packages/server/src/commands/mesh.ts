@@ -1,15 +1,23 @@
-import { addressOption } from '@flotilla/server/cli';
 import { Argument, type Command, Option } from 'commander';
+import { collected } from '../terminal/arguments.ts';
+import { addressOption } from './operator-command.ts';
 
 const DATA = ['--data <DIR>', 'the data directory of the control plane', '.flotilla/mesh'] as const;
 const RUNNING = [
 	'--data <DIR>',
 	'the data directory of the control plane (default: .flotilla/mesh)',
 ] as const;
-const FILE = ['[FILE]', 'the module that exports mesh({ ... }) by default', 'mesh.ts'] as const;
+const FILE = [
+	'[FILE]',
+	'the module that exports mesh({ ... }) (default: the setting mesh.policy, or mesh.ts)',
+] as const;
 const APP = [
 	'--app <APP>',
 	'the module or directory with the contracts (default: the app in this directory)',
+] as const;
+const CONFIG = [
+	'--config <FILE>',
+	'the configuration file, instead of flotilla.config.ts',
 ] as const;
 
 /** `flotilla mesh`: the control plane, its operators, and services in other languages. */
@@ -31,6 +39,7 @@ export function addMesh(cli: Command): void {
 	)
 		.argument(...FILE)
 		.option(...APP)
+		.option(...CONFIG)
 		.option(...DATA)
 		.option('--listen <HOST:PORT>', 'the address to listen on', '127.0.0.1:7401')
 		.option(
@@ -43,7 +52,13 @@ export function addMesh(cli: Command): void {
 			'--kubernetes <NAMESPACE>',
 			'let pods in this namespace join with their service accounts',
 		)
-		.action(async (file, options) => (await import('./policy-file.ts')).serve(file, options));
+		.option(
+			'--account <NAME=SERVICES>',
+			'the services that pods of a service account may run; repeatable',
+			collected,
+		)
+		.option('--config-map <NAME>', 'the ConfigMap in which to keep the authorities for new pods')
+		.action(async (file, options) => (await import('../mesh/policy-file.ts')).serve(file, options));
 	addOperators(add);
 	addProcessCommands(add);
 	add(
@@ -54,16 +69,17 @@ export function addMesh(cli: Command): void {
 		.addArgument(new Argument('<MESH>').choices(['istio', 'linkerd', 'consul']))
 		.argument(...FILE)
 		.option(...APP)
+		.option(...CONFIG)
 		.option('--namespace <NAME>', 'the Kubernetes namespace (default: the name of the app)')
 		.action(async (to, file, options) =>
-			(await import('./policy-file.ts')).exportTo(to, file, options),
+			(await import('../mesh/policy-file.ts')).exportTo(to, file, options),
 		);
 }
 
 type Add = (name: string, description: string, example: string) => Command;
 
 function addOperators(add: Add): void {
-	const load = () => import('./operators.ts');
+	const load = () => import('../mesh/operators.ts');
 	add(
 		'token',
 		'Create a single-use join token, valid for 10 minutes',
@@ -93,7 +109,7 @@ function addOperators(add: Add): void {
 }
 
 function addProcessCommands(add: Add): void {
-	const load = () => import('./processes.ts');
+	const load = () => import('../mesh/processes.ts');
 	const joining = (command: Command): Command =>
 		command
 			.argument(

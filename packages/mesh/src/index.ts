@@ -11,4 +11,5 @@ export { type JoinOptions, storedIdentity } from './member/join.ts';
 export { type MeshRunOptions, runInMesh } from './member/run-in-mesh.ts';
 export { joinAsSponsor, type MeshSponsor, sponsorAt } from './member/sponsor.ts';
 export { type Decision, decide, mayConnect } from './policy/decide.ts';
+export { checkedServices } from './policy/names.ts';
 export { type MeshPolicy, type MeshRule, mesh } from './policy/policy.ts';

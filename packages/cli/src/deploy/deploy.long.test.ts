@@ -40,6 +40,25 @@ test('a mesh that the files would drop is rejected, and nothing is written', () 
 		},
 	));
 
+test('a policy gets a control plane on Kubernetes; Compose and a wrong name are rejected', () => {
+	const allowing = (to: string): string =>
+		`export default { mesh: { policy: { domain: 'a.internal', allow: [{ from: 'gateway', to: '${to}' }] } } };`;
+	const files = { 'flotilla.config.ts': allowing('counter'), 'wrong.ts': allowing('countr') };
+	return inDirectory(files, async (directory) => {
+		for (const [args, expected] of [
+			[KUBERNETES.with(1, 'compose'), /Compose gives a container no identity/],
+			[[...KUBERNETES, '--config', 'wrong.ts'], /Did you mean 'counter'/],
+		] as const) {
+			const { code, stderr } = await flotilla(directory, ...args);
+			assert.deepEqual([code, existsSync(join(directory, 'k8s'))], [2, false]);
+			assert.match(stderr, expected);
+		}
+		assert.equal((await flotilla(directory, ...KUBERNETES)).code, 0);
+		assert.match(readFileSync(join(directory, 'k8s/mesh.yaml'), 'utf8'), /=app=gateway,counter/);
+		assert.match((await flotilla(directory, 'mesh', 'export', 'consul')).stdout, /"counter"/);
+	});
+});
+
 test('a release needs the engine that a service declares', () => {
 	const options = { migrations: [], database: { dialect: 'postgres' } } as const;
 	const shop = app('shop', [service(contract('orders', { version: 1 }), options, () => ({}))]);

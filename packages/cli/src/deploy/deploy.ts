@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { MeshPolicy } from '@flotilla/mesh';
+import { checkedServices, type MeshPolicy } from '@flotilla/mesh';
 import {
 	appSourceOf,
 	configNamed,
@@ -13,6 +13,7 @@ import {
 } from '@flotilla/server/cli';
 import {
 	loadPolicy,
+	contractsIn,
 	type OpenProject,
 	openProject,
 	type Storage,
@@ -72,14 +73,14 @@ export async function deploy(
 			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,
 		);
 	}
-	if (opened.settings.mesh?.url !== undefined) rejectDroppedMesh(target, release);
+	checkMesh(target, opened);
 	const makers = {
 		kubernetes: async (one: Release) => {
-			const mesh = await meshOf(opened);
+			const mesh = one.mesh ?? (await meshOf(opened));
 			requireTrustedProxies(one);
-			if (mesh)
+			if (mesh !== one.mesh)
 				warn(
-					'mesh.ts only narrows the NetworkPolicies. The pods join no mesh, and get no TLS from it.',
+					'mesh.ts only narrows the NetworkPolicies. To let the pods join a mesh with mutual TLS, import it as the setting mesh.policy.',
 				);
 			return kubernetesFiles(one, { namespace: one.app, ...options, mesh });
 		},
@@ -103,13 +104,21 @@ export async function deploy(
 	return exitCodes.found;
 }
 
-/** Only a single process under systemd joins a mesh, by its configuration file. */
-function rejectDroppedMesh(target: Target, { groups }: Release): void {
-	const isAlone = groups.length === 1 && groups[0]?.max === 1;
-	if (target === 'systemd' && isAlone && !process.env.FLOTILLA_MESH) return;
-	throw new UsageError(
-		`A mesh is configured, but the files for ${target} would not join it, so nothing was written. They give no process an identity, and open no port of the mesh. Remove mesh.url and FLOTILLA_MESH to deploy with the fleet's token, or start each process with \`flotilla run --mesh\`.`,
-	);
+/** Under systemd, `run` or `up` joins or runs the mesh of the configuration file. Pods join the one of their manifests. */
+function checkMesh(target: Target, { app, settings }: OpenProject): void {
+	const { url, policy } = settings.mesh ?? {};
+	if (url !== undefined && (target !== 'systemd' || process.env.FLOTILLA_MESH)) {
+		throw new UsageError(
+			`A mesh is configured, but the files for ${target} would not join it, so nothing was written. They give no process an identity at ${url}. Remove mesh.url and FLOTILLA_MESH. With mesh.policy, kubernetes and systemd run their own control plane.`,
+		);
+	}
+	if (policy === undefined) return;
+	if (target === 'compose') {
+		throw new UsageError(
+			"Compose gives a container no identity with which it could join a mesh, so nothing was written. Deploy to kubernetes or systemd, or remove mesh.policy to use the fleet's token.",
+		);
+	}
+	checkedServices(policy, contractsIn(app));
 }
 
 function requireTrustedProxies({ trustedProxies }: Release): void {

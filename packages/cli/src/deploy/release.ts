@@ -1,3 +1,4 @@
+import type { MeshPolicy } from '@flotilla/mesh';
 import {
 	checkMembers,
 	checkSqlite,
@@ -25,6 +26,8 @@ export interface Release {
 	readonly telemetry: 'console' | 'configured' | 'off';
 	/** The arguments by which a command finds the app, if it is not the usual one. They need no quotes. */
 	readonly arguments: readonly string[];
+	/** The setting `mesh.policy`. */
+	readonly mesh: MeshPolicy | undefined;
 	/** The services that run externally, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
 	/** The addresses and subnets of the proxies in front of the gateway. They need no quotes. */
@@ -33,8 +36,14 @@ export interface Release {
 	readonly stopSeconds: number;
 }
 
-/** The ports in a container. Each further worker takes the next `transport` and `operations` port. */
-export const PORTS = { http: 8080, transport: 7400, members: 7500, operations: 9090 } as const;
+/** The ports in a container. Each further worker takes the next `transport`, `meshGrpc` and `operations` port. */
+export const PORTS = {
+	http: 8080,
+	transport: 7400,
+	members: 7500,
+	meshGrpc: 7600,
+	operations: 9090,
+} as const;
 
 export const USER = 1000;
 export const REGISTRY_FILE = '/etc/flotilla/registry.json';
@@ -69,9 +78,11 @@ export function releaseOf(
 	for (const group of groups) {
 		if (group.name === 'console')
 			reject([group.name], 'The console has this name. Choose another.');
+		if (group.name === 'mesh' && mesh?.policy)
+			reject([group.name], 'The control plane has this name. Choose another.');
 		if (storage === 'sqlite') checkAlone(group, reject);
 		if (storage === 'replicated') checkMembers(group, reject);
-		if (storage === 'sqlite' && (transport?.registry ?? mesh?.url) === undefined)
+		if (storage === 'sqlite' && (transport?.registry ?? mesh?.url ?? mesh?.policy) === undefined)
 			checkSharing(group, reject);
 	}
 	const known = configuredRegistry(settings);
@@ -85,6 +96,7 @@ export function releaseOf(
 		storage,
 		telemetry: telemetryOf(settings),
 		groups,
+		mesh: mesh?.policy,
 		elsewhere: Object.fromEntries(elsewhere),
 		trustedProxies,
 		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
@@ -130,7 +142,7 @@ export function portsFrom(first: number, { cpus }: ProcessGroup): readonly numbe
 
 /** Returns the text of `REGISTRY_FILE`; `undefined` if the processes find each other without it. */
 export function registryOf(release: Release): string | undefined {
-	if (release.storage !== 'sqlite' || release.groups.length === 1) return undefined;
+	if (release.storage !== 'sqlite' || release.groups.length === 1 || release.mesh) return undefined;
 	const own = release.groups.flatMap((group) => {
 		const addresses = portsFrom(PORTS.transport, group).map((port) => ({
 			host: hostOf(release, group),
@@ -142,9 +154,9 @@ export function registryOf(release: Release): string | undefined {
 }
 
 /** Returns the variables that an operator must provide. */
-export function secretsOf({ storage }: Release): readonly string[] {
+export function secretsOf({ storage, mesh }: Release): readonly string[] {
 	return [
-		'FLOTILLA_FLEET_TOKEN',
+		...(mesh ? [] : ['FLOTILLA_FLEET_TOKEN']),
 		'FLOTILLA_ADMIN_TOKEN',
 		...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : []),
 	];

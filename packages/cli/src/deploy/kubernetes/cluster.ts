@@ -12,6 +12,7 @@ export interface Cluster {
 	readonly consoleTls?: string;
 	/** `http://SERVICE.NAMESPACE:PORT`. */
 	readonly prometheus: string;
+	/** The rules for NetworkPolicies: those of the release, or of a `mesh.ts` whose mesh the pods do not join. */
 	readonly mesh: MeshPolicy | undefined;
 }
 

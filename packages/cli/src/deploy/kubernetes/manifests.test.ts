@@ -29,7 +29,15 @@ const scaled = releaseOn('postgres', {
 	...APART,
 	orders: { serve: ['orders'], instances: [2, 6], waitingSeconds: 5 },
 });
+const inMesh = {
+	...releaseOn('sqlite', {
+		gateway: { serve: [] },
+		back: { serve: ['orders', 'users', 'prices'] },
+	}),
+	mesh: mesh({ domain: 'shop.internal', allow: [] }),
+};
 const all = [
+	inMesh,
 	scaled,
 	releaseOn('sqlite', APART),
 	releaseOn('sqlite'),
@@ -47,7 +55,7 @@ test('every manifest matches its published schema', async () => {
 		new Model(object).validate();
 		assert.throws(() => new Model({ ...object, metadata: { name: 7 } }).validate());
 	}
-	assert.equal(new Set(all.map(({ kind }) => kind)).size, 11);
+	assert.equal(new Set(all.map(({ kind }) => kind)).size, 14);
 });
 
 test('pods request fractions of a core, and scale by their use of whole ones', () => {
@@ -163,4 +171,21 @@ test('pods and console find each other by Services, unless telemetry is configur
 	const configured = { ...scaled, telemetry: 'configured' } as const;
 	assert.equal(targetOf(configured, 'shop-orders', 'FLOTILLA_TELEMETRY'), undefined);
 	assert.doesNotMatch(JSON.stringify(objectsOf({ ...scaled, telemetry: 'off' })), /console/);
+});
+
+test('a pod joins with an account, a token and authorities that the control plane knows', () => {
+	const objects = objectsOf(inMesh);
+	const podOf = (name: string) =>
+		objects.find(({ metadata, spec }) => metadata.name === name && spec?.template).spec.template
+			.spec;
+	const { command } = podOf('shop-mesh').containers[0];
+	const { serviceAccountName, volumes, containers } = podOf('shop-back');
+	const [token, authorities] = volumes.at(-1).projected.sources;
+	assert.ok(command.includes(`--account=${serviceAccountName}=orders,users,prices`));
+	assert.ok(command.includes(`--config-map=${authorities.configMap.name}`));
+	assert.equal(token.serviceAccountToken.audience, 'shop.internal');
+	assert.partialDeepStrictEqual(containers[0].env, [
+		{ name: 'FLOTILLA_MESH', value: 'https://shop-mesh:7401' },
+	]);
+	assert.doesNotMatch(JSON.stringify(objects), /FLOTILLA_FLEET_TOKEN|FLOTILLA_REGISTRY/);
 });

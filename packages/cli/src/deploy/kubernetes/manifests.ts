@@ -4,6 +4,7 @@ import { hasConsole } from '../operations.ts';
 import { REGISTRY_FILE, type Release, registryOf } from '../release.ts';
 import { type Cluster, head, labelsOf, type Placed } from './cluster.ts';
 import { consoleObjects } from './console.ts';
+import { controlPlaneObjects } from './control-plane.ts';
 import { networkOf } from './network.ts';
 import { rolloutScript } from './rollout-script.ts';
 import { scalingOf } from './scaling.ts';
@@ -22,6 +23,7 @@ export function kubernetesFiles(release: Release, cluster: Cluster): Files {
 		...(release.storage === 'postgres' && {
 			'migrate.yaml': yamlOf(migrationJob(owner('migrate'))),
 		}),
+		...(release.mesh && { 'mesh.yaml': yamlOf(...controlPlaneObjects(release, cluster)) }),
 		...(registry && {
 			'processes/_registry.yaml': yamlOf({
 				...head('v1', 'ConfigMap', owner('registry')),

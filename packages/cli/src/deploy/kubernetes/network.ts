@@ -90,5 +90,6 @@ function peerPorts({ release, group }: Placed): readonly number[] {
 	return [
 		...portsFrom(PORTS.transport, group),
 		...(release.storage === 'replicated' ? [PORTS.members] : []),
+		...(release.mesh ? portsFrom(PORTS.meshGrpc, group) : []),
 	];
 }

@@ -22,6 +22,7 @@ import {
 	type Placed,
 	workloadKind,
 } from './cluster.ts';
+import { joinVariables, joinVolumes } from './mesh-join.ts';
 
 /** How long a gateway keeps serving after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
@@ -125,6 +126,7 @@ function podOf(placed: Placed): object {
 			volumes: [
 				scratch('tmp'),
 				...(keepsData(release, group) ? [] : [scratch('data')]),
+				...joinVolumes(release),
 				...(registryOf(release)
 					? [{ name: 'registry', configMap: { name: hostOf(release, { name: 'registry' }) } }]
 					: []),
@@ -142,6 +144,7 @@ function processOf(placed: Placed): object {
 		// The rules of a mesh keep other pods from reaching all processes.
 		...(placed.cluster.mesh && !group.hasGateway && throughGateway(release)),
 		...addressesOf(placed),
+		...joinVariables(release),
 	});
 	return {
 		...container,
@@ -161,6 +164,7 @@ function processOf(placed: Placed): object {
 		volumeMounts: [
 			mounted('tmp'),
 			mounted('data'),
+			...joinVolumes(release).map(({ name }) => mounted(name)),
 			...(registryOf(release)
 				? [{ name: 'registry', mountPath: posix.dirname(REGISTRY_FILE) }]
 				: []),

@@ -121,6 +121,7 @@ function consoleOf(release: Release): object {
 }
 
 function healthCheckOf(port: number): object {
-	const isReady = `fetch('http://127.0.0.1:${port}/health/ready').then(({ ok }) => process.exit(ok ? 0 : 1))`;
+	// Podman 4 splits the arguments of a health check at spaces.
+	const isReady = `fetch('http://127.0.0.1:${port}/health/ready').then(({ok})=>process.exit(ok?0:1))`;
 	return { test: ['CMD', 'node', '-e', isReady], interval: '10s', start_period: '60s' };
 }

@@ -28,6 +28,18 @@ import { runCommand } from './run-command.mjs';
 
 const READY_LIMIT_MS = 30_000;
 const READY_POLL_MS = 50;
+/** The runtimes below a kubelet and below Compose, with their networks and DNS. */
+const CONTAINER_PACKAGES = [
+	'containerd',
+	'runc',
+	'containernetworking-plugins',
+	'iptables',
+	'iproute2',
+	'catatonit',
+	'podman',
+	'netavark',
+	'aardvark-dns',
+];
 
 const isRoot = process.getuid?.() === 0;
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -82,11 +94,13 @@ const ENGINES = {
 		...condaForge('grpcurl'),
 		start: (path) => ({ environment: { FLOTILLA_GRPCURL: path } }),
 	},
-	kubernetes: {
-		...condaForge('kubernetes', 'kube-apiserver'),
-		start: (path) => ({
-			environment: { PATH: `${join(path, '..')}${delimiter}${process.env.PATH}` },
-		}),
+	kubernetes: { ...condaForge('kubernetes', 'kube-apiserver'), start: addToPath },
+	coredns: { ...condaForge('coredns'), start: addToPath },
+	compose: { ...condaForge('docker-compose'), start: addToPath },
+	containers: {
+		find: () => findIn([], 'containerd') && findIn([], 'podman'),
+		install: () => apt(...CONTAINER_PACKAGES),
+		start: () => ({}),
 	},
 	'durable-peers': packagesOf('benchmarks/src/peers/durable'),
 	'emmett-peers': packagesOf('benchmarks/src/peers/emmett'),
@@ -119,6 +133,12 @@ function findIn(directories, binary) {
 	return [...directories, ...path].map((directory) => join(directory, binary)).find(existsSync);
 }
 
+/** Changes this process, whose variables the command inherits, so that several engines can add their directories. */
+function addToPath(path) {
+	process.env.PATH = `${join(path, '..')}${delimiter}${process.env.PATH}`;
+	return {};
+}
+
 /** An executable from a Debian package. The command gets its path in `variable`, if there is one. */
 function debian(name, binary, variable) {
 	return {
@@ -128,9 +148,9 @@ function debian(name, binary, variable) {
 	};
 }
 
-function apt(name) {
+function apt(...names) {
 	if (!isRoot || findIn([], 'apt-get') === undefined) return;
-	say(`installing ${name} with apt-get ...`);
+	say(`installing ${names.join(', ')} with apt-get ...`);
 	const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
 	const run = (...args) =>
 		spawnSync('apt-get', ['-qq', '-o', 'DPkg::Lock::Timeout=120', ...args], {
@@ -139,7 +159,7 @@ function apt(name) {
 		});
 	// A failed update may leave a list that is good enough, so only the install counts.
 	run('update');
-	const { status, stdout, stderr } = run('install', '-y', '--no-install-recommends', name);
+	const { status, stdout, stderr } = run('install', '-y', '--no-install-recommends', ...names);
 	if (status !== 0) say(`apt-get install failed with exit code ${status}:\n${stdout}${stderr}`);
 }
 

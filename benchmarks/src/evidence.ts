@@ -5,6 +5,7 @@ import { costsBySize } from './event-store/log-size.ts';
 import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
 import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
+import { clusterEngines, kubernetes } from './kubernetes/experiment.ts';
 import { joinPods } from './mesh/pods.ts';
 import { shopInMesh } from './mesh/shop-in-mesh.ts';
 import { overload } from './overload/overload.ts';
@@ -12,7 +13,6 @@ import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
 import { autoscaling } from './scaling/autoscaling.ts';
 import { capacity } from './scaling/capacity.ts';
-import { kubernetes } from './scaling/kubernetes.ts';
 import { workers } from './scaling/workers.ts';
 
 const usage = `npm run evidence -- writers
@@ -23,15 +23,16 @@ npm run evidence -- autoscaling [--short]
     Doubles the load on \`flotilla up\`. Unless --short, counts failed calls on the way down, which takes 6 minutes.
 npm run evidence -- capacity
     Compares the plans of \`flotilla capacity\` with the cores that the shop uses at three rates.
-npm run evidence -- kubernetes [--postgres]
-    Rolls good and bad versions out with the controllers of Kubernetes, on replicated databases or PostgreSQL.
-    Needs \`npm run engines -- kubernetes etcd\` first.
+npm run evidence -- kubernetes [--only postgres|replicated|compose] [--reuse-images]
+    Runs the shop's image and generated files on a real kubelet and on Compose. Counts failed calls and lost orders
+    during rollouts, rollbacks, deleted pods and scaling. Needs root, version 1 of control groups, and
+    \`npm run engines -- ${clusterEngines.join(' ')}\` first.
 npm run evidence -- log-size [--postgres] [--short]
     Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
 npm run evidence -- mesh
     Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes, and a rule is withdrawn.
 npm run evidence -- mesh-pods
-    Joins a mesh with good and bad tokens of service accounts. Needs the same engines as kubernetes.
+    Joins a mesh with good and bad tokens of service accounts. Needs the engines kubernetes and etcd.
 npm run evidence -- overload [--postgres | --write]
     Offers the shop three times its capacity for 30 s: in one process, or in a process each on PostgreSQL. --write replaces the plot.
 npm run evidence -- sagas
@@ -84,7 +85,13 @@ async function overloadShop(): Promise<void> {
 const flag = { type: 'boolean', default: false } as const;
 const { values, positionals } = parseArgs({
 	allowPositionals: true,
-	options: { postgres: flag, short: flag, write: flag },
+	options: {
+		postgres: flag,
+		short: flag,
+		write: flag,
+		only: { type: 'string', multiple: true },
+		'reuse-images': flag,
+	},
 });
 const experiment = new Map([
 	['writers', { run: writers, engines: ofEventStores.engines }],
@@ -93,10 +100,7 @@ const experiment = new Map([
 	['capacity', { run: capacity, engines: [] }],
 	[
 		'kubernetes',
-		{
-			run: () => kubernetes(values.postgres ? 'postgres' : 'replicated'),
-			engines: ['kubernetes', 'etcd', 'postgres'],
-		},
+		{ run: () => kubernetes(values.only, values['reuse-images']), engines: clusterEngines },
 	],
 	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
 	['mesh-pods', { run: joinPods, engines: ['kubernetes', 'etcd'] }],

@@ -1,22 +1,23 @@
 import assert from 'node:assert/strict';
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, writeFile } from 'node:fs/promises';
 import { meshAgent, serveMesh } from '@flotilla/mesh';
+import { startApiServer } from '../kubernetes/api-server.ts';
+import { sh } from '../kubernetes/shell.ts';
 import { openScratch } from '../load/scratch.ts';
-import { execute } from '../scaling/commands.ts';
-import { kubectl, startControlPlane } from '../scaling/control-plane.ts';
 
 /** Joins a mesh with tokens of service accounts, which a real API server of Kubernetes makes and reviews. */
 export async function joinPods(): Promise<void> {
 	await using opened = new AsyncDisposableStack();
 	const { directory } = (await openScratch(opened, false)).scratch;
-	await startControlPlane(opened, directory);
-	const tokenOf = async (line: string) =>
-		(await execute(`kubectl create token ${line}`.split(' '))).stdout;
+	const api = await startApiServer({ opened, directory }, '127.0.0.1');
+	const tokenOf = (line: string) => sh(`kubectl create token ${line}`);
 	for (const account of ['mesh', 'orders', 'orders -n kube-system'])
-		await kubectl(`create serviceaccount ${account}`);
+		await sh(`kubectl create serviceaccount ${account}`);
+	await sh(
+		'kubectl create clusterrolebinding mesh --clusterrole system:auth-delegator --serviceaccount default:mesh',
+	);
 	await writeFile(`${directory}/token`, await tokenOf('mesh'));
 	await copyFile(`${directory}/apiserver.crt`, `${directory}/ca.crt`);
-	const [api = ''] = /https:\S+/.exec(await readFile(`${directory}/kubeconfig`, 'utf8')) ?? [];
 	const { url } = opened.use(
 		await serveMesh(
 			{ domain: 'shop.internal', allow: [], external: ['orders'] },

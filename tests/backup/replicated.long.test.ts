@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, test } from 'node:test';
@@ -86,8 +86,18 @@ test('the command moves an app into a group of Raft, and out of it with the writ
 			code: 'FLOTILLA_LOCKED',
 		});
 	}
+	const copied = (await groupIn(places.newPath())).location;
+	cpSync(place.dataDir, copied.dataDir, { recursive: true });
+	const identities = () =>
+		copied.memberDirs.map((one) => readFileSync(join(one, 'replicated/log/member.json'), 'utf8'));
+	const before = identities();
+	await backUp(club, places.newPath(), copied);
+	assert.deepEqual(identities(), before, 'a backup of copied directories has replaced a member');
+	// As if the members had been brought from their machines.
+	rmSync(join(place.dataDir, 'members.shared'), { force: true });
 	await flotilla('move', 'sqlite', '--data', place.dataDir, '--members', group.list);
 	await assert.rejects(group.start(club, 'a'), mismatch);
+	for (const one of group.location.memberDirs) rmSync(one, { recursive: true });
 	await using fleet = await run(club, place);
 	await expectMembers(fleet, ['ada', 'bob']);
 });
@@ -118,6 +128,8 @@ test('members that are restored one by one found a group', async (t) => {
 	await assert.rejects(start(club, 'b'), /incomplete restore/);
 	for (const name of 'bc') await restore(club, file, only(name));
 	await assert.rejects(restore(club, file, location), /--overwrite/);
+	const skipping = { ...location, overwrite: true, skip: ['letters.letters'] };
+	await assert.rejects(restore(club, file, skipping), /would lose the rows of letters.letters/);
 	await using running = await startAll(club);
 	await expectMembers(running.a, ['ada']);
 	const copy = join(location.dataDir, 'c.copy');

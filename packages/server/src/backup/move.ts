@@ -74,7 +74,7 @@ export async function move(app: App, { to, ...options }: MoveOptions): Promise<C
 	await group?.install(staged);
 	await switchFiles(old, {
 		staged,
-		arriving: group ? [] : await databaseFilesIn(staged),
+		arriving: group ? [] : await databaseFilesIn(staged, { withCrdts: memberDirs !== undefined }),
 		dataDir,
 		aside: join(dataDir, aside),
 	});
@@ -207,9 +207,17 @@ async function markAsMoved(database: Database): Promise<void> {
 	);
 }
 
-async function databaseFilesIn(directory: string): Promise<readonly string[]> {
+/** CRDTs stay where they are, unless that is the directory of a member, which is no longer needed. */
+async function databaseFilesIn(
+	directory: string,
+	{ withCrdts }: { readonly withCrdts: boolean },
+): Promise<readonly string[]> {
 	return (await readdir(directory))
-		.filter((name) => /\.(?:pglite|sqlite|sqlite-wal|storage\.json)$/.test(name))
+		.filter(
+			(name) =>
+				/\.(?:pglite|sqlite|sqlite-wal|storage\.json)$/.test(name) ||
+				(withCrdts && name.endsWith('.shared')),
+		)
 		.toSorted();
 }
 

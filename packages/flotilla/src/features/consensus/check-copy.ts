@@ -22,7 +22,7 @@ export async function checkCopy(parts: Omit<ReplicaParts, 'retire'>): Promise<'r
 				({ founders }) => `${founders}` === `${own.founders}`,
 			);
 			const isOlder = fellows.some(({ logEnds }) => (logEnds?.[own.id] ?? '') > log.syncedEnd);
-			if (isOlder || haveMajority(fellows, listed.length)) return 'rejoin';
+			if (isOlder || (!parts.areAllCopies && haveMajority(fellows, listed.length))) return 'rejoin';
 			// The directories were copied together, and no majority is left to rejoin.
 			if (fellows.length === listed.length - 1) return 'resume';
 			if (round % 100 === 20) {

@@ -29,6 +29,8 @@ export interface ReplicaOptions {
 	readonly changed?: (() => void) | undefined;
 	/** Ends the wait of a first start for the other members. */
 	readonly signal?: AbortSignal | undefined;
+	/** Whether all members start now, each on a copy. Those that resume first then prove nothing against the others. */
+	readonly areAllCopies?: boolean | undefined;
 	readonly tuning?: Partial<Tuning> | undefined;
 	/** A snapshot follows so many entries or bytes. Default: 100,000 and 64 MiB. */
 	readonly snapshotAfter?: { readonly entries: number; readonly bytes: number } | undefined;

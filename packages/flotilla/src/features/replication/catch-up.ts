@@ -3,6 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import { type Identity, nameOf, readIdentity } from '../consensus/identity.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
+import { Witness } from '../consensus/witness.ts';
 import { Group } from './group.ts';
 import { sqliteFilesOf } from './member.ts';
 import type { MemberOptions } from './options.ts';
@@ -29,6 +30,10 @@ export async function catchUpMembers(
 		token: hex(host.crypto.randomBytes(16)),
 		telemetry: { log: () => {} },
 	};
+	const witnesses = await Promise.all(
+		directories.map((one) => Witness.open({ host, directory: `${one}/log` })),
+	);
+	const areAllCopies = witnesses.every((witness) => 'isCopy' in witness && witness.isCopy);
 	const failure = new AbortController();
 	const stop = AbortSignal.any([signal, failure.signal]);
 	await using opened = new AsyncDisposableStack();
@@ -42,7 +47,7 @@ export async function catchUpMembers(
 		for (const name of (await host.disk.list(directory)) ?? []) {
 			if (name.endsWith('.sqlite')) await group.stores.open(name.replace('.sqlite', ''));
 		}
-		joins.push(() => group.join(`${directory}/log`, { ...options, signal: stop }));
+		joins.push(() => group.join(`${directory}/log`, { ...options, signal: stop, areAllCopies }));
 	}
 	await Promise.all(joins.map((join) => join().catch((error) => failure.abort(error))));
 	stop.throwIfAborted();
@@ -52,7 +57,8 @@ async function identitiesIn(host: Host, directories: readonly string[]) {
 	const identities = new Map<string, Identity>();
 	for (const directory of directories) {
 		const identity = await readIdentity({ host, directory: `${directory}/log` });
-		if (!identity?.founders.length) reject(`No member of a group has run in ${directory}.`);
+		if (!identity?.founders.length)
+			reject(`No member of a group has run in ${directory}. Start the group once.`);
 		const { founders } = identity;
 		if (founders.length !== directories.length) {
 			reject(

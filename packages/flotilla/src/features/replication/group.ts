@@ -3,7 +3,7 @@ import type { SqliteFile } from '../../database/sqlite/sqlite-database.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Timer } from '../../host/clock.ts';
 import type { MemberNetwork } from '../consensus/member-network.ts';
-import type { Replica, ReplicaStatus } from '../consensus/replica.ts';
+import type { Replica, ReplicaOptions, ReplicaStatus } from '../consensus/replica.ts';
 import { startReplica } from '../consensus/start-replica.ts';
 import { decodeLine, encodeEntry, encodeLine } from './entry.ts';
 import { GroupClock } from './group-clock.ts';
@@ -71,13 +71,15 @@ export class Group {
 			protocol,
 			snapshotAfterEntries: entries,
 			signal,
-		}: MemberOptions & { readonly signal?: AbortSignal },
+			areAllCopies,
+		}: MemberOptions & Pick<ReplicaOptions, 'signal' | 'areAllCopies'>,
 	): Promise<void> {
 		this.#replica = await startReplica(this.network, {
 			group: 'databases',
 			directory,
 			protocol,
 			signal,
+			areAllCopies,
 			state: this.stores,
 			changed: () => this.#leaderChanged(),
 			// A short log in memory too, or members that lag would hardly ever need a snapshot.

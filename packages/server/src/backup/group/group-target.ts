@@ -15,10 +15,13 @@ export class GroupTarget {
 	/** Locks their directories until `locked` is disposed of. */
 	static async open(
 		app: App,
-		options: GroupLocation & { readonly overwrite?: boolean | undefined },
+		options: GroupLocation & {
+			readonly overwrite?: boolean | undefined;
+			readonly skip?: readonly string[] | undefined;
+		},
 		locked: AsyncDisposableStack,
 	): Promise<GroupTarget> {
-		const { dataDir, memberDirs, overwrite } = options;
+		const { dataDir, memberDirs, overwrite, skip = [] } = options;
 		if (memberDirs.length === 0) throw new TypeError("'memberDirs' must not be empty.");
 		if (hasMember(dataDir) && !memberDirs.includes(dataDir))
 			fail(`${dataDir} is the directory of one member. Name that one with --member.`);
@@ -32,6 +35,10 @@ export class GroupTarget {
 		if (used && !overwrite)
 			fail(
 				`${used} has the data of a member. Use a new directory, or replace that data with --overwrite.`,
+			);
+		if (used && skip.length > 0)
+			fail(
+				`A member is replaced as a whole, so ${used} would lose the rows of ${skip.join(', ')}. Remove --skip, or use a new directory.`,
 			);
 		const target = new GroupTarget(memberDirs);
 		await target.#clean();

@@ -44,6 +44,8 @@ const PROJECT = {
 		"create table words (word text primary key); insert into words (word) values ('migration');",
 	'public/index.html': 'page',
 	'public/.env': 'secret',
+	'public/fleet-token': 'secret',
+	'public/old.snapshot': 'all data',
 	'node_modules/reading/package.json': '{ "dependencies": { "words": "1" } }',
 	'node_modules/reading/index.js':
 		"require('words').push(require('fs').readFileSync(__dirname + '/word.txt', 'utf8'));",
@@ -133,6 +135,8 @@ test('a build collects telemetry and serves the console, without a simulator or 
 test('a build leaves out secrets, and says so', () => {
 	assert.ok(!existsSync(join(out, 'public/.env')));
 	assert.match(warnings, /lacks public\/\.env: it may be a secret/);
+	assert.match(warnings, /fleet-token: it may be a secret/);
+	assert.match(warnings, /old\.snapshot: it is a backup/);
 });
 
 test('a build does not replace a directory with data', async () => {

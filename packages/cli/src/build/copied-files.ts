@@ -37,7 +37,9 @@ export function copiedFiles(paths: readonly string[], packages: Iterable<string>
 function reasonToLeaveOut(path: string, named: ReadonlySet<string>): string | undefined {
 	const name = basename(path);
 	const isKey = name.endsWith('.pem') && readFileSync(path, 'utf8').includes('PRIVATE KEY');
-	if (isKey || /^\.env|\.(?:env|key)$/.test(name)) return 'it may be a secret';
+	const isToken = /^[^.]*(?:token|secret|password)$/.test(name) && statSync(path).isFile();
+	if (isKey || /^\.env|\.(?:env|key)$/.test(name) || isToken) return 'it may be a secret';
+	if (/\.snapshot(?:\.partial)?$/.test(name)) return 'it is a backup';
 	if (existsSync(join(path, 'flotilla.json'))) return 'it is a data directory';
 	// Tools keep credentials and caches there. Further down, pages have `.well-known`.
 	const isOfTool = name.startsWith('.') && existsSync(join(dirname(path), 'package.json'));

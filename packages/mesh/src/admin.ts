@@ -40,6 +40,7 @@ export const MeshStatusSchema: z.ZodType<MeshStatus, MeshStatus> = z.object({
 			authority: z.string(),
 			issuedAtMs: z.number(),
 			expiresAtMs: z.number(),
+			origin: z.string().exactOptional().describe('Its sponsor or its pod.'),
 			silentMs: z.number(),
 			nack: z.string().nullable().describe('Why an xDS client rejected its configuration.'),
 		}),

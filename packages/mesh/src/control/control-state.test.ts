@@ -65,6 +65,7 @@ test('a process lets others join with its own services, and its removal removes 
 	const unused = Array.from({ length: 498 }, () => state.delegate(child, ['orders']));
 	assert.throws(() => state.delegate(supervisor, ['orders']), /has let 500 processes join/);
 	state.delegate(other, ['orders']);
+	assert.equal(state.status.processes.find(({ name }) => name === thread)?.origin, child);
 
 	state.remove(supervisor);
 	assert.deepEqual(

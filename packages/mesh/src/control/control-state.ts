@@ -113,14 +113,10 @@ export class ControlState {
 	get status(): MeshStatus {
 		const { domain, allow, enforce = true } = this.#policy;
 		const processes = this.#roster.all.map((process) => {
-			const {
-				instance: _instance,
-				trusts: _trusts,
-				sponsors: _sponsors,
-				pod: _pod,
-				...shown
-			} = process;
-			return { ...shown, silentMs: Math.round(this.#roster.silentMs(process, this.#nowMs)) };
+			const { instance: _instance, trusts: _trusts, sponsors, pod, ...shown } = process;
+			const origin = sponsors?.at(-1) ?? pod?.name;
+			const silentMs = Math.round(this.#roster.silentMs(process, this.#nowMs));
+			return { ...shown, ...(origin && { origin }), silentMs };
 		});
 		return {
 			domain,

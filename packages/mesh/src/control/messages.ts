@@ -84,6 +84,8 @@ export interface MeshStatus {
 		readonly authority: string;
 		readonly issuedAtMs: number;
 		readonly expiresAtMs: number;
+		/** The sponsor that let it join, or its pod. Absent after a token of an operator. */
+		readonly origin?: string;
 		/** The time since its last report. */
 		readonly silentMs: number;
 		readonly nack: string | null;

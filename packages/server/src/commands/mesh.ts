@@ -47,6 +47,10 @@ export function addMesh(cli: Command): void {
 			'the address for health, metrics and operators, who need FLOTILLA_ADMIN_TOKEN',
 			'127.0.0.1:0',
 		)
+		.option(
+			'--no-admin-token',
+			'ignore FLOTILLA_ADMIN_TOKEN, so that operators need the data directory',
+		)
 		.option('--certificate-seconds <SECONDS>', 'the lifetime of certificates, 30 to 86400', '86400')
 		.option(
 			'--kubernetes <NAMESPACE>',

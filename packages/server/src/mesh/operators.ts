@@ -61,7 +61,7 @@ function textOf({
 		`${domain}, revision ${revision}, ${enforce ? 'enforced' : 'not enforced'}; authority ${signers.join(', ')}`,
 		...(policyError === null ? [] : [policyError]),
 		table([
-			['PROCESS', 'SERVICES', 'REVISION', 'AUTHORITY', 'EXPIRES', 'SILENT', 'XDS ERROR'],
+			['PROCESS', 'SERVICES', 'REVISION', 'AUTHORITY', 'EXPIRES', 'SILENT', 'ORIGIN', 'XDS ERROR'],
 			...processes.map((one) => [
 				one.name,
 				one.services.join(),
@@ -69,6 +69,7 @@ function textOf({
 				one.authority,
 				left(one.expiresAtMs),
 				duration(one.silentMs),
+				one.origin ?? '',
 				one.nack ?? '',
 			]),
 		]),

@@ -15,6 +15,7 @@ interface ServeOptions extends Options, ClusterFlags {
 	readonly data: string;
 	readonly listen: string;
 	readonly operations: string;
+	readonly adminToken: boolean;
 	readonly certificateSeconds: string;
 }
 
@@ -22,7 +23,7 @@ interface ServeOptions extends Options, ClusterFlags {
 export async function serve(named: string | undefined, options: ServeOptions): Promise<void> {
 	const listen = addressIn('--listen', options.listen);
 	const operations = addressIn('--operations', options.operations);
-	const adminToken = process.env.FLOTILLA_ADMIN_TOKEN;
+	const adminToken = options.adminToken && process.env.FLOTILLA_ADMIN_TOKEN;
 	const dataDir = resolve(options.data);
 	const kubernetes = clusterOf(options);
 	const { policy, contracts, source } = await findPolicy(named, options);

@@ -183,6 +183,7 @@ test('a pod joins with an account, a token and authorities that the control plan
 	const [token, authorities] = volumes.at(-1).projected.sources;
 	assert.ok(command.includes(`--account=${serviceAccountName}=orders,users,prices`));
 	assert.ok(command.includes(`--config-map=${authorities.configMap.name}`));
+	assert.ok(command.includes('--no-admin-token'));
 	assert.equal(token.serviceAccountToken.audience, 'shop.internal');
 	assert.partialDeepStrictEqual(containers[0].env, [
 		{ name: 'FLOTILLA_MESH', value: 'https://shop-mesh:7401' },

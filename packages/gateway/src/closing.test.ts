@@ -43,6 +43,24 @@ test('a request that is sent on an open connection at the moment of closing gets
 	await closing;
 });
 
+test('with a long idleLingerMs, a late request gets a response, and that ends the wait', async () => {
+	await using patient = await openTestGateway({
+		limits: { idleLingerMs: 600_000, drainMs: 600_000 },
+	});
+	using connection = await patient.connect();
+	connection.write(get('/v1/probe/first'));
+	await connection.response();
+	const closing = patient.gateway.close();
+	// By the time that this one has given up on its idle connection, the first would have, too.
+	await using usual = await openTestGateway();
+	using _idle = await usual.connect();
+	await usual.gateway.close();
+	connection.write(get('/v1/probe/last'));
+	assert.equal((await connection.response()).headers.get('connection'), 'close');
+	connection[Symbol.dispose]();
+	await closing;
+});
+
 test('clients that connect and send without a pause lose nothing when it closes', async () => {
 	await using gateway = await openTestGateway();
 	const connections = await Promise.all(Array.from({ length: 100 }, () => gateway.connect()));

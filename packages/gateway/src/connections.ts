@@ -187,7 +187,7 @@ export class Connections {
 		this.#changed = endWhenEmpty;
 		const timer = this.#clock.setTimer(timeoutMs, over.resolve);
 		// A request may be on its way on a connection that is idle here.
-		const lingering = linger(this.#clock, Math.min(fixedLimits.idleLingerMs, timeoutMs), () => {
+		const lingering = linger(this.#clock, Math.min(this.#limits.idleLingerMs, timeoutMs), () => {
 			this.#changed = () => {
 				endWhenEmpty();
 				this.#closeSilentSoon();

@@ -164,6 +164,14 @@ const ownLimits = {
 		description:
 			'How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front.',
 	},
+	idleLingerMs: {
+		min: 100,
+		default: 100,
+		max: 600_000,
+		unit: 'ms',
+		description:
+			'How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race.',
+	},
 	heartbeatMs: {
 		min: 100,
 		default: 15_000,
@@ -218,8 +226,6 @@ export const fixedLimits = {
 	acceptLingerMaxMs: 1_000,
 	/** How often it looks whether more have come. */
 	acceptDelayMs: 25,
-	/** How long a closing gateway waits on idle connections for requests that are on their way. */
-	idleLingerMs: 100,
 	/** Attempts in progress of clients that have not signed in before, and again of those that have; further ones wait. */
 	attemptsInFlight: 8,
 	/** Attempts that wait, of each of the two, at most half of them from one address; further ones get 503. */

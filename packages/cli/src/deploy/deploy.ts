@@ -12,8 +12,8 @@ import {
 	warn,
 } from '@flotilla/server/cli';
 import {
-	loadPolicy,
 	contractsIn,
+	loadPolicy,
 	type OpenProject,
 	openProject,
 	type Storage,

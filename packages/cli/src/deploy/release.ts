@@ -34,6 +34,8 @@ export interface Release {
 	readonly trustedProxies: readonly string[];
 	/** How long a process may take to stop. It follows `limits.drainMs`. */
 	readonly stopSeconds: number;
+	/** That limit of the gateway in a pod. */
+	readonly idleLingerMs: number;
 }
 
 /** The ports in a container. Each further worker takes the next `transport`, `meshGrpc` and `operations` port. */
@@ -99,6 +101,7 @@ export function releaseOf(
 		mesh: mesh?.policy,
 		elsewhere: Object.fromEntries(elsewhere),
 		trustedProxies,
+		idleLingerMs: settings.limits?.idleLingerMs ?? 5_000,
 		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
 	};
 }

@@ -90,7 +90,7 @@ export interface Config {
 	readonly description?: string | undefined;
 	/** The services of this process, such as orders,payments; none for the gateway alone. In the file, none is `[]`. A process with services has no gateway. Default: the whole app with its gateway. Variable: `FLOTILLA_SERVE`. */
 	readonly serve?: readonly string[] | undefined;
-	/** The connections to other processes. Used only with `serve`, `member`, `mesh.url` or `transport.registry`. */
+	/** The connections to other processes. Used with `serve`, `member`, `mesh` or `transport.registry`, and on a database server also with `cpus` or `transport.listen`. */
 	readonly transport?: TransportConfig | undefined;
 	/** Joins a mesh, which replaces `transport.token` and `transport.registry`. */
 	readonly mesh?: MeshConfig | undefined;
@@ -346,6 +346,8 @@ export interface LimitsConfig {
 	readonly requestTimeoutMs?: number | undefined;
 	/** How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front. Must be an integer from 100 to 600000. Default: `65000`. Variable: `FLOTILLA_LIMITS_KEEP_ALIVE_TIMEOUT_MS`. */
 	readonly keepAliveTimeoutMs?: number | undefined;
+	/** How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race. Must be an integer from 100 to 600000. Default: `100`. Variable: `FLOTILLA_LIMITS_IDLE_LINGER_MS`. */
+	readonly idleLingerMs?: number | undefined;
 	/** Interval between heartbeats on a quiet event stream. Must be an integer from 100 to 300000. Default: `15000`. Variable: `FLOTILLA_LIMITS_HEARTBEAT_MS`. */
 	readonly heartbeatMs?: number | undefined;
 	/** How long a client may stop reading a response or event stream before it is disconnected. Must be an integer from 100 to 600000. Default: `60000`. Variable: `FLOTILLA_LIMITS_STALL_TIMEOUT_MS`. */

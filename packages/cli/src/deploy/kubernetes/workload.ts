@@ -143,6 +143,8 @@ function processOf(placed: Placed): object {
 		...operationsVariables(release),
 		// The rules of a mesh keep other pods from reaching all processes.
 		...(placed.cluster.mesh && !group.hasGateway && throughGateway(release)),
+		// A Service does not move kept connections, so their clients learn of the end only from a response.
+		...(group.hasGateway && { FLOTILLA_LIMITS_IDLE_LINGER_MS: `${release.idleLingerMs}` }),
 		...addressesOf(placed),
 		...joinVariables(release),
 	});

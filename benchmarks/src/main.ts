@@ -1,4 +1,4 @@
-// `npm run bench -- NAME [--json] [--alone] [--brief] [--smoke | --write]`; NAME is a bench or `all`.
+// `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]`; NAME is a bench or `all`.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -9,7 +9,7 @@ import { bench as consensus } from './consensus.ts';
 import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
-import { type Bench, withBudgetsOnly, withoutPeers } from './harness/bench.ts';
+import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
@@ -56,13 +56,14 @@ const benches: readonly Bench[] = [
 
 const DOCUMENT = 'docs/reference/benchmarks.md';
 
-const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--smoke | --write]
+const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]
 
 NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
 --alone   leaves out other systems
 --brief   leaves out the subjects that no budget needs, and measures one cold start instead of five
+--ratio   runs only the subjects of the ratios whose names contain TEXT
 --smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces the chapter in ${DOCUMENT}
 
@@ -82,7 +83,15 @@ function parse(): Asked | 'help' {
 	const flag = { type: 'boolean', default: false } as const;
 	const { values, positionals } = parseArgs({
 		allowPositionals: true,
-		options: { json: flag, alone: flag, brief: flag, smoke: flag, write: flag, help: flag },
+		options: {
+			json: flag,
+			alone: flag,
+			brief: flag,
+			ratio: { type: 'string' },
+			smoke: flag,
+			write: flag,
+			help: flag,
+		},
 	});
 	if (values.help) return 'help';
 	const [name, ...more] = positionals;
@@ -91,8 +100,17 @@ function parse(): Asked | 'help' {
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
 	if (values.smoke && values.write) throw new Error('A smoke run has no results to write.');
 	if (values.alone && values.write) throw new Error('A chapter needs the other systems.');
-	const needed = values.brief ? chosen.map(withBudgetsOnly) : chosen;
+	const { ratio } = values;
+	if (ratio !== undefined && values.write) throw new Error('A chapter needs all its ratios.');
+	const narrowed = ratio === undefined ? chosen : chosen.map((bench) => withRatio(ratio, bench));
+	const needed = values.brief ? narrowed.map(withBudgetsOnly) : narrowed;
 	return { ...values, chosen: values.alone ? needed.map(withoutPeers) : needed };
+}
+
+function withRatio(text: string, bench: Bench): Bench {
+	const ratios = bench.ratios.filter(({ name }) => name.includes(text));
+	if (ratios.length === 0) throw new Error(`No ratio of ${bench.name} contains '${text}'.`);
+	return withSubjectsOf(ratios, bench);
 }
 
 function show(result: BenchResult, json: boolean): void {

@@ -72,8 +72,12 @@ export function withoutPeers(bench: Bench): Bench {
 /** The same benchmark with only the subjects of ratios that have a budget, if there are any. */
 export function withBudgetsOnly(bench: Bench): Bench {
 	const budgeted = bench.ratios.filter(({ atLeast }) => atLeast !== undefined);
-	if (budgeted.length === 0) return bench;
-	const ids = new Set(budgeted.flatMap(({ of, against }) => [of, against]));
+	return budgeted.length === 0 ? bench : withSubjectsOf(budgeted, bench);
+}
+
+/** The same benchmark with only the subjects that these ratios compare. */
+export function withSubjectsOf(ratios: readonly Ratio[], bench: Bench): Bench {
+	const ids = new Set(ratios.flatMap(({ of, against }) => [of, against]));
 	const isKept = (id: string | number): boolean => typeof id === 'number' || ids.has(id);
 	return {
 		...bench,

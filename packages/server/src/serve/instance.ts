@@ -14,7 +14,7 @@ import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { gatewayRulesOf } from './gateway-rules.ts';
 import type { Launch } from './launch.ts';
-import { hasGateway, hasPeers, transportOf } from './part.ts';
+import { hasGateway, hasPeers, isReplicated, transportOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
 import { RUNNING_FILE } from './running-description.ts';
 import { telemetryOf } from './telemetry.ts';
@@ -42,7 +42,9 @@ export async function startInstance(launch: Launch): Promise<Server> {
 	requireLocked(app, settings.projectDir);
 	const databases = await databasesOf(app, settings);
 	await using opened = new AsyncDisposableStack();
-	const listener = hasGateway(settings) ? opened.use(await bind(settings)) : undefined;
+	// A member may wait long for its group, and would hold its share of the connections to a shared port until then.
+	const bindsLate = settings.reusePort === true && isReplicated(settings);
+	const early = hasGateway(settings) && !bindsLate ? opened.use(await bind(settings)) : undefined;
 	const directories = directoriesOf(app, settings);
 	const { dataDir } = directories;
 	const telemetry = await telemetryOf(settings, dataDir);
@@ -51,9 +53,10 @@ export async function startInstance(launch: Launch): Promise<Server> {
 		...defined({ databases, telemetry: telemetry?.feature }),
 	};
 	const verifier = new CurrentVerifier();
-	const features = listener ? [...app.features, verifier.feature] : app.features;
+	const features = hasGateway(settings) ? [...app.features, verifier.feature] : app.features;
 	const fleet = opened.use(await runServices({ ...launch, app: { ...app, features } }, options));
 	warnOfIsolatedCrdts(launch, fleet);
+	const listener = bindsLate ? opened.use(await bind(settings)) : early;
 	const gateway =
 		listener && opened.use(await openGateway(settings, { fleet, listener, verifier }));
 	if (gateway !== undefined) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { skip } from '../backup/testing-places.ts';
-import { type Cell, tryCell } from './testing-cell.ts';
+import { type Cell, tryCell, tryDeploy } from './testing-cell.ts';
 import { features } from './testing-features.ts';
 import { type Engine, ways } from './testing-ways.ts';
 
@@ -36,6 +36,10 @@ function testRow(
 
 for (const [title, wayOn] of Object.entries(ways)) {
 	testRow(title, 'works', (cell) => tryCell(wayOn(cell.engine), cell));
+}
+
+for (const target of ['kubernetes', 'compose', 'systemd'] as const) {
+	testRow(`\`deploy ${target}\``, 'generated', (cell) => tryDeploy(target, cell));
 }
 
 test('the reference shows these results', { skip }, () => {

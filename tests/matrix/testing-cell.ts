@@ -1,15 +1,19 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { globSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serveMesh } from '@flotilla/mesh';
+import { UsageError } from '@flotilla/server/cli';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
+import { deploy } from '../../packages/cli/src/deploy/deploy.ts';
 import { RunningCommand } from '../../packages/cli/src/run/testing-running-command.ts';
 import { dropDatabases, url } from '../backup/testing-places.ts';
 import { contracts, policy } from './testing-app.ts';
 import { features } from './testing-features.ts';
 import { type Engine, MEMBERS, type Start, type Way } from './testing-ways.ts';
+
+type Target = Parameters<typeof deploy>[0];
 
 export interface Cell {
 	readonly engine: Engine;
@@ -21,7 +25,7 @@ const START_MS = 90_000;
 const host = '127.0.0.1';
 
 /** Writes the configuration file of a cell into a new directory. */
-export async function projectOf(
+async function projectOf(
 	{ engine, isInMesh }: Cell,
 	opened: AsyncDisposableStack,
 ): Promise<string> {
@@ -71,6 +75,26 @@ export async function tryCell(way: Way, cell: Cell): Promise<string | undefined>
 		});
 	}
 	for (const command of commands) assert.doesNotMatch(command.stderr, /starts again/);
+	return undefined;
+}
+
+/** Generates the files of a target. Returns the message if that is rejected. */
+export async function tryDeploy(target: Target, cell: Cell): Promise<string | undefined> {
+	await using opened = new AsyncDisposableStack();
+	const directory = await projectOf(cell, opened);
+	const out = join(directory, 'out');
+	const cluster = {
+		gateway: 'gateway',
+		prometheus: 'http://p.monitoring',
+		trustedProxies: '10.0.0.0/8',
+	};
+	try {
+		assert.equal(await deploy(target, directory, { ...cluster, out, image: 'matrix:1' }), 0);
+	} catch (error) {
+		if (!(error instanceof UsageError) || existsSync(out)) throw error;
+		return error.message;
+	}
+	assert.equal(existsSync(join(out, 'mesh.yaml')), cell.isInMesh && target === 'kubernetes');
 	return undefined;
 }
 

@@ -44,7 +44,11 @@ export class RunningCommand implements AsyncDisposable {
 	}
 
 	/** Waits until the command prints a match, after the previous match. */
-	async says(stream: 'stdout' | 'stderr', pattern: RegExp, lateMs = LATE_MS): Promise<string> {
+	async says(
+		stream: 'stdout' | 'stderr',
+		pattern: RegExp,
+		lateMs: number = LATE_MS,
+	): Promise<string> {
 		const found = Promise.withResolvers<string>();
 		const check = (): void => {
 			const match = pattern.exec(this.#texts[stream].slice(this.#seen[stream]));

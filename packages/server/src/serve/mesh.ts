@@ -3,6 +3,7 @@ import type { MeshSponsor } from '@flotilla/mesh';
 import { type App, FlotillaError } from 'flotilla';
 import { makeDataDirectory, nodeHost } from 'flotilla/engine';
 import type { Settings } from '../config/config.ts';
+import { contractsIn } from '../project/app-module.ts';
 import { warn } from '../terminal/warn.ts';
 import { appDirOf } from './data-directory.ts';
 import { isReplicated } from './part.ts';
@@ -32,7 +33,7 @@ export async function openSponsor(
 		serveMesh(policy, {
 			// An authority signs for one domain.
 			dataDir: join(dataDir, `${policy.domain}`),
-			contracts: [...app.services.map(({ contract }) => contract), ...app.external],
+			contracts: contractsIn(app),
 			listen: { host: '127.0.0.1', port: 0 },
 			logLevel: settings.logLevel,
 		})

@@ -150,7 +150,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
 }
 
-/** Unlike `Promise.all`, it also waits for promises that are added meanwhile. */
+/** Unlike `Promise.all`, it also waits for promises that are added later. */
 async function allOf(promises: readonly Promise<void>[]): Promise<void> {
 	for (const promise of promises) await promise;
 }

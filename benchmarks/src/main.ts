@@ -63,7 +63,8 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
           observed, then the ratios
 --alone   leaves out other systems
 --brief   leaves out the subjects that no budget needs, and measures one cold start instead of five
---ratio   runs only the subjects of the ratios whose names contain TEXT
+--ratio   runs only the subjects of the ratios whose names contain TEXT. For a cold start it
+          skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces the chapter in ${DOCUMENT}
 
@@ -110,7 +111,9 @@ function parse(): Asked | 'help' {
 function withRatio(text: string, bench: Bench): Bench {
 	const ratios = bench.ratios.filter(({ name }) => name.includes(text));
 	if (ratios.length === 0) throw new Error(`No ratio of ${bench.name} contains '${text}'.`);
-	return withSubjectsOf(ratios, bench);
+	const narrowed = withSubjectsOf(ratios, bench);
+	if (narrowed.ratios.some(({ metric }) => metric !== 'coldStartMs')) return narrowed;
+	return { ...narrowed, plan: { ...bench.plan, rounds: 1, warmUpOperations: 0 } };
 }
 
 function show(result: BenchResult, json: boolean): void {

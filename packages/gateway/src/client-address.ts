@@ -111,8 +111,9 @@ function contains(subnets: BlockList, address: string): boolean {
 	return subnets.check(address, familyOf(address));
 }
 
+/** The first `isIP` of an IPv6 address compiles a pattern, which would take 10 ms of every start. */
 function familyOf(address: string): 'ipv4' | 'ipv6' {
-	return isIP(address) === 6 ? 'ipv6' : 'ipv4';
+	return address.includes(':') ? 'ipv6' : 'ipv4';
 }
 
 /** An IPv4 address stays as it is, also in its IPv6 form. */

@@ -36,7 +36,9 @@ export function suggestKey(path: readonly string[], siblings: readonly string[])
 export function suggestVariable(name: string): string | undefined {
 	const known = [...variables, ...OTHER_VARIABLES];
 	if (!name.startsWith(PREFIX) || known.includes(name)) return undefined;
-	const misspelled = known.filter((one) => editDistance(name, one) <= 2);
+	const misspelled = known.filter(
+		(one) => Math.abs(one.length - name.length) <= 2 && editDistance(name, one) <= 2,
+	);
 	const reworded = variables.filter((one) => hasWordsOf(name, one) || hasWordsOf(one, name));
 	const isLimit = (one: string): boolean => one.startsWith(`${PREFIX}LIMIT`);
 	const limits = isLimit(name) ? variables.filter(isLimit) : [];

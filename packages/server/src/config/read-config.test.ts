@@ -209,7 +209,7 @@ test('one error names every problem with its key, its source and the valid value
 	);
 	for (const part of [
 		`'dataDir' in ${made.file}: expected the path of a directory.`,
-		`'mesh' in ${made.file}: expected { url, token,`,
+		`'mesh' in ${made.file}: expected { policy, url, token,`,
 		`'rates.0.requests' in ${made.file}: expected an integer from 1 to 1000000.`,
 		`'rates.0.perSeconds' in ${made.file}: expected`,
 		"'cors.origins.0' in serve(): expected an origin",

@@ -180,6 +180,22 @@ test('members that are restored one by one found a group', async (t) => {
 	});
 });
 
+test('an event that had no position yet is delivered after a restore into SQLite', async () => {
+	const [source, target, snapshot] = [places.embedded(), places.embedded(), places.newPath()];
+	await withAda(source);
+	{
+		// As a group commits it.
+		using members = new DatabaseSync(join(source.dataDir, 'members.sqlite'));
+		members.exec(`
+			insert into flotilla_log (is_pending, id, event, ordering_key, key_hash, data, context, emitted_at_ms, schema_version)
+			select 1, 'pending', event, 'bob', key_hash, '{"name":"bob"}', context, emitted_at_ms, schema_version from flotilla_log`);
+	}
+	await backUp(club, snapshot, source);
+	await restore(club, snapshot, target);
+	await using fleet = await run(club, target);
+	await until(async () => (await fleet.client(Letters).list()).includes('bob event'));
+});
+
 test('data that a group cannot replicate stays where it is', async () => {
 	for (const [sql, problem] of [
 		['create table things (id text)', /things, which has no primary key/],

@@ -41,7 +41,20 @@ export async function loadService(writer: TableWriter, load: Load): Promise<void
 		head.sequences.filter(({ table }) => !skipped.includes(`${head.name}.${table}`)),
 		targets,
 	);
+	if (writer.dialect === 'sqlite') await numberPendingEvents(writer, targets);
 	await adoptIdentity(writer, head);
+}
+
+/** A shared database may commit an event before it has a position. A process on its own SQLite file never looks for those. */
+async function numberPendingEvents(writer: TableWriter, tables: readonly Table[]): Promise<void> {
+	const log = tables.find(({ name }) => name === 'flotilla_log');
+	if (!log?.columns.some(({ name }) => name === 'is_pending')) return;
+	await writer.run(`
+		with numbered as materialized (
+			select entry, (select coalesce(max(position), 0) from flotilla_log) + row_number() over (order by entry) as position
+			from flotilla_log where position is null)
+		update flotilla_log set position = numbered.position, is_pending = null
+		from numbered where flotilla_log.entry = numbered.entry`);
 }
 
 /** Data directories know a database by the time of its first migration. One that is overwritten keeps its identity. */

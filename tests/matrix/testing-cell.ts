@@ -40,7 +40,8 @@ async function projectOf(
 		grpc: true,
 		telemetry: 'off',
 		transport: { token: 'the token of this test' },
-		...{ SQLite: {}, replicated: { members }, PostgreSQL: { databases: url } }[engine],
+		members: engine === 'replicated' ? members : undefined,
+		databases: engine === 'PostgreSQL' ? url : undefined,
 		...(isInMesh && { mesh: { policy } }),
 	};
 	const source = `import { appNamed } from '${import.meta.resolve('./testing-app.ts')}';`;

@@ -5,6 +5,7 @@ import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/databa
 import { defaultLimits } from '../limits.ts';
 import { blockingMarks } from './blocking-marks.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
+import { withColumnsMerged } from './merged-columns.ts';
 import {
 	examine,
 	isCompatibleStep,
@@ -165,13 +166,22 @@ async function applyInTransactions(
 			pending: pending.filter((step) => !baselined.includes(step)),
 			isNew: pending.length === steps.length,
 		});
-		for (const step of now) {
+		const merged = database.dialect === 'sqlite' ? mergedScripts(now) : [];
+		for (const [index, step] of now.entries()) {
 			const nowMs = clock.wallMs();
-			await rejecting(database, step, runScript(session, { database, step }, waits));
+			const toRun = { ...step, sql: merged[index] ?? step.sql };
+			await rejecting(database, step, runScript(session, { database, step: toRun }, waits));
 			await record(session, step, nowMs);
 		}
 		return [...next, ...(await applyRest())];
 	});
+}
+
+/** The scripts of the platform that precede the first of a user, with fewer changes to the schema. */
+function mergedScripts(steps: readonly Step[]): readonly string[] {
+	const end = steps.findIndex(({ owner }) => owner !== 'flotilla');
+	const leading = end === -1 ? steps : steps.slice(0, end);
+	return withColumnsMerged(leading.map((step) => step.sql));
 }
 
 /**

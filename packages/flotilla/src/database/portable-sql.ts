@@ -1,5 +1,7 @@
 interface Rule {
 	readonly pattern: RegExp;
+	/** A part of a pattern that is slow to compile. Most scripts lack it. */
+	readonly required?: RegExp;
 	readonly instead: string;
 }
 
@@ -14,6 +16,7 @@ function type(words: string, instead: string): Rule {
 			`${afterName}\\b(?:${words})\\b(?!\\s*[.=])|::\\s*(?:${words})\\b|\\bas\\s+(?:${words})\\s*\\)`,
 			'i',
 		),
+		required: new RegExp(`\\b(?:${words})\\b`, 'i'),
 		instead,
 	};
 }
@@ -99,7 +102,8 @@ const rules: readonly Rule[] = [
  */
 export function portabilityProblem(sql: string): string | undefined {
 	const code = withoutTextsAndComments(sql);
-	for (const { pattern, instead } of rules) {
+	for (const { pattern, required, instead } of rules) {
+		if (required?.test(code) === false) continue;
 		const found = pattern.exec(code);
 		if (found !== null) return `'${found[0].trim()}' is not portable: use ${instead}`;
 	}

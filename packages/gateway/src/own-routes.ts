@@ -26,17 +26,20 @@ export function addOwnRoutes(
 ): void {
 	const { fleet, title, version, description, isClosing } = options;
 	const contracts = transformedContracts(fleet.contracts, options.transforms);
-	const document = JSON.stringify({
-		...openApiDocument({
-			title,
-			version,
-			contracts,
-			errorSchema: errorSchemaOf(options.errors.given),
-			...(description !== undefined && { description }),
-		}),
-		// The page at /docs looks for it.
-		...(servesGraphql && { 'x-graphql': graphqlPath }),
-	});
+	const errorSchema = errorSchemaOf(options.errors.given);
+	let document: string | undefined;
+	const describe = (): string =>
+		JSON.stringify({
+			...openApiDocument({
+				title,
+				version,
+				contracts,
+				errorSchema,
+				...(description !== undefined && { description }),
+			}),
+			// The page at /docs looks for it.
+			...(servesGraphql && { 'x-graphql': graphqlPath }),
+		});
 	const own = (path: string, serve: (context: RequestContext) => Promise<void> | void): void => {
 		table.add(['GET'], path, (context) => {
 			context.route = path;
@@ -44,9 +47,10 @@ export function addOwnRoutes(
 			return serve(context);
 		});
 	};
-	own('/openapi.json', (context) =>
-		options.responses.send(context, document, { headers: jsonHeaders() }),
-	);
+	own('/openapi.json', (context) => {
+		document ??= describe();
+		return options.responses.send(context, document, { headers: jsonHeaders() });
+	});
 	own('/health/live', (context) => context.respond(200, jsonHeaders(), '{"live":true}'));
 	own('/health/ready', async (context) => {
 		// A drain shows at once, and also if it begins during the check.

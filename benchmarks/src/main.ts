@@ -62,7 +62,7 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
 --alone   leaves out other systems
---brief   leaves out the subjects that no budget needs, and measures one cold start instead of five
+--brief   leaves out the subjects that no budget needs, and starts a fleet once instead of five times
 --ratio   runs only the subjects of the ratios whose names contain TEXT. For a cold start it
           skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing

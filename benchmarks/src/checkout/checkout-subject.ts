@@ -17,8 +17,9 @@ export async function checkoutSubject(
 ): Promise<Subject<HttpResponse>> {
 	await using opened = new AsyncDisposableStack();
 	const coldStartsMs: number[] = [];
+	const starts = isBrief && kind.processes.length > 1 ? 1 : trials;
 	let shop = await startShop(kind);
-	while (coldStartsMs.push(shop.coldStartMs) < (isBrief ? 1 : trials)) {
+	while (coldStartsMs.push(shop.coldStartMs) < starts) {
 		await shop.stop();
 		shop = await startShop(kind);
 	}

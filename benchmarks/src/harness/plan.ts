@@ -15,7 +15,7 @@ export interface Plan {
 	readonly heapRoundMs?: number;
 	/** How often slow measurements are repeated, such as the kill of a process. */
 	readonly trials: number;
-	/** Whether the run is limited to the subjects with a budget, and measures one cold start of each. */
+	/** Whether the run is limited to the subjects with a budget, and measures one cold start of each fleet. */
 	readonly isBrief?: boolean;
 }
 

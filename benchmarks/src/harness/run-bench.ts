@@ -112,6 +112,7 @@ async function measure(
 	);
 	const footprints = new Map<SubjectChild, Footprint | undefined>();
 	for (const child of children) {
+		console.error(`${bench.name}: warming up ${child.listed.subject} (${child.listed.variant})`);
 		await child.ask('warmUpBy', Math.max(...bench.concurrencies), plan.warmUpOperations ?? 0);
 	}
 	for (const { child, concurrency } of series)

@@ -8,6 +8,7 @@ import {
 	mkdtempDisposableSync,
 	readFileSync,
 	renameSync,
+	statSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,6 +80,14 @@ test('a build migrates, from its compile cache', async () => {
 	);
 	assert.match(stdout, /migrations ran/);
 	assert.match(stderr, /cache for ESM .*\.bundle\/app-.* was accepted/);
+	assert.doesNotMatch(stderr, /was rejected|mismatch/);
+});
+
+test('the compile cache has the functions of the platform, not only its top level', () => {
+	const largest = (pattern: string) =>
+		Math.max(...globSync(join(out, BUNDLE, pattern)).map((file) => statSync(file).size));
+	// The top level is a quarter of the text, and all functions are twice the text.
+	assert.ok(largest('cache/*/*') > largest('platform-*.mjs'));
 });
 
 test('a build backs up and restores', async () => {

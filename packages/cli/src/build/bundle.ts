@@ -85,6 +85,8 @@ function outputOptions(root: string): OutputOptions {
 		entryFileNames: '[name]-[hash].mjs',
 		chunkFileNames: '[name]-[hash].mjs',
 		keepNames: true,
+		// A single other character doubles the size of a chunk in memory, and slows its loading.
+		charset: 'ascii',
 		strictExecutionOrder: true,
 		// By default the shared modules of the platform make over 100 small chunks, which are slow to load.
 		codeSplitting: {
@@ -100,11 +102,15 @@ function outputOptions(root: string): OutputOptions {
 }
 
 /** Several commands share these, but most processes need none of them. */
-const RARE =
-	/\/(?:(?:src|dist|features)\/(?:replication|consensus)[./](?!admin-contract)|(?:protocols|console)\/(?:src|dist)\/)/;
+const RARE: readonly RegExp[] = [
+	/\/(?:src|dist|features)\/(?:replication|consensus)[./](?!admin-contract)/,
+	/\/(?:protocols|console|mesh|postgres)\/(?:src|dist)\//,
+	/\/http\/(?:src|dist)\/(?:proxy|protobuf|grpc)[./]/,
+];
 
 function isCommon(file: string): boolean {
-	return ownerOf(file) === 'platform' && !RARE.test(file.replaceAll(sep, '/'));
+	const path = file.replaceAll(sep, '/');
+	return ownerOf(file) === 'platform' && !RARE.some((pattern) => pattern.test(path));
 }
 
 function reject(reasons: readonly string[]): never {

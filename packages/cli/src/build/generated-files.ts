@@ -7,8 +7,9 @@ import { BUNDLE, type Manifest } from './runtime/manifest.ts';
 
 export const CACHE: string = `${BUNDLE}/cache`;
 
-/** The script that fills the compile cache. */
-export const WARM_UP: string = `${BUNDLE}/warm-up.mjs`;
+/** The scripts that compile all chunks, and those that a process loads at its start. */
+export const COMPILE_ALL: string = `${BUNDLE}/compile-all.mjs`;
+export const COMPILE_ENTRIES: string = `${BUNDLE}/compile-entries.mjs`;
 
 /** Returns the text of the chunks, their maps, and the scripts that start them, by their places. */
 export function generatedFiles(root: string, bundle: Bundle): ReadonlyMap<string, string> {
@@ -24,14 +25,25 @@ export function generatedFiles(root: string, bundle: Bundle): ReadonlyMap<string
 		const place = workerPlaceOf(root, need.path);
 		files.set(place, starterOf(place, chunkOf(bundle, need.path)));
 	}
-	// Node compiles and links all imports before it runs the first one, so no code of the app runs.
-	const all = [
+	const entries = bundle.chunks.filter(({ isEntry }) => isEntry);
+	return new Map([
+		...files,
+		...compilerOf(COMPILE_ALL, bundle.chunks),
+		...compilerOf(COMPILE_ENTRIES, entries),
+	]);
+}
+
+/** Node compiles and links all imports before it runs the first one, so no code of the app runs. */
+function compilerOf(place: string, chunks: Bundle['chunks']): ReadonlyMap<string, string> {
+	const list = place.replace(/\.mjs$/, '.imports.mjs');
+	const imports = [
 		'data:text/javascript,process.exit()',
-		...bundle.chunks.map(({ fileName }) => `./${fileName}`),
+		...chunks.map(({ fileName }) => `./${fileName}`),
 	];
-	files.set(`${BUNDLE}/all.mjs`, all.map((one) => `import ${JSON.stringify(one)};\n`).join(''));
-	files.set(WARM_UP, starterOf(WARM_UP, `${BUNDLE}/all.mjs`));
-	return files;
+	return new Map([
+		[list, imports.map((one) => `import ${JSON.stringify(one)};\n`).join('')],
+		[place, starterOf(place, list)],
+	]);
 }
 
 export function manifestEntry(

@@ -1,9 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import {
-	chmodSync,
 	copyFileSync,
 	existsSync,
-	globSync,
 	mkdirSync,
 	mkdtempSync,
 	readdirSync,
@@ -16,8 +13,9 @@ import {
 import { dirname, join, relative } from 'node:path';
 import { shownPath, UsageError } from '@flotilla/server/cli';
 import type { Bundle } from './bundle.ts';
+import { fillCompileCache } from './compile-cache.ts';
 import type { CopiedFiles } from './copied-files.ts';
-import { CACHE, generatedFiles, manifestEntry, WARM_UP } from './generated-files.ts';
+import { generatedFiles, manifestEntry } from './generated-files.ts';
 import type { Inputs } from './inputs.ts';
 import { pathBetween, placeOf } from './layout.ts';
 import { BUNDLE, MANIFEST, type Manifest } from './runtime/manifest.ts';
@@ -49,7 +47,7 @@ export function writeBuild(out: string, content: Content): void {
 		// Only its owner can read a temporary directory.
 		const draft = join(scratch, 'draft');
 		writeFiles(draft, content);
-		warmUp(draft);
+		fillCompileCache(draft);
 		requireReplaceable(out);
 		rmSync(out, { recursive: true, force: true });
 		renameSync(draft, out);
@@ -85,15 +83,4 @@ function filesOf(out: string, directory: string = out): readonly string[] {
 		const path = join(directory, entry.name);
 		return entry.isDirectory() ? filesOf(out, path) : relative(out, path);
 	});
-}
-
-function warmUp(out: string): void {
-	const { NODE_COMPILE_CACHE: _, ...env } = process.env;
-	// A cache is valid only for the same flags of V8.
-	const args = [...process.execArgv, join(out, WARM_UP)];
-	const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-	if (status !== 0)
-		throw new UsageError(`Node cannot load the bundle, so nothing was built.\n${stderr}`);
-	// Node lets only the owner read them, and in an image that is root.
-	for (const file of globSync(`${CACHE}/*/*`, { cwd: out })) chmodSync(join(out, file), 0o644);
 }

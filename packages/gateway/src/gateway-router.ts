@@ -1,5 +1,6 @@
 import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
+import { isAdmissionRejection } from 'flotilla/gateway';
 import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
@@ -12,6 +13,7 @@ import { PageRoutes, servePage } from './pages/page-routes.ts';
 import type { Rates } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
 import { respondWithProblem } from './responses/problem-response.ts';
+import { ShedRequests } from './responses/shed-requests.ts';
 import { RouteTable, type Serve } from './route-table.ts';
 import { serveVersions } from './route-versions.ts';
 import { AllowedMethods, type Endpoint, endpointsOf, type Route } from './routes.ts';
@@ -33,6 +35,7 @@ export class GatewayRouter {
 	readonly #table: RouteTable<Serve>;
 	readonly #endpoints: readonly Endpoint[];
 	readonly #pages: PageRoutes;
+	readonly #shed = new ShedRequests();
 
 	/** @throws {FlotillaError} What `endpointsOf` and `PageRoutes` throw. */
 	constructor(options: RouterRules & LastingParts) {
@@ -96,7 +99,8 @@ export class GatewayRouter {
 				? this.#serveUnknown(context)
 				: found.target(context, found.fields));
 		} catch (error) {
-			respondWithProblem(context, error);
+			if (isAdmissionRejection(error)) this.#shed.add(context, error);
+			else respondWithProblem(context, error);
 		}
 	}
 

@@ -22,6 +22,7 @@ export const bench: Bench = {
 			'- **Flotilla** makes its messages from the contract, and calls the service as for REST: validation both ways, a copy between gateway and service, spans, histograms, a request id.',
 			'- **grpc-js** validates with the same Zod schemas, and has neither tracing nor metrics.',
 		].join('\n'),
+		'Both servers run with `--no-memory-reducer`. Otherwise the one that waits during the warm-up of the other loses its optimized code, and takes half as much again for its next 20,000 calls.',
 	],
 	unit: 'requests/s',
 	concurrencies,

@@ -1,3 +1,5 @@
+import { nodeFlags } from '../harness/node-flags.ts';
+
 /** An implementation of the shop, and its processes. */
 export interface ShopKind {
 	/** The services of each process: users, products, orders, payments and gateway, each once. */
@@ -21,8 +23,4 @@ export const services: readonly string[] = ['users', 'products', 'orders', 'paym
 export const oneProcess: ShopKind['processes'] = [[...services, 'gateway']];
 export const processEach: ShopKind['processes'] = [...services, 'gateway'].map((name) => [name]);
 
-/**
- * Each shop waits while the others have their rounds. In an idle process V8 would reduce the heap and discard most of the
- * optimized code with it, so the rounds would measure the compiler in spite of the warm-up.
- */
-export const node: readonly string[] = [process.execPath, '--no-memory-reducer'];
+export const node: readonly string[] = [process.execPath, ...nodeFlags];

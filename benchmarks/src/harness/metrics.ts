@@ -51,9 +51,11 @@ export function measuredOf(
 ): Measured {
 	const perSecond = rounds.map(({ operations, elapsedMs }) => (operations / elapsedMs) * 1_000);
 	const samplesMs = rounds.flatMap((round) => [...round.samplesMs]);
-	const serverCpuUs = rounds.flatMap(({ serverCpuUs, operations }) =>
-		serverCpuUs === undefined ? [] : [serverCpuUs / operations],
-	);
+	const sum = (key: Amount): number =>
+		rounds.reduce((total, round) => total + (round[key] ?? 0), 0);
+	// A median of the rounds would leave out work that comes less often than they do, such as full collections.
+	const perOperation = (key: Amount): number => roundTo(sum(key) / sum('operations'), 3);
+	const hasServer = rounds.some(({ serverCpuUs }) => serverCpuUs !== undefined);
 	const row: Row = {
 		bench: bench.name,
 		subject,
@@ -65,18 +67,18 @@ export function measuredOf(
 		max: Math.round(Math.max(...perSecond)),
 		p50Ms: roundTo(quantile(samplesMs, 0.5), 6),
 		p99Ms: roundTo(quantile(samplesMs, 0.99), 6),
-		cpuUsPerOp: roundTo(median(rounds.map(({ cpuUs, operations }) => cpuUs / operations)), 3),
-		...(serverCpuUs.length > 0 && { serverCpuUsPerOp: roundTo(median(serverCpuUs), 3) }),
+		cpuUsPerOp: perOperation('cpuUs'),
+		...(hasServer && { serverCpuUsPerOp: perOperation('serverCpuUs') }),
 		rssMiB: roundTo(Math.max(...rounds.map(({ rssBytes }) => rssBytes)) / 2 ** 20, 1),
 		...further,
 	};
-	const sum = (key: 'operations' | 'handlerRuns'): number =>
-		rounds.reduce((total, round) => total + round[key], 0);
 	return { id, row, operations: sum('operations'), handlerRuns: sum('handlerRuns') };
 }
 
+type Amount = 'operations' | 'handlerRuns' | 'cpuUs' | 'serverCpuUs';
+
 /**
- * Computes a ratio from the medians, so that readers can check it against the rows.
+ * Computes a ratio from the rows, so that readers can check it.
  *
  * @returns `undefined` if one of the subjects did not take part.
  */

@@ -1,5 +1,6 @@
 import { fork } from 'node:child_process';
 import { asking } from '../harness/child-process.ts';
+import { nodeFlags } from '../harness/node-flags.ts';
 import type { ServerCalls } from './server-process.ts';
 import { kill } from './spawn-with-us.ts';
 
@@ -17,7 +18,10 @@ export interface ServerChild {
 /** @param module The URL of a module with the exports of `ServerModule`. */
 export async function forkServer(module: string, option = ''): Promise<ServerChild> {
 	const file = new URL('./server-process.ts', import.meta.url);
-	const child = fork(file, [module, option], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+	const child = fork(file, [module, option], {
+		execArgv: [...process.execArgv, ...nodeFlags],
+		stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+	});
 	const ask = asking<ServerCalls>(child);
 	return {
 		id: child.pid ?? 0,

@@ -3,7 +3,7 @@ import { respondWithProblem } from './problem-response.ts';
 
 /**
  * Responds to the requests that admission control rejects in one turn of the event loop, all at its end. Written between
- * the reading of others, each response wakes a proxy on the same machine anew, which costs more than the rest of it.
+ * the reading of others, each response wakes a proxy on the same machine again, which doubles the cost of its write.
  */
 export class ShedRequests {
 	readonly #waiting: { readonly context: RequestContext; readonly error: unknown }[] = [];

@@ -1,39 +1,15 @@
 import { ADMIN_TOKEN, COLLECT, CONSOLE, OPTIONAL_SECRETS, throughGateway } from '../operations.ts';
-import { hostOf, type Release } from '../release.ts';
-import { type Cluster, head, labelsOf, type Owner } from './cluster.ts';
-import { containerOf, DATA_CLAIM, mounted, POD, probesOf, scratch } from './workload.ts';
+import type { Release } from '../release.ts';
+import type { Cluster, Owner } from './cluster.ts';
+import { singlePodObjects } from './single-pod.ts';
+import { containerOf, mounted, POD, probesOf, scratch } from './workload.ts';
 
 const TLS_ARGUMENTS = ['--tls-certificate', '/tls/tls.crt', '--tls-private-key', '/tls/tls.key'];
 
 /** Returns the objects of the collector and its console. A volume keeps the telemetry and the audit log. */
 export function consoleObjects(release: Release, cluster: Cluster): readonly object[] {
 	const owner = { release, cluster, group: CONSOLE };
-	const labels = labelsOf(owner);
-	const ports = [{ port: CONSOLE.port }];
-	const app = { podSelector: { matchLabels: { 'app.kubernetes.io/part-of': release.app } } };
-	return [
-		{ ...head('v1', 'Service', owner), spec: { selector: labels, ports } },
-		{
-			...head('networking.k8s.io/v1', 'NetworkPolicy', owner),
-			spec: {
-				podSelector: { matchLabels: labels },
-				policyTypes: ['Ingress'],
-				ingress: [{ from: [app], ports }],
-			},
-		},
-		{
-			...head('apps/v1', 'StatefulSet', owner),
-			spec: {
-				replicas: 1,
-				serviceName: hostOf(release, CONSOLE),
-				// A rollback must replace a pod that is not ready.
-				podManagementPolicy: 'Parallel',
-				selector: { matchLabels: labels },
-				volumeClaimTemplates: [DATA_CLAIM],
-				template: { metadata: { labels }, spec: podOf(owner) },
-			},
-		},
-	];
+	return singlePodObjects(owner, CONSOLE.port, podOf(owner));
 }
 
 function podOf({ release, cluster: { consoleTls } }: Owner): object {

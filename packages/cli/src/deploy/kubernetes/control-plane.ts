@@ -2,41 +2,19 @@ import { LAUNCHER } from '../../build/layout.ts';
 import { hostOf, PORTS, type Release } from '../release.ts';
 import { type Cluster, head, labelsOf, meshNamesOf, type Owner } from './cluster.ts';
 import { CONTROL_PLANE } from './mesh-join.ts';
-import { containerOf, DATA_CLAIM, mounted, POD, probesOf, scratch } from './workload.ts';
+import { singlePodObjects } from './single-pod.ts';
+import { containerOf, mounted, POD, probesOf, scratch } from './workload.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
 /** Returns the objects of the control plane of a mesh. A volume keeps the key of its authority. */
 export function controlPlaneObjects(release: Release, cluster: Cluster): readonly object[] {
 	const owner = { release, cluster, group: CONTROL_PLANE };
-	const labels = labelsOf(owner);
-	const ports = [{ port: CONTROL_PLANE.port }];
-	const app = { podSelector: { matchLabels: { 'app.kubernetes.io/part-of': release.app } } };
 	return [
 		...accessOf(owner),
 		// The control plane fills it, and `kubectl apply` keeps that data.
 		head('v1', 'ConfigMap', owner),
-		{ ...head('v1', 'Service', owner), spec: { selector: labels, ports } },
-		{
-			...head('networking.k8s.io/v1', 'NetworkPolicy', owner),
-			spec: {
-				podSelector: { matchLabels: labels },
-				policyTypes: ['Ingress'],
-				ingress: [{ from: [app], ports }],
-			},
-		},
-		{
-			...head('apps/v1', 'StatefulSet', owner),
-			spec: {
-				replicas: 1,
-				serviceName: hostOf(release, CONTROL_PLANE),
-				// A rollback must replace a pod that is not ready.
-				podManagementPolicy: 'Parallel',
-				selector: { matchLabels: labels },
-				volumeClaimTemplates: [DATA_CLAIM],
-				template: { metadata: { labels }, spec: podOf(owner) },
-			},
-		},
+		...singlePodObjects(owner, CONTROL_PLANE.port, podOf(owner)),
 	];
 }
 

@@ -4,24 +4,21 @@ import type { App } from 'flotilla';
 import { addressLines } from '../commands/addresses.ts';
 import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
-import { stopTimeoutOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { warnOfConnectionTotal } from '../project/connection-total.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
-import { serveOf } from '../project/process-groups.ts';
 import { databasesOf } from '../serve/database.ts';
-import { joinVariables, openSponsor } from '../serve/mesh.ts';
+import { openSponsor } from '../serve/mesh.ts';
 import { isReplicated } from '../serve/part.ts';
-import { shiftedPorts } from '../serve/shifted-ports.ts';
 import { runId, telemetryDirectory } from '../serve/telemetry.ts';
-import { CAN_SHARE_PORTS } from '../serve/workers.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { warn } from '../terminal/warn.ts';
 import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
 import { layoutOf } from './layout.ts';
-import { instancesBefore, type Planned, planOf } from './plan.ts';
+import { planOf } from './plan.ts';
+import { requestOf, type SharedByProcesses, variablesOf } from './process-start.ts';
 import { Processes } from './processes.ts';
 import { RegistryFile } from './registry-file.ts';
 import { planMembers } from './replicated-group.ts';
@@ -68,7 +65,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 		? planMembers(opened, instances)
 		: planOf(opened, instances, settings.databases !== undefined);
 	const layout = layoutOf(opened);
-	const { root, appDir, fleetDir, dataOf } = layout;
+	const { root, fleetDir, dataOf } = layout;
 	// Rejects a malformed URL, and connects to nothing.
 	const server = isGroup ? undefined : await databasesOf(app, settings);
 	const freePort = await admitFleet(app, settings, root);
@@ -86,10 +83,18 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	await using collector = isLocal ? await fleetCollector(settings, fleetDir) : undefined;
 	const place = { root, data: fleetDir, processes: plan.map(dataOf), host: settings.host };
 	await using served = collector && (await tools?.openConsole(collector, place));
-	const telemetry = isLocal ? (collector?.url ?? 'off') : flags.telemetry;
-	const stopMs = stopTimeoutOf(settings);
+	const shared: SharedByProcesses = {
+		path,
+		flags,
+		settings,
+		plan,
+		layout,
+		sponsor,
+		freePort,
+		telemetry: isLocal ? (collector?.url ?? 'off') : flags.telemetry,
+		registry: registry?.path ?? flags.registry,
+	};
 	const order = new StartOrder(plan);
-	const portsOf = (planned: Planned) => shiftedPorts(settings, instancesBefore(planned, plan));
 	const runs: Promise<void>[] = [];
 	const startDue = (): void => {
 		if (!interruption.signal.aborted)
@@ -100,29 +105,8 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 		entry: tools?.entry ?? new URL('./child', import.meta.url),
 		plan,
 		registry,
-		requestOf: (planned) => {
-			const { group, name } = planned;
-			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };
-			// With port 0, clients keep the address that the first process of the gateway got.
-			const port = (order.gateway && new URL(order.gateway.url).port) || flags.port;
-			const common = { port, telemetry, registry: registry?.path ?? flags.registry };
-			const shift = CAN_SHARE_PORTS ? 0 : plan.indexOf(planned);
-			const member = isGroup && { member: name, port: `${freePort + shift}` };
-			return {
-				path,
-				defaults: { appDir, ...(group.max > 1 && CAN_SHARE_PORTS && { reusePort: true }) },
-				stopMs,
-				flags: { ...flags, ...portsOf(planned).flags, ...own, ...common, ...member },
-			};
-		},
-		variablesOf: async (planned) => {
-			const { hasGateway, services } = planned.group;
-			const joining = await joinVariables(
-				sponsor,
-				hasGateway ? ['gateway', ...services] : services,
-			);
-			return { ...portsOf(planned).environment, ...joining };
-		},
+		requestOf: (planned) => requestOf(planned, shared, order.gateway?.url),
+		variablesOf: (planned) => variablesOf(planned, shared),
 		onRunning: (planned, message) => {
 			const opening = order.running(planned, message.gateway);
 			startDue();

@@ -3,17 +3,25 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench as whole } from './checkout.ts';
-import { withoutPeers } from './harness/bench.ts';
+import { withBudgetsOnly, withoutPeers } from './harness/bench.ts';
 import type { Row } from './harness/metrics.ts';
 import type { Observation } from './harness/subject.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
-// `npm run soak -- benchmarks` runs the peers.
-const bench = withoutPeers(whole);
+// `npm run soak -- benchmarks` runs the peers, and the forms without a budget.
+const bench = withoutPeers(withBudgetsOnly(whole));
 const present = bench.subjects.filter(({ missing }) => missing?.() === undefined);
 
-test('a smoke run of the checkout opens each form of our shop, and each keeps the rules', () => {
-	const args = ['--conditions=flotilla-src', main, 'checkout', '--alone', '--smoke', '--json'];
+test('a smoke run of the checkout opens each form of our shop that has a budget, and each keeps the rules', () => {
+	const args = [
+		'--conditions=flotilla-src',
+		main,
+		'checkout',
+		'--alone',
+		'--brief',
+		'--smoke',
+		'--json',
+	];
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 	assert.equal(status, 0, stderr);
 	const skipped = stderr.match(/^checkout: SKIPPED .+ PostgreSQL\)/gm) ?? [];

@@ -1,6 +1,5 @@
 // `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]`; NAME is a bench or `all`.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
@@ -12,6 +11,7 @@ import { bench as grpc } from './grpc.ts';
 import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
+import { withCheckoutNumbers } from './harness/readme-table.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
 import { metricsTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
@@ -66,7 +66,7 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --ratio   runs only the subjects of the ratios whose names contain TEXT. For a cold start it
           skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing
---write   replaces the chapter in ${DOCUMENT}
+--write   replaces the chapter in ${DOCUMENT}, and for checkout the table of the README
 
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
 
@@ -165,10 +165,20 @@ async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void>
 }
 
 function writeChapter(result: BenchResult): void {
-	const path = fileURLToPath(new URL(`../../${DOCUMENT}`, import.meta.url));
 	const names = benches.map(({ name }) => name);
-	writeFileSync(path, documentText(result, readFileSync(path, 'utf8'), names));
-	console.error(`wrote ${DOCUMENT}`);
+	const page = rewrite(DOCUMENT, (text) => documentText(result, text, names));
+	if (result.bench.name === checkout.name) {
+		rewrite('README.md', (text) => withCheckoutNumbers(text, page));
+	}
+}
+
+/** Changes a file of the repository, and returns its new text. */
+function rewrite(name: string, change: (text: string) => string): string {
+	const file = new URL(`../../${name}`, import.meta.url);
+	const text = change(readFileSync(file, 'utf8'));
+	writeFileSync(file, text);
+	console.error(`wrote ${name}`);
+	return text;
 }
 
 let asked: Asked | 'help';

@@ -56,8 +56,7 @@ function lacksTls(error: Error): boolean {
 
 /** With `sslrootcert` the certificate is always verified, which is stricter than libpq. */
 function sslModeOf(parameters: URLSearchParams): string {
-	const mode =
-		parameters.get('sslmode') ?? (parameters.has('ssl') ? 'verify-full' : process.env.PGSSLMODE);
+	const mode = parameters.get('sslmode') ?? (parameters.has('ssl') ? 'verify-full' : undefined);
 	if (mode === 'disable' || mode === 'verify-ca' || mode === 'verify-full') return mode;
 	if (parameters.has('sslrootcert')) return 'verify-full';
 	const needsTls =

@@ -67,6 +67,37 @@ test('an unsupported parameter is rejected by name, with a remedy', () => {
 	}
 });
 
+const parametersOf = (url: string): Promise<Record<string, string>> =>
+	new Servers(url, subject).connect(async (one) => Object.fromEntries(new URL(one).searchParams));
+
+test('as in libpq, the last of equal parameters counts, and a plus in a password is no space', async () => {
+	const servers = new Servers('postgres://a?sslmode=disable&sslmode=verify-full', subject);
+	assert.equal(await servers.connect(async (url) => url), 'postgres://a?sslmode=verify-full');
+	assert.equal(new Servers('postgres://a?host=b&host=c', subject).addresses, 'c:5432');
+	assert.deepEqual(await parametersOf('postgres://a?password=a+b%2B&options=-c+jit%3Doff'), {
+		password: 'a+b+',
+		options: '-c jit=off',
+	});
+});
+
+test('a variable of libpq that secures a connection is a default, or is rejected by name', async (t) => {
+	const env = { PGSSLROOTCERT: '/etc/ca.pem', PGCHANNELBINDING: 'require', PGSSLMODE: 'require' };
+	const variables = t.mock.property(process, 'env', env);
+	assert.deepEqual(await parametersOf('postgres://a?sslmode=verify-full'), {
+		sslmode: 'verify-full',
+		sslrootcert: '/etc/ca.pem',
+		channel_binding: 'require',
+	});
+	assert.equal((await parametersOf('postgres://a?ssl=true')).sslmode, undefined);
+	for (const name of ['PGSSLMODE', 'PGGSSENCMODE', 'PGREQUIREAUTH']) {
+		variables.mock.mockImplementation({ [name]: 'verify_full' });
+		assert.throws(() => new Servers('postgres://a', subject), {
+			code: 'FLOTILLA_CONFIGURATION',
+			message: new RegExp(`The variable ${name} gives `),
+		});
+	}
+});
+
 test('a function is asked for each connection, and its failure is an outage', async () => {
 	const passwords = ['first', 'second'];
 	const servers = new Servers(

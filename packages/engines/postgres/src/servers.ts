@@ -1,7 +1,7 @@
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { CONNECT_TIMEOUT_MS } from './client.ts';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
-import { checkParameters } from './url-parameters.ts';
+import { parametersOf } from './url-parameters.ts';
 
 /** Three parts: all before the hosts, the hosts with their ports, the rest. */
 const PARTS = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)(.*)$/s;
@@ -93,7 +93,9 @@ async function request(source: () => string | Promise<string>, subject: string):
 function urlsOf(url: string, subject: string): readonly string[] {
 	const [, start, authority, rest = ''] = PARTS.exec(url) ?? [];
 	if (authority === undefined) throw rejection(`${subject} does not begin with postgres://`);
-	const parameters = new URLSearchParams(/\?([^#]*)/.exec(rest)?.[1]);
+	const parameters = parametersOf(/\?([^#]*)/.exec(rest)?.[1] ?? '', subject);
+	// Services always need a server that accepts writes.
+	parameters.delete('target_session_attrs');
 	const written = authority.split(',').map((one) => /^(.*?)(?::(\d*))?$/s.exec(one) ?? []);
 	const hosts =
 		parameters.get('host')?.split(',').map(asUrlHost) ?? written.map(([, host]) => host);
@@ -101,7 +103,8 @@ function urlsOf(url: string, subject: string): readonly string[] {
 	return hosts.map((host, index) => {
 		const port = ports.length === 1 ? ports[0] : ports[index];
 		const name = host || asUrlHost(process.env.PGHOST ?? 'localhost');
-		return oneServer(`${start}${name}${port ? `:${port}` : ''}${rest}`, subject);
+		const server = parsed(`${start}${name}${port ? `:${port}` : ''}${rest}`, subject);
+		return Object.assign(server, { search: parameters.toString() }).href;
 	});
 }
 
@@ -109,8 +112,7 @@ function asUrlHost(host: string): string {
 	return host.includes(':') && !host.startsWith('/') ? `[${host}]` : encodeURIComponent(host);
 }
 
-/** Removes `target_session_attrs`, because services always need a server that accepts writes. */
-function oneServer(text: string, subject: string): string {
+function parsed(text: string, subject: string): URL {
 	const url = URL.parse(text);
 	if (url === null) {
 		throw rejection(
@@ -120,9 +122,7 @@ function oneServer(text: string, subject: string): string {
 	if ([url.username, url.password, url.hostname, url.pathname].some((part) => !isEncoded(part))) {
 		throw rejection(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
 	}
-	checkParameters(url.searchParams, subject);
-	url.searchParams.delete('target_session_attrs');
-	return url.href;
+	return url;
 }
 
 function isEncoded(part: string): boolean {

@@ -54,17 +54,48 @@ const remedies: Readonly<Record<string, string>> = {
 	statement_timeout: "Remove it, and set the limit 'statementTimeoutMs'",
 };
 
+/** The variables of libpq that make a connection more secure, with the parameters whose defaults they are. */
+const securingVariables: Readonly<Record<string, string>> = {
+	PGCHANNELBINDING: 'channel_binding',
+	PGGSSENCMODE: 'gssencmode',
+	PGREQUIREAUTH: 'require_auth',
+	PGSSLCERT: 'sslcert',
+	PGSSLCRL: 'sslcrl',
+	PGSSLCRLDIR: 'sslcrldir',
+	PGSSLKEY: 'sslkey',
+	PGSSLMINPROTOCOLVERSION: 'ssl_min_protocol_version',
+	PGSSLMODE: 'sslmode',
+	PGSSLNEGOTIATION: 'sslnegotiation',
+	PGSSLROOTCERT: 'sslrootcert',
+};
+
 /**
+ * Reads the parameters of a URL as libpq does: the last of equal names counts, and variables give defaults.
+ *
+ * @param query The part after `?`.
  * @param subject Names the URL in errors, which contain no value: it may be a password.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a parameter or its value is not supported.
  */
-export function checkParameters(parameters: URLSearchParams, subject: string): void {
-	for (const [name, value] of parameters) {
-		const problem = problemOf(name, value);
-		if (problem !== undefined) {
-			throw new FlotillaError('FLOTILLA_CONFIGURATION', `${subject} has ${problem}.`);
-		}
+export function parametersOf(query: string, subject: string): URLSearchParams {
+	// Generated passwords have plus signs. Elsewhere one comes from a library that encodes a space.
+	const encoded = query.replaceAll(/(?<=^|&)(?:ssl)?password=[^&]*/g, (pair) =>
+		pair.replaceAll('+', '%2B'),
+	);
+	const parameters = new Map(new URLSearchParams(encoded));
+	for (const [name, value] of parameters) check(name, value, `${subject} has`);
+	for (const [variable, name] of Object.entries(securingVariables)) {
+		const value = process.env[variable];
+		if (!value || parameters.has(name) || (name === 'sslmode' && parameters.has('ssl'))) continue;
+		check(name, value, `The variable ${variable} gives every PostgreSQL URL`);
+		parameters.set(name, value);
 	}
+	return new URLSearchParams([...parameters]);
+}
+
+function check(name: string, value: string, opening: string): void {
+	const problem = problemOf(name, value);
+	if (problem === undefined) return;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${opening} ${problem}.`);
 }
 
 function problemOf(name: string, value: string): string | undefined {

@@ -304,6 +304,16 @@ for (const [form, body] of Object.entries({
 	});
 }
 
+test('concurrent writers of a row get different values of `xmin`', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database } = await open(opened);
+	const update = sql`update counter set value = value + 1 returning xmin::text as version`;
+	const versions = await times(40, () =>
+		database.transaction(async (t) => (await t.query(update)).rows[0]?.version),
+	);
+	assert.equal(new Set(versions).size, versions.length);
+});
+
 test('the `now()` of a neighbor violates no constraint', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database } = await open(opened, 'create table moments (at timestamptz primary key)');

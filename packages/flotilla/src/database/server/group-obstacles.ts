@@ -4,7 +4,7 @@ import { singleStatement } from '../single-statement.ts';
 import { sql } from '../sql.ts';
 
 /** The source of a stored function that may leave state behind. `execute` may run anything. */
-const STATEFUL_SOURCE = String.raw`set_config|(^|;|\m(begin|then|else|loop))\s*set\s|\mset\s+local\s|\mtemp(orary)?\s+table\M|\m(pg_)?notify\M|_xact_|\mtxid_|\mexecute\M`;
+const STATEFUL_SOURCE = String.raw`set_config|(^|;|\m(begin|then|else|loop))\s*set\s|\mset\s+local\s|\mtemp(orary)?\s+table\M|\m(pg_)?notify\M|_xact_|\mtxid_|\mxmin\M|\mexecute\M`;
 
 /** The schemas that its role can use, except those of other services. */
 const usableSchemas = sql`

@@ -14,9 +14,9 @@ interface Traits {
 /** A block or a procedure may change settings too. */
 const settingSql = /\bset_config\b|^(?:set|do|call)\b/;
 
-/** The transaction's id and locks, temporary tables, cursors, and notifications, which a commit deduplicates. */
+/** The transaction's id, also as the version of a row, its locks, temporary tables, cursors, and notifications, which a commit deduplicates. */
 const statefulSql =
-	/_xact_|\btxid_|\bpg_(?:try_)?advisory_|\bpg_notify\b|\btemp(?:orary)?\s+(?:table|view|sequence)\b|^(?:declare|lock|notify)\b/;
+	/_xact_|\btxid_|\bxmin\b|\bpg_(?:try_)?advisory_|\bpg_notify\b|\btemp(?:orary)?\s+(?:table|view|sequence)\b|^(?:declare|lock|notify)\b/;
 
 const known = new WeakMap<Template, Traits>();
 

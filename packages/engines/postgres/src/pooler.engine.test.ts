@@ -11,7 +11,8 @@ import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
 import { drop, freshName, open } from './testing-databases.ts';
 import { startPooler, withoutPooler } from './testing-pooler.ts';
-import { runAsAdministrator } from './testing-server.ts';
+import { openPostgresProxy } from './testing-proxy.ts';
+import { runAsAdministrator, testServers } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = (server === '' && 'FLOTILLA_POSTGRES_URL is not set') || withoutPooler;
@@ -119,6 +120,25 @@ describe('PgBouncer', { skip, concurrency: true }, () => {
 			});
 		}
 		assert.deepEqual([...(await runAsAdministrator(url, state))], [...before]);
+	});
+
+	test('without listenUrl, listeners wake after a commit, and not on an idle server', async (t) => {
+		await using servers = await testServers(server);
+		if (servers === undefined) return t.skip('the server binaries are elsewhere');
+		const idle = await servers.start(['autovacuum=off']);
+		await using pooler = await startPooler(idle.url, 'pool_mode = transaction');
+		using proxy = await openPostgresProxy(pooler.url);
+		await using opened = new AsyncDisposableStack();
+		const database = await postgres({ url: proxy.url }).open('notes', { directory: '' });
+		opened.defer(() => database.close());
+		let wakeUps = 0;
+		database.onNotify(() => void wakeUps++);
+		while (wakeUps === 0) await sleep(20);
+		const { roundTrips } = proxy.traffic();
+		while (proxy.traffic().roundTrips < roundTrips + 4) await sleep(20);
+		assert.equal(wakeUps, 1);
+		await runAsAdministrator(idle.url, 'create table other ()');
+		while (wakeUps === 1) await sleep(20);
 	});
 
 	test('a listenUrl through which no notification arrives is rejected', async () => {

@@ -9,7 +9,7 @@ import type { ServerConnection } from './server-connection.ts';
 const AGAIN_FIRST_MS = 100;
 const AGAIN_MAX_MS = 2_000;
 
-/** Behind a pooler no messages arrive. The listeners get an empty one at this interval instead. */
+/** Behind a pooler no messages arrive. At this interval, the listeners get an empty one if anything was committed. */
 const POLL_INTERVAL_MS = 250;
 
 /** The least time between two sends. Each costs the server a transaction, and every listener a wake-up. */
@@ -49,6 +49,8 @@ export class Notifications {
 	#sending: Promise<void> | undefined;
 	#isClosed = false;
 	#again: Timer | undefined;
+	#readCommitMark: (() => Promise<unknown>) | undefined;
+	#commitMark: unknown;
 
 	/** Resolves once messages arrive. */
 	static async open(
@@ -106,6 +108,11 @@ export class Notifications {
 
 	onNotify(listener: (message: string) => void): void {
 		this.#listeners.push(listener);
+	}
+
+	/** Lets a poll skip the listeners, each of which would read its tables, while the result of `read` stays the same. */
+	pollCommits(read: () => Promise<unknown>): void {
+		this.#readCommitMark = read;
 	}
 
 	#received(message: string): void {
@@ -174,10 +181,15 @@ export class Notifications {
 
 	#pollLater(): void {
 		if (this.#isClosed) return;
-		this.#again = this.#clock.setTimer(POLL_INTERVAL_MS, () => {
-			this.#pollLater();
-			this.#heard('');
-		});
+		this.#again = this.#clock.setTimer(POLL_INTERVAL_MS, () => void this.#poll());
+	}
+
+	async #poll(): Promise<void> {
+		const before = this.#commitMark;
+		this.#commitMark = await this.#readCommitMark?.().catch(() => undefined);
+		if (this.#isClosed) return;
+		this.#pollLater();
+		if (this.#commitMark === undefined || this.#commitMark !== before) this.#heard('');
 	}
 
 	#listenAgain(failures: number): void {

@@ -18,6 +18,7 @@ import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
 import { type ConflictRetryOptions, retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
+import { sql } from '../sql.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
 import { GroupObstacles } from './group-obstacles.ts';
@@ -141,8 +142,16 @@ export class ServerDatabase implements Database {
 				connectionsMax: reservedSnapshots,
 			});
 		}
+		if (dialect === 'postgres') notifications.pollCommits(() => this.#readCommitMark());
 		const parts = { primary: this, connectionsMax, queuedMax, clock, detector };
 		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
+	}
+
+	/** Returns a value that changes with each commit of a write, in any database of the server. */
+	async #readCommitMark(): Promise<unknown> {
+		const query = sql`select txid_current_snapshot()::text as mark`;
+		const { rows } = await this.snapshot((session) => session.query(query), 'read-committed');
+		return rows[0]?.mark;
 	}
 
 	get openSession(): Database['openSession'] {

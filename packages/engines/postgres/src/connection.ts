@@ -28,6 +28,9 @@ import { type PostgresStatement, type StatementTexts, unprepared } from './state
 /** How long to wait for the response after the server should have ended a statement. */
 const RESPONSE_GRACE_MS = 5_000;
 
+/** How often the holder of the exclusive lock shows the server that its process still runs. */
+const HEARTBEAT_INTERVAL_MS = 500;
+
 /** How long a test notification may take. */
 const PROBE_TIMEOUT_MS = 5_000;
 
@@ -91,6 +94,7 @@ export class PostgresConnection implements ServerConnection {
 	/** The id of the open transaction if it holds the lock. Its statements have no timeout. */
 	#locked: unknown;
 	#settingsBeforeLock = '{}';
+	#heartbeat: NodeJS.Timeout | undefined;
 
 	/**
 	 * Opens a connection. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`; its cause is the error of the
@@ -125,6 +129,7 @@ export class PostgresConnection implements ServerConnection {
 			name: options.name,
 			responseTimeoutMs: options.statementTimeoutMs + RESPONSE_GRACE_MS,
 			onLost: () => {
+				clearInterval(this.#heartbeat);
 				void this.#listening?.close();
 				this.#onLost();
 			},
@@ -256,10 +261,13 @@ export class PostgresConnection implements ServerConnection {
 		this.#pipeline.isPatient = true;
 		const saving = new Step(unprepared(SAVING), 'inner');
 		const begin = this.#begin({ readOnly: false, isolation: 'read-committed', losses: 0 });
+		// The tables that a frozen process has altered would stay locked for all others.
+		const { idle_in_transaction_session_timeout = 0 } = this.#settings;
+		const settings = { ...migrationSettingsOf(this.#options), idle_in_transaction_session_timeout };
 		await this.#send([
 			// Directly after BEGIN, before the settings of this transaction hide those of the session.
 			...begin.toSpliced(1, 0, saving),
-			new Step(unprepared(applying(migrationSettingsOf(this.#options), true)), 'inner'),
+			new Step(unprepared(applying(settings, true)), 'inner'),
 			new Step(
 				unprepared(
 					`select pg_advisory_xact_lock(hashtextextended('flotilla ${this.#options.physicalName}', 0))`,
@@ -269,6 +277,13 @@ export class PostgresConnection implements ServerConnection {
 		]);
 		this.#settingsBeforeLock = String(saving.rows[0]?.[0]);
 		this.#locked = await this.#transactionId();
+		if (idle_in_transaction_session_timeout === 0) return;
+		this.#heartbeat = setInterval(() => this.#sendHeartbeat(), HEARTBEAT_INTERVAL_MS).unref();
+	}
+
+	/** Unlike other transactions, an exclusive one may wait for anything. A failure shows in its next request. */
+	#sendHeartbeat(): void {
+		if (this.#pipeline.isIdle) this.#send([this.#control('select 1')]).catch(nothing);
 	}
 
 	script(text: string): Promise<void> {
@@ -326,6 +341,7 @@ export class PostgresConnection implements ServerConnection {
 	#end(step: Step): Promise<void> {
 		this.#isInTransaction = false;
 		this.#locked = undefined;
+		clearInterval(this.#heartbeat);
 		this.#pipeline.isPatient = false;
 		return this.#send([step]);
 	}

@@ -80,6 +80,22 @@ test('a start warns if the pools of all processes exceed the connections of the 
 	assert.match(String(problems), /may open 22 connections to 127\.0\.0\.1:\d+, which allows 17/);
 });
 
+test('a process that stalls in a migration loses its transaction', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const connection = await PostgresConnection.open({
+		url: server ?? '',
+		name: 'stalled',
+		physicalName: `stalled_${randomUUID().slice(0, 8)}`,
+		statementTimeoutMs: 30_000,
+		settings: { idle_in_transaction_session_timeout: 2_000 },
+		texts: new StatementTexts(),
+	});
+	opened.defer(() => connection.close());
+	await connection.lock();
+	Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_000);
+	await assert.rejects(connection.commit(), { code: 'FLOTILLA_DATABASE_UNAVAILABLE' });
+});
+
 test('a process that stalls in a transaction loses its locks while others still wait', {
 	skip,
 }, async () => {

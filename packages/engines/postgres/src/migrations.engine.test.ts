@@ -4,8 +4,9 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { app, contract, type Migration, service } from 'flotilla';
-import { nodeHost } from 'flotilla/engine';
+import { hostLimits, nodeHost } from 'flotilla/engine';
 import { feature } from 'flotilla/feature';
 import { type Limits, migrateApp, run } from 'flotilla/run';
 import connect from 'postgres';
@@ -109,6 +110,48 @@ test("an index of the platform does not divide a version's transaction", { skip 
 	await assert.rejects(subject.query('select from flotilla_new'));
 	await migrate([table, column]);
 	assert.deepEqual(await subject.validity(), [true]);
+});
+
+test('a slow migration of one service does not keep the tables of another locked', {
+	skip,
+}, async () => {
+	await using subject = await open(false);
+	const backfill = {
+		name: '0001',
+		sql: {
+			sqlite: 'select 1',
+			postgres:
+				"select set_config('lock_timeout', '0', true), pg_advisory_xact_lock(1); drop table missing",
+		},
+	};
+	const services = [
+		service(Notes, { migrations: [table, column] }, () => ({})),
+		service(contract('other', { version: 1 }), { migrations: [backfill] }, () => ({})),
+	];
+	const brake = await subject.hold('select pg_advisory_xact_lock(1)');
+	const options = { dataDir: subject.directory, databases: subject.databases };
+	const failing = assert.rejects(migrateApp(app('notes', services), options), {
+		code: 'FLOTILLA_MIGRATION_FAILED',
+		effect: 'unknown',
+		message: /'0001' of 'other' was rejected.* The migrations of 'notes' have been committed/,
+	});
+	const hasColumn = "select from information_schema.columns where column_name = 'author'";
+	while ((await subject.query(hasColumn)).length === 0) await sleep(50);
+	await brake.end();
+	await failing;
+});
+
+test('a migration may wait for longer than the server lets a transaction idle', {
+	skip,
+}, async () => {
+	await using subject = await open(false);
+	const database = await subject.databases.open('notes', { directory: '' });
+	const waiting = database.exclusive(async (session) => {
+		await sleep(hostLimits.preparedWaitMs);
+		await session.script(column.sql);
+	});
+	await waiting.finally(() => database.close());
+	await subject.query('select author from notes');
 });
 
 test('jobs can be written while an upgrade builds their indexes', { skip }, async () => {

@@ -129,6 +129,11 @@ export class Pipeline {
 		return this.#isLost;
 	}
 
+	/** Whether every request has its response. */
+	get isIdle(): boolean {
+		return this.#flight === undefined && this.#queue.length === 0;
+	}
+
 	/** Runs the steps, and resolves with `result()` or rejects with the first error. */
 	request<T>(steps: readonly Step[], result: () => T): Promise<T> {
 		return new Promise((resolve, reject) => {

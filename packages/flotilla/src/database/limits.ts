@@ -27,6 +27,8 @@ export const databaseLimits = {
 	purgeRetryDelayMs: 10_000,
 	/** How long one attempt of a migration waits for a lock on PostgreSQL, and so delays the queries behind it. */
 	migrationLockTimeoutMs: 500,
+	/** How long `flotilla migrate` keeps the tables of one service on PostgreSQL locked while it migrates others. */
+	migrationHoldMs: 3_000,
 	/** A connection that the server has closed fails within this time. Only a server that does not respond takes longer. */
 	closedConnectionMs: 1_000,
 	/** Timeout for a read replica to report its position; then the read goes to the primary. */

@@ -109,7 +109,7 @@ export function migrate(
 /**
  * Runs the pending migrations of databases in order. Each database has one transaction, and none commits before the
  * migrations of all have succeeded. On PostgreSQL, a migration with `transaction: false` runs after those before it have
- * committed, and one that adds a value to an enum commits before the next.
+ * committed, one that adds a value to an enum commits before the next, and a database waits only briefly for slower ones.
  *
  * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a failure of a database.
  *   With `effect: 'none'`, a rejected migration has left all databases unchanged.
@@ -126,7 +126,14 @@ export async function migrateTogether(
 	}));
 	const waits = new MigrationWaits(clock, options);
 	const advance = () => waits.retry(() => applyInTransactions(targets, waits, clock));
-	let interruptions = await advance();
+	let interruptions = await advance().catch((cause: unknown) => {
+		const names = [...waits.committedEarly].map((name) => `'${name}'`).join(', ');
+		if (names === '') throw cause;
+		throw partlyCommitted(
+			cause,
+			`The migrations of ${names} have been committed, because later ones were slow.`,
+		);
+	});
 	try {
 		for (; interruptions.length > 0; interruptions = await advance()) {
 			for (const one of interruptions) {
@@ -134,10 +141,18 @@ export async function migrateTogether(
 			}
 		}
 	} catch (cause) {
-		if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) throw cause;
-		const message = `${cause.message} Migrations up to one with \`transaction: false\` or a new enum value have been committed.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
+		throw partlyCommitted(
+			cause,
+			'Migrations up to one with `transaction: false` or a new enum value have been committed.',
+		);
 	}
+}
+
+/** Adds what has taken effect to the error of a rejected migration. Other errors stay as they are. */
+function partlyCommitted(cause: unknown, effect: string): unknown {
+	if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) return cause;
+	const message = `${cause.message} ${effect}`;
+	return new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
 }
 
 /** Applies the steps of each database up to the first that must run outside of a transaction, and returns those. */
@@ -147,34 +162,52 @@ async function applyInTransactions(
 	clock: Clock,
 ): Promise<readonly Interruption[]> {
 	if (target === undefined) return [];
-	const { database, steps } = target;
+	const { database } = target;
 	const applyRest = () => applyInTransactions(rest, waits, clock);
 	// Usually there are no pending migrations. Then nothing should be written or locked.
 	if ((await pendingSteps(target)).length === 0) return applyRest();
-	return database.exclusive(async (session) => {
-		await session.script(`create table if not exists flotilla_migrations (
+	let others: Promise<readonly Interruption[]> = Promise.resolve([]);
+	const own = database.exclusive(async (session) => {
+		const next = await applyPending(session, target, waits, clock);
+		others = applyRest();
+		await (database.shared && rest.length > 0 ? waits.holdLocks(database, others) : others);
+		return next;
+	});
+	// No migration may still run when this function has failed.
+	await own.catch(() => others.catch(() => {}));
+	return [...(await own), ...(await others)];
+}
+
+/** Applies the steps of one database that fit into the open transaction. */
+async function applyPending(
+	session: ScriptSession,
+	target: Target,
+	waits: MigrationWaits,
+	clock: Clock,
+): Promise<readonly Interruption[]> {
+	const { database, steps } = target;
+	await session.script(`create table if not exists flotilla_migrations (
 			owner text not null, name text not null, ordinal bigint not null, checksum text not null,
 			applied_at_ms bigint not null, compatible bigint, primary key (owner, name))`);
-		// An earlier version created the table without this column.
-		if (!(await columnsOf(session, database)).includes('compatible')) {
-			await session.script('alter table flotilla_migrations add column compatible bigint');
-		}
-		const pending = (await missing(session, target)) ?? steps;
-		const baselined = await baselinedSteps(session, target, pending);
-		for (const step of baselined) await record(session, step, clock.wallMs());
-		const { now, next } = schedule(target, {
-			pending: pending.filter((step) => !baselined.includes(step)),
-			isNew: pending.length === steps.length,
-		});
-		const merged = database.dialect === 'sqlite' ? mergedScripts(now) : [];
-		for (const [index, step] of now.entries()) {
-			const nowMs = clock.wallMs();
-			const toRun = { ...step, sql: merged[index] ?? step.sql };
-			await rejecting(database, step, runScript(session, { database, step: toRun }, waits));
-			await record(session, step, nowMs);
-		}
-		return [...next, ...(await applyRest())];
+	// An earlier version created the table without this column.
+	if (!(await columnsOf(session, database)).includes('compatible')) {
+		await session.script('alter table flotilla_migrations add column compatible bigint');
+	}
+	const pending = (await missing(session, target)) ?? steps;
+	const baselined = await baselinedSteps(session, target, pending);
+	for (const step of baselined) await record(session, step, clock.wallMs());
+	const { now, next } = schedule(target, {
+		pending: pending.filter((step) => !baselined.includes(step)),
+		isNew: pending.length === steps.length,
 	});
+	const merged = database.dialect === 'sqlite' ? mergedScripts(now) : [];
+	for (const [index, step] of now.entries()) {
+		const nowMs = clock.wallMs();
+		const toRun = { ...step, sql: merged[index] ?? step.sql };
+		await rejecting(database, step, runScript(session, { database, step: toRun }, waits));
+		await record(session, step, nowMs);
+	}
+	return next;
 }
 
 /** The scripts of the platform that precede the first of a user, with fewer changes to the schema. */

@@ -49,6 +49,8 @@ export function waitOptionsOf(limits: Limits, telemetry: Telemetry): MigrationWa
  * it waits briefly, rolls back, and retries later.
  */
 export class MigrationWaits {
+	/** The databases for which `holdLocks` has ended before the migrations of the others. */
+	readonly committedEarly: Set<string> = new Set();
 	readonly #clock: Clock;
 	readonly #options: MigrationWaitOptions;
 	/** The last migration that was watched, and the last blocker that was seen. */
@@ -120,6 +122,19 @@ export class MigrationWaits {
 			timer.cancel();
 			timer = undefined;
 		}
+	}
+
+	/**
+	 * Waits for the migrations of other databases, so that all commit or none. The running version waits for the tables
+	 * of this one in the meantime, so this returns before its queries would time out.
+	 */
+	async holdLocks({ name }: Database, others: Promise<unknown>): Promise<void> {
+		const timeout = Promise.withResolvers<void>();
+		const timer = this.#clock.setTimer(databaseLimits.migrationHoldMs, () => {
+			this.committedEarly.add(name);
+			timeout.resolve();
+		});
+		await Promise.race([others, timeout.promise]).finally(() => timer.cancel());
 	}
 
 	delay(delayMs: number): Promise<void> {

@@ -23,7 +23,7 @@ export interface MigrateOptions
 
 /**
  * Runs the pending migrations of an app, and no code of its services. No database commits before the
- * migrations of all have succeeded, up to the first with `transaction: false`.
+ * migrations of all have succeeded, up to the first with `transaction: false`. On a server, one waits at most 3 s for the others.
  *
  * @returns The migrations that were pending.
  * @throws {FlotillaError} A migration was rejected, and none took effect if its `effect` is `none`. After an error of a database, some

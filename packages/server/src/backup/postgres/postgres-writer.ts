@@ -13,6 +13,8 @@ export function replaceInPostgres(
 ): Promise<void> {
 	return database.exclusive(async (session) => {
 		const run = runnerOf(session);
+		// Nobody waits for the target, and a large source may keep this process busy for long.
+		await run('set local idle_in_transaction_session_timeout = 0');
 		const reader = new PostgresReader(run, service);
 		await reader.applySettings();
 		const suspended = await run(suspensionsOf(reader.relations));

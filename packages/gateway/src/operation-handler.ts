@@ -76,20 +76,17 @@ export class OperationHandler {
 		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
 		const admission = await pipeline.admit(operation, gatewayRequest);
 		context.admission = admission;
-		let body: Buffer | Query | undefined;
-		if (hasBody(request)) {
-			const type = checkContent(request, http.acceptsForms);
-			body = await bodies.receive(context, this.#largestBody.bytes);
-			const turn = pipeline.awaitTurnToParse(operation, admission, body);
-			if (turn !== undefined) await turn;
-			if (type === 'form')
-				body = await parseForm(
-					body,
-					request.headers['content-type'] ?? '',
-					this.#largestBody.entries,
-				);
+		const type = hasBody(request) ? checkContent(request, http.acceptsForms) : undefined;
+		const body = type && (await bodies.receive(context, this.#largestBody.bytes));
+		const turn = body && pipeline.awaitTurnToParse(operation, admission, body);
+		if (turn !== undefined) await turn;
+		let input: unknown;
+		try {
+			const form = body && type === 'form' ? await this.#formOf(context, body) : undefined;
+			input = this.#inputOf(context, fields, form ?? body);
+		} catch (error) {
+			return pipeline.rejectInTurn(operation, admission, error);
 		}
-		const input = this.#inputOf(context, fields, body);
 		if (operation.streaming) return this.#stream(context, input, admission);
 		const result = await pipeline.invoke(operation, input, admission);
 		let shown = this.#cookie === undefined ? result : this.#cookie.move(result, response);
@@ -132,6 +129,10 @@ export class OperationHandler {
 			idempotencyKey: recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined,
 			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),
 		};
+	}
+
+	#formOf({ request }: RequestContext, body: Buffer): Promise<Query> {
+		return parseForm(body, request.headers['content-type'] ?? '', this.#largestBody.entries);
 	}
 
 	#inputOf(context: RequestContext, path: PathFields, body: Buffer | Query | undefined): unknown {

@@ -131,7 +131,12 @@ export class GrpcHandler {
 		const message = await receiveMessage(context, bodies, limits.grpcMessageBytes);
 		const turn = pipeline.awaitTurnToParse(operation, admission, message);
 		if (turn !== undefined) await turn;
-		const input = inputOf(method, decodeMessage(request.type, message, method.decoding));
+		let input: unknown;
+		try {
+			input = inputOf(method, decodeMessage(request.type, message, method.decoding));
+		} catch (error) {
+			return pipeline.rejectInTurn(operation, admission, error);
+		}
 		if (!operation.streaming) {
 			const result = await pipeline.invoke(operation, input, admission);
 			return context.respond(200, noHeaders, messageOf(response, result));
@@ -163,10 +168,15 @@ export class GrpcHandler {
 			unsupported(`${protocol.contentType} cannot call a ${kind} method.`);
 		const bytes = await call.receive(protocol.isJson ? size.bytes : limits.grpcMessageBytes);
 		await pipeline.awaitTurnToParse(operation, admission, bytes);
-		const message = protocol.isJson
-			? messageOfJson(request.type, parseStrictJson(bytes, size), size)
-			: decodeMessage(request.type, bytes, method.decoding);
-		const input = inputOf(method, message);
+		let input: unknown;
+		try {
+			const message = protocol.isJson
+				? messageOfJson(request.type, parseStrictJson(bytes, size), size)
+				: decodeMessage(request.type, bytes, method.decoding);
+			input = inputOf(method, message);
+		} catch (error) {
+			return pipeline.rejectInTurn(operation, admission, error);
+		}
 		const encode = protocol.isJson ? jsonOf : messageOf;
 		if (!operation.streaming)
 			return call.respond(encode(response, await pipeline.invoke(operation, input, admission)));

@@ -3,6 +3,7 @@ import { after, before, test } from 'node:test';
 import { FlotillaError } from 'flotilla';
 import { OutcomeAdmission } from 'flotilla/gateway';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
+import { OperationPipeline } from './operation-pipeline.ts';
 
 let gateway: TestGateway;
 before(async () => {
@@ -118,13 +119,25 @@ test('a command that would get no place among the outcomes is rejected before it
 	assert.equal((await connection.response()).status, 503);
 });
 
+test('a malformed command is shed like any other request when the process has no time', async (t) => {
+	const rejection = new FlotillaError('FLOTILLA_OVERLOADED', 'It would wait too long.');
+	const send = async () => {
+		const headers = { authorization: 'Bearer user-token-ada', 'content-type': 'application/json' };
+		return (await gateway.fetch('/v1/jobs', { method: 'POST', headers, body: '{"id":' })).status;
+	};
+	assert.equal(await send(), 400);
+	t.mock.method(OperationPipeline.prototype, 'awaitTurn', () => Promise.reject(rejection));
+	assert.equal(await send(), 503);
+});
+
 test('a repeated command gives up its place while it waits for the outcome', async (t) => {
 	const key = { 'idempotency-key': 'once-5' };
 	await start('repeated', key);
-	const left = Promise.withResolvers<number | undefined>();
-	t.mock.method(OutcomeAdmission.prototype, 'enter', () => ({ waitedMs: 0, leave: left.resolve }));
+	const withdrawn = Promise.withResolvers<void>();
+	const place = { waitedMs: 0, leave: () => {}, withdraw: withdrawn.resolve };
+	t.mock.method(OutcomeAdmission.prototype, 'enter', () => place);
 	const repeated = start('repeated', { ...key, prefer: 'wait=10' });
-	assert.equal(await left.promise, undefined);
+	await withdrawn.promise;
 	await gateway.advance('repeated', true);
 	assert.equal((await repeated).job.status, 'done');
 });

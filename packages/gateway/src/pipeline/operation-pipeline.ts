@@ -154,6 +154,15 @@ export class OperationPipeline {
 		return this.awaitTurn(operation, request);
 	}
 
+	/**
+	 * Throws the error of an input that cannot be parsed, once its request has had a turn. A command whose outcome is
+	 * awaited has had none by then, so a flood of malformed ones would pass every queue.
+	 */
+	async rejectInTurn(operation: Reachable, { request }: Admission, error: unknown): Promise<never> {
+		await this.awaitTurn(operation, request);
+		throw error;
+	}
+
 	#newRequest(operation: Reachable, request: GatewayRequest): NewRequest {
 		const { record, address: source } = request;
 		const timeoutMs = timeoutOf(operation, request, this.#fleet.limits) - record.waitedMs;
@@ -239,7 +248,7 @@ export class OperationPipeline {
 		try {
 			const first = await this.#call(operation, input, admission);
 			// A replay causes no work, and its outcome may have been there for a long time.
-			if (record.isReplay) place.leave(undefined);
+			if (record.isReplay) place.withdraw();
 			const resultMs = host.clock.monotonicMs();
 			const caller = callerOf(operation, admission, limits);
 			// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
@@ -250,6 +259,9 @@ export class OperationPipeline {
 				outcomeMs = host.clock.monotonicMs() - resultMs;
 			}
 			return last;
+		} catch (error) {
+			place.withdraw();
+			throw error;
 		} finally {
 			place.leave(outcomeMs);
 		}

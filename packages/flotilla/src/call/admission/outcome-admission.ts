@@ -14,6 +14,8 @@ export interface OutcomePlace {
 	 * @param outcomeMs The time from the result of the command to its outcome; `undefined` if there was none to wait for, or none came.
 	 */
 	leave(outcomeMs: number | undefined): void;
+	/** Like `leave`, for a request that has caused no work, such as a rejected one. It says nothing about outcomes. */
+	withdraw(): void;
 }
 
 /** Admission control for the requests of one command that wait for its outcome, which events or a saga bring about. */
@@ -61,15 +63,17 @@ export class OutcomeAdmission {
 
 	#placeIn(cohort: Cohort, waitedMs: number): OutcomePlace {
 		let hasLeft = false;
-		const leave = (outcomeMs: number | undefined): void => {
+		const leave = (outcomeMs: number | undefined, isWithdrawn = false): void => {
 			if (hasLeft) return;
 			hasLeft = true;
 			const nowMs = this.#clock.monotonicMs();
-			this.#limit.ended(cohort, nowMs, outcomeMs);
+			if (isWithdrawn) this.#limit.withdrawn(cohort, nowMs);
+			else this.#limit.ended(cohort, nowMs, outcomeMs);
 			this.#slowStart.ended(nowMs, outcomeMs, this.#limit.targetMs);
 			this.#startWaiting();
 		};
-		return { waitedMs, leave };
+		const withdraw = (): void => leave(undefined, true);
+		return { waitedMs, leave, withdraw };
 	}
 
 	#startWaiting(): void {

@@ -8,14 +8,20 @@ const WAIT_MS = 5_000;
  * Offers 50 requests a second for 5 s, and then 500 for 35 s. Returns the times to the outcomes of those that start from `fromMs` on.
  *
  * @param tookMs Returns the time to the outcome of a request that starts now, and has this number.
+ * @param invalid How many invalid requests come before each of them.
  */
-function outcomesFrom(fromMs: number, tookMs: (nowMs: number, n: number) => number): number[] {
+function outcomesFrom(
+	fromMs: number,
+	tookMs: (nowMs: number, n: number) => number,
+	invalid = 0,
+): number[] {
 	const limit = new OutcomeLimit(500);
 	const ends = new Map<number, (() => void)[]>();
 	const outcomes: number[] = [];
 	for (let nowMs = 0, n = 0; nowMs < 40_000; nowMs++) {
 		for (const end of ends.get(nowMs) ?? []) end();
 		if (nowMs % (nowMs < 5_000 ? 20 : 2) > 0 || !limit.hasRoom(nowMs)) continue;
+		for (let left = invalid; left > 0; left--) limit.withdrawn(limit.started(), nowMs);
 		const cohort = limit.started();
 		const outcomeMs = tookMs(nowMs, n++);
 		const endMs = nowMs + Math.ceil(Math.min(outcomeMs, WAIT_MS));
@@ -36,6 +42,16 @@ test('a bottleneck behind the command stays busy, and its queue short', () => {
 		assert.ok(outcomes.length >= (0.95 * 25_000) / intervalMs, `${outcomes.length} outcomes`);
 		assert.ok(Math.max(...outcomes) < 1_000, `${Math.max(...outcomes)} ms`);
 	}
+});
+
+test('invalid requests do not hide a queue', () => {
+	let freeMs = 0;
+	const queued = (nowMs: number): number => {
+		freeMs = Math.max(freeMs, nowMs) + 5;
+		return freeMs + 20 - nowMs;
+	};
+	const longestMs = Math.max(...outcomesFrom(15_000, queued, 9));
+	assert.ok(longestMs < 1_000, `${longestMs} ms`);
 });
 
 test('a bottleneck that is slower for a moment does not make its queue the norm', () => {

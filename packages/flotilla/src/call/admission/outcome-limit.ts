@@ -82,6 +82,16 @@ export class OutcomeLimit {
 			this.#evaluate(cohort, nowMs);
 	}
 
+	/** Leaves the place of a request that has caused no work to the next one, so that invalid requests cannot hide a queue. */
+	withdrawn(cohort: Cohort, nowMs: number): void {
+		if (cohort !== this.#cohort) {
+			this.ended(cohort, nowMs, undefined);
+			return;
+		}
+		this.#inFlight--;
+		cohort.started--;
+	}
+
 	#evaluate({ outcomes, outcomesMs, inFlight }: Cohort, nowMs: number): void {
 		const elapsedMs = nowMs - this.#evaluatedMs;
 		this.#evaluatedMs = nowMs;

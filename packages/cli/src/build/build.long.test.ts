@@ -40,7 +40,8 @@ const PROJECT = {
 		]);`,
 	'thread.ts': `import { parentPort } from 'node:worker_threads';
 		import { z } from 'zod';
-		parentPort.postMessage(z.string().parse('thread'));`,
+		enum Word { Thread = 'thread' }
+		parentPort.postMessage(z.string().parse(Word.Thread));`,
 	'migrations/0001.sql':
 		"create table words (word text primary key); insert into words (word) values ('migration');",
 	'public/index.html': 'page',
@@ -88,6 +89,16 @@ test('the compile cache has the functions of the platform, not only its top leve
 		Math.max(...globSync(join(out, BUNDLE, pattern)).map((file) => statSync(file).size));
 	// The top level is a quarter of the text, and all functions are twice the text.
 	assert.ok(largest('cache/*/*') > largest('platform-*.mjs'));
+});
+
+test('the source maps name a transformed file by its place in the project', () => {
+	const sources = globSync(join(out, BUNDLE, '*.map')).flatMap(
+		(file) => JSON.parse(readFileSync(file, 'utf8')).sources,
+	);
+	assert.deepEqual(
+		sources.filter((source) => /(?:^|\/)thread\.ts$/.test(source)),
+		['../thread.ts'],
+	);
 });
 
 test('a build backs up and restores', async () => {

@@ -30,7 +30,10 @@ export function typescriptPlugin(): Plugin {
 		},
 		load(id) {
 			const module = modules.get(id);
-			return module && { code: module.code, map: module.map ?? null, moduleType: 'js' };
+			if (module === undefined) return null;
+			// The loader names the source by its URL, which the bundler would take for a relative path.
+			const map = module.map ? { ...JSON.parse(module.map), sources: [id] } : null;
+			return { code: module.code, map, moduleType: 'js' };
 		},
 	};
 }

@@ -188,6 +188,13 @@ test('a recursive schema becomes a separate component', () => {
 	]);
 });
 
+test('the name of a schema may have a percent sign', () => {
+	const output = z.object({ share: z.object({ of: z.int() }).meta({ id: '100%' }) });
+	const get = { output, http: 'GET /share', auth: 'public' } as const;
+	const shares = document(contract('shares', { version: 1, queries: { get } }));
+	assert.match(JSON.stringify(shares), /"#\/components\/schemas\/[\w.]+100_"/);
+});
+
 test('two schemas that share a name are kept apart', () => {
 	const schema = (field: string): Contract =>
 		contract(field, {

@@ -26,7 +26,8 @@ export class Components {
 		const names = this.#namesOf(definitions, name);
 		const moved = (reference: string): string => {
 			const [, key = '', rest = ''] = /^#\/\$defs\/([^/]+)(.*)$/.exec(reference) ?? [];
-			const component = names.get(unescaped(decodeURIComponent(key)));
+			// zod does not percent-encode a name.
+			const component = names.get(unescaped(key)) ?? names.get(unescaped(decodeURIComponent(key)));
 			if (component !== undefined) return `${this.#place}${component}${rest}`;
 			this.#define(name, root, moved);
 			return `${this.#place}${name}${reference.slice(1)}`;

@@ -84,6 +84,7 @@ function saturated() {
 				asked.push(name);
 				return new Promise(() => {});
 			},
+			rejectionOf: () => undefined,
 			connectionAccepted: () => {},
 		},
 		limits: resolveGatewayLimits(),

@@ -134,12 +134,13 @@ export class OperationPipeline {
 
 	/**
 	 * A command whose outcome is awaited waits for a place among the outcomes, and only then for its turn. A queue before these two
-	 * would hide a flood from the first.
+	 * would hide a flood from the first. If either would reject it, that happens before its body is read.
 	 */
 	#awaitFirstTurn(operation: Reachable, request: GatewayRequest, hasExpired: boolean) {
 		const wait = hasExpired ? undefined : this.#outcomeWaits.get(operation);
 		if (wait === undefined) return this.awaitTurn(operation, request);
-		const rejection = wait.admission.rejectionOf(this.#newRequest(operation, request));
+		const arrival = this.#newRequest(operation, request);
+		const rejection = wait.admission.rejectionOf(arrival) ?? this.#cpu.rejectionOf(arrival);
 		if (rejection !== undefined) throw rejection;
 		return undefined;
 	}

@@ -1,3 +1,4 @@
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import { AcceptQueue } from './accept-queue.ts';
 import { admissionLimits } from './limits.ts';
@@ -13,6 +14,9 @@ export interface AdmissionControl {
 	 * The promise rejects with `FLOTILLA_OVERLOADED` if the request cannot start in time.
 	 */
 	admit(request: NewRequest): Promise<number> | undefined;
+
+	/** The error of a request that `admit` would reject on arrival now; `undefined` if it would not. */
+	rejectionOf(request: NewRequest): FlotillaError | undefined;
 
 	/** Call it for each accepted connection, so that the wait of further connections is measured. */
 	connectionAccepted(): void;
@@ -54,6 +58,10 @@ export class ProcessAdmission implements AdmissionControl {
 		const admitted = this.#waiting.wait(request, nowMs - unseenMs);
 		this.#planStarts(pacer);
 		return admitted;
+	}
+
+	rejectionOf(request: NewRequest): FlotillaError | undefined {
+		return this.#waiting.rejectionOf(request);
 	}
 
 	connectionAccepted(): void {

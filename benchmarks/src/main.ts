@@ -9,9 +9,9 @@ import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
 import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
-import { documentText } from './harness/document.ts';
+import { chartOfPage, documentText } from './harness/document.ts';
+import { withCheckoutNumbers } from './harness/headline.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
-import { withCheckoutNumbers } from './harness/readme-table.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
 import { metricsTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
@@ -167,6 +167,7 @@ async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void>
 function writeChapter(result: BenchResult): void {
 	const names = benches.map(({ name }) => name);
 	const page = rewrite(DOCUMENT, (text) => documentText(result, text, names));
+	rewrite('docs/pictures/benchmarks.svg', () => chartOfPage(page));
 	if (result.bench.name === checkout.name) {
 		rewrite('README.md', (text) => withCheckoutNumbers(text, page));
 	}

@@ -23,7 +23,7 @@ export const bench: Bench = {
 	about: [
 		'The whole shop, unchanged, in a simulated world: users, products, orders and payments with three instances each, four database machines and a machine of clients. Customers place two orders a virtual second, and every one of them has come to its end when a run ends. Starting the fleet counts. One thread does it all; `flotilla sim` runs as many threads as there are cores.',
 		'- **30 s** lasts as long as a usual scenario, so it gives the seeds in a minute of CPU time. The time includes the threads of the compiler and the collector. The other runs are ten virtual minutes.\n- **no fault**: everything is traced and hashed, telemetry is on, and nothing fails.\n- **faults** switches on the swarm that `flotilla sim` uses: a random half of all faults in each run. A service that waits for the end of a partition does less in a virtual second, and one that retries does more.',
-		'There is no peer in this language: FoundationDB reports about 10 times real time for its simulator, TigerBeetle up to 700 times. Both are compiled, and simulate a database, not the services of others. The profile is flat: SQLite takes a quarter of a long run, and no function of our own more than 2 %.',
+		'There is no peer in this language: FoundationDB reports about 10 times real time for its simulator, TigerBeetle up to 700 times. Both are compiled, and simulate a database, not the services of others. The profile is flat: SQLite takes a quarter of a long run, and no function of our own more than 2 %. The same orders take a quarter of that time without the simulator, in one process.',
 	],
 	unit: 'virtual s/s',
 	concurrencies: [1],

@@ -1,4 +1,6 @@
 import type { Bench, Section } from './bench.ts';
+import { chartOf, type Summary } from './chart.ts';
+import { headlineOf } from './headline.ts';
 import { fullPlan } from './plan.ts';
 import type { BenchResult } from './run-bench.ts';
 import type { Observation } from './subject.ts';
@@ -22,7 +24,7 @@ export function documentText(
 	page = '',
 	names: readonly string[] = [result.bench.name],
 ): string {
-	const kept = page.trimEnd().split(/\n\n(?=## )/);
+	const kept = chaptersOf(page);
 	const chapters = names.flatMap((name) =>
 		name === result.bench.name
 			? chapter(result).join('\n\n')
@@ -31,20 +33,38 @@ export function documentText(
 	return `${[...opening(chapters), ...chapters].join('\n\n')}\n`;
 }
 
+function chaptersOf(page: string): string[] {
+	return page.trimEnd().split(/\n\n(?=## )/);
+}
+
+/** Draws the picture at the top of a page. */
+export function chartOfPage(page: string): string {
+	return chartOf(chaptersOf(page).flatMap(summaryOf));
+}
+
 function opening(chapters: readonly string[]): string[] {
+	const headline = headlineOf(chapters.join('\n'));
 	return [
 		'# Benchmarks',
-		'Each chapter shows Flotilla beside its peers, measured in one run of one command, which also wrote the chapter:',
-		'```sh\nnpm run bench -- NAME --write   # or all\n```',
-		'Absolute numbers belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
+		...(headline === undefined
+			? []
+			: [
+					'[The same shop](#checkout) on three frameworks, on PostgreSQL, with a process for each service and 16 customers:',
+					headline,
+				]),
 		'## At a glance',
-		'A budget is the ratio that we want. More is better. Each row has the ratio of its chapter that is furthest below its budget, or nearest to it.',
+		'Each chapter compares Flotilla with its peers, and a budget is the ratio that we want. More is better. This is the ratio of each chapter that is furthest below its budget, or nearest to it:',
+		'![The weakest ratio of each chapter, and its budget](../pictures/benchmarks.svg)',
 		markdown({
 			head: ['chapter', 'budgets met', 'weakest ratio', 'measured', 'budget'],
 			isNumber: [false, true, false, true, true],
-			rows: chapters.flatMap(summaryRows),
+			rows: chapters.flatMap(summaryOf).map(rowOf),
 		}),
+		'The rest of this page has the details.',
 		'## How it is measured',
+		'Each chapter shows Flotilla beside its peers, measured in one run of one command, which also wrote the chapter:',
+		'```sh\nnpm run bench -- NAME --write   # or all\n```',
+		'Absolute numbers belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
 		[
 			`- Every subject runs in its own process, so that neither the just-in-time compiler nor the collector mixes them up. The processes stand ready together and work one at a time: ${planText({})}, interleaved, every other round in reverse order. Where a chapter wants another plan, it says so.`,
 			'- Each operation has a different input, each result is checked, and after each round the handler must have run exactly once for each operation. Otherwise no numbers are reported.',
@@ -57,14 +77,19 @@ function opening(chapters: readonly string[]): string[] {
 }
 
 /** Sums up the text of a chapter, which an earlier run may have written. A chapter without budgets has no row. */
-function summaryRows(text: string): string[][] {
+function summaryOf(text: string): Summary[] {
 	const ratios = [...text.matchAll(/^\| (.+) \| ([\d.]+)x \| ([\d.]+)x \| (met|missed) \|$/gm)];
 	const share = ([, , measured, budget]: string[]): number => Number(measured) / Number(budget);
 	const [weakest] = ratios.toSorted((one, other) => share(one) - share(other));
 	if (weakest === undefined) return [];
-	const name = text.slice('## '.length, text.indexOf('\n'));
+	const chapter = text.slice('## '.length, text.indexOf('\n'));
 	const met = `${ratios.filter((ratio) => ratio[4] === 'met').length} of ${ratios.length}`;
-	return [[`[${name}](#${name})`, met, `${weakest[1]}`, `${weakest[2]}x`, `${weakest[3]}x`]];
+	const [, ratio = '', measured, budget] = weakest;
+	return [{ chapter, met, ratio, measured: Number(measured), budget: Number(budget) }];
+}
+
+function rowOf({ chapter, met, ratio, measured, budget }: Summary): string[] {
+	return [`[${chapter}](#${chapter})`, met, ratio, `${measured}x`, `${budget}x`];
 }
 
 function chapter(result: BenchResult): string[] {

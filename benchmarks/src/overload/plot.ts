@@ -1,3 +1,5 @@
+import { pictureStyle } from '../harness/picture-style.ts';
+
 /** The requests of one second. */
 export interface Second {
 	readonly second: number;
@@ -18,19 +20,13 @@ interface Line {
 
 const [LEFT, WIDTH, HEIGHT] = [64, 770, 170];
 
-const css = `text{font:12px ui-sans-serif,system-ui,sans-serif;fill:#1c2330}.paper{fill:#fff}
-.title{font-size:14px;font-weight:600}.end{text-anchor:end}.middle{text-anchor:middle}.grid{stroke:#e1e5ec}
-path{fill:none;stroke-width:2;stroke-linejoin:round}.dashed{stroke-dasharray:5 4;stroke-width:1}
-.grey{stroke:#7a8494}.blue{stroke:#2f5fd0}.amber{stroke:#d99a1c}
-@media (prefers-color-scheme:dark){text{fill:#e4e8f0}.paper{fill:#14181f}.grid{stroke:#2a313d}.blue{stroke:#7ea2ff}}`;
-
 /** Draws throughput and latency over time, as SVG. */
 export function plotOf(timeline: readonly Second[], capacity: number): string {
 	const of = (key: keyof Second): number[] => timeline.map((second) => second[key]);
 	return [
 		'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 860 500" width="860" height="500" role="img">',
 		'<title>The shop at three times its capacity</title>',
-		`<style>${css}</style><rect class="paper" width="860" height="500"/>`,
+		`<style>${pictureStyle}</style><rect class="paper" width="860" height="500"/>`,
 		...chart('Orders a second', 44, [
 			{ label: 'offered', style: 'grey', values: of('offered') },
 			{ label: 'confirmed', style: 'blue', values: of('succeeded') },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { withCheckoutNumbers } from './readme-table.ts';
+import { withCheckoutNumbers } from './headline.ts';
 
 const read = (path: string): string =>
 	readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');

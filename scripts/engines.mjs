@@ -110,6 +110,9 @@ const ENGINES = {
 	'orm-peers': packagesOf('tests/orm/peers'),
 	'api-peers': packagesOf('tests/import/peers'),
 	'typescript-peers': packagesOf('tests/typescript/peers'),
+	'release-tools': packagesOf('scripts/release/tools'),
+	site: packagesOf('site'),
+	actionlint: { ...condaForge('actionlint'), start: addToPath },
 	'opentelemetry-peers': {
 		...packagesOf('benchmarks/src/peers/opentelemetry'),
 		start: (path) => ({ environment: { FLOTILLA_OTEL_JS: join(path, '..') } }),
@@ -179,7 +182,7 @@ function condaForge(name, binary = name) {
 	};
 }
 
-/** The packages of a directory, with which only benchmarks compare. */
+/** The packages of a directory with its own lockfile, which most commands do not need. */
 function packagesOf(directory) {
 	const cwd = join(root, directory);
 	return {

@@ -1,9 +1,7 @@
-import { posix } from 'node:path';
+import { linksOf, proseOf } from '../markdown/links.ts';
 import { type Finding, lineAt } from './finding.ts';
 import type { Repository, SourceFile } from './repository.ts';
 
-const FENCE = /^(?<mark>`{3,})[\s\S]*?^\k<mark>\s*$/gm;
-const LINK = /\]\((?<target>[^()\s]+)\)/g;
 const HEADING = /^#+ +(?<text>.+)$/gm;
 
 /** Every link within the repository leads to a file, a directory or a heading. */
@@ -13,21 +11,12 @@ export function checkLinks({ pages, paths }: Repository): Finding[] {
 	const isThere = (path: string): boolean =>
 		known.has(path) || paths.some((other) => other.startsWith(`${path.replace(/\/$/, '')}/`));
 	return pages.flatMap((page) =>
-		[...proseOf(page).matchAll(LINK)].flatMap(({ groups, index }) => {
-			const { target = '' } = groups ?? {};
-			if (/^[a-z]+:/.test(target)) return [];
-			const [file = '', anchor] = target.split('#');
-			const path = file === '' ? page.path : posix.join(posix.dirname(page.path), file);
+		linksOf(page).flatMap(({ target, offset, path, anchor }) => {
 			if (isThere(path) && (!anchor || anchors.get(path)?.has(anchor) !== false)) return [];
 			const problem = `the link ${target} leads nowhere`;
-			return [{ path: page.path, line: lineAt(page.text, index), problem, remedy: 'correct it' }];
+			return [{ path: page.path, line: lineAt(page.text, offset), problem, remedy: 'correct it' }];
 		}),
 	);
-}
-
-/** Blanks the fences, offset for offset: a comment of a shell is no heading. */
-function proseOf({ text }: SourceFile): string {
-	return text.replaceAll(FENCE, (fence) => fence.replaceAll(/[^\n]/g, ' '));
 }
 
 /** Makes anchors of the headings as GitHub does: the second of two equal ones ends in `-1`. */

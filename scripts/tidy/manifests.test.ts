@@ -32,6 +32,8 @@ const check = (manifest: Manifest, directory = 'packages/a') => {
 test('a package that can be published passes', () => {
 	assert.deepEqual(check(GOOD), []);
 	assert.deepEqual(check({ version: '1.0.0' }, 'examples/a'), []);
+	const { exports, files, sideEffects, ...command } = { ...GOOD, bin: { a: 'bin/a.js' } };
+	assert.deepEqual(check(command), []);
 });
 
 test('missing parts are named', () => {

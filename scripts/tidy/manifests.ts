@@ -1,5 +1,5 @@
 import type { Finding } from './finding.ts';
-import type { Repository, Workspace } from './repository.ts';
+import type { Manifest, Repository, Workspace } from './repository.ts';
 
 /** Sources are published without tests, so that source maps lead to the original TypeScript. */
 const FILES = [
@@ -15,12 +15,13 @@ const FILES = [
 /** Node takes the first condition that fits, so the one of this repository comes first. */
 const CONDITIONS = 'flotilla-src, types, default';
 
-/** Every package can be published as it is, and all workspaces have one version. */
+/** Every package can be published as it is. The packages and examples have one version. */
 export function checkManifests({ root, workspaces, paths }: Repository): Finding[] {
 	return workspaces.flatMap((workspace) => {
 		const { directory, manifest } = workspace;
 		const missing = directory.startsWith('packages/') ? missingIn(workspace, paths) : [];
-		if (manifest.version !== root.version) missing.push(`version ${root.version}`);
+		const isVersioned = /^(?:packages|examples)\//.test(directory);
+		if (isVersioned && manifest.version !== root.version) missing.push(`version ${root.version}`);
 		return missing.map((name) => ({
 			path: `${directory}/package.json`,
 			line: 1,
@@ -31,13 +32,25 @@ export function checkManifests({ root, workspaces, paths }: Repository): Finding
 }
 
 function missingIn({ directory, manifest }: Workspace, paths: readonly string[]): string[] {
-	const { exports = '', files = [] } = manifest;
-	const entries = Object.entries(typeof exports === 'string' ? { '.': exports } : exports);
+	const isOnlyCommand = manifest.bin !== undefined && manifest.exports === undefined;
 	const wanted = {
 		'license Apache-2.0': manifest.license === 'Apache-2.0',
 		description: manifest.description,
 		keywords: manifest.keywords?.length,
 		'engines.node >=24': manifest.engines?.node === '>=24',
+		...(!isOnlyCommand && ofLibrary(manifest)),
+		...Object.fromEntries(
+			['README.md', 'LICENSE'].map((file) => [file, paths.includes(`${directory}/${file}`)]),
+		),
+	};
+	return Object.entries(wanted).flatMap(([name, isThere]) => (isThere ? [] : [name]));
+}
+
+/** Returns the parts that a package needs if others import it, and whether it has each. */
+function ofLibrary(manifest: Manifest): Record<string, boolean> {
+	const { exports = '', files = [] } = manifest;
+	const entries = Object.entries(typeof exports === 'string' ? { '.': exports } : exports);
+	return {
 		'sideEffects, which bundlers read': manifest.sideEffects !== undefined,
 		...Object.fromEntries(
 			entries.map(([entry, target]) => [
@@ -46,9 +59,5 @@ function missingIn({ directory, manifest }: Workspace, paths: readonly string[])
 			]),
 		),
 		...Object.fromEntries(FILES.map((file) => [`${file} in files`, files.includes(file)])),
-		...Object.fromEntries(
-			['README.md', 'LICENSE'].map((file) => [file, paths.includes(`${directory}/${file}`)]),
-		),
 	};
-	return Object.entries(wanted).flatMap(([name, isThere]) => (isThere ? [] : [name]));
 }

@@ -12,11 +12,15 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/mesh$/,
 	/^packages\/(?:console|server)$/,
 	/^packages\/cli$/,
+	/^packages\/create$/,
 	/^examples\/(?:events|plain-shop|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,
 ];
+
+/** Projects that depend on no package of this repository. */
+const APART = /\/(?:templates|peers)(?:\/|$)|^(?:site|scripts\/release\/tools)$/;
 
 /** Needed to develop a service, never to run one. */
 const FOR_DEVELOPMENT = /^packages\/(?:conformance|simulator)$/;
@@ -47,7 +51,7 @@ export function checkPackages({ workspaces }: Repository): Finding[] {
 			{ path: `${directory}/package.json`, line: 1, problem, remedy },
 		];
 		if (row === -1) {
-			return /\/(?:templates|peers)(?:\/|$)/.test(directory)
+			return APART.test(directory)
 				? []
 				: find(`${directory} has no row`, 'give it one in scripts/tidy/packages.ts');
 		}

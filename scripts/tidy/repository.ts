@@ -15,6 +15,7 @@ export interface Manifest {
 	readonly license?: string;
 	readonly engines?: Readonly<Record<string, string>>;
 	readonly sideEffects?: boolean | readonly string[];
+	readonly bin?: Readonly<Record<string, string>>;
 	readonly files?: readonly string[];
 	readonly exports?: Readonly<Record<string, unknown>> | string;
 	readonly dependencies?: Readonly<Record<string, string>>;
@@ -53,6 +54,8 @@ export interface Repository {
 }
 
 const SKIPPED = /(?:^|[\\/])(?:node_modules|dist|coverage|\.git|\.flotilla)$/;
+/** `npm run site` writes them. */
+const SITE_PAGES = 'site/src/content/';
 const SOURCE = /\.(?:tsx?|mts|[cm]?js)$/;
 
 /** Tests, and `testing-NAME.ts`, which the tests of one directory share. */
@@ -67,7 +70,8 @@ export function readRepository(directory: string): Repository {
 	})
 		.filter((entry) => entry.isFile())
 		.map((entry) => join(entry.parentPath, entry.name).slice(directory.length))
-		.map((path) => path.replaceAll(sep, '/'));
+		.map((path) => path.replaceAll(sep, '/'))
+		.filter((path) => !path.startsWith(SITE_PAGES));
 	const read = (path: string): string => readFileSync(join(directory, path), 'utf8');
 	const readAll = (kind: RegExp): SourceFile[] =>
 		paths.filter((path) => kind.test(path)).map((path) => ({ path, text: read(path) }));

@@ -33,7 +33,7 @@ const installedIn = (name: string): string => join(directory, 'node_modules', na
 function entries(): string[] {
 	return Object.keys(packages).flatMap((name) => {
 		const manifest = JSON.parse(readFileSync(join(installedIn(name), 'package.json'), 'utf8'));
-		return Object.keys(manifest.exports).map((entry) => `${name}${entry.slice(1)}`);
+		return Object.keys(manifest.exports ?? {}).map((entry) => `${name}${entry.slice(1)}`);
 	});
 }
 
@@ -80,6 +80,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/server',
 		'@flotilla/simulator',
 		'@flotilla/zookeeper',
+		'create-flotilla',
 		'flotilla',
 	]);
 });
@@ -98,7 +99,7 @@ test('installed packages have a licence, a README, and no tests or temporary fil
 });
 
 test('every source map leads to a source that is there', () => {
-	for (const name of Object.keys(packages)) {
+	for (const name of Object.keys(packages).filter((one) => one !== 'create-flotilla')) {
 		const maps = globSync('dist/**/*.map', { cwd: installedIn(name) });
 		assert.ok(maps.length > 0, name);
 		for (const map of maps) {

@@ -36,7 +36,7 @@ export function compileEntries(root: string, directory: string): Entry[] {
 	const manifests = globSync('packages/{*,engines/*}/package.json', { cwd: root }).sort();
 	const entries = manifests.flatMap((path) => {
 		const manifest = JSON.parse(readFileSync(join(root, path), 'utf8'));
-		const { name, description, exports } = manifest;
+		const { name, description, exports = {} } = manifest;
 		if (manifest.private) return [];
 		return Object.entries<Readonly<Record<string, string>>>(exports)
 			.map(([entry, conditions]) => [entry, conditions['flotilla-src'] ?? ''] as const)

@@ -21,7 +21,7 @@ export function addNew(cli: Command): void {
 				'write the service with a query library, for PostgreSQL',
 			).choices(Object.keys(ORMS)),
 		)
-		.option('--no-install', 'only write the files, do not run npm install')
+		.option('--no-install', 'only write the files, do not install the packages')
 		.option('--json', 'print the result as JSON')
 		.addHelpText(
 			'after',
@@ -34,15 +34,16 @@ export function addNew(cli: Command): void {
 		});
 }
 
-function nextSteps({ name, directory, isInstalled }: NewProject, { orm }: ProjectOptions): string {
+function nextSteps(project: NewProject, { orm }: ProjectOptions): string {
+	const { name, directory, isInstalled, packageManager: manager } = project;
 	const place = directory === process.cwd() ? '' : shownPath(directory);
 	const steps: readonly (readonly [command: string, what: string])[] = [
 		...(place === '' ? [] : [[`cd ${shellWord(place)}`, ''] as const]),
-		...(isInstalled ? [] : [['npm install', ''] as const]),
-		...(isInstalled || orm !== 'prisma' ? [] : [['npm run generate', ''] as const]),
-		['npm run dev', 'run the app, restart it after each change'],
-		['npm test', 'run the tests'],
-		['npm run sim', 'simulate the services with faults'],
+		...(isInstalled ? [] : [[`${manager} install`, ''] as const]),
+		...(isInstalled || orm !== 'prisma' ? [] : [[`${manager} run generate`, ''] as const]),
+		[`${manager} run dev`, 'run the app, restart it after each change'],
+		[`${manager} test`, 'run the tests'],
+		[`${manager} run sim`, 'simulate the services with faults'],
 	];
 	const width = Math.max(...steps.map(([command]) => command.length));
 	return [

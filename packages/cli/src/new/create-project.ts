@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shownPath, UsageError } from '@flotilla/server/cli';
-import { hasModernNode, npm } from './machine.ts';
+import { hasModernNode, type PackageManager, packageManager, runManager } from './machine.ts';
 import { FOR_ORMS, manifestText, PLATFORM, POSTGRES, pnpmSettingsText } from './manifest.ts';
 import type { OrmName } from './orms.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
@@ -21,26 +21,29 @@ export interface NewProject extends ProjectDirectory {
 	readonly files: readonly string[];
 	/** The source of the platform's packages: tarballs in `vendor`, or npm. */
 	readonly packages: 'vendor' | 'registry';
-	/** Whether `npm install` has run in it. */
+	readonly packageManager: PackageManager;
+	/** Whether its packages have been installed. */
 	readonly isInstalled: boolean;
 }
 
 /**
  * Creates a project. Checks everything before it writes anything.
  *
- * @throws {UsageError} The name or the directory cannot be used, or `npm install` failed. In the last
+ * @throws {UsageError} The name or the directory cannot be used, or the installation failed. In the last
  *   case the project is complete except for its packages.
  */
 export async function createProject(path: string, options: ProjectOptions): Promise<NewProject> {
 	const project = findProjectDirectory(path);
 	const packages = platformPackages(platformNames(options));
-	const files = writeProject(project, packages, path, options);
-	if (options.install) await install(project.directory);
-	if (options.install && options.orm === 'prisma') await generate(project.directory);
+	const manager = packageManager();
+	const files = writeProject(project, packages, path, { ...options, manager });
+	if (options.install) await install(manager, project.directory);
+	if (options.install && options.orm === 'prisma') await generate(manager, project.directory);
 	return {
 		...project,
 		files,
 		packages: packages.tarballs.length > 0 ? 'vendor' : 'registry',
+		packageManager: manager,
 		isInstalled: options.install,
 	};
 }
@@ -53,22 +56,23 @@ function platformNames({ database, orm }: ProjectOptions): readonly string[] {
 	);
 }
 
-async function generate(directory: string): Promise<void> {
+async function generate(manager: PackageManager, directory: string): Promise<void> {
 	// Prisma would look for a newer version, and download a binary that only its migrations need.
 	const offline = { CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
-	if (await npm(['run', '--silent', 'generate'], directory, offline)) return;
+	if (await runManager(manager, ['run', '--silent', 'generate'], directory, offline)) return;
 	throw new UsageError(
 		`Prisma's client could not be generated in ${shownPath(directory)}; the output is above. ` +
-			'The project is installed: run npm run generate there.',
+			`The project is installed: run ${manager} run generate there.`,
 	);
 }
 
-async function install(directory: string): Promise<void> {
-	console.error('Installing dependencies (npm install) ...');
-	if (await npm(['install', '--no-audit', '--no-fund', '--loglevel=error'], directory)) return;
+async function install(manager: PackageManager, directory: string): Promise<void> {
+	console.error(`Installing dependencies (${manager} install) ...`);
+	const quiet = manager === 'npm' ? ['--no-audit', '--no-fund'] : [];
+	if (await runManager(manager, ['install', ...quiet, '--loglevel=error'], directory)) return;
 	throw new UsageError(
-		`npm install failed in ${shownPath(directory)}; its output is above. ` +
-			'All files of the project were written: run npm install there again.',
+		`${manager} install failed in ${shownPath(directory)}; its output is above. ` +
+			`All files of the project were written: run ${manager} install there again.`,
 	);
 }
 
@@ -77,13 +81,13 @@ function writeProject(
 	{ directory, name }: ProjectDirectory,
 	{ wanted: platform, tarballs }: PlatformPackages,
 	path: string,
-	{ database, orm }: ProjectOptions,
+	{ database, orm, manager }: ProjectOptions & { readonly manager: PackageManager },
 ): readonly string[] {
 	const manifest = manifestText({ name, platform, orm, bringsNode: !hasModernNode() });
 	const hasVendor = tarballs.length > 0;
 	const texts = new Map([
 		['package.json', manifest],
-		...projectFiles(name, { hasVendor, database, orm }),
+		...projectFiles(name, { hasVendor, database, orm, manager }),
 	]);
 	if (hasVendor) texts.set('pnpm-workspace.yaml', pnpmSettingsText(platform));
 	const copies = tarballs.map((from) => [from, join('vendor', basename(from))] as const);

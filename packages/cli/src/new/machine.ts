@@ -30,17 +30,25 @@ export function hasModernNode(): boolean {
 	return status === 0 && Number.parseInt(stdout.slice(1), 10) >= OLDEST_NODE;
 }
 
+export type PackageManager = 'npm' | 'pnpm';
+
+/** Returns the package manager that has started this process, as in `pnpm create flotilla`. Default: npm. */
+export function packageManager(): PackageManager {
+	return process.env.npm_config_user_agent?.startsWith('pnpm/') ? 'pnpm' : 'npm';
+}
+
 /**
- * Runs npm. Its output goes to standard error.
+ * Runs a package manager. Its output goes to standard error.
  *
  * @returns Whether it succeeded.
  */
-export async function npm(
+export async function runManager(
+	manager: PackageManager,
 	args: readonly string[],
 	directory: string,
 	variables: NodeJS.ProcessEnv = {},
 ): Promise<boolean> {
-	const child = spawn('npm', args, {
+	const child = spawn(manager, args, {
 		cwd: directory,
 		env: { ...shellEnvironment(), ...variables },
 		stdio: ['ignore', process.stderr, process.stderr],

@@ -79,6 +79,15 @@ test('an image brings the tarballs along, where there are any', () => {
 		assert.doesNotMatch(text, /vendor/, path);
 });
 
+test('a project of pnpm builds its image from the lockfile of pnpm', () => {
+	const files = projectFiles('a', { hasVendor: false, manager: 'pnpm' });
+	assert.match(files.get('Dockerfile') ?? '', /^COPY package\.json pnpm-\*\.yaml \.\/$/m);
+	assert.match(files.get('.dockerignore') ?? '', /^!pnpm-\*\.yaml$/m);
+	for (const path of ['README.md', 'Dockerfile']) {
+		assert.doesNotMatch(files.get(path) ?? '', /package-lock|\bnpm (?:ci|run|test)/, path);
+	}
+});
+
 test('a new project has the versions that this repository is tested with', () => {
 	const { dependencies, devDependencies, node } = OTHERS;
 	const { zod, typescript } = repository.devDependencies;

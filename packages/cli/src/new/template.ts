@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { PackageManager } from './machine.ts';
 import { ORMS, type Orm, type OrmName } from './orms.ts';
 
 /** The database of a new project. */
@@ -42,12 +43,14 @@ export interface TemplateOptions {
 	readonly database?: DatabaseKind | undefined;
 	/** The files in the template of this name add to those of `app`, or replace them. */
 	readonly orm?: OrmName | undefined;
+	/** Default: npm. */
+	readonly manager?: PackageManager;
 }
 
 /** Returns the files of a new project by path. */
 export function projectFiles(
 	name: string,
-	{ hasVendor, database, orm }: TemplateOptions,
+	{ hasVendor, database, orm, manager }: TemplateOptions,
 ): ReadonlyMap<string, string> {
 	const files = new Map<string, string>();
 	for (const [path, text] of [...filesOf('app'), ...(orm === undefined ? [] : filesOf(orm))]) {
@@ -63,7 +66,18 @@ export function projectFiles(
 			text.replace(ABOUT_DIRECTORY, '').trimEnd().concat('\n', ABOUT_SERVER),
 		);
 	}
+	if (manager === 'pnpm') {
+		for (const path of ['README.md', 'Dockerfile', '.dockerignore']) change(path, forPnpm);
+	}
 	return files;
+}
+
+function forPnpm(text: string): string {
+	return text
+		.replaceAll('package-lock.json', 'pnpm-*.yaml')
+		.replace('npm ci --include=dev', 'npx --yes pnpm@12 install --frozen-lockfile')
+		.replaceAll(/\bnpm (?=run |test|start)/g, 'pnpm ')
+		.replaceAll('npx flotilla', 'pnpm flotilla');
 }
 
 function filesOf(template: string): (readonly [path: string, text: string])[] {

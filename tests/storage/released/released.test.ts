@@ -1,0 +1,3 @@
+import { reopenEachRelease } from './reopen.ts';
+
+reopenEachRelease('sqlite');

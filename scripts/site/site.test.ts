@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { forStarlight, type Site, slugOf } from './pages.ts';
+import { sidebarOf } from './sidebar.ts';
+
+const site: Site = {
+	base: '/flotilla',
+	paths: new Set(['README.md', 'SECURITY.md', 'docs/reference/api/README.md']),
+	repository: 'https://example.com/team/flotilla',
+};
+
+const page = {
+	path: 'docs/how-to/a.md',
+	text: [
+		'# Use `tx`',
+		'[home](../../README.md) [security](../../SECURITY.md#secrets) [API](../reference/api/README.md)',
+		'[here](#here) ![map](../pictures/map.png) [`a.ts`](../../tests/a.ts)',
+		'```ts run file=a.ts',
+		'calls[0](input)',
+		'```',
+	].join('\n'),
+};
+
+test('links lead to the site or the repository, and code stays as it is', () => {
+	assert.deepEqual(forStarlight(page, site).split('\n'), [
+		'---',
+		'{"title":"Use tx","editUrl":"https://example.com/team/flotilla/edit/main/docs/how-to/a.md"}',
+		'---',
+		'[home](/flotilla/) [security](/flotilla/project/security/#secrets) [API](/flotilla/reference/api/)',
+		'[here](#here) ![map](/flotilla/pictures/map.png) [`a.ts`](https://example.com/team/flotilla/blob/main/tests/a.ts)',
+		'```ts title="a.ts"',
+		'calls[0](input)',
+		'```',
+	]);
+});
+
+test('without a repository, a link to a source file is plain text', () => {
+	assert.match(forStarlight(page, { ...site, repository: undefined }), /map\.png\) `a\.ts`\n/);
+});
+
+test('the navigation has every tutorial, guide, explanation and reference page once', () => {
+	const root = fileURLToPath(new URL('../..', import.meta.url));
+	const path = 'docs/README.md';
+	const groups = sidebarOf({ path, text: readFileSync(join(root, path), 'utf8') });
+	const slugs = groups.flatMap(({ items }) => items);
+	assert.equal(new Set(slugs).size, slugs.length);
+	const pages = globSync('docs/{tutorial,how-to,explanation,reference}/*.md', { cwd: root });
+	assert.deepEqual(
+		pages.filter((one) => !slugs.includes(slugOf(one))),
+		[],
+	);
+});

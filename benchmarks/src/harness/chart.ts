@@ -10,7 +10,7 @@ export interface Summary {
 	readonly budget: number;
 }
 
-const [WIDTH, LEFT, RIGHT, TOP, ROW] = [720, 110, 50, 56, 24];
+const [WIDTH, LEFT, RIGHT, TOP, ROW, LABEL] = [720, 110, 50, 56, 24, 48];
 const TICKS = [0.25, 0.5, 1, 2, 4, 8, 16, 32, 64, 128, 256];
 
 /** Draws a bar for each chapter, from 1x to its ratio on a logarithmic scale, as SVG. */
@@ -34,7 +34,9 @@ export function chartOf(summaries: readonly Summary[]): string {
 
 function barOf({ chapter, measured, budget }: Summary, y: number): string[] {
 	const style = measured >= budget ? 'blue' : 'amber';
-	const end = Math.max(xOf(1), xOf(measured), xOf(budget));
+	const barEnd = Math.max(xOf(1), xOf(measured));
+	// The label follows the mark only if it would cover it.
+	const end = xOf(budget) - barEnd < LABEL ? Math.max(barEnd, xOf(budget)) : barEnd;
 	return [
 		`<text class="end" x="${LEFT - 12}" y="${y + 4}">${chapter}</text>`,
 		`<line class="${style}" stroke-width="12" x1="${xOf(1)}" x2="${xOf(measured)}" y1="${y}" y2="${y}"/>`,

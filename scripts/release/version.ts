@@ -1,6 +1,7 @@
 import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { publishedPackages } from '../pack/package-files.ts';
 import { type Change, hasUnreleasedNotes, withRelease } from './changelog.ts';
 import { outputOf, run } from './commands.ts';
 
@@ -34,7 +35,7 @@ export function commitRelease(root: string): void {
 			`No changeset describes the commits since ${tag}, so nothing was released. Add one with npm run changeset.`,
 		);
 	}
-	if (changes.length > 0) run(root, CHANGESET, 'version');
+	if (changes.length > 0) raiseVersions(root);
 	const version = versionOf(root);
 	// Changesets knows only the workspaces.
 	run(root, 'npm', 'pkg', 'set', `version=${version}`);
@@ -46,6 +47,23 @@ export function commitRelease(root: string): void {
 	run(root, 'git', 'add', '--all');
 	run(root, 'git', 'commit', '--quiet', '--message', `release: publish ${version}`);
 	run(root, 'git', 'tag', '--annotate', `v${version}`, '--message', version);
+}
+
+/** Changesets would take the new version of a pinned peer for a breaking change, and turn every release into a major one. */
+function raiseVersions(root: string): void {
+	setOwnPeers(root, '*');
+	run(root, CHANGESET, 'version');
+	setOwnPeers(root, versionOf(root));
+}
+
+function setOwnPeers(root: string, range: string): void {
+	for (const { directory } of publishedPackages(root)) {
+		const file = join(directory, 'package.json');
+		const text = readFileSync(file, 'utf8').replace(/"peerDependencies": \{[^}]*\}/, (peers) =>
+			peers.replaceAll(/(?<="(?:flotilla|@flotilla\/[^"]+)": ")[^"]+/g, range),
+		);
+		writeFileSync(file, text);
+	}
 }
 
 function pendingChanges(root: string): readonly Change[] {

@@ -1,10 +1,11 @@
 // `npm run soak -- release`: releases a clone of the last commit to a private registry, and starts projects from it as a
 // new user would.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { versionOf } from '../../scripts/release/version.ts';
 import { environmentOf, inShell, must, nodes } from '../packages/commands.ts';
 import { emptyDirectory, root } from '../packages/consumer.ts';
 import { startInShell } from '../packages/running.ts';
@@ -22,6 +23,14 @@ opened.defer(() => rmSync(directory, { recursive: true, force: true }));
 after(() => opened.disposeAsync());
 const registry = await startRegistry(opened, directory);
 
+/** Has pnpm as a user has it: the binary itself, and outside of any `node_modules`. */
+const installed = join(directory, 'bin');
+mkdirSync(installed);
+symlinkSync(
+	join(tools, `../@pnpm/exe.${process.platform}-${process.arch}/pnpm`),
+	join(installed, 'pnpm'),
+);
+
 /** Returns the environment of a user with an empty home, so that no cache keeps the packages of this run. */
 function userWith(name: string, npmrc: string, node = process.execPath): NodeJS.ProcessEnv {
 	const home = join(directory, name);
@@ -31,7 +40,7 @@ function userWith(name: string, npmrc: string, node = process.execPath): NodeJS.
 		([variable]) => !/^(?:p?npm_config_|XDG_)/i.test(variable),
 	);
 	const { PATH, ...others } = Object.fromEntries(inherited);
-	return { ...others, HOME: home, PATH: `${PATH}${delimiter}${tools}` };
+	return { ...others, HOME: home, PATH: `${PATH}${delimiter}${installed}` };
 }
 
 const publisher = {
@@ -62,6 +71,8 @@ test('one command publishes the next version, and a second run finds nothing lef
 	);
 	const [, version = ''] =
 		/^Published (\S+)\. /m.exec(await must('npm run release', clone, publisher)) ?? [];
+	const [major, minor] = versionOf(fileURLToPath(root)).split('.');
+	assert.equal(version, `${major}.${Number(minor) + 1}.0`);
 	assert.equal(await must('git status --porcelain && git describe', clone), `v${version}\n`);
 	const changelog = readFileSync(join(clone, 'CHANGELOG.md'), 'utf8');
 	assert.match(changelog, new RegExp(`^## ${version} \\([\\d-]+\\)\\n\\n- ${NOTE}$`, 'm'));

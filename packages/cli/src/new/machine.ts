@@ -55,7 +55,10 @@ export async function runManager(
 		shell: process.platform === 'win32',
 	});
 	return await new Promise((resolve) => {
-		child.once('error', () => resolve(false));
+		child.once('error', ({ message }) => {
+			console.error(`${manager} cannot be started: ${message}`);
+			resolve(false);
+		});
 		child.once('close', (code) => resolve(code === 0));
 	});
 }

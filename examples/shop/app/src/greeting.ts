@@ -23,12 +23,12 @@ ${firstOrder(url)}
 
 /**
  * Makes commands for any POSIX shell. They can be repeated, because each run registers a new
- * customer.
+ * customer. Its name has the id of the shell, because a run takes less than a second.
  */
 function firstOrder(url: string): string {
 	const json = "-H 'content-type: application/json'";
 	return String.raw`shop=${url}/v1
-me="\"email\":\"ada-$(date +%s)@example.com\",\"password\":\"analytical engine\""
+me="\"email\":\"ada-$(date +%s)$$@example.com\",\"password\":\"analytical engine\""
 curl -s $shop/users ${json} -d "{$me,\"name\":\"Ada\"}"; echo
 token=$(curl -s $shop/sessions ${json} -d "{$me}" | sed 's/.*"token":"\([^"]*\)".*/\1/')
 curl -s $shop/orders ${json} -H "authorization: Bearer $token" -H "idempotency-key: $(date +%s)" -d '{"lines":[{"sku":"COF-002","quantity":2},{"sku":"TEA-001","quantity":1}]}'; echo`;

@@ -19,11 +19,14 @@ test('the shop prints where it is and a script that orders something, again and 
 	assert.match(shop.output, new RegExp(`^\\s*The shop is open: ${shop.url}\\n`));
 	assert.match((await askAt(shop.url, 'GET /')).body, /<title>Quayside<\/title>/);
 	const script = shop.output.slice(shop.output.indexOf('shop='));
+	const ids = new Set<string>();
 	for (let time = 0; time < 2; time++) {
 		const { stdout } = await promisify(execFile)('sh', ['-c', script]);
 		const [, order = ''] = stdout.split('\n');
 		assert.equal(JSON.parse(order).status, 'confirmed', stdout);
+		ids.add(JSON.parse(order).id);
 	}
+	assert.equal(ids.size, 2);
 	const [, mailsUrl = ''] = /Mails +(\S+)/.exec(shop.output) ?? [];
 	let mails = '';
 	while (mails.split('Your order').length < 3) mails = (await askAt(mailsUrl, 'GET /')).body;

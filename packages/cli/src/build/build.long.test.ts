@@ -95,9 +95,10 @@ test('the source maps name a transformed file by its place in the project', () =
 	const sources = globSync(join(out, BUNDLE, '*.map')).flatMap(
 		(file) => JSON.parse(readFileSync(file, 'utf8')).sources,
 	);
+	const places = sources.filter((source) => source.endsWith('/thread.ts'));
 	assert.deepEqual(
-		sources.filter((source) => /(?:^|\/)thread\.ts$/.test(source)),
-		['../thread.ts'],
+		places.map((source) => join(out, BUNDLE, source)),
+		[join(out, 'thread.ts')],
 	);
 });
 

@@ -132,13 +132,18 @@ describe('PgBouncer', { skip, concurrency: true }, () => {
 		const database = await postgres({ url: proxy.url }).open('notes', { directory: '' });
 		opened.defer(() => database.close());
 		let wakeUps = 0;
-		database.onNotify(() => void wakeUps++);
-		while (wakeUps === 0) await sleep(20);
+		let woken = Promise.withResolvers<void>();
+		database.onNotify(() => {
+			wakeUps++;
+			woken.resolve();
+		});
+		await woken.promise;
 		const { roundTrips } = proxy.traffic();
 		while (proxy.traffic().roundTrips < roundTrips + 4) await sleep(20);
 		assert.equal(wakeUps, 1);
+		woken = Promise.withResolvers<void>();
 		await runAsAdministrator(idle.url, 'create table other ()');
-		while (wakeUps === 1) await sleep(20);
+		await woken.promise;
 	});
 
 	test('a listenUrl through which no notification arrives is rejected', async () => {

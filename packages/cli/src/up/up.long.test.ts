@@ -49,6 +49,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		const { stdout } = await flotilla(directory, 'status');
 		assert.equal(stdout.match(/^processes +\d+ +.* who@1 +\S+ +\w\S* +-$/gm)?.length, 2, stdout);
 		assert.match(stdout, /the gateway/);
+		assert.doesNotMatch(stdout, /has ended/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);
 		assert.ok(!existsSync(join(directory, '.flotilla/processes.instances.json')));
@@ -194,6 +195,11 @@ test('a service that cannot start is retried with backoff, and the others keep r
 		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, gateway$/m);
 		assert.equal((await fetch(`${await up.url()}/v1/ask`)).status, 200);
 		await up.says('stderr', /^broken-1 +ended with exit code 0, starts again in 0.2 s$/m);
+		const { stdout } = await flotilla(directory, 'status');
+		assert.match(
+			stdout,
+			/^broken-1 has ended with exit code 0, and `flotilla up` is starting it again/m,
+		);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

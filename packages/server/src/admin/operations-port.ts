@@ -41,11 +41,21 @@ export interface TargetArguments {
  *
  * @throws {UsageError} No process runs there, or the token for an address is missing.
  */
-export function connectTo({ address, data }: TargetArguments): AdminConnection {
-	const { FLOTILLA_ADMIN_ADDRESS, FLOTILLA_DATA } = process.env;
-	const url = address ?? (data === undefined ? FLOTILLA_ADMIN_ADDRESS || undefined : undefined);
-	if (url !== undefined) return connectAdmin(remoteEndpoint(url));
-	return connectAdmin(localEndpoints(findOperationsPorts(data ?? (FLOTILLA_DATA || undefined))));
+export function connectTo(target: TargetArguments): AdminConnection {
+	const url = addressOf(target);
+	return connectAdmin(url === undefined ? localEndpoints(portsOf(target)) : remoteEndpoint(url));
+}
+
+/** Finds the local processes of the app that a command names; none if it names an address. */
+export function portsOf(target: TargetArguments): readonly OperationsPort[] {
+	if (addressOf(target) !== undefined) return [];
+	return findOperationsPorts(target.data ?? (process.env.FLOTILLA_DATA || undefined));
+}
+
+function addressOf({ address, data }: TargetArguments): string | undefined {
+	return (
+		address ?? (data === undefined ? process.env.FLOTILLA_ADMIN_ADDRESS || undefined : undefined)
+	);
 }
 
 /** @throws {UsageError} `FLOTILLA_ADMIN_TOKEN` is not set. */

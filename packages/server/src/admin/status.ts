@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import {
 	adminClient,
 	allPages,
@@ -10,11 +11,13 @@ import {
 import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
-import { connectTo, type TargetArguments } from './operations-port.ts';
+import { type DownProcess, readDownFile } from '../up/down-file.ts';
+import { connectTo, portsOf, type TargetArguments } from './operations-port.ts';
 import { reportFailures } from './print-page.ts';
 
 export async function status(options: TargetArguments): Promise<void> {
 	const app = connectTo(options);
+	const down = downProcesses(options);
 	const [processes, readers] = await Promise.all([
 		allPages((page) => adminClient(ProcessesAdmin, app).list({}, page)),
 		// The processes are worth showing even while all databases are unavailable.
@@ -34,6 +37,7 @@ export async function status(options: TargetArguments): Promise<void> {
 			version ?? '-',
 		]);
 	const problems = new Set([
+		...down,
 		...processes.failures.map(describeFailure),
 		...processes.items.flatMap(brokenLinks),
 		...(readers instanceof Error
@@ -47,7 +51,21 @@ export async function status(options: TargetArguments): Promise<void> {
 	printRows(processes.items, options.json, () =>
 		[all, ...(problems.size === 0 ? [] : ['', ...problems])].join('\n'),
 	);
-	if (options.json) reportFailures(processes);
+	if (!options.json) return;
+	reportFailures(processes);
+	for (const line of down) console.error(`warning: ${line}`);
+}
+
+/** Describes the processes that a local `flotilla up` misses. */
+function downProcesses(target: TargetArguments): ReadonlySet<string> {
+	const all = portsOf(target).flatMap(({ data, app }) => readDownFile(dirname(data), app));
+	return new Set(all.map(describeDown));
+}
+
+function describeDown({ name, how, staysDown }: DownProcess): string {
+	return staysDown
+		? `${name} has ended too often, at last ${how}, and stays down. The log of \`flotilla up\` says why. Fix that, and start \`flotilla up\` again.`
+		: `${name} has ended ${how}, and \`flotilla up\` is starting it again.`;
 }
 
 function brokenLinks({ processId, links }: ProcessStatus): readonly string[] {

@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { LogView } from 'flotilla/run';
 import { AppChild } from './child-process.ts';
+import type { DownProcess } from './down-file.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { Restarts } from './restarts.ts';
 
@@ -20,6 +21,8 @@ export interface MemberOptions {
 	readonly onRunning: (message: MemberMessage) => void;
 	/** Called when it has ended, each time. */
 	readonly onEnded: () => void;
+	/** Called after that, unless it was stopped. */
+	readonly onDown: (down: DownProcess) => void;
 }
 
 /** A process that is started again when it ends, until `stop`. */
@@ -36,7 +39,7 @@ export class Member {
 
 	/** Resolves after `stop`, or when the process has ended too often. */
 	async run(): Promise<void> {
-		const { name, print, onEnded } = this.#options;
+		const { name, print, onEnded, onDown } = this.#options;
 		const { signal } = this.#stopped;
 		while (!signal.aborted) {
 			const variables = await this.#options.variables();
@@ -47,6 +50,7 @@ export class Member {
 			// A process that was asked to stop, as in a rolling restart, has not failed.
 			const delayMs = code === 0 && hasRun ? 0 : this.#restarts.ended(performance.now());
 			const how = killer === null ? `with exit code ${code}` : `by ${killer}`;
+			onDown({ name, how, staysDown: delayMs === undefined });
 			if (delayMs === undefined) {
 				const last = this.#lines.join('\n');
 				print(

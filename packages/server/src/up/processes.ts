@@ -1,4 +1,5 @@
 import { paintError } from '../terminal/paint.ts';
+import type { DownFile } from './down-file.ts';
 import { Member } from './member.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import type { Planned } from './plan.ts';
@@ -12,6 +13,7 @@ export interface ProcessesParts {
 	readonly plan: readonly Planned[];
 	/** Lists the running instances, unless they find each other by their database server, their group or a mesh. */
 	readonly registry: RegistryFile | undefined;
+	readonly downFile: DownFile;
 	readonly requestOf: (planned: Planned) => MemberRequest;
 	readonly variablesOf: (planned: Planned) => Promise<NodeJS.ProcessEnv>;
 	/** Called when one runs, each time. */
@@ -31,7 +33,7 @@ export class Processes {
 
 	/** Resolves when the process was stopped, or has ended too often. */
 	start(planned: Planned): Promise<void> {
-		const { entry, registry, requestOf, variablesOf, onRunning, onEnded } = this.#parts;
+		const { entry, registry, downFile, requestOf, variablesOf, onRunning, onEnded } = this.#parts;
 		const member = new Member({
 			name: planned.name,
 			entry,
@@ -40,12 +42,14 @@ export class Processes {
 			print: (text) => this.print(planned, text),
 			onRunning: (message) => {
 				registry?.set(planned, message.addresses);
+				downFile.remove(planned.name);
 				onRunning(planned, message);
 			},
 			onEnded: () => {
 				registry?.set(planned, []);
 				onEnded(planned);
 			},
+			onDown: (down) => downFile.add(down),
 		});
 		this.#members.set(planned, member);
 		return member.run();
@@ -59,6 +63,7 @@ export class Processes {
 	async stop(planned: Planned): Promise<void> {
 		const member = this.#members.get(planned);
 		this.#members.delete(planned);
+		this.#parts.downFile.remove(planned.name);
 		await member?.stop();
 	}
 

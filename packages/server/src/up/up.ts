@@ -16,6 +16,7 @@ import { paint } from '../terminal/paint.ts';
 import { warn } from '../terminal/warn.ts';
 import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
+import { DownFile } from './down-file.ts';
 import { layoutOf } from './layout.ts';
 import { planOf } from './plan.ts';
 import { requestOf, type SharedByProcesses, variablesOf } from './process-start.ts';
@@ -74,6 +75,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	await using sponsor = await openSponsor(app, settings);
 	using interruption = new Interruption();
 	using registry = sponsor || isGroup ? undefined : registryFileOf(opened, root);
+	using downFile = new DownFile(root, app.name);
 	// The processes inherit the id.
 	runId();
 	const isLocal =
@@ -105,6 +107,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 		entry: tools?.entry ?? new URL('./child', import.meta.url),
 		plan,
 		registry,
+		downFile,
 		requestOf: (planned) => requestOf(planned, shared, order.gateway?.url),
 		variablesOf: (planned) => variablesOf(planned, shared),
 		onRunning: (planned, message) => {

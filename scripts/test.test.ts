@@ -84,7 +84,7 @@ function start(sum: string, ...args: string[]) {
 test('a run that passes prints its progress and the counts, and no output of the tests', async () => {
 	await using runner = start(SUM, '--jobs=1');
 	const { code, output } = await runner.ended();
-	assert.deepEqual(output.replaceAll(/ +[\d.]+ s /g, '').split('\n'), [
+	assert.deepEqual(output.replaceAll(/ +[\d.]+ s +[\d.]+ s CPU /g, '').split('\n'), [
 		'2 test files in 2 jobs',
 		'1/2  ok examples/whole.test.ts',
 		'2/2  ok packages/a/src/sum.test.ts',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -11,4 +12,12 @@ test('the pages that are made from source are up to date', () => {
 		{ encoding: 'utf8' },
 	);
 	assert.equal(status, 0, stderr);
+});
+
+test('no part that is made from source is empty', () => {
+	const pages = globSync(join(import.meta.dirname, '../docs/reference/*.md'));
+	const empty = pages.flatMap(
+		(page) => readFileSync(page, 'utf8').match(/<!-- made: .* -->(?=\s*<!-- end -->)/g) ?? [],
+	);
+	assert.deepEqual(empty, []);
 });

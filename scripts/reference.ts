@@ -8,7 +8,7 @@ import { apiPages } from './reference/api-pages.ts';
 import { CONFIG_TYPES_FILE, configTypes } from './reference/configuration.ts';
 import { TABLES } from './reference/tables.ts';
 
-const PART = /(?<marker><!-- made: (?<words>.*) -->\n\n)[\s\S]*?(?=\n\n<!-- end -->)/g;
+const PART = /(?<marker><!-- made: (?<words>.*) -->)[\s\S]*?(?=<!-- end -->)/g;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const isCheck = process.argv.includes('--check');
@@ -23,7 +23,7 @@ for (const path of globSync('docs/reference/*.md', { cwd: root })) {
 		const [name = '', ...words] = groups.words?.split(' ') ?? [];
 		const table = TABLES[name];
 		if (table === undefined) throw new Error(`${path}: no table is called ${name}`);
-		const after = groups.marker + (await table(...words));
+		const after = `${groups.marker}\n\n${await table(...words)}\n\n`;
 		text = text.replace(before, () => after);
 	}
 	pages.set(path, text);

@@ -18,8 +18,7 @@ const EFFECTS = {
 	done: 'it took effect',
 } as const;
 
-const number = (value: string | number): string =>
-	Number(`${value}`.replaceAll('_', '')).toLocaleString('en').replace('∞', '`Infinity`');
+const number = (value: number): string => value.toLocaleString('en').replace('∞', '`Infinity`');
 
 const ofMembers =
 	(head: string, cells: (member: Member) => readonly string[]) =>
@@ -33,7 +32,13 @@ const ofMembers =
 			]),
 		);
 
-const fixedLimits = ofMembers('limit | value | what it bounds', ({ value }) => [number(value)]);
+async function fixedLimits(file = '', name = ''): Promise<string> {
+	const { [name]: values } = await import(`${root}/${file}`);
+	return ofMembers('limit | value | what it bounds', (limit) => [number(values[limit.name])])(
+		file,
+		name,
+	);
+}
 
 function rangesOf(limits: LimitTable): string {
 	return table(
@@ -48,15 +53,15 @@ function rangesOf(limits: LimitTable): string {
 }
 
 /** A section for the `limits.ts` of each directory below `directory`, so that a new one cannot be left out. */
-function fixedLimitsIn(directory = ''): string {
+async function fixedLimitsIn(directory = ''): Promise<string> {
 	const sections = globSync('*/**/limits.ts', { cwd: `${root}/${directory}` })
 		.sort()
-		.map((file) => {
+		.map(async (file) => {
 			const path = `${directory}/${file}`;
 			const [, name] = /export const (\w+)/.exec(readFileSync(`${root}/${path}`, 'utf8')) ?? [];
-			return `### \`${dirname(file)}\`\n\n${fixedLimits(path, name)}`;
+			return `### \`${dirname(file)}\`\n\n${await fixedLimits(path, name)}`;
 		});
-	return sections.join('\n\n');
+	return (await Promise.all(sections)).join('\n\n');
 }
 
 /** Makes the text between two markers, by the first word of the marker. */

@@ -2,7 +2,7 @@
 import { commands } from '../../packages/cli/src/main.ts';
 import { flagsOf } from '../../packages/server/src/config/flags.ts';
 import { processOptions, sections } from '../../packages/server/src/config/options.ts';
-import { limitOptions, schema } from '../../packages/server/src/config/schema.ts';
+import { schema } from '../../packages/server/src/config/schema.ts';
 import {
 	leavesOf,
 	type Option,
@@ -119,16 +119,6 @@ function optionsTable(options: Options): string {
 /** Marks objects, calls and literals as code. */
 function expectedOf({ expected }: ValueType): string {
 	return expected.replaceAll(/\(call.*|\w+\(.*?\)|\{.*\}|\[.*\]|'\w+'|\b(?:true|false)\b/g, code);
-}
-
-export function limitVariables(): string {
-	const rows = Object.entries(limitOptions).map(([key, { variable, type, default: value }]) => [
-		code(key),
-		code(variable),
-		`${value}`,
-		type.expected.replace('an integer from ', ''),
-	]);
-	return table('key in `limits` | variable | default | range', rows);
 }
 
 /** Lists the flags of a command that set the configuration. */

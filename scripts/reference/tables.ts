@@ -5,7 +5,8 @@ import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
 import { faults, platformStates } from 'flotilla/engine';
 import { type LimitTable, limitTable } from 'flotilla/run';
-import { configTables, flagsTable, limitVariables } from './configuration.ts';
+import { variableOf } from '../../packages/server/src/config/schema.ts';
+import { configTables, flagsTable } from './configuration.ts';
 import { table } from './markdown.ts';
 import { type Member, membersOf } from './members.ts';
 import { activities, messages, metrics, spans } from './telemetry.ts';
@@ -42,9 +43,10 @@ async function fixedLimits(file = '', name = ''): Promise<string> {
 
 function rangesOf(limits: LimitTable): string {
 	return table(
-		'limit | default | range | what it bounds',
+		'limit | variable | default | range | what it bounds',
 		Object.entries(limits).map(([name, limit]) => [
 			`\`${name}\``,
+			`\`${variableOf(`limits.${name}`)}\``,
 			number(limit.default),
 			`${number(limit.min)} to ${number(limit.max)}`,
 			limit.description,
@@ -101,7 +103,6 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 			.join('\n\n'),
 	configuration: configTables,
 	flags: flagsTable,
-	'limit-variables': limitVariables,
 	metrics,
 	spans,
 	activities,

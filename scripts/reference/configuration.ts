@@ -1,6 +1,4 @@
 // Generates the type `Config` and the tables of docs/reference/configuration.md from the schema of @flotilla/server.
-import { commands } from '../../packages/cli/src/main.ts';
-import { flagsOf } from '../../packages/server/src/config/flags.ts';
 import { processOptions, sections } from '../../packages/server/src/config/options.ts';
 import { schema } from '../../packages/server/src/config/schema.ts';
 import {
@@ -119,15 +117,4 @@ function optionsTable(options: Options): string {
 /** Marks objects, calls and literals as code. */
 function expectedOf({ expected }: ValueType): string {
 	return expected.replaceAll(/\(call.*|\w+\(.*?\)|\{.*\}|\[.*\]|'\w+'|\b(?:true|false)\b/g, code);
-}
-
-/** Lists the flags of a command that set the configuration. */
-export function flagsTable(name = ''): string {
-	const { options = [] } = commands().commands.find((command) => command.name() === name) ?? {};
-	const byName = Object.fromEntries(options.map((option) => [option.attributeName(), option]));
-	const rows = Object.keys(flagsOf(byName)).map((flag) => [
-		code(byName[flag]?.flags),
-		byName[flag]?.description ?? '',
-	]);
-	return table('[configuration](configuration.md) | meaning', rows);
 }

@@ -6,7 +6,7 @@ import { errorTable } from 'flotilla';
 import { faults, platformStates } from 'flotilla/engine';
 import { type LimitTable, limitTable } from 'flotilla/run';
 import { variableOf } from '../../packages/server/src/config/schema.ts';
-import { configTables, flagsTable } from './configuration.ts';
+import { configTables } from './configuration.ts';
 import { table } from './markdown.ts';
 import { type Member, membersOf } from './members.ts';
 import { activities, messages, metrics, spans } from './telemetry.ts';
@@ -102,7 +102,6 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 			)
 			.join('\n\n'),
 	configuration: configTables,
-	flags: flagsTable,
 	metrics,
 	spans,
 	activities,

@@ -1,7 +1,7 @@
 // `npm run mutants`: proves that the simulator finds bugs. Each mutant must be found in each of
 // five ranges of seeds, and the unchanged code must be clean in all of them. With --ranges 1 only
 // the first range runs. --only-bugs leaves out the unchanged code, which other tests simulate. With
-// --write the command updates the table in docs/reference/bug-bank.md. --known-first begins the
+// --write the command updates the table in results.md. --known-first begins the
 // first range with the seed that found the bug for that table, which saves time until the code changes.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -64,7 +64,7 @@ const { values, positionals } = parseArgs({
 	},
 });
 if (values.write && values['known-first']) throw new Error('--known-first falsifies the table.');
-const pageUrl = new URL('../../docs/reference/bug-bank.md', import.meta.url);
+const pageUrl = new URL('results.md', import.meta.url);
 const oldPage = readFileSync(pageUrl, 'utf8');
 const seedsInRange = Number(values.seeds);
 const ranges = Array.from({ length: Number(values.ranges) }, (_, index) =>
@@ -108,11 +108,7 @@ async function huntNext(): Promise<void> {
 const isWhole = positionals.length === 0 && !values['only-bugs'];
 const clean = isWhole ? await checkClean() : { findings: 0, runs: 0 };
 missed += clean.findings;
-if (values.write) {
-	// The sections below the table are written by hand.
-	const [sections = ''] = /\n## .*/s.exec(oldPage) ?? [];
-	writeFileSync(pageUrl, page() + sections);
-}
+if (values.write) writeFileSync(pageUrl, page());
 process.exitCode = missed > 0 ? 1 : 0;
 
 /** In the first range, the number of runs is the seed. The other seeds follow if it finds nothing. */
@@ -182,11 +178,9 @@ function rowOf({ name, story }: Mutant, found: readonly Found[]): string {
 
 function page(): string {
 	const heads = ranges.map((seeds) => `${seeds[0]} to ${seeds.at(-1)}`);
-	return `# Bug bank
+	return `# Results of the bug bank
 
-This page measures how well the simulator finds bugs. Each bug is a small, realistic change of one file, planted only for the run. The
-simulator must find it in each range of ${seedsInRange} seeds, and must find nothing in the unmodified code. The numbers are the runs until
-the bug was found.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
+[The bug bank](../../docs/reference/bug-bank.md) explains the method. The numbers are the runs until the bug was found, in each range of seeds.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
 
 Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` runs the first range.
 

@@ -9,7 +9,7 @@ import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
 import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
-import { chartOfPage, documentText } from './harness/document.ts';
+import { chartOfPage, documentText, resultsPathOf, resultsText } from './harness/document.ts';
 import { withCheckoutNumbers } from './harness/headline.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
@@ -66,7 +66,8 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --ratio   runs only the subjects of the ratios whose names contain TEXT. For a cold start it
           skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing
---write   replaces the chapter in ${DOCUMENT}, and for checkout the table of the README
+--write   replaces the chapter in ${DOCUMENT} and its file in benchmarks/results,
+          and for checkout the table of the README
 
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
 
@@ -167,16 +168,17 @@ async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void>
 function writeChapter(result: BenchResult): void {
 	const names = benches.map(({ name }) => name);
 	const page = rewrite(DOCUMENT, (text) => documentText(result, text, names));
+	rewrite(resultsPathOf(result.bench), () => resultsText(result));
 	rewrite('docs/pictures/benchmarks.svg', () => chartOfPage(page));
 	if (result.bench.name === checkout.name) {
 		rewrite('README.md', (text) => withCheckoutNumbers(text, page));
 	}
 }
 
-/** Changes a file of the repository, and returns its new text. */
+/** Changes or creates a file of the repository, and returns its new text. */
 function rewrite(name: string, change: (text: string) => string): string {
 	const file = new URL(`../../${name}`, import.meta.url);
-	const text = change(readFileSync(file, 'utf8'));
+	const text = change(readFileSync(file, { encoding: 'utf8', flag: 'a+' }));
 	writeFileSync(file, text);
 	console.error(`wrote ${name}`);
 	return text;

@@ -33,6 +33,15 @@ export function documentText(
 	return `${[...opening(chapters), ...chapters].join('\n\n')}\n`;
 }
 
+export const resultsPathOf = ({ name }: Bench): string => `benchmarks/results/${name}.md`;
+
+/** Makes the file with the measurements from which the ratios of a chapter come. */
+export function resultsText(result: BenchResult): string {
+	const { name } = result.bench;
+	const link = `[The chapter](../../docs/reference/benchmarks.md#${name}) has the method and the ratios.`;
+	return `${[`# ${name}`, link, conditions(result), markdown(metricsTable(result))].join('\n\n')}\n`;
+}
+
 function chaptersOf(page: string): string[] {
 	return page.trimEnd().split(/\n\n(?=## )/);
 }
@@ -101,7 +110,8 @@ function chapter(result: BenchResult): string[] {
 		...bench.about,
 		...(bench.plan === undefined ? [] : [`Here: ${planText(bench.plan)}.`]),
 		...(absent.length === 0 ? [] : [missing(absent)]),
-		markdown(metricsTable(result)),
+		`[All measurements](../../${resultsPathOf(bench)}) of this run.`,
+		...(bench.showsMetrics ? [markdown(metricsTable(result))] : []),
 		'### Reading it',
 		markdown(ratiosTable(result)),
 		...(losses(result).length === 0 ? [] : rivals(result)),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Bench, withBudgetsOnly } from './bench.ts';
-import { documentText } from './document.ts';
+import { documentText, resultsText } from './document.ts';
 import { smokePlan } from './plan.ts';
 import { runBench } from './run-bench.ts';
 import type { BenchSubject } from './subject.ts';
@@ -128,7 +128,10 @@ test('what it takes to have a subject stands in its row and in the table', async
 	const result = await runBench({ ...bench, own: ['small'] }, smokePlan);
 	const { processes, linesOfCode, coldStartMs } = result.measured[0]?.row ?? {};
 	assert.deepEqual([processes, linesOfCode, coldStartMs], [3, 1234, 56.7]);
-	assert.match(documentText(result), /\| 3 \| 1,234 \| 57 \|$/m);
+	const row = /\| 3 \| 1,234 \| 57 \|$/m;
+	assert.match(resultsText(result), row);
+	assert.match(documentText({ ...result, bench: { ...result.bench, showsMetrics: true } }), row);
+	assert.match(documentText(result), /\(\.\.\/\.\.\/benchmarks\/results\/increment\.md\)/);
 });
 
 test('observations of subjects get a separate table, with their names', async () => {

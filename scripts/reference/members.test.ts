@@ -5,18 +5,18 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { membersOf } from './members.ts';
 
-const SOURCE = `export interface Options {
+const SOURCE = `export const options = {
 	/** Where it is:
 	 * here; or there. */
-	readonly place: string;
+	place: 'here',
 	/** Does it. @returns nothing */
-	run?<T>(input: T): Promise<T>;
-}
+	run: () => {},
+};
 export const limits = {
 	/** Calls at once. */
 	calls: 10_000,
 } as const;
-export interface Silent { a: 1 }
+export const silent = { a: 1 };
 `;
 
 test('members are read with their comments, and rejected without', () => {
@@ -24,15 +24,13 @@ test('members are read with their comments, and rejected without', () => {
 	try {
 		const file = join(directory, 'a.ts');
 		writeFileSync(file, SOURCE);
-		assert.deepEqual(membersOf(file, 'Options'), [
-			{ name: 'place', isOptional: false, value: '', comment: 'Where it is: here; or there.' },
-			{ name: 'run', isOptional: true, value: '', comment: 'Does it.' },
+		assert.deepEqual(membersOf(file, 'options'), [
+			{ name: 'place', comment: 'Where it is: here; or there.' },
+			{ name: 'run', comment: 'Does it.' },
 		]);
-		assert.deepEqual(membersOf(file, 'limits'), [
-			{ name: 'calls', isOptional: false, value: '10_000', comment: 'Calls at once.' },
-		]);
+		assert.deepEqual(membersOf(file, 'limits'), [{ name: 'calls', comment: 'Calls at once.' }]);
 		assert.throws(() => membersOf(file, 'Nothing'), /has no Nothing/);
-		assert.throws(() => membersOf(file, 'Silent'), /no comment on a of Silent/);
+		assert.throws(() => membersOf(file, 'silent'), /no comment on a of silent/);
 	} finally {
 		rmSync(directory, { recursive: true });
 	}

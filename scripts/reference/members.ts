@@ -1,18 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { type ESTree, parseSync } from 'vite';
 
-/** A member of an interface, or a property of a constant. */
-export interface Member {
+/** A property of a constant. */
+interface Member {
 	readonly name: string;
-	readonly isOptional: boolean;
-	/** The source text of the value of a property. */
-	readonly value: string;
 	/** Its doc comment on one line, up to the first tag. */
 	readonly comment: string;
 }
 
 /**
- * Reads the members of an exported interface or constant.
+ * Reads the members of an exported constant.
  *
  * @throws {Error} There is none of this name, or a member has no comment.
  */
@@ -24,9 +21,6 @@ export function membersOf(file: string, name: string): Member[] {
 		statement.type === 'ExportNamedDeclaration' ? [statement.declaration] : [],
 	);
 	const members = declared.flatMap((declaration): readonly ESTree.Node[] => {
-		if (declaration?.type === 'TSInterfaceDeclaration' && declaration.id.name === name) {
-			return declaration.body.body;
-		}
 		if (declaration?.type !== 'VariableDeclaration') return [];
 		const [{ id, init } = {}] = declaration.declarations;
 		if (id?.type !== 'Identifier' || id.name !== name) return [];
@@ -43,9 +37,6 @@ export function membersOf(file: string, name: string): Member[] {
 		}
 		return {
 			name: key,
-			isOptional: 'optional' in member && member.optional === true,
-			value:
-				'value' in member && member.value ? text.slice(member.value.start, member.value.end) : '',
 			comment: comment.value
 				.replaceAll(/\s*\n\s*\* ?|^\*/g, ' ')
 				.replace(/\s@\w.*/, '')

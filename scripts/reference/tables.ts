@@ -8,7 +8,7 @@ import { type LimitTable, limitTable } from 'flotilla/run';
 import { variableOf } from '../../packages/server/src/config/schema.ts';
 import { configTables } from './configuration.ts';
 import { table } from './markdown.ts';
-import { type Member, membersOf } from './members.ts';
+import { membersOf } from './members.ts';
 import { activities, messages, metrics, spans } from './telemetry.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -21,23 +21,16 @@ const EFFECTS = {
 
 const number = (value: number): string => value.toLocaleString('en').replace('∞', '`Infinity`');
 
-const ofMembers =
-	(head: string, cells: (member: Member) => readonly string[]) =>
-	(file = '', name = ''): string =>
-		table(
-			head,
-			membersOf(`${root}/${file}`, name).map((member) => [
-				`\`${member.name}\``,
-				...cells(member),
-				member.comment,
-			]),
-		);
-
 async function fixedLimits(file = '', name = ''): Promise<string> {
-	const { [name]: values } = await import(`${root}/${file}`);
-	return ofMembers('limit | value | what it bounds', (limit) => [number(values[limit.name])])(
-		file,
-		name,
+	const path = `${root}/${file}`;
+	const { [name]: values } = await import(path);
+	return table(
+		'limit | value | what it bounds',
+		membersOf(path, name).map((limit) => [
+			`\`${limit.name}\``,
+			number(values[limit.name]),
+			limit.comment,
+		]),
 	);
 }
 
@@ -68,8 +61,6 @@ async function fixedLimitsIn(directory = ''): Promise<string> {
 
 /** Makes the text between two markers, by the first word of the marker. */
 export const TABLES: Readonly<Record<string, (...words: string[]) => string | Promise<string>>> = {
-	options: ofMembers('option | required | meaning', ({ isOptional }) => [isOptional ? '' : 'yes']),
-	members: ofMembers('member | meaning', () => []),
 	limits: fixedLimits,
 	'limit-table': (name) => rangesOf(name === 'gateway' ? gatewayLimitTable : limitTable),
 	'fixed-limits': fixedLimitsIn,

@@ -13,12 +13,6 @@ import { activities, messages, metrics, spans } from './telemetry.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-const EFFECTS = {
-	none: 'nothing took effect',
-	unknown: 'it may have taken effect',
-	done: 'it took effect',
-} as const;
-
 const number = (value: number): string => value.toLocaleString('en').replace('∞', '`Infinity`');
 
 async function fixedLimits(file = '', name = ''): Promise<string> {
@@ -86,7 +80,7 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 			.map(([code, { when, effect, status, remedy }]) =>
 				[
 					`## ${code}\n\n${when}\n`,
-					`- **Effect**: \`${effect}\`: ${EFFECTS[effect]}, unless the error itself says otherwise.`,
+					`- **Effect**: \`${effect}\``,
 					`- **HTTP status**: ${status}`,
 					`- **What to do**: ${remedy}`,
 				].join('\n'),

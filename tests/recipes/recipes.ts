@@ -52,12 +52,12 @@ export const recipes: readonly Recipe[] = [
 		},
 	},
 	{
-		claim: 'an entry can be written again',
-		page: 'how-to/act-as-somebody-in-a-test',
-		file: 'diary.ts',
-		services: ['diary'],
+		claim: 'a note can be written again',
+		page: 'how-to/secure-a-gateway',
+		file: 'notes.ts',
+		services: ['notes'],
 		async check(call) {
-			const write = () => call('diary.write', { day: 'monday', text: 'Rain.' }, ada);
+			const write = () => call('notes.write', { id: 'a', text: 'Rain.' }, ada);
 			assert.deepEqual(await race(write), { ok: CALLERS });
 		},
 	},

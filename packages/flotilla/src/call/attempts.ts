@@ -9,7 +9,7 @@ import { Attempt, type AttemptOwner, type RemoteOperation } from './attempt.ts';
 import type { CallContext } from './call-context.ts';
 import type { Expiring } from './deadlines.ts';
 import { callLimits } from './limits.ts';
-import { madeKeys } from './made-keys.ts';
+import { keyPrefixes } from './made-keys.ts';
 import { isNested, isRetried, isShed, mayRetry } from './retry.ts';
 import { sleep } from './sleep.ts';
 
@@ -324,7 +324,7 @@ function isDecisive({ operation, command }: CallContext, error: FlotillaError): 
 /** A job has its own retries, which count crashes. One that has killed an instance must not kill the next one at once. */
 function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolean {
 	if (details.interrupted !== call.operation.address || call.command === undefined) return false;
-	return call.idempotencyKey.startsWith(madeKeys.job);
+	return call.idempotencyKey.startsWith(keyPrefixes.job);
 }
 
 function participantStalled({ address }: Operation): FlotillaError {

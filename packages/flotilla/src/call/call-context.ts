@@ -13,7 +13,7 @@ import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
 import type { JobLink } from './job-link.ts';
 import type { Logger } from './logger.ts';
-import { freshKey, isUnique, madeKeys, sagaOf, scheduledAtMs } from './made-keys.ts';
+import { freshKey, isJobOrStepKey, keyPrefixes, sagaOf, scheduledAtMs } from './made-keys.ts';
 import type { SentInput } from './sent-input.ts';
 
 /** The options of a call. */
@@ -176,7 +176,9 @@ export class CallContext implements Context {
 	 * is public, or the handler of such a command calls it.
 	 */
 	get takesGuests(): boolean {
-		return this.operation.auth === 'public' || this.idempotencyKey.startsWith(madeKeys.belowGuests);
+		return (
+			this.operation.auth === 'public' || this.idempotencyKey.startsWith(keyPrefixes.innerOfPublic)
+		);
 	}
 
 	/**
@@ -185,7 +187,7 @@ export class CallContext implements Context {
 	 */
 	get tenantOfKey(): string | undefined {
 		const tenant = this.principal?.tenant;
-		return tenant === undefined || isUnique(this.idempotencyKey) ? undefined : tenant;
+		return tenant === undefined || isJobOrStepKey(this.idempotencyKey) ? undefined : tenant;
 	}
 
 	get commandId(): string {

@@ -35,7 +35,7 @@ import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.
 import type { InnerCommand } from './inner-commands.ts';
 import { JobCalls } from './job-calls.ts';
 import type { Logger } from './logger.ts';
-import { isUnique } from './made-keys.ts';
+import { isJobOrStepKey } from './made-keys.ts';
 import { isAdmissionRejection } from './retry.ts';
 import { SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
@@ -486,7 +486,8 @@ function forgedKeyError(
 	options: InvokeOptions | undefined,
 ): FlotillaError | undefined {
 	const key = options?.remote === undefined ? options?.idempotencyKey : undefined;
-	if (key === undefined || principal?.tenant === undefined || !isUnique(key)) return undefined;
+	if (key === undefined || principal?.tenant === undefined || !isJobOrStepKey(key))
+		return undefined;
 	// An older version of an operation passes its key on to the current one.
 	if (parent instanceof CallContext && parent.idempotencyKey === key) return undefined;
 	const message = `${address} did not run: idempotency keys that begin with 'flotilla:' are reserved.`;

@@ -3,7 +3,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { digestOf } from './input-digest.ts';
 import { callLimits } from './limits.ts';
-import { madeKeys } from './made-keys.ts';
+import { keyPrefixes } from './made-keys.ts';
 
 /** The command whose handler calls others. */
 interface CallingCommand {
@@ -54,11 +54,11 @@ export class InnerCommands {
 		const { address: calledBy, idempotencyKey: outerKey, takesGuests, saga } = this.#outer;
 		const text = JSON.stringify([calledBy, this.#inputDigest, address, number]);
 		const key = this.#crypto.hmac(outerKey, text);
-		const below = takesGuests ? madeKeys.belowGuests : madeKeys.belowMembers;
-		const start = outerKey.startsWith(madeKeys.step) ? madeKeys.step : below;
+		const inner = takesGuests ? keyPrefixes.innerOfPublic : keyPrefixes.innerOfProtected;
+		const prefix = outerKey.startsWith(keyPrefixes.step) ? keyPrefixes.step : inner;
 		return {
 			calledBy,
-			idempotencyKey: `${start}${hex(key)}${saga === undefined ? '' : `@${saga}`}`,
+			idempotencyKey: `${prefix}${hex(key)}${saga === undefined ? '' : `@${saga}`}`,
 			rejection: this.#isFull ? tooMany(calledBy, address) : undefined,
 			unresolved: () => this.#keep(address, input, number),
 		};

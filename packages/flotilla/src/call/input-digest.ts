@@ -1,6 +1,6 @@
 import { hex } from '../context/hex.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import { madeKeys } from './made-keys.ts';
+import { keyPrefixes } from './made-keys.ts';
 
 /**
  * A digest of an input, independent of the order of its fields. The idempotency key is part of it, because
@@ -9,7 +9,7 @@ import { madeKeys } from './made-keys.ts';
  * Below a step of a saga it leaves times out, so that a retry with a later `Date.now()` is still the same command.
  */
 export function digestOf(input: unknown, key: string, crypto: Cryptography): string {
-	return hex(crypto.hmac(key, canonicalJson(input, key.startsWith(madeKeys.step))));
+	return hex(crypto.hmac(key, canonicalJson(input, key.startsWith(keyPrefixes.step))));
 }
 
 function canonicalJson(value: unknown, ignoresTimes = false): string {

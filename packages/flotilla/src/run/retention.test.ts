@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { freshKey, madeKeys } from '../call/made-keys.ts';
+import { freshKey, keyPrefixes } from '../call/made-keys.ts';
 import { contract } from '../contract/contract.ts';
 import type { Clock } from '../host/clock.ts';
 import { formatLimits } from '../host/format-limits.ts';
@@ -148,7 +148,7 @@ test('a result outlives a wall clock that is a year off for some hours', async (
 test('a call that the platform repeats after a long stop has no effect again', async () => {
 	await using world = await open();
 	const { clock, count } = world;
-	for (const [index, start] of Object.values(madeKeys).slice(1).entries()) {
+	for (const [index, start] of Object.values(keyPrefixes).slice(1).entries()) {
 		clock.aheadMs = 0;
 		assert.equal(await count(`${start}1`), index + 1);
 		clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;

@@ -1,6 +1,6 @@
 import type { CallContext } from '../call/call-context.ts';
 import { digestOf } from '../call/input-digest.ts';
-import { madeKeys } from '../call/made-keys.ts';
+import { keyPrefixes } from '../call/made-keys.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -221,7 +221,7 @@ export class CommandRunner {
 		checkSameInput(call, recorded, run.inputDigest);
 		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, 'record');
 		// A job needs no response. If it has to wait for the saga, it asks again.
-		if (call.idempotencyKey.startsWith(madeKeys.job)) {
+		if (call.idempotencyKey.startsWith(keyPrefixes.job)) {
 			call.job?.report({ isSagaRunning: true });
 			return responseOf(call, { ...recorded, outcome: succeeded }, 'record');
 		}

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { madeKeys } from '../call/made-keys.ts';
+import { keyPrefixes } from '../call/made-keys.ts';
 import type { Priority } from '../context/context.ts';
 import { contract } from '../contract/contract.ts';
 import { run } from '../run/run.ts';
@@ -94,7 +94,7 @@ test('a record from before tenants counted is neither replayed to a tenant nor r
 
 test('a job finds the record of the command that it called before tenants counted, and a client does not', async () => {
 	await using desk = await openBooks();
-	const key = { idempotencyKey: `${madeKeys.belowMembers}1` };
+	const key = { idempotencyKey: `${keyPrefixes.innerOfProtected}1` };
 	const first = await desk.in().close(november, key);
 	await desk.in().forgetVersions();
 	assert.deepEqual(await desk.closeBelow('background', key), first);
@@ -103,7 +103,7 @@ test('a job finds the record of the command that it called before tenants counte
 
 test('a tenant cannot use the key of a job, which counts in all tenants', async () => {
 	await using desk = await openBooks();
-	await assert.rejects(desk.in('acme').close(november, { idempotencyKey: `${madeKeys.job}1` }), {
+	await assert.rejects(desk.in('acme').close(november, { idempotencyKey: `${keyPrefixes.job}1` }), {
 		code: 'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 	});
 });

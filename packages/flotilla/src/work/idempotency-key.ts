@@ -1,5 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
-import { isMade, madeAtMs, madeKeys, sagaOf } from '../call/made-keys.ts';
+import { generatedAtMs, isGeneratedKey, keyPrefixes, sagaOf } from '../call/made-keys.ts';
 import { hex } from '../context/hex.ts';
 import { identityOf } from '../context/principal.ts';
 import type { Operation } from '../contract/compile-operations.ts';
@@ -7,7 +7,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import type { Limits } from '../limits.ts';
-import { ofSaga, type RecordKey } from './idempotency-store.ts';
+import { type RecordKey, sagaMarker } from './idempotency-store.ts';
 
 /**
  * Checks an idempotency key. Returns the time until which its result is kept.
@@ -33,23 +33,23 @@ export function keptUntilMs(
 			{ details },
 		);
 	}
-	const madeMs = madeAtMs(key);
+	const generatedMs = generatedAtMs(key);
 	// Not the configured retention: it may have been shorter when the record was written.
-	if (madeMs !== undefined && madeMs < nowMs - formatLimits.idempotencyWindowMs) {
+	if (generatedMs !== undefined && generatedMs < nowMs - formatLimits.idempotencyWindowMs) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
 			`The idempotency key ${key} was generated more than 7 days ago.`,
 			{ details },
 		);
 	}
-	if (madeMs !== undefined && madeMs > nowMs + formatLimits.idempotencyKeyAheadMs) {
+	if (generatedMs !== undefined && generatedMs > nowMs + formatLimits.idempotencyKeyAheadMs) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 			`The idempotency key ${key} has a timestamp more than a day in the future.`,
 			{ details },
 		);
 	}
-	return Math.max(nowMs, madeMs ?? nowMs) + limits.idempotencyRetentionMs;
+	return Math.max(nowMs, generatedMs ?? nowMs) + limits.idempotencyRetentionMs;
 }
 
 /** The part of a call that decides where its record is. */
@@ -70,13 +70,13 @@ export function commandKey(call: KeyedCall, inputDigest: string, crypto: Cryptog
 	const scopeOf = (caller: string): string => `call ${call.operation.address} ${caller}`;
 	const saga = sagaOf(idempotencyKey);
 	const digest = hex(crypto.digest(idempotencyKey));
-	const key = saga === undefined ? digest : `${digest}${ofSaga}${saga}`;
-	const untilSwept = isMade(idempotencyKey);
+	const key = saga === undefined ? digest : `${digest}${sagaMarker}${saga}`;
+	const untilSwept = isGeneratedKey(idempotencyKey);
 	if (principal === undefined) return { scope: scopeOf('[]'), key, untilSwept };
 	const { issuer, subject } = principal;
 	const withoutTenant = scopeOf(identityOf({ issuer, subject }));
 	// Keys from outside may be short, so another caller may have used the same one for something else.
-	const isDerived = idempotencyKey.startsWith(madeKeys.belowGuests);
+	const isDerived = idempotencyKey.startsWith(keyPrefixes.innerOfPublic);
 	const asGuest = { scope: scopeOf('[]'), inputDigest: isDerived ? undefined : inputDigest };
 	const common = { key, untilSwept, asGuest: call.takesGuests ? asGuest : undefined };
 	if (tenantOfKey === undefined) return { ...common, scope: withoutTenant };

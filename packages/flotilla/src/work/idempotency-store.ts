@@ -41,7 +41,7 @@ const scopeVersionMigration: Migration = {
 export const idempotencyMigrations: readonly Migration[] = [tableMigration, scopeVersionMigration];
 
 /** Stands in the keys of records that a saga needs until it ends, before the saga: `DIGEST saga trips/ID`. */
-export const ofSaga = ' saga ';
+export const sagaMarker = ' saga ';
 
 /** Identifies work that must take effect once. */
 export interface RecordKey {
@@ -264,7 +264,7 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
 	const { changes } = await session.query(sql`
 		delete from flotilla_once where (scope, key) in (
 			select scope, key from flotilla_once
-			where expires_at_ms < ${nowMs} and key not like ${`%${ofSaga}%`}
+			where expires_at_ms < ${nowMs} and key not like ${`%${sagaMarker}%`}
 			limit ${workLimits.sweepBatchSize})`);
 	return changes;
 }

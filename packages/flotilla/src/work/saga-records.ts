@@ -1,7 +1,7 @@
 import { list, type Sql, sql } from '../database/sql.ts';
 import type { Database } from '../host/database.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
-import { ofSaga } from './idempotency-store.ts';
+import { sagaMarker } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
 /** The handler that says which sagas of a service have not ended. */
@@ -19,7 +19,7 @@ export async function sweepSagaRecords(
 ): Promise<number> {
 	const { rows } = await database.snapshot((session) =>
 		session.query(sql`
-			select key from flotilla_once where expires_at_ms < ${nowMs} and key like ${`%${ofSaga}%`}
+			select key from flotilla_once where expires_at_ms < ${nowMs} and key like ${`%${sagaMarker}%`}
 			limit ${workLimits.sweepBatchSize}`),
 	);
 	if (rows.length === 0) return 0;
@@ -38,7 +38,7 @@ export async function sweepSagaRecords(
 }
 
 function sagaOfRecord(key: string): string {
-	return key.slice(key.indexOf(ofSaga) + ofSaga.length);
+	return key.slice(key.indexOf(sagaMarker) + sagaMarker.length);
 }
 
 /** Asks the services of sagas which of these have not ended. */

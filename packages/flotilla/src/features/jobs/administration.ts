@@ -15,7 +15,7 @@ import {
 	whether,
 } from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { madeKeys } from '../../call/made-keys.ts';
+import { keyPrefixes } from '../../call/made-keys.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
@@ -184,7 +184,7 @@ async function retryJobs(
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set
 			idempotency_key = case when state = ${storedRejected} or attempts = 0
-				then ${madeKeys.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
+				then ${keyPrefixes.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
 			attempts = case when state = ${storedRejected} or attempts = 0 then 0 else 1 end,
 			state = 'waiting', due_ms = 0
 		where id in (${list(ids)}) and ${allowsRetry(now)}

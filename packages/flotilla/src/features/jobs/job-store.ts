@@ -1,4 +1,4 @@
-import { madeKeys } from '../../call/made-keys.ts';
+import { keyPrefixes } from '../../call/made-keys.ts';
 import { batched, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
 import { setBased } from '../../database/set-based.ts';
@@ -41,7 +41,7 @@ export async function insertIfNew(session: SqlSession, job: PlacedJob, now: Sql)
 /** The idempotency key of a new job, or of the first run of a new schedule. */
 export function firstKeyOf({ id, schedule, due }: NewJob): string {
 	const isRun = schedule !== undefined && due !== 'now' && 'atMs' in due;
-	return isRun ? keyOfRun(id, due.atMs) : `${madeKeys.job}${id}`;
+	return isRun ? keyOfRun(id, due.atMs) : `${keyPrefixes.job}${id}`;
 }
 
 const intoJobs = sql`

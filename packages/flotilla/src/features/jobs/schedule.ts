@@ -1,4 +1,4 @@
-import { madeKeys, scheduledAtMs } from '../../call/made-keys.ts';
+import { keyPrefixes, scheduledAtMs } from '../../call/made-keys.ts';
 import type { Timing } from '../../service/timing.ts';
 import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job } from './job.ts';
@@ -35,7 +35,7 @@ export const enqueuedPrefix = 'schedule/';
 
 /** The idempotency key of the run that is due at a time. */
 export function keyOfRun(id: string, dueMs: number): string {
-	return `${madeKeys.job}${id} ${dueMs}`;
+	return `${keyPrefixes.job}${id} ${dueMs}`;
 }
 
 export function scheduleId(command: string): string {

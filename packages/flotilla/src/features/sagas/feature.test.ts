@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { callHandler } from '../../admin/testing-handlers.ts';
-import { madeKeys } from '../../call/made-keys.ts';
+import { keyPrefixes } from '../../call/made-keys.ts';
 import { advancing } from '../../call/testing-advancing.ts';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { Client } from '../../contract/client.ts';
@@ -302,7 +302,7 @@ test('a job that is repeated after its saga was compensated succeeds again', asy
 		hasEnded = async () => (await sagaStatus(of.commandId))?.hasEnded === true;
 		throw of.errors.declined(trip);
 	});
-	const job = () => world.trips().book({ id: 'ada' }, { idempotencyKey: `${madeKeys.job}one` });
+	const job = () => world.trips().book({ id: 'ada' }, { idempotencyKey: `${keyPrefixes.job}one` });
 	await world.during(job());
 	while (!(await world.during(hasEnded()))) await setImmediate();
 	await world.during(job());

@@ -1,6 +1,6 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Logger } from '../../call/logger.ts';
-import { madeKeys } from '../../call/made-keys.ts';
+import { keyPrefixes } from '../../call/made-keys.ts';
 import { upcastInput } from '../../call/sent-input.ts';
 import { Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import { runInContext } from '../../context/current.ts';
@@ -192,7 +192,7 @@ export class SagaCalls {
 		const { id, run, idempotencyKey } = this.#saga;
 		// A journal of an earlier release keeps the keys with which its steps have called.
 		if (run === 0) return this.#callWith([id, earlierNameOf(part)], idempotencyKey);
-		const key = `${madeKeys.step}${hex(this.#digestOf(part))}@${this.call.saga}`;
+		const key = `${keyPrefixes.step}${hex(this.#digestOf(part))}@${this.call.saga}`;
 		return this.#callWith(undefined, key);
 	}
 

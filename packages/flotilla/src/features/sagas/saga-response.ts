@@ -1,5 +1,5 @@
 import { digestOf } from '../../call/input-digest.ts';
-import { isUnique, madeKeys } from '../../call/made-keys.ts';
+import { isJobOrStepKey, keyPrefixes } from '../../call/made-keys.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
@@ -42,20 +42,20 @@ export async function respond(
 ): Promise<CallerRecord | undefined> {
 	await signalParent(session, saga, JSON.stringify(response), now);
 	const { idempotencyKey, operation } = saga;
-	if (idempotencyKey.startsWith(madeKeys.saga)) return undefined;
+	if (idempotencyKey.startsWith(keyPrefixes.saga)) return undefined;
 	const { principal } = readOrigin(saga.context);
 	const inputDigest = inputDigestOf(saga, crypto);
 	const caller = {
 		operation: { address: operation },
 		principal,
 		idempotencyKey,
-		tenantOfKey: isUnique(idempotencyKey) ? undefined : principal?.tenant,
+		tenantOfKey: isJobOrStepKey(idempotencyKey) ? undefined : principal?.tenant,
 		takesGuests: false,
 		priority: 'normal',
 	} as const;
 	const key = commandKey(caller, inputDigest, crypto);
 	// A job has succeeded however its saga ends. When it is called again, it must not fail.
-	const isHidden = idempotencyKey.startsWith(madeKeys.job) && response.outcome !== succeeded;
+	const isHidden = idempotencyKey.startsWith(keyPrefixes.job) && response.outcome !== succeeded;
 	const record = {
 		...(isHidden ? { outcome: succeeded, value: undefined } : response),
 		inputDigest,

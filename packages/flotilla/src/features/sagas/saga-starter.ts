@@ -1,6 +1,6 @@
 import type { CallContext } from '../../call/call-context.ts';
 import { digestOf } from '../../call/input-digest.ts';
-import { madeKeys } from '../../call/made-keys.ts';
+import { keyPrefixes } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
@@ -180,7 +180,7 @@ export class SagaStarter {
 			schemaVersion,
 			context: originOf(context),
 			depth: parent === undefined ? 0 : parent.depth + 1,
-			idempotencyKey: `${madeKeys.saga}${unique}`,
+			idempotencyKey: `${keyPrefixes.saga}${unique}`,
 			run: 1,
 			parent,
 		};

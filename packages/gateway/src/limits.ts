@@ -224,7 +224,7 @@ export const fixedLimits = {
 	acceptLingerMs: 250,
 	/** How long it accepts them at most, while more keep coming. */
 	acceptLingerMaxMs: 1_000,
-	/** How often it looks whether more have come. */
+	/** How often it checks whether more have come. */
 	acceptDelayMs: 25,
 	/** Attempts in progress of clients that have not signed in before, and again of those that have; further ones wait. */
 	attemptsInFlight: 8,

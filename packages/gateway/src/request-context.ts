@@ -274,8 +274,8 @@ export class RequestContext<
 
 	#log(fleet: Fleet, method: string, status: number, durationMs: number, outcome: string): void {
 		const isGuess = this.attempt !== undefined && outcome === 'FLOTILLA_RATE_LIMITED';
-		const isWorthALook = (status > 500 && !this.#isShed) || isGuess;
-		const level = isBug(status) ? 'error' : isWorthALook ? 'warn' : this.quiet ? 'debug' : 'info';
+		const isWarning = (status > 500 && !this.#isShed) || isGuess;
+		const level = isBug(status) ? 'error' : isWarning ? 'warn' : this.quiet ? 'debug' : 'info';
 		if (!fleet.telemetry.logs(level)) return;
 		const fields: Record<string, unknown> = {
 			request_id: this.id,

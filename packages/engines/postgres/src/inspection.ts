@@ -19,14 +19,14 @@ export interface Inspected {
 
 /** Finds out which data a place holds, and creates nothing. */
 export async function inspect(inspected: Inspected): Promise<DatabaseInspection> {
-	const found = await look(inspected.place, inspected);
+	const found = await inspectPlace(inspected.place, inspected);
 	if (found.id !== undefined) return found;
 	// The role may have no access to the other place.
-	const other = await look(inspected.other, inspected).catch(() => undefined);
+	const other = await inspectPlace(inspected.other, inspected).catch(() => undefined);
 	return other?.id === undefined ? found : { ...found, otherLocation: other.location };
 }
 
-async function look(
+async function inspectPlace(
 	place: Place,
 	{ servers, connect, schemasIn }: Inspected,
 ): Promise<DatabaseInspection> {

@@ -61,7 +61,7 @@ export class ExternalAwaitDetector {
 	 * Checks immediately. Call it only at the beginning of a turn, before settling a promise for
 	 * which a transaction may be waiting: the wait would otherwise go unnoticed.
 	 */
-	look(): void {
+	checkNow(): void {
 		for (const run of this.#runs.values()) run.endWhenAwaitingOutside();
 	}
 
@@ -75,7 +75,7 @@ export class ExternalAwaitDetector {
 
 	readonly #check = (): void => {
 		this.#armed = false;
-		this.look();
+		this.checkNow();
 	};
 
 	readonly #needsTicks = (): boolean => {

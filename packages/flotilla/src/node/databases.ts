@@ -34,7 +34,7 @@ import { openSqliteReader, openSqliteWriter, openUnusedSqliteFile } from './sqli
 const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** The time between two looks at the paths of an open database. */
-const LOOK_EVERY_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 /**
  * SQLite files, one for each service: `DIRECTORY/NAME.sqlite`, with `-wal` and `-shm` beside it while
@@ -133,11 +133,11 @@ function pathOf(name: string, directory: string): string {
 /** SQLite keeps writing to a deleted file, and all those commits vanish with the process. */
 function watchFiles(paths: readonly string[]): () => FlotillaError | undefined {
 	const opened = paths.map(inodeOf);
-	let lookedMs = performance.now();
+	let checkedMs = performance.now();
 	let lost: string | undefined;
 	return () => {
-		if (performance.now() - lookedMs >= LOOK_EVERY_MS) {
-			lookedMs = performance.now();
+		if (performance.now() - checkedMs >= POLL_INTERVAL_MS) {
+			checkedMs = performance.now();
 			lost = paths.find((path, index) => inodeOf(path) !== opened[index]);
 		}
 		if (lost === undefined) return undefined;

@@ -3,7 +3,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
 import { RegistryListeners } from '../host/registry-listeners.ts';
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
  * Creates a registry that follows a JSON file: `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Write
@@ -14,7 +14,7 @@ const LOOK_EVERY_MS = 500;
 export function fileRegistry(path: string): Registry {
 	let known = staticRegistry(readInstances(path) ?? {});
 	const listeners = new RegistryListeners();
-	const look = (): void => {
+	const reload = (): void => {
 		try {
 			const instances = readInstances(path);
 			if (instances === undefined) throw new Error(`${path} does not exist.`);
@@ -27,14 +27,14 @@ export function fileRegistry(path: string): Registry {
 		listeners.read(path);
 		listeners.changed();
 	};
-	watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, look);
+	watchFile(path, { interval: POLL_INTERVAL_MS, persistent: false }, reload);
 	return {
 		instancesOf: (service) => known.instancesOf(service),
 		onChange: listeners.onChange,
 		onFailure: (listener) => {
 			const end = listeners.onFailure(listener);
 			// The file may have been missing from the start, as after a mistake in its name.
-			look();
+			reload();
 			return end;
 		},
 	};

@@ -16,7 +16,7 @@ export const compensated = 'saga-undone';
 export const terminated = 'saga-terminated';
 
 /** Why a wait is over: the response is there, it may be, or this process is stopping. */
-type Wake = IdempotencyRecord | 'look' | 'leave';
+type Wake = IdempotencyRecord | 'recheck' | 'leave';
 
 /** Lets commands wait for the results of sagas, in this process or in another one. */
 export class DeferredResults {
@@ -39,12 +39,12 @@ export class DeferredResults {
 
 	/** Wakes the calls that wait for a result, which is now recorded. With the record, they need not read it. */
 	recorded({ scope, key }: RecordKey, record?: IdempotencyRecord): void {
-		for (const wake of this.#waiting.get(key) ?? []) wake(record ?? 'look', scope);
+		for (const wake of this.#waiting.get(key) ?? []) wake(record ?? 'recheck', scope);
 	}
 
 	/** Lets all callers read their records: an operator may have ended their sagas. */
-	lookAgain(): void {
-		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('look');
+	recheckAll(): void {
+		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('recheck');
 	}
 
 	/** Releases all callers: this process is stopping, and their sagas resume elsewhere or later. */
@@ -76,15 +76,15 @@ export class DeferredResults {
 		{ cancellation }: Pick<CallContext, 'cancellation'>,
 	): Disposable & { readonly changed: Promise<Wake> } {
 		const changed = Promise.withResolvers<Wake>();
-		const look = (): void => changed.resolve('look');
+		const recheck = (): void => changed.resolve('recheck');
 		// Another caller may use the same key, and its record is not for this one.
-		const wake = (why: Wake, of = scope): void => changed.resolve(of === scope ? why : 'look');
+		const wake = (why: Wake, of = scope): void => changed.resolve(of === scope ? why : 'recheck');
 		const others = this.#waiting.get(key) ?? new Set();
 		this.#waiting.set(key, others.add(wake));
-		const timer = this.#clock.setTimer(this.#everyMs, look);
-		cancellation.subscribe(look);
+		const timer = this.#clock.setTimer(this.#everyMs, recheck);
+		cancellation.subscribe(recheck);
 		const stop = (): void => {
-			cancellation.unsubscribe(look);
+			cancellation.unsubscribe(recheck);
 			timer.cancel();
 			others.delete(wake);
 			if (others.size === 0 && this.#waiting.get(key) === others) this.#waiting.delete(key);

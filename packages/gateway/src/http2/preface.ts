@@ -9,18 +9,18 @@ const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
  */
 export function detectProtocol(socket: Socket, detected: (isHttp2: boolean) => void): void {
 	let first = Buffer.alloc(0);
-	const look = (chunk: Buffer): void => {
+	const onData = (chunk: Buffer): void => {
 		first = Buffer.concat([first, chunk]);
 		const known = preface.subarray(0, first.length);
 		const isHttp2 = first.subarray(0, preface.length).equals(known);
 		if (isHttp2 && first.length < preface.length) return;
-		socket.off('data', look);
+		socket.off('data', onData);
 		socket.off('end', leave);
 		socket.pause();
 		socket.unshift(first);
 		detected(isHttp2);
 	};
 	const leave = (): void => void socket.end();
-	socket.on('data', look);
+	socket.on('data', onData);
 	socket.once('end', leave);
 }

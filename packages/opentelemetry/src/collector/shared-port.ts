@@ -67,10 +67,10 @@ export class SharedPort implements AsyncDisposable {
 			claim.release();
 		});
 		let first = Buffer.alloc(0);
-		const look = (chunk: Buffer): void => {
+		const onData = (chunk: Buffer): void => {
 			first = Buffer.concat([first, chunk]);
 			if (first.length < beginningBytes) return;
-			socket.off('data', look).off('end', destroy).pause().unshift(first);
+			socket.off('data', onData).off('end', destroy).pause().unshift(first);
 			this.#serverFor(socket, first.toString('latin1', 0, beginningBytes))
 				.then((serve) => {
 					clearTimeout(timer);
@@ -78,7 +78,7 @@ export class SharedPort implements AsyncDisposable {
 				})
 				.catch(destroy);
 		};
-		socket.on('error', destroy).on('end', destroy).on('data', look);
+		socket.on('error', destroy).on('end', destroy).on('data', onData);
 	}
 
 	async #serverFor(socket: Socket, beginning: string): Promise<(socket: Socket) => void> {

@@ -3,7 +3,7 @@ import { Autoscaler, type Load, type ScalingDecision } from './autoscaler.ts';
 /** The mean time that a call takes. So an instance can serve ten calls a second. */
 const CALL_MS = 100;
 const START_MS = 6_000;
-const LOOK_EVERY_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 
 interface Traffic {
 	readonly forMs: number;
@@ -41,7 +41,7 @@ export function serve({
 	const loads: Load[] = [];
 	const latencies: number[] = [];
 	let [arrivalMs, instanceMs] = [0, 0];
-	for (let atMs = LOOK_EVERY_MS; atMs <= forMs; atMs += LOOK_EVERY_MS) {
+	for (let atMs = POLL_INTERVAL_MS; atMs <= forMs; atMs += POLL_INTERVAL_MS) {
 		const ready = fleet.filter(({ readyMs }) => readyMs < atMs);
 		const any = () => ready[Math.floor(random() * ready.length)] as (typeof ready)[number];
 		for (const gapMs = 1_000 / rate(atMs); arrivalMs < atMs; arrivalMs += exponential(gapMs)) {
@@ -54,9 +54,9 @@ export function serve({
 		const busy = ready.map((one) => {
 			const workedMs = one.unreportedMs - Math.max(0, one.freeMs - atMs);
 			one.unreportedMs -= workedMs;
-			return workedMs / LOOK_EVERY_MS;
+			return workedMs / POLL_INTERVAL_MS;
 		});
-		instanceMs += fleet.length * LOOK_EVERY_MS;
+		instanceMs += fleet.length * POLL_INTERVAL_MS;
 		loads.push({ atMs, busy, waitingMs: 0 });
 		const load = delivered(loads, atMs);
 		const decision = load && scaler.step(atMs, load);

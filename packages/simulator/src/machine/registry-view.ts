@@ -23,7 +23,7 @@ export function registryViewOf(
 	let period = -1;
 	let isStale = false;
 	const listeners = new Set<() => void>();
-	const look = (): void => {
+	const refresh = (): void => {
 		const now = Math.floor(kernel.nowMs / PERIOD_MS);
 		if (now === period) return;
 		period = now;
@@ -45,7 +45,7 @@ export function registryViewOf(
 	};
 	return {
 		instancesOf: (service) => {
-			look();
+			refresh();
 			const all = registry.instancesOf(service);
 			if (!isStale || kernel.faults.weight('discovery.stale') === 0) return all;
 			return [...all.slice(0, -1), formerInstance];

@@ -3,7 +3,7 @@ import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import { selectFaults } from '../scenario/swarm.ts';
 import { type AppUrl, defaults, type SimulateOptions, urlsOf } from './options.ts';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /**
  * Returns the versions of a run.
@@ -67,7 +67,7 @@ export function rollOut({ kernel, machines, forMs, install }: RolloutParts): () 
 				install(change.name, change.version);
 				machines.stop(change.name);
 			}
-			if (changes.length > 0) nextIn(change ? backoffMaxMs * random.next() : LOOK_EVERY_MS);
+			if (changes.length > 0) nextIn(change ? backoffMaxMs * random.next() : POLL_INTERVAL_MS);
 		}
 		nextIn(backoffMaxMs * random.next());
 		return changes;

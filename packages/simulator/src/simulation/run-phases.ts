@@ -29,7 +29,7 @@ export interface RunTarget {
 }
 
 /** The interval at which a phase checks its conditions. */
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 /**
  * The two phases of a run. Safety: faults strike while the scenario runs, and no invariant may be
@@ -146,7 +146,7 @@ export class RunPhases {
 				this.fail('no progress', what, message);
 				return false;
 			}
-			await this.sleep(LOOK_EVERY_MS);
+			await this.sleep(POLL_INTERVAL_MS);
 		}
 		return true;
 	}
@@ -171,7 +171,7 @@ export class RunPhases {
 				if (reason === undefined) open.delete(name);
 				else reasons.set(name, reason);
 			}
-			if (open.size > 0) await this.sleep(LOOK_EVERY_MS * 4);
+			if (open.size > 0) await this.sleep(POLL_INTERVAL_MS * 4);
 		}
 	}
 

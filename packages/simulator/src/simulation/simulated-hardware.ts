@@ -122,7 +122,7 @@ export class SimulatedHardware {
 			queuedMax: limits.queuedTransactions,
 			clock: clockOf(kernel, process),
 			random: process.random,
-			endOfTurn: (look) => kernel.atEndOfEvent(process, look),
+			endOfTurn: (check) => kernel.atEndOfEvent(process, check),
 			rerunShare,
 			onState: this.#onState,
 		});

@@ -84,12 +84,13 @@ export class SqliteDatabase implements Database {
 		this.#options = options;
 		const endOfTurn = options.endOfTurn ?? ((callback) => clock.defer(callback));
 		const detector = new ExternalAwaitDetector(name, endOfTurn);
-		const look = (): void => detector.look();
+		const checkNow = (): void => detector.checkNow();
 		this.#writerTurns = new ConnectionQueue(clock, () => {
-			look();
+			checkNow();
 			options.beforeWriterTurn?.();
 		});
-		this.#readerTurns = reader === undefined ? this.#writerTurns : new ConnectionQueue(clock, look);
+		this.#readerTurns =
+			reader === undefined ? this.#writerTurns : new ConnectionQueue(clock, checkNow);
 		this.#commits = new GroupCommit({
 			database: name,
 			connection: writer,

@@ -53,12 +53,12 @@ export class ServedLog {
 	/** Finds a position that includes an event, or all committed ones. @param place An id, or `latest`. */
 	async positionOf(place: string): Promise<number> {
 		if (place === latest) {
-			const { head, unnumbered } = await this.#look(readHead);
+			const { head, unnumbered } = await this.#read(readHead);
 			return unnumbered === undefined ? head : this.positionOf(unnumbered);
 		}
 		let position: number | undefined;
 		const isFound = async (): Promise<boolean> => {
-			position = await this.#look((session) => positionOfEvent(session, place));
+			position = await this.#read((session) => positionOfEvent(session, place));
 			return position !== undefined;
 		};
 		if (!(await isFound())) await this.#until(isFound);
@@ -75,7 +75,7 @@ export class ServedLog {
 	lastDelivered(reader: string, event: string): Promise<string | undefined> {
 		const sinceMs =
 			this.#host.clock.wallMs() - formatLimits.idempotencyWindowMs + databaseLimits.clockJumpMs;
-		return this.#look((session) => lastDelivered(session, { reader, event, sinceMs }));
+		return this.#read((session) => lastDelivered(session, { reader, event, sinceMs }));
 	}
 
 	hold(reader: string): Promise<void> {
@@ -91,7 +91,7 @@ export class ServedLog {
 		this.#commits.changed(undefined);
 	}
 
-	#look<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
+	#read<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
 		return singleStatement(this.#database, 'snapshot', work);
 	}
 
@@ -102,10 +102,10 @@ export class ServedLog {
 		const pollMs = this.#database.shared
 			? databaseLimits.pollIntervalMs
 			: streamingLimits.longPollMs;
-		// It watches before it looks, so no commit falls between the two.
+		// It watches before it reads, so no commit falls between the two.
 		using commits = this.#commits.watch('');
 		for (let attempts = 0; !this.#isClosed; ) {
-			const found = await this.#look(readHead);
+			const found = await this.#read(readHead);
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
 			// Positions follow a commit within moments, and nothing announces them.
 			const isSoon = found.unnumbered !== undefined;

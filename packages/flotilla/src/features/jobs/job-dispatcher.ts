@@ -191,7 +191,7 @@ export class JobDispatcher {
 
 	async #dispatch(): Promise<void> {
 		try {
-			if (this.#watcher.waitMs === 0 && this.#closing === undefined) await this.#look();
+			if (this.#watcher.waitMs === 0 && this.#closing === undefined) await this.#poll();
 			await this.#takeTurn();
 		} finally {
 			this.#announce();
@@ -212,8 +212,8 @@ export class JobDispatcher {
 		return Math.min(this.#watcher.waitMs, laneMs, timedMs > 0 ? timedMs : jobLimits.lockedDelayMs);
 	}
 
-	async #look(): Promise<void> {
-		const survey = await this.#watcher.look((paused) => this.#lanes.setPaused(paused));
+	async #poll(): Promise<void> {
+		const survey = await this.#watcher.poll((paused) => this.#lanes.setPaused(paused));
 		for (const opening of survey?.openings ?? []) this.#note(opening);
 		for (const [operation, started] of survey?.started ?? [])
 			this.#lanes.observe(operation, started);

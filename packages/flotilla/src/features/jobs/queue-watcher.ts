@@ -70,8 +70,8 @@ export class QueueWatcher {
 		this.#validUntilMs = -Infinity;
 	}
 
-	/** Polls. @param onPaused Gets the paused lanes. @returns A survey, if one was due. */
-	async look(onPaused: (operations: readonly string[]) => void): Promise<Survey | undefined> {
+	/** @param onPaused Gets the paused lanes. @returns A survey, if one was due. */
+	async poll(onPaused: (operations: readonly string[]) => void): Promise<Survey | undefined> {
 		const { database, clock, queueClock, worker, leaseMs } = this.#parts;
 		const startMs = clock.monotonicMs();
 		this.#pollAtMs =

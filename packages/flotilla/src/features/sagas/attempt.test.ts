@@ -24,7 +24,7 @@ async function attempt(
 		isCompensating,
 		clock,
 		write,
-		look: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
+		readWaitInputs: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
 		dropped: () => {},
 		within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
 		send: async () => {},

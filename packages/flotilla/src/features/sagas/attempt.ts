@@ -78,7 +78,7 @@ export class Attempt {
 	#hasEntered = false;
 	#isOver = false;
 	#inFlight = 0;
-	#isLooking = false;
+	#isEvaluationDue = false;
 	#replayTimer: Timer | undefined;
 
 	constructor(parts: AttemptParts) {
@@ -86,7 +86,7 @@ export class Attempt {
 		this.#journal = parts.journal;
 		this.#replay = new Replay(parts.journal);
 		this.#writer = new JournalWriter(parts);
-		this.#waits = new OpenWaits(parts, () => this.#look());
+		this.#waits = new OpenWaits(parts, () => this.#evaluateSoon());
 		this.#compensations = new Compensations(parts, this.#writer);
 		const isFresh = parts.journal.size === 0 && !parts.isCompensating && !parts.isDryRun;
 		this.#held = isFresh ? undefined : [];
@@ -98,7 +98,7 @@ export class Attempt {
 			(result) => this.end({ type: 'completed', result }),
 			(error) => this.end(isDeclaredError(error) ? { type: 'rejected', error } : failed(error)),
 		);
-		this.#look();
+		this.#evaluateSoon();
 		const ending = await this.#ended.promise;
 		this.#replayTimer?.cancel();
 		this.#waits.close();
@@ -114,13 +114,13 @@ export class Attempt {
 	/** Called when the handler calls `saga`. */
 	enter(): void {
 		this.#hasEntered = true;
-		if (this.#held !== undefined) this.#look();
+		if (this.#held !== undefined) this.#evaluateSoon();
 	}
 
 	/** Takes the first ending of the code, or its failure. */
 	end(ending: Ending): void {
 		if (this.#ending === undefined || ending.type === 'failed') this.#ending = ending;
-		this.#look();
+		this.#evaluateSoon();
 	}
 
 	/** Implements `s.step`. */
@@ -216,7 +216,7 @@ export class Attempt {
 		} else if (isOpen && this.#ending === undefined && !this.#parts.isCompensating) {
 			void this.#perform(task);
 		}
-		this.#look();
+		this.#evaluateSoon();
 		return outcome;
 	}
 
@@ -230,7 +230,7 @@ export class Attempt {
 			if (step === '') this.end(failed(error));
 		}
 		this.#inFlight--;
-		this.#look();
+		this.#evaluateSoon();
 	}
 
 	/** Notes a declared error as the outcome of a step, unless the step may have taken effect. Throws any other one. */
@@ -260,13 +260,13 @@ export class Attempt {
 		this.#replay.offer(this.#journal.note(outcome));
 	}
 
-	/** Looks at the whole once the code has done everything that it can do now. */
-	#look(): void {
-		if (this.#isLooking || this.#isOver) return;
-		this.#isLooking = true;
+	/** Schedules `#evaluate` for the next turn, when the saga's code has run as far as it can. */
+	#evaluateSoon(): void {
+		if (this.#isEvaluationDue || this.#isOver) return;
+		this.#isEvaluationDue = true;
 		this.#parts.clock.defer(() => {
-			this.#isLooking = false;
-			// The end of the transaction is another reason to look.
+			this.#isEvaluationDue = false;
+			// A commit in flight schedules another evaluation when it ends.
 			if (!this.#writer.isCommitting && !this.#isOver) this.#evaluate();
 		});
 	}
@@ -274,7 +274,7 @@ export class Attempt {
 	#evaluate(): void {
 		this.#replayTimer?.cancel();
 		// One in each turn, so that the code reacts to it before it learns the next one.
-		if (this.#deliverNext()) this.#look();
+		if (this.#deliverNext()) this.#evaluateSoon();
 		else if (this.#held !== undefined) this.#endReplay(this.#held);
 		else if (this.#ending === undefined && this.#waits.needsPoll) {
 			const perform = () => this.#waits.poll((outcome) => this.#replay.offer(outcome));
@@ -328,7 +328,7 @@ export class Attempt {
 			if (!isCompensating || (entry?.state === 'begun' && entry.isCompensable))
 				void this.#perform(task);
 		}
-		this.#look();
+		this.#evaluateSoon();
 	}
 
 	/** Ends the attempt, at once if the code has ended. Otherwise it may be awaiting something other than a step. */

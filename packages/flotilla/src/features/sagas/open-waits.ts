@@ -18,7 +18,7 @@ export interface OpenWaitsParts {
 	readonly journal: Journal;
 	readonly clock: Clock;
 	/** Reads the time, and the signals after a number. */
-	readonly look: (after: number) => Promise<WaitInputs>;
+	readonly readWaitInputs: (after: number) => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
 	readonly dropped: (signal: Signal, problem: string) => void;
 }
@@ -64,7 +64,7 @@ export class OpenWaits {
 		this.#isPolling = true;
 		try {
 			const waits = this.#waits.size;
-			const { nowMs, signals, signalled } = await this.#parts.look(this.#lastSignal);
+			const { nowMs, signals, signalled } = await this.#parts.readWaitInputs(this.#lastSignal);
 			for (const signal of signals) this.#signals.add(signal);
 			this.#lastSignal = signals.at(-1)?.number ?? this.#lastSignal;
 			// One that has just begun has to begin after the time that was read.

@@ -45,7 +45,7 @@ export async function checkReplay(
 		isDryRun: true,
 		within: noEffect,
 		effectsOf: noEffect,
-		look: noEffect,
+		readWaitInputs: noEffect,
 		dropped: noEffect,
 		send: noEffect,
 		compensateChild: noEffect,

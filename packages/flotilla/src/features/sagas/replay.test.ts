@@ -87,7 +87,7 @@ class World {
 			clock,
 			write,
 			isCompensating: false,
-			look: async (after) => {
+			readWaitInputs: async (after) => {
 				const signals = [...this.#signals.values()].filter(({ number }) => number > after);
 				const outside = { nowMs: clock.wallMs(), signals, signalled: this.#signalled };
 				await this.work();

@@ -48,7 +48,7 @@ export class SagaKeeper {
 	readonly #parts: SagaKeeperParts;
 	readonly #task: BackgroundTask;
 	/** The time of the last poll. An earlier one next means that the clock was set back. */
-	#lookedAtMs = Number.NEGATIVE_INFINITY;
+	#polledAtMs = Number.NEGATIVE_INFINITY;
 	/** When the epochs of slow sagas were last compared with the database, on the monotonic clock. */
 	#comparedAtMs = Number.NEGATIVE_INFINITY;
 	#hasMoreToSweep = false;
@@ -138,8 +138,8 @@ export class SagaKeeper {
 			(session) => findIdleSagas(session, { now, ...by }),
 			'read-committed',
 		);
-		if (nowMs < this.#lookedAtMs) await database.transaction(retryFailedSagas, 'read-committed');
-		this.#lookedAtMs = nowMs;
+		if (nowMs < this.#polledAtMs) await database.transaction(retryFailedSagas, 'read-committed');
+		this.#polledAtMs = nowMs;
 		// Asked after the query: one that it has found may have begun here in the meantime.
 		const idle = found.filter((saga) => this.#isIdle(saga));
 		const sagas = this.#withRoom(idle).slice(0, sagaLimits.takeoverBatchSize);

@@ -57,7 +57,7 @@ export class SagaRecorder {
 	}
 
 	/** Reads the time and the signals of a saga. */
-	look({ id }: OwnedSaga, after: number): Promise<WaitInputs> {
+	readWaitInputs({ id }: OwnedSaga, after: number): Promise<WaitInputs> {
 		return this.#parts.database.snapshot(
 			(session) => readOutside(session, id, after, this.now),
 			'read-committed',

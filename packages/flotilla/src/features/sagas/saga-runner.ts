@@ -219,10 +219,10 @@ export class SagaRunner {
 			within: calls.within,
 			effectsOf: calls.effectsOf,
 			isCompensating: saga.rejection !== undefined,
-			look: async (after) => {
+			readWaitInputs: async (after) => {
 				const { reason } = calls.call.cancellation;
 				if (reason !== undefined) throw reason;
-				return recorder.look(saga, after);
+				return recorder.readWaitInputs(saga, after);
 			},
 			dropped: ({ name }, problem) => {
 				const fields = { saga: saga.id, operation: saga.operation, signal: name, error: problem };

@@ -97,7 +97,7 @@ export class ServiceSagas {
 				terminateSagas(session, ids, reason, recorder.responseParts),
 			wake: () => {
 				wakeAll();
-				this.#results.lookAgain();
+				this.#results.recheckAll();
 			},
 		};
 		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };

@@ -33,7 +33,7 @@ export class Participant {
 
 	constructor(parts: ParticipantParts) {
 		this.#parts = parts;
-		this.#task = new BackgroundTask({ clock: parts.host.clock, run: () => this.#look() });
+		this.#task = new BackgroundTask({ clock: parts.host.clock, run: () => this.#recover() });
 		parts.unit.onPrepared = (branch, committed) => this.#prepared(branch, committed);
 		parts.telemetry.metrics.observe(() => this.#measure());
 	}
@@ -111,7 +111,7 @@ export class Participant {
 		else if (this.#parts.unit.database.shared) this.#task.wakeIn(commitLimits.recoveryIntervalMs);
 	}
 
-	async #look(): Promise<void> {
+	async #recover(): Promise<void> {
 		const { service, telemetry } = this.#parts;
 		try {
 			const readAtMs = this.#nowMs;

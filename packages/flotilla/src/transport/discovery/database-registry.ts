@@ -41,7 +41,7 @@ export interface DatabaseRegistryParts {
 	readonly limits: Limits;
 }
 
-/** Processes that start together cause one look. */
+/** Processes that start together cause one poll. */
 const SOON_MS = 20;
 
 /** The shortest lease lasts for three of these. */
@@ -86,7 +86,7 @@ export class DatabaseRegistry implements Registry {
 		try {
 			await migrate(database, { platform: [leases], service: [] }, host);
 			const registry = new DatabaseRegistry(parts, database);
-			await registry.#look();
+			await registry.#refresh();
 			return registry;
 		} catch (error) {
 			await database.close();
@@ -110,7 +110,7 @@ export class DatabaseRegistry implements Registry {
 		this.#poll = new BackgroundTask({
 			clock,
 			intervalMs: databaseLimits.pollIntervalMs,
-			run: () => this.#look(),
+			run: () => this.#refresh(),
 		});
 		database.onNotify(() => this.#poll.wakeIn(SOON_MS));
 	}
@@ -123,7 +123,7 @@ export class DatabaseRegistry implements Registry {
 
 	loaded(): Promise<void> {
 		// The list of the start may be old, because a process that calls no other does not poll.
-		this.#firstRead ??= this.#look();
+		this.#firstRead ??= this.#refresh();
 		return this.#firstRead;
 	}
 
@@ -193,7 +193,7 @@ export class DatabaseRegistry implements Registry {
 		this.#database.notify('instances');
 	}
 
-	async #look(): Promise<void> {
+	async #refresh(): Promise<void> {
 		const membership = this.#membership;
 		const suspects = [...this.#suspects];
 		try {

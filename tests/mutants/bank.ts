@@ -339,7 +339,7 @@ export const bank: readonly Mutant[] = [
 		name: 'deadline ignored',
 		story: 'A call waits for its response as long as it takes.',
 		file: 'packages/flotilla/src/call/call-pipeline.ts',
-		changes: [['		this.#caller.deadlines.add(this);\n', '']],
+		changes: [['		this.#pipeline.deadlines.add(this);\n', '']],
 		simulations: [foundAgain],
 	},
 	{

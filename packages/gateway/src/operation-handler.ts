@@ -73,7 +73,7 @@ export class OperationHandler {
 		const { pipeline, bodies } = this.#parts;
 		const { request, response } = context;
 		this.#checkHead(context, fields);
-		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
+		const gatewayRequest = context.gatewayRequest(this.#callOptionsOf(context));
 		const admission = await pipeline.admit(operation, gatewayRequest);
 		context.admission = admission;
 		const type = hasBody(request) ? checkContent(request, http.acceptsForms) : undefined;
@@ -91,7 +91,7 @@ export class OperationHandler {
 		const result = await pipeline.invoke(operation, input, admission);
 		let shown = this.#cookie === undefined ? result : this.#cookie.move(result, response);
 		if (this.#transform !== undefined && this.#hasOutput(context, result)) {
-			shown = await this.#inNewForm(this.#transform, shown, context);
+			shown = await this.#applyTransform(this.#transform, shown, context);
 		}
 		return this.#respond(context, result, shown);
 	}
@@ -122,7 +122,7 @@ export class OperationHandler {
 			rejectForged(request, operation.address, this.#parts.crossOrigin);
 	}
 
-	#preferencesOf({ request }: RequestContext) {
+	#callOptionsOf({ request }: RequestContext) {
 		const { operation, http } = this.#route;
 		const { prefer, 'idempotency-key': key } = request.headers;
 		return {
@@ -159,8 +159,8 @@ export class OperationHandler {
 	#respond(context: RequestContext, result: unknown, shown: unknown): Promise<void> | void {
 		const { operation, http } = this.#route;
 		const hasOutput = this.#hasOutput(context, result);
-		const isOther = hasOutput !== (operation.output !== undefined);
-		const status = isOther ? (hasOutput ? 200 : 204) : http.status;
+		const isOfOldContract = hasOutput !== (operation.output !== undefined);
+		const status = isOfOldContract ? (hasOutput ? 200 : 204) : http.status;
 		const headers = this.#headersOf(context.admission as Admission);
 		if (!hasOutput) return context.respond(status, headers);
 		const { etag } = entityTag(http, result);
@@ -213,7 +213,7 @@ export class OperationHandler {
 		return this.#route.operation.auth === 'public' && admission?.principal !== undefined;
 	}
 
-	async #inNewForm(
+	async #applyTransform(
 		transform: Transform,
 		response: unknown,
 		context: RequestContext,

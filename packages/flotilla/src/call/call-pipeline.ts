@@ -31,7 +31,7 @@ import {
 	notStartedError,
 } from './cancellation-errors.ts';
 import { Deadlines, type Expiring } from './deadlines.ts';
-import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.ts';
+import { effectSoFar, explainKeyReuse, failureOf, invalid, stackOf } from './failure.ts';
 import type { InnerCommand } from './inner-commands.ts';
 import { JobCalls } from './job-calls.ts';
 import type { Logger } from './logger.ts';
@@ -171,7 +171,7 @@ export class CallPipeline {
 			this.#open(target as Registered, parent, sent, startMs, options, inner);
 		if (opened instanceof FlotillaError) {
 			inner?.unresolved();
-			this.#rejected(target, parent, startMs, options, opened);
+			this.#reportRejection(target, parent, startMs, options, opened);
 			return Promise.reject(opened);
 		}
 		this.#inFlight++;
@@ -201,7 +201,7 @@ export class CallPipeline {
 			this.#tooManyStreams(operation) ??
 			this.#open(target as Registered, parent, new SentInput(input, 1), startMs, options);
 		if (opened instanceof FlotillaError) {
-			this.#rejected(target, parent, startMs, options, opened);
+			this.#reportRejection(target, parent, startMs, options, opened);
 			throw opened;
 		}
 		this.#streams++;
@@ -324,8 +324,8 @@ export class CallPipeline {
 		if (isExternal && options?.principal && !options.remote)
 			this.mesh?.authenticated(options.principal);
 		const consistency = options?.consistency;
-		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
-		if (unfit !== undefined) return unfit;
+		const badLevel = consistency === undefined ? undefined : levelError(operation, consistency);
+		if (badLevel !== undefined) return badLevel;
 		const forged = forgedKeyError(operation, principal, parent, options);
 		if (forged !== undefined) return forged;
 		const current = upcastInput(operation, sent);
@@ -336,8 +336,7 @@ export class CallPipeline {
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
 		const cause = parent?.cancellation ?? options?.cancelledBy;
-		const given = cause?.reason;
-		if (given !== undefined) return notStartedError(operation, given);
+		if (cause?.reason !== undefined) return notStartedError(operation, cause.reason);
 		if (!(deadlineMs > startMs)) return deadlineError(operation);
 		const handed = options?.cancellation && {
 			cancellation: options.cancellation,
@@ -400,11 +399,11 @@ export class CallPipeline {
 		release?.();
 		if (call.command !== undefined) call.command.hasResponded = true;
 		if (error === undefined) activity.ended(call.trace, startMs, 'ok');
-		else this.#failed(activity, call, startMs, error as DeclaredError | FlotillaError);
+		else this.#reportFailure(activity, call, startMs, error as DeclaredError | FlotillaError);
 		this.#signalIdle();
 	}
 
-	#failed(
+	#reportFailure(
 		activity: Activity,
 		call: CallContext,
 		startMs: number,
@@ -415,7 +414,7 @@ export class CallPipeline {
 		const { code, message, effect, cause } = error;
 		const bug = bugs.has(code);
 		const fields: Record<string, unknown> = { effect, error: message };
-		if (bug && cause !== undefined) fields.stack = describe(cause);
+		if (bug && cause !== undefined) fields.stack = stackOf(cause);
 		const isOrdinary = isDeclaredError(error) || code === 'FLOTILLA_CANCELLED';
 		const level = isAdmissionRejection(error)
 			? 'debug'
@@ -444,7 +443,7 @@ export class CallPipeline {
 	}
 
 	/** Counts and traces a rejected call. Logs it only at a low level, because an overload causes many. */
-	#rejected(
+	#reportRejection(
 		target: Registered | undefined,
 		parent: Context | undefined,
 		startMs: number,
@@ -570,7 +569,7 @@ class PendingCall implements Expiring {
 	slot = -1;
 	after: Expiring | undefined = undefined;
 	before: Expiring | undefined = undefined;
-	readonly #caller: CallPipeline;
+	readonly #pipeline: CallPipeline;
 	readonly #target: Registered;
 	readonly #opened: OpenedCall;
 	readonly #startMs: number;
@@ -581,14 +580,14 @@ class PendingCall implements Expiring {
 	#isQueued = false;
 
 	constructor(
-		caller: CallPipeline,
+		pipeline: CallPipeline,
 		target: Registered,
 		opened: OpenedCall,
 		startMs: number,
 		resolve: (value: unknown) => void,
 		reject: (error: unknown) => void,
 	) {
-		this.#caller = caller;
+		this.#pipeline = pipeline;
 		this.#target = target;
 		this.#opened = opened;
 		this.#startMs = startMs;
@@ -599,7 +598,7 @@ class PendingCall implements Expiring {
 
 	begin(): void {
 		const { call, release } = this.#opened;
-		this.#caller.deadlines.add(this);
+		this.#pipeline.deadlines.add(this);
 		// Only a call that can be cancelled has a `release`.
 		if (release !== undefined) {
 			call.cancellation.subscribe((reason) => {
@@ -618,10 +617,10 @@ class PendingCall implements Expiring {
 		try {
 			const checked = schema.check(value);
 			if (checked instanceof Promise) {
-				checked.then(use).catch((error: unknown) => this.#failed(error));
+				checked.then(use).catch((error: unknown) => this.#onThrown(error));
 			} else use(checked);
 		} catch (error) {
-			this.#failed(error);
+			this.#onThrown(error);
 		}
 	}
 
@@ -631,7 +630,7 @@ class PendingCall implements Expiring {
 		const error =
 			why === 'deadline'
 				? deadlineError(call.operation, effect)
-				: drainTimeoutError(call.operation, effect, this.#caller.limits.drainMs);
+				: drainTimeoutError(call.operation, effect, this.#pipeline.limits.drainMs);
 		this.#fail(error);
 		call.cancellation.cancel(error);
 	}
@@ -647,7 +646,7 @@ class PendingCall implements Expiring {
 	/** Comes after the validation, whose copy of the input the caller cannot change while the call waits. */
 	#admit(input: unknown): void {
 		const { call } = this.#opened;
-		const admitted = this.#target.isRemote ? undefined : this.#caller.admission?.admit(call);
+		const admitted = this.#target.isRemote ? undefined : this.#pipeline.admission?.admit(call);
 		if (admitted === undefined) {
 			this.#run(input);
 			return;
@@ -671,11 +670,11 @@ class PendingCall implements Expiring {
 			if (isThenable(result)) {
 				result.then(
 					(value) => this.#afterRun(value),
-					(error: unknown) => this.#failed(error),
+					(error: unknown) => this.#onThrown(error),
 				);
 			} else this.#afterRun(result);
 		} catch (error) {
-			this.#failed(error);
+			this.#onThrown(error);
 		}
 	}
 
@@ -715,30 +714,30 @@ class PendingCall implements Expiring {
 		this.#fail(invalid('FLOTILLA_OUTPUT_INVALID', call.operation, 'The output', issues, effect));
 	}
 
-	#failed(thrown: unknown): void {
+	#onThrown(thrown: unknown): void {
 		const { call } = this.#opened;
 		// A handler may crash after its deadline, too.
-		if (this.#responded) this.#caller.reportBug(call, failureOf(call, thrown));
+		if (this.#responded) this.#pipeline.reportBug(call, failureOf(call, thrown));
 		else this.#fail(failureOf(call, thrown));
 	}
 
 	#respond(value: unknown): void {
 		if (this.#responded) return;
 		this.#responded = true;
-		this.#caller.deadlines.remove(this);
+		this.#pipeline.deadlines.remove(this);
 		this.#reportReplay();
 		this.#resolve(value);
-		this.#caller.finished(this.#opened, this.#startMs, undefined);
+		this.#pipeline.finished(this.#opened, this.#startMs, undefined);
 	}
 
 	#fail(thrown: unknown): void {
 		if (this.#responded) return;
 		this.#responded = true;
-		this.#caller.deadlines.remove(this);
-		const error = varyingOf(this.#opened.call, thrown);
+		this.#pipeline.deadlines.remove(this);
+		const error = explainKeyReuse(this.#opened.call, thrown);
 		if (isDeclaredError(error)) this.#reportReplay();
 		this.#reject(error);
-		this.#caller.finished(this.#opened, this.#startMs, error);
+		this.#pipeline.finished(this.#opened, this.#startMs, error);
 	}
 
 	#reportReplay(): void {

@@ -14,16 +14,16 @@ import type { JobLink } from './job-link.ts';
 
 /** Runs the calls of other instances. */
 export class CallServer {
-	readonly #caller: CallPipeline;
+	readonly #pipeline: CallPipeline;
 
-	constructor(caller: CallPipeline) {
-		this.#caller = caller;
+	constructor(pipeline: CallPipeline) {
+		this.#pipeline = pipeline;
 	}
 
 	/** Handles a call request. Sends exactly one response, even after a failure. */
 	call(body: Uint8Array, incoming: IncomingRequest): void {
 		const request = decodeRequest(body);
-		const operation = this.#caller.localOperation(request.to);
+		const operation = this.#pipeline.localOperation(request.to);
 		try {
 			this.#checkClaims(incoming.peer, request, operation);
 		} catch (error) {
@@ -48,7 +48,7 @@ export class CallServer {
 		if (peer.certified === undefined || operation === undefined) return;
 		const coordinator = transaction?.split('/')[0];
 		if (coordinator !== undefined) checkServes(peer, coordinator, 'add to its transactions');
-		this.#caller.mesh?.checkClaims(peer.certified, request, operation);
+		this.#pipeline.mesh?.checkClaims(peer.certified, request, operation);
 	}
 
 	/** It is not async, which would keep the request and the options until the response: see `OpenedCall`. */
@@ -74,7 +74,7 @@ export class CallServer {
 		};
 		try {
 			const options = optionsOf(request, cancellation, incoming, onReplay);
-			this.#caller.invoke(operation, request.input, options).then(reply, fail);
+			this.#pipeline.invoke(operation, request.input, options).then(reply, fail);
 		} catch (error) {
 			fail(error);
 		}
@@ -90,7 +90,7 @@ export class CallServer {
 		const options = optionsOf(request, cancellation, incoming);
 		const flow = new ItemFlow(incoming, cancellation, credit);
 		try {
-			const items = this.#caller.stream(operation, input, options)[Symbol.asyncIterator]();
+			const items = this.#pipeline.stream(operation, input, options)[Symbol.asyncIterator]();
 			const cancel = (code: string): void => {
 				// A reader may leave a stream early, which is no failure, as within one process.
 				if (code === 'FLOTILLA_CANCELLED') void items.return?.();

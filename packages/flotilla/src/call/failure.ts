@@ -45,7 +45,7 @@ export function invalid(
  * The error for a handler that called a command with another input than on an earlier try. The callee only
  * sees that a key, which was derived for the handler, is used again. Returns other errors unchanged.
  */
-export function varyingOf({ inner, operation }: CallContext, error: unknown): unknown {
+export function explainKeyReuse({ inner, operation }: CallContext, error: unknown): unknown {
 	if (inner === undefined || !isFlotillaError(error, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED'))
 		return error;
 	const { address } = operation;
@@ -86,12 +86,12 @@ function checkedAtOnce(type: DeclaredErrorType, data: unknown): Checked {
 	try {
 		return checkNow(type.data, data);
 	} catch (error) {
-		return { issues: [{ path: '', message: `its schema threw ${describe(error)}` }] };
+		return { issues: [{ path: '', message: `its schema threw ${stackOf(error)}` }] };
 	}
 }
 
 /** A thrown value as text for a log, with the causes of an error. */
-export function describe(thrown: unknown): string {
+export function stackOf(thrown: unknown): string {
 	try {
 		// The message of a failed `fetch` says nothing; its cause does.
 		return withCauses(thrown)

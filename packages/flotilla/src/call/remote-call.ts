@@ -36,7 +36,7 @@ export function remoteHandler(
 ): (input: never, call: CallContext) => unknown {
 	const service = instances.service(`${operation.service}@${operation.version}`);
 	const parts = { host, limits: instances.limits, deadlines, service };
-	const single = { ...parts, send: ask };
+	const single = { ...parts, send: sendCall };
 	const streaming = { ...parts, send: openStream };
 	if (!operation.streaming) return (_input, call) => untilResponse(single, call);
 	return async function* (_input, call) {
@@ -88,7 +88,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 	});
 }
 
-function ask(
+function sendCall(
 	connection: ClientConnection,
 	call: CallContext,
 	outcome: AttemptOutcome<unknown>,

@@ -19,7 +19,7 @@ import { DeferredResults, resultDeferred } from './deferred-results.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { ended, follow, type InFlightCommand, isCancelled } from './in-flight-command.ts';
-import type { Ending, Idempotency, UnitOfWork } from './unit-of-work.ts';
+import type { Idempotency, TransactionOptions, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
 interface CommandRun {
@@ -65,10 +65,10 @@ export class CommandRunner {
 	transaction<T>(
 		call: CallContext,
 		work: (t: Writer) => Promise<T> | T,
-		ending: Ending = { branch: call.branch },
+		options: TransactionOptions = { branch: call.branch },
 	): Promise<T> {
 		const run = this.#runs.get(call);
-		return this.#transact(call, run && recordingResult<T>(call, run), work, ending);
+		return this.#transact(call, run && recordingResult<T>(call, run), work, options);
 	}
 
 	/**
@@ -87,11 +87,11 @@ export class CommandRunner {
 		call: CallContext,
 		idempotency: Idempotency<T> | undefined,
 		work: (t: Writer) => Promise<T> | T,
-		ending: Ending,
+		options: TransactionOptions,
 	): Promise<T> {
 		const command = checkMayBegin(call);
 		command.on('begin');
-		const transaction = this.#unit.transaction(call, idempotency, work, ending);
+		const transaction = this.#unit.transaction(call, idempotency, work, options);
 		command.transaction = transaction;
 		let outcome: Awaited<typeof transaction>;
 		try {

@@ -54,8 +54,7 @@ export interface Idempotency<T> {
 	readonly isExpectedNew?: boolean;
 }
 
-/** How a transaction ends. */
-export interface Ending {
+export interface TransactionOptions {
 	/** Prepares it as a part of a transaction of another service, which decides about it. */
 	readonly branch?: Branch | undefined;
 	/** See `Isolation`. */
@@ -134,10 +133,10 @@ export class UnitOfWork {
 		context: Context,
 		once: Idempotency<T> | undefined,
 		work: (t: Writer) => Promise<T> | T,
-		{ branch, isolation }: Ending = {},
+		{ branch, isolation }: TransactionOptions = {},
 	): Promise<Outcome<T>> {
 		const { database, host, admission } = this.#parts;
-		return this.#recorded(context, this.#writes, async () => {
+		return this.#traced(context, this.#writes, async () => {
 			const entered = admission?.enterDatabase(context, 'command');
 			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];
@@ -198,7 +197,7 @@ export class UnitOfWork {
 			if (entered === undefined) return snapshot(use);
 			return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
 		};
-		return this.#recorded(context, this.#reads, () =>
+		return this.#traced(context, this.#reads, () =>
 			this.snapshot(
 				async (session) => {
 					rejectCancelled(context);
@@ -256,7 +255,7 @@ export class UnitOfWork {
 		for (const { members } of parts) Object.assign(t, members);
 	}
 
-	async #recorded<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {
+	async #traced<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {
 		if (context.inTransaction) {
 			const { name } = this.#parts.contract;
 			const message = `The service '${name}' opened a transaction inside a transaction.`;

@@ -82,7 +82,7 @@ interface PipelineParts {
  */
 export class OperationPipeline {
 	readonly #fleet: Fleet;
-	readonly #cpu: AdmissionControl;
+	readonly #processAdmission: AdmissionControl;
 	#verify: Verifier | undefined;
 	#rates: Rates;
 	readonly #attempts: Attempts;
@@ -91,7 +91,7 @@ export class OperationPipeline {
 
 	constructor({ fleet, admission, limits, verify, rates }: PipelineParts) {
 		this.#fleet = fleet;
-		this.#cpu = admission;
+		this.#processAdmission = admission;
 		this.#verify = verify;
 		this.#rates = rates;
 		this.#attempts = new Attempts(fleet.host.clock, limits);
@@ -140,7 +140,8 @@ export class OperationPipeline {
 		const wait = hasExpired ? undefined : this.#outcomeWaits.get(operation);
 		if (wait === undefined) return this.awaitTurn(operation, request);
 		const arrival = this.#newRequest(operation, request);
-		const rejection = wait.admission.rejectionOf(arrival) ?? this.#cpu.rejectionOf(arrival);
+		const rejection =
+			wait.admission.rejectionOf(arrival) ?? this.#processAdmission.rejectionOf(arrival);
 		if (rejection !== undefined) throw rejection;
 		return undefined;
 	}
@@ -181,7 +182,7 @@ export class OperationPipeline {
 		const { clock } = this.#fleet.host;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < record.turnEndMs || record.keepsTurn) return undefined;
-		const admitted = this.#cpu.admit(this.#newRequest(operation, request));
+		const admitted = this.#processAdmission.admit(this.#newRequest(operation, request));
 		if (admitted === undefined) record.turnEndMs = nowMs + admissionLimits.turnMs;
 		return admitted?.then((waitedMs) => {
 			if (gone.reason !== undefined) throw gone.reason;
@@ -225,7 +226,7 @@ export class OperationPipeline {
 	}
 
 	#callNow(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
-		const caller = callerOf(operation, admission, this.#fleet.limits);
+		const caller = takeOrigin(operation, admission, this.#fleet.limits);
 		const accountField = operation.http?.limitAttemptsBy;
 		if (accountField === undefined) return this.#fleet.invoke(operation, input, caller);
 		return accountIn(input, operation, accountField).then((name) =>
@@ -251,7 +252,7 @@ export class OperationPipeline {
 			// A replay causes no work, and its outcome may have been there for a long time.
 			if (record.isReplay) place.withdraw();
 			const resultMs = host.clock.monotonicMs();
-			const caller = callerOf(operation, admission, limits);
+			const caller = takeOrigin(operation, admission, limits);
 			// The wait for an outcome may outlast the timeout of the contract, but not that of the client.
 			const watcher = { ...caller, timeoutMs: request.timeoutMs && caller.timeoutMs };
 			const last = await awaitOutcome(this.#fleet, wait, first, watcher, waitMs);
@@ -294,7 +295,7 @@ export class OperationPipeline {
 		const values = this.#fleet.stream(
 			operation,
 			input,
-			callerOf(operation, admission, this.#fleet.limits),
+			takeOrigin(operation, admission, this.#fleet.limits),
 		);
 		return this.#streams.open(values, this.#readerOf(admission));
 	}
@@ -373,7 +374,7 @@ function timeoutOf(
 }
 
 /** Charges the wait of the request to this call. */
-function callerOf(
+function takeOrigin(
 	operation: Operation,
 	{ principal, hasExpired, request }: Admission,
 	limits: Fleet['limits'],

@@ -87,7 +87,7 @@ export class Emitter implements TransactionPart {
 		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
 		this.#parts.unit.onAppended();
-		if (wasPrepared) this.dispatcher?.number();
+		if (wasPrepared) this.dispatcher?.numberSoon();
 		else this.dispatcher?.wake(log.stored, keys);
 		this.#parts.unit.database.notify(messageOf(keys));
 	}

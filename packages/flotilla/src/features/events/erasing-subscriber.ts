@@ -1,4 +1,4 @@
-import { describe } from '../../call/failure.ts';
+import { stackOf } from '../../call/failure.ts';
 import type { EventType } from '../../contract/compile-events.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { sql } from '../../database/sql.ts';
@@ -60,7 +60,7 @@ export function respectingErasure(type: EventType, handler: AnySubscriber): AnyS
 
 /** Removes the texts of personal fields from an error, which goes to logs and to the row of a parked key. */
 export function redacted(error: unknown, personal: unknown): unknown {
-	const [message, stack] = [stringOf(error), describe(error)];
+	const [message, stack] = [stringOf(error), stackOf(error)];
 	const quoted = textsIn(personal)
 		.filter((text) => message.includes(text) || stack.includes(text))
 		.sort((left, right) => right.length - left.length);

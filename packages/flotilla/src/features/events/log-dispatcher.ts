@@ -74,7 +74,7 @@ export class LogDispatcher {
 			clock,
 			telemetry,
 			limits: parts.limits,
-			isInCharge: () => this.#delivers && (this.#lastPoll?.share.index ?? 0) === 0,
+			isInCharge: () => this.#isDelivering && (this.#lastPoll?.share.index ?? 0) === 0,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
 		this.#readers = new BackgroundTask({
@@ -116,12 +116,12 @@ export class LogDispatcher {
 	 * @param keys The ordering keys of the commit, if they are known.
 	 */
 	wake(events: readonly StoredEvent[] = [], keys: readonly string[] = []): void {
-		if (this.#isReplicated) this.number();
+		if (this.#isReplicated) this.numberSoon();
 		else this.#offer(events, keys);
 	}
 
 	/** Called when events may have been committed without positions. */
-	number(): void {
+	numberSoon(): void {
 		this.#hasPending = true;
 		if (this.#parts.database.shared) this.#numbering.wake();
 		else this.#offer([]);
@@ -159,14 +159,14 @@ export class LogDispatcher {
 	#polled(poll: Poll): void {
 		const last = this.#lastPoll;
 		this.#lastPoll = poll;
-		if (poll.hasPending) this.number();
+		if (poll.hasPending) this.numberSoon();
 		if (last === undefined) this.#readers.start();
 		else if (!isSameShare(last.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
 		else for (const queue of this.#queues.values()) queue.polled(poll.head);
 		this.#hasLostClaim = false;
 	}
 
-	get #delivers(): boolean {
+	get #isDelivering(): boolean {
 		return this.#readers.isActive;
 	}
 
@@ -189,7 +189,7 @@ export class LogDispatcher {
 	/** Assigns positions to pending events, and hands them to the readers. */
 	async #number(): Promise<void> {
 		const { database } = this.#parts;
-		if (this.#isReplicated && !this.#delivers) return;
+		if (this.#isReplicated && !this.#isDelivering) return;
 		const isKnown = this.#hasPending;
 		this.#hasPending = false;
 		if (isKnown || (await singleStatement(database, 'snapshot', hasPending))) {
@@ -197,7 +197,7 @@ export class LogDispatcher {
 				numberPending(session, database.dialect),
 			);
 			if (numbered.length > 0 || !this.#isReplicated) this.#offer(numbered);
-			if (numbered.length === eventLimits.numberingBatchSize) this.number();
+			if (numbered.length === eventLimits.numberingBatchSize) this.numberSoon();
 			if (!this.#isReplicated) database.notify('[]');
 		}
 		// A notification of another instance may be lost.
@@ -206,7 +206,7 @@ export class LogDispatcher {
 
 	async #findReaders(): Promise<void> {
 		const readers = await this.#parts.database.snapshot(listReaders, 'read-committed');
-		if (!this.#delivers) return;
+		if (!this.#isDelivering) return;
 		this.#policies = new Map(readers.map(({ reader, retry }) => [reader, retry]));
 		for (const { reader, events = [] } of readers) {
 			const queue = this.#queues.get(reader);
@@ -225,7 +225,7 @@ export class LogDispatcher {
 		let delayMs = 0;
 		try {
 			await this.#closeQueue(reader);
-			if (!this.#delivers) return;
+			if (!this.#isDelivering) return;
 			const share = this.#lastPoll?.share;
 			const claim: Claim | undefined = share && { ...share, holder: this.#uniqueName() };
 			const cursor = await database.transaction(
@@ -233,7 +233,7 @@ export class LogDispatcher {
 				'read-committed',
 			);
 			for (const backfill of cursor?.backfills ?? []) this.#report(reader, backfill);
-			if (!this.#delivers || cursor === undefined || cursor.events.length === 0) return;
+			if (!this.#isDelivering || cursor === undefined || cursor.events.length === 0) return;
 			const { events, position, head } = cursor;
 			const subscriber = subscriberOf(reader);
 			const parts = {

@@ -83,7 +83,7 @@ interface KeyQueue {
 	/** The next events, in order. */
 	readonly waiting: StoredEvent[];
 	/** Positions of events that did not fit into memory. */
-	readonly left: number[];
+	readonly overflow: number[];
 	/** The position of the next event. Only missed events come before it. */
 	next: number;
 	/** The number of consecutive failures of the first event. */
@@ -102,7 +102,7 @@ function newQueue(key: string, isParked: boolean, next: number): KeyQueue {
 		isParked,
 		next,
 		waiting: [],
-		left: [],
+		overflow: [],
 		attempts: 0,
 		isRetry: false,
 		error: '',
@@ -131,7 +131,7 @@ export class ReaderQueue {
 	/** Queues that the loop must park, refill or release. */
 	readonly #unsettled: KeyQueue[] = [];
 	/** The number of events in memory. */
-	#held = 0;
+	#buffered = 0;
 	#inFlight = 0;
 	/** Whether keys may be parked; unknown before the first poll. */
 	#mayHaveParked = true;
@@ -235,7 +235,7 @@ export class ReaderQueue {
 
 	#canTake(events: readonly StoredEvent[]): boolean {
 		if (!this.#task.isActive || this.#task.isRunning || this.#mayHaveParked) return false;
-		if (this.#held + events.length > eventLimits.readAhead) return false;
+		if (this.#buffered + events.length > eventLimits.readAhead) return false;
 		if (this.#parts.faults?.strikes('point.small-batch') === true) return false;
 		const { read } = this.#progress;
 		return events[0]?.position === read + 1 && events.at(-1)?.position === read + events.length;
@@ -290,7 +290,7 @@ export class ReaderQueue {
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#readDueMs) return;
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
-		const count = Math.min(most, eventLimits.readAhead - this.#held);
+		const count = Math.min(most, eventLimits.readAhead - this.#buffered);
 		if (count <= 0) return;
 		// Polls notify a share of new events, so it reads unasked only to notice that it has lost its claim.
 		if (this.claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
@@ -322,20 +322,20 @@ export class ReaderQueue {
 		if (queue === undefined) {
 			const { orderingKey: key, position: next } = event;
 			this.#begin({ ...newQueue(key, false, next), waiting: [event] });
-			this.#held++;
-		} else if (queue.waiting.length < eventLimits.readAheadPerKey && queue.left.length === 0) {
+			this.#buffered++;
+		} else if (queue.waiting.length < eventLimits.readAheadPerKey && queue.overflow.length === 0) {
 			queue.waiting.push(event);
-			this.#held++;
-		} else queue.left.push(event.position);
+			this.#buffered++;
+		} else queue.overflow.push(event.position);
 	}
 
 	#begin(queue: KeyQueue): void {
 		this.#queues.set(queue.key, queue);
 		this.#ready.push(queue);
-		this.#run();
+		this.#deliverReady();
 	}
 
-	#run(): void {
+	#deliverReady(): void {
 		while (this.#inFlight < this.#parts.limits.subscriberConcurrency && this.#task.isActive) {
 			const queue = this.#ready.shift();
 			if (queue === undefined) return;
@@ -361,7 +361,7 @@ export class ReaderQueue {
 			this.#failed(queue, event, error);
 		}
 		this.#inFlight--;
-		this.#run();
+		this.#deliverReady();
 		if (this.#inFlight === 0) this.#idle?.();
 	}
 
@@ -378,16 +378,16 @@ export class ReaderQueue {
 	}
 
 	#delivered(queue: KeyQueue, event: StoredEvent): void {
-		const wasFull = this.#held >= eventLimits.readAhead;
+		const wasFull = this.#buffered >= eventLimits.readAhead;
 		queue.waiting.shift();
 		queue.attempts = 0;
 		queue.isRetry = false;
 		queue.delayMs = 0;
 		queue.next = Math.max(queue.next, event.position + 1);
-		this.#held--;
+		this.#buffered--;
 		if (!queue.isParked) this.#progress.seen(event.position);
 		if (queue.waiting.length > 0) this.#ready.push(queue);
-		else if (queue.isParked || queue.left.length > 0) this.#settleSoon(queue);
+		else if (queue.isParked || queue.overflow.length > 0) this.#settleSoon(queue);
 		else this.#queues.delete(queue.key);
 		if (wasFull) this.#task.wake();
 	}
@@ -431,7 +431,7 @@ export class ReaderQueue {
 		if (!this.#task.isActive) return;
 		queue.timer = this.#parts.clock.setTimer(delayMs, () => {
 			this.#ready.push(queue);
-			this.#run();
+			this.#deliverReady();
 		});
 		queue.timer.keepAlive(false);
 	}
@@ -450,21 +450,21 @@ export class ReaderQueue {
 		if (attempts === 0 && isParked && (await this.#refill(queue))) return;
 		const isDone = attempts === 0 && isParked;
 		const nextAtMs = delayMs === undefined ? neverMs : clock.wallMs() + delayMs;
-		const position = Math.max(queue.waiting[0]?.position ?? queue.left[0] ?? 0, queue.next);
+		const position = Math.max(queue.waiting[0]?.position ?? queue.overflow[0] ?? 0, queue.next);
 		await database.transaction(async (session) => {
 			await holdClaim(session, reader, this.claim);
 			if (isDone) await releaseKey(session, { reader, key, events: this.events });
 			else await parkKey(session, reader, { key, position, attempts, nextAtMs, error });
 		}, 'read-committed');
 		this.#queues.delete(key);
-		this.#held -= queue.waiting.length;
+		this.#buffered -= queue.waiting.length;
 		this.#parts.onState?.(isDone ? 'event.released' : 'event.parked');
 		if (isDone) return;
 		this.#parkedDueMs = Math.min(this.#parkedDueMs, nextAtMs);
 		if (attempts > 0 && (!isParked || attempts === 1 || delayMs === undefined)) this.#report(queue);
 		if (isParked) return;
 		for (const event of queue.waiting) this.#progress.seen(event.position);
-		for (const left of queue.left) this.#progress.seen(left);
+		for (const skipped of queue.overflow) this.#progress.seen(skipped);
 	}
 
 	#report({ key, waiting, attempts, error, delayMs }: KeyQueue): void {
@@ -496,9 +496,9 @@ export class ReaderQueue {
 		);
 		if (events.length === 0) return false;
 		queue.waiting.push(...events);
-		this.#held += events.length;
+		this.#buffered += events.length;
 		this.#ready.push(queue);
-		this.#run();
+		this.#deliverReady();
 		return true;
 	}
 

@@ -1,4 +1,4 @@
-import { describe } from '../../call/failure.ts';
+import { stackOf } from '../../call/failure.ts';
 import type { Logger } from '../../call/logger.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
@@ -134,14 +134,15 @@ function forwarded(
 			type.address,
 			{
 				service: name,
-				deliver: async (event) => publish(impersonal(type, inCurrentVersion(type, event))),
+				deliver: async (event) =>
+					publish(withoutPersonalFields(type, inCurrentVersion(type, event))),
 			},
 		]),
 	);
 }
 
 /** No erasure reaches a broker. An emitter whose app lacks this outbound connector takes it for a subscriber, and reveals the fields. */
-function impersonal({ personal }: EventType, event: StoredEvent): StoredEvent {
+function withoutPersonalFields({ personal }: EventType, event: StoredEvent): StoredEvent {
 	if (personal === undefined) return event;
 	return { ...event, data: JSON.stringify(splitPersonal(JSON.parse(event.data), personal).rest) };
 }
@@ -212,7 +213,7 @@ async function deliver(
 		ended('ok');
 	} catch (error) {
 		const { code = 'exception' } = (error ?? {}) as { code?: unknown };
-		ended(String(code), { error: stringOf(error), stack: describe(error) });
+		ended(String(code), { error: stringOf(error), stack: stackOf(error) });
 		host.onHandlerError?.(`${service.contract.name} on ${type.address}`, error);
 		throw error;
 	}

@@ -1,4 +1,4 @@
-import { describe } from '../../call/failure.ts';
+import { stackOf } from '../../call/failure.ts';
 import { runInContext } from '../../context/current.ts';
 import { runTag } from '../../database/reading.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
@@ -176,7 +176,7 @@ export class SagaRecorder {
 			delayMs: hasFailed ? 0 : decision.delayMs,
 			attempts,
 			counted,
-			error: storableText(describe(decision.error).slice(0, sagaLimits.errorLength)),
+			error: storableText(stackOf(decision.error).slice(0, sagaLimits.errorLength)),
 		};
 		try {
 			await this.#enter(saga, journal, next);

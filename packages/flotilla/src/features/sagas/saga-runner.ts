@@ -149,7 +149,7 @@ export class SagaRunner {
 		const stepsBefore = journal.size;
 		this.#reportState(saga);
 		const attempt = (): Promise<Ending> => this.#attempt(saga, running);
-		const ending = await (saga.isRetry ? this.#recorded(saga, journal, attempt) : attempt());
+		const ending = await (saga.isRetry ? this.#withAttemptLog(saga, journal, attempt) : attempt());
 		const { reason } = running.calls.call.cancellation;
 		const failures = ending.type === 'failed' ? [ending, ...(ending.others ?? [])] : [];
 		const isLost = isLostSaga(reason) || failures.some(({ error }) => isLostSaga(error));
@@ -191,7 +191,7 @@ export class SagaRunner {
 	}
 
 	/** Records an attempt before it runs. Crashes count only while the saga makes no progress. */
-	async #recorded(
+	async #withAttemptLog(
 		{ id, run }: OwnedSaga,
 		journal: Journal,
 		attempt: () => Promise<Ending>,

@@ -15,6 +15,7 @@ import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
+import type { LogLevel } from '../host/logs.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
@@ -314,24 +315,20 @@ export class CallPipeline {
 		const isExternal = options?.isExternal ?? false;
 		const peer =
 			parent instanceof CallContext ? parent.service : (options?.remote?.peer ?? options?.peer);
-		const forbidden = target.isRemote
+		const denial = target.isRemote
 			? undefined
-			: this.mesh?.denial(peer, operation.service, operation.name);
-		if (forbidden !== undefined) return forbidden;
-		const unauthorized =
-			isExternal && !target.isRemote ? authorizationError(operation, principal) : undefined;
-		if (unauthorized !== undefined) return unauthorized;
+			: this.#denial(operation, peer, principal, isExternal);
+		if (denial !== undefined) return denial;
 		if (isExternal && options?.principal && !options.remote)
 			this.mesh?.authenticated(options.principal);
 		const consistency = options?.consistency;
-		const badLevel = consistency === undefined ? undefined : levelError(operation, consistency);
-		if (badLevel !== undefined) return badLevel;
-		const forged = forgedKeyError(operation, principal, parent, options);
-		if (forged !== undefined) return forged;
+		const badOption =
+			levelError(operation, consistency) ?? forgedKeyError(operation, principal, parent, options);
+		if (badOption !== undefined) return badOption;
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
 		const timeoutMs = options?.timeoutMs ?? operation.timeoutMs ?? this.limits.callTimeoutMs;
-		// `JobCalls` keeps the time of a job.
+		// `JobCalls` enforces the timeout of a job.
 		const ownMs = options?.job === undefined ? startMs + timeoutMs : Infinity;
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
@@ -375,14 +372,22 @@ export class CallPipeline {
 			logger: target.logger,
 		});
 		const activity = target.activities.of(call.peer, options);
-		if (cause === undefined) return new OpenedCall(call, activity, options, followed?.release);
-		const listener = (reason: FlotillaError): void => cancellation.cancel(reason);
-		cause.subscribe(listener);
-		const release = (): void => {
-			followed?.release();
-			cause.unsubscribe(listener);
-		};
+		const release =
+			cause === undefined
+				? followed?.release
+				: forwardCancellation(cause, cancellation, followed?.release);
 		return new OpenedCall(call, activity, options, release);
+	}
+
+	/** Checks the rules of the mesh, and the scopes of a caller from outside. */
+	#denial(
+		operation: Operation,
+		peer: string | undefined,
+		principal: Principal | undefined,
+		isExternal: boolean,
+	): FlotillaError | undefined {
+		const denial = this.mesh?.denial(peer, operation.service, operation.name);
+		return denial ?? (isExternal ? authorizationError(operation, principal) : undefined);
 	}
 
 	get deadlines(): Deadlines {
@@ -412,18 +417,9 @@ export class CallPipeline {
 		if (error.effect === 'none') call.tookNoEffect();
 		if (!isDeclaredError(error)) call.inner?.unresolved();
 		const { code, message, effect, cause } = error;
-		const bug = bugs.has(code);
 		const fields: Record<string, unknown> = { effect, error: message };
-		if (bug && cause !== undefined) fields.stack = stackOf(cause);
-		const isOrdinary = isDeclaredError(error) || code === 'FLOTILLA_CANCELLED';
-		const level = isAdmissionRejection(error)
-			? 'debug'
-			: isOrdinary
-				? 'info'
-				: bug
-					? 'error'
-					: 'warn';
-		activity.ended(call.trace, startMs, code, fields, level);
+		if (bugs.has(code) && cause !== undefined) fields.stack = stackOf(cause);
+		activity.ended(call.trace, startMs, code, fields, logLevelOf(error));
 		this.reportBug(call, error);
 	}
 
@@ -471,6 +467,7 @@ export class CallPipeline {
 
 /** Rejects an unknown consistency level, and a weak one for a command. */
 function levelError({ kind, address }: Operation, level: unknown): FlotillaError | undefined {
+	if (level === undefined) return undefined;
 	if (kind === 'query' ? isConsistency(level) : level === 'strong') return undefined;
 	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
 	const message = `${address} did not run: its option 'consistency' is '${String(level)}', but must be ${allowed}.`;
@@ -506,6 +503,20 @@ function whileAllowed(mesh: Mesh | undefined, run: LocalOperation['run']): Local
 	};
 }
 
+/** Cancels `to` when `from` is cancelled. Returns a function that ends this, and calls `releaseSignal`. */
+function forwardCancellation(
+	from: Cancellation,
+	to: Cancellation,
+	releaseSignal: (() => void) | undefined,
+): () => void {
+	const listener = (reason: FlotillaError): void => to.cancel(reason);
+	from.subscribe(listener);
+	return () => {
+		releaseSignal?.();
+		from.unsubscribe(listener);
+	};
+}
+
 function nothing(): void {}
 
 const bugs: ReadonlySet<string> = new Set<ErrorCode>([
@@ -513,6 +524,12 @@ const bugs: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_OUTPUT_INVALID',
 	'FLOTILLA_NONDETERMINISTIC_RETRY',
 ]);
+
+function logLevelOf(error: DeclaredError | FlotillaError): LogLevel {
+	if (isAdmissionRejection(error)) return 'debug';
+	if (isDeclaredError(error) || error.code === 'FLOTILLA_CANCELLED') return 'info';
+	return bugs.has(error.code) ? 'error' : 'warn';
+}
 
 /** The command as a part of the one whose handler calls it. With its own key, it is independent. */
 function innerCommandOf(

@@ -21,7 +21,7 @@ import { jsonType } from './responses/json-responses.ts';
 import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';
 import type { PathFields } from './route-table.ts';
-import { patternOf, type Route } from './routes.ts';
+import { type Route, spellingTestOf } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
 
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
@@ -35,8 +35,8 @@ export class OperationHandler {
 	readonly #output: BoundOutput | undefined;
 	/** The request headers on which its responses depend; `''` for none. */
 	readonly #vary: string;
-	/** Matches its URLs, if a segment has more than a field, as in `{id}:cancel`. */
-	readonly #exactPath: RegExp | undefined;
+	/** Set if a segment has more than a field, as in `{id}:cancel`. */
+	readonly #isSpelledLiterally: ((url: string) => boolean) | undefined;
 
 	constructor(route: Route, parts: HandlerParts) {
 		const { limits, crossOrigin, transforms } = parts;
@@ -60,8 +60,8 @@ export class OperationHandler {
 		]
 			.filter(Boolean)
 			.join(', ');
-		this.#exactPath = /:|[^/]\{|\}[^/]/.test(http.path)
-			? new RegExp(`^${patternOf(http.path.replace(/\/$/, ''))}/?$`)
+		this.#isSpelledLiterally = /:|[^/]\{|\}[^/]/.test(http.path)
+			? spellingTestOf(http.path)
 			: undefined;
 		this.#cookie = OperationCookie.of(route, crossOrigin);
 		this.#transform = transforms.find(({ address }) => address === operation.address);
@@ -107,7 +107,12 @@ export class OperationHandler {
 		}
 		const traversal = traversalOf(request.url ?? '');
 		if (traversal !== undefined) malformed(traversal);
-		if (this.#exactPath !== undefined) checkExactPath(request.url ?? '', this.#exactPath, fields);
+		if (this.#isSpelledLiterally !== undefined) {
+			// The router decodes a path before it matches it, so the id `7%3Acancel` would reach `{id}:cancel`.
+			if (!this.#isSpelledLiterally(request.url ?? ''))
+				malformed('The path is ambiguous: it percent-encodes a fixed part of its route.');
+			rejectDotFields(fields);
+		}
 		if (request.method === 'HEAD' && operation.kind === 'command') {
 			const message = `${operation.address} is a command, which HEAD does not run.`;
 			throw new FlotillaError('FLOTILLA_METHOD_NOT_ALLOWED', message, {
@@ -250,11 +255,8 @@ export class OperationHandler {
 	}
 }
 
-/** The router decodes a path before it matches it, so the id `7%3Acancel` would reach `{id}:cancel`. */
-function checkExactPath(url: string, exact: RegExp, fields: PathFields): void {
-	if (!exact.test(url.split('?', 1)[0] ?? '')) {
-		malformed('The path is ambiguous: it percent-encodes a fixed part of its route.');
-	}
+/** A field can be `..` although its segment is not, as in `..:cancel`. */
+function rejectDotFields(fields: PathFields): void {
 	for (const value of Object.values(fields)) {
 		const traversal = traversalOf(`/${encodeURIComponent(value)}`);
 		if (traversal !== undefined) malformed(traversal);

@@ -2,7 +2,7 @@ import { malformed } from '@flotilla/http';
 import findMyWay from 'find-my-way';
 import { throwInvalidOptions } from './rejections.ts';
 import type { RequestContext } from './request-context.ts';
-import { patternOf } from './routes.ts';
+import { spellingTestOf } from './routes.ts';
 
 /** The decoded fields of a path, by name; `*` for the end of a path like `/files/*`. */
 export type PathFields = Readonly<Record<string, string>>;
@@ -38,9 +38,10 @@ export class RouteTable<Target> {
 			.replaceAll(':', '::')
 			.replaceAll(/\{([^}]+)\}(?=[^/])/g, ':$1(^[^]+)')
 			.replaceAll(/\{([^}]+)\}/g, ':$1');
+		const store = { target, isSpelledLiterally: spellingTestOf(path) };
 		for (const method of new Set(methods.includes('GET') ? [...methods, 'HEAD'] : methods)) {
 			try {
-				this.#router.on(method as findMyWay.HTTPMethod, pattern, () => {}, { target, path });
+				this.#router.on(method as findMyWay.HTTPMethod, pattern, () => {}, store);
 			} catch (cause) {
 				if (!/already declared/.test(String(cause))) throw cause;
 				throwInvalidOptions(`the route ${path} is already in use`, cause);
@@ -67,7 +68,7 @@ export class RouteTable<Target> {
 		const raw = url.split('?', 1)[0] ?? '';
 		// Other characters, such as a space in the name of a page, have no plain spelling.
 		if (!/%(?:2[de]|3[\da]|[46][\da-f]|[57][\da]|5f|7e)/i.test(raw)) return false;
-		const path = this.#router.find(method as findMyWay.HTTPMethod, url)?.store?.path;
-		return path !== undefined && !new RegExp(`^${patternOf(path)}$`).test(raw);
+		const store = this.#router.find(method as findMyWay.HTTPMethod, url)?.store;
+		return store?.isSpelledLiterally(url) === false;
 	}
 }

@@ -66,12 +66,18 @@ function rejectConflict(first: Route, { operation, http }: Route): void {
 }
 
 /** The source of a regular expression for the paths that a template such as `/orders/{id}` or `/files/*` stands for. */
-export function patternOf(path: string): string {
+function patternOf(path: string): string {
 	return path
 		.split(/\{[^}]+\}/)
 		.map((part) => RegExp.escape(part))
 		.join('[^/]+')
 		.replace(/\\\*$/, '.*');
+}
+
+/** Returns a test of whether a URL spells the fixed parts of a path template literally, without percent-encoding. */
+export function spellingTestOf(path: string): (url: string) => boolean {
+	const pattern = new RegExp(`^${patternOf(path.replace(/\/$/, ''))}/?$`);
+	return (url) => pattern.test(url.split('?', 1)[0] ?? '');
 }
 
 /** The methods of each path, for requests without a matching route. */

@@ -15,8 +15,6 @@ import { NodeLogs } from './logs.ts';
 import { nodeRandom } from './random.ts';
 
 export interface NodeHostOptions {
-	/** The file descriptor for log lines. Default: 2, standard error. */
-	readonly logFileDescriptor?: number;
 	/** The lowest level that is logged. Default: `info`. */
 	readonly logLevel?: LogLevel;
 	/** Makes `random` reproducible, for tests. `crypto` stays unpredictable. */
@@ -25,10 +23,10 @@ export interface NodeHostOptions {
 
 /** Creates the real host, on Node.js. */
 export function nodeHost(options: NodeHostOptions = {}): Host {
-	const { logFileDescriptor: fileDescriptor, logLevel: level, seed } = options;
+	const { logLevel: level, seed } = options;
 	const clock = new NodeClock();
 	const random = nodeRandom(seed);
-	const logs = new NodeLogs({ fileDescriptor, level });
+	const logs = new NodeLogs({ level });
 	const end = (reason: string, cause?: unknown): void => {
 		const { message: error, code, stack } = (cause ?? {}) as Partial<FlotillaError>;
 		const message = `the process ends, because ${reason}`;

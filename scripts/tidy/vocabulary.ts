@@ -17,6 +17,8 @@ const PRIVATE_WORDS: readonly (readonly [words: string, instead: string])[] = [
 	['refus(?:e|es|ed|ing|al|als)', 'reject'],
 	['pauses? (?:between|before|ms)|(?:longest|growing|first|random) pauses?', 'delay, backoff'],
 	['tries(?! (?:to|again)\\b)', 'attempts'],
+	['(?:earlier|first|each|another|failed) try', 'attempt'],
+	['(?:the|its|their) present', 'current, the current time'],
 	['tell(?:s|ing)?|told', 'report, log, notify'],
 	['(?:a|next|each|last|first) look(?![- ]?up)', 'poll'],
 	['(?:stands?|stood|standing) still', 'stalls'],

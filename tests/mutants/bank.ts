@@ -217,7 +217,7 @@ export const bank: readonly Mutant[] = [
 		simulations: [fleet],
 	},
 	{
-		name: 'a command inside a command is a new one on each try',
+		name: 'a command inside a command is a new one on each attempt',
 		story: 'Only callers from outside repeat commands, so what a handler calls needs no key.',
 		file: 'packages/flotilla/src/call/call-pipeline.ts',
 		changes: [

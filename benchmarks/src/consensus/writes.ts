@@ -4,7 +4,7 @@ import type { Observation } from '../harness/subject.ts';
 export const value = 'v'.repeat(256);
 export const names = ['a', 'b', 'c'];
 
-/** Begins a try every 50 ms, without waiting for earlier ones, and returns the first result. */
+/** Begins an attempt every 50 ms, without waiting for earlier ones, and returns the first result. */
 export async function firstSuccess<T>(attempt: () => Promise<T>): Promise<T> {
 	const first = Promise.withResolvers<[T]>();
 	let cause: unknown;

@@ -72,7 +72,7 @@ export async function meshCommand(verb: 'status' | 'rotate'): Promise<MeshStatus
 	return JSON.parse(await sh(`kubectl exec shop-mesh-0 -- ${command}`));
 }
 
-/** Waits until the mesh trusts only this authority. It must list exactly the present pods, and have denied nothing. */
+/** Waits until the mesh trusts only this authority. It must list exactly the current pods, and have denied nothing. */
 export async function awaitRotation(authority: string | undefined): Promise<void> {
 	await eventually(async () => {
 		const published = await sh('kubectl get configmap shop-mesh --output yaml');

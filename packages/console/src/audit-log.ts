@@ -9,7 +9,7 @@ export type Change = () => Promise<string | undefined>;
 const storedRejected = 'refused';
 
 interface Intent extends Pick<AuditEntry, 'subject' | 'action' | 'target'> {
-	/** The same for each try of a command. */
+	/** The same for each attempt of a command. */
 	readonly commandId: string;
 }
 

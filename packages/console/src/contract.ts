@@ -217,7 +217,7 @@ export const Console = contract('console', {
 			output: z.object({ mesh: MeshStatusSchema.nullable(), unreachable: z.array(z.string()) }),
 		},
 		faults: {
-			...get('faults', 'Lists the processes that can be broken, each with its present fault.'),
+			...get('faults', 'Lists the processes that can be broken, each with its current fault.'),
 			input: z.object({}),
 			output: z.object({
 				rows: z.array(
@@ -270,7 +270,7 @@ export const Console = contract('console', {
 			perSecond: z.int().min(1),
 			all: z.boolean().optional().describe('Must be true if the filter is empty.'),
 		}),
-		stopBulk: change('stop-bulk', 'Stops a bulk action after its present batch.', { id: name }),
+		stopBulk: change('stop-bulk', 'Stops a bulk action after its current batch.', { id: name }),
 		beginFault: change('begin-fault', 'Breaks a process for a while.', {
 			process: processName,
 			kind: FaultKind,

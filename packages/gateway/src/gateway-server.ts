@@ -39,7 +39,7 @@ export interface ServerOptions {
 }
 
 /**
- * The HTTP server of a gateway: checks the head of each request, measures it, and hands it to the router of the present
+ * The HTTP server of a gateway: checks the head of each request, measures it, and hands it to the router of the current
  * configuration. It does not listen; connections are handed to it.
  */
 export class GatewayServer {

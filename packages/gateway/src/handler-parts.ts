@@ -26,7 +26,7 @@ export interface LastingParts {
 	readonly isClosing: () => boolean;
 }
 
-/** The part of the present configuration that the handlers of routes need. */
+/** The part of the current configuration that the handlers of routes need. */
 export interface HandlerRules {
 	readonly addresses: ClientAddresses;
 	readonly crossOrigin: CrossOrigin | undefined;

@@ -205,7 +205,7 @@ export const fixedLimits = {
 	/** The longest `Prefer: wait` in seconds; a longer one counts as this. */
 	preferredWaitSeconds: 30,
 	/** How long a command with `awaitOutcome` waits for its current state when the client does not wait. */
-	presentStateMs: 1_000,
+	currentStateMs: 1_000,
 	/** How long an event stream waits for its first value before it sends its headers. */
 	firstEventMs: 1_000,
 	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been changed. */

@@ -82,7 +82,7 @@ export class RequestContext<
 	isReplay = false;
 	/** How long it has waited for turns since its last call began. */
 	waitedMs = 0;
-	/** The end of its present turn, on the monotonic clock. */
+	/** The end of its current turn, on the monotonic clock. */
 	turnEndMs: number = Number.NEGATIVE_INFINITY;
 	/** Whether that turn lasts until its next call begins. */
 	keepsTurn = false;

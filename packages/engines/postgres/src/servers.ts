@@ -6,7 +6,7 @@ import { parametersOf } from './url-parameters.ts';
 /** Three parts: all before the hosts, the hosts with their ports, the rest. */
 const PARTS = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)(.*)$/s;
 
-/** A URL, or a function that returns the one with the present credentials. */
+/** A URL, or a function that returns the one with the current credentials. */
 export type UrlSource = string | (() => string | Promise<string>);
 
 /**

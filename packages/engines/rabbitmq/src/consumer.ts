@@ -41,7 +41,7 @@ export class Consumer {
 	#probedMs = Number.NEGATIVE_INFINITY;
 	#failure: unknown;
 	#wake: (() => void) | undefined;
-	/** Resolves when the present reader has stopped. */
+	/** Resolves when the current reader has stopped. */
 	#reading: PromiseWithResolvers<void> | undefined;
 	#lingering: NodeJS.Timeout | undefined;
 

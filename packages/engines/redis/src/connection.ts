@@ -5,7 +5,7 @@ const SILENCE_MS = 5_000;
 
 /**
  * One connection, which is reopened after every failure: the name of the server may lead to a new primary by then.
- * It never repeats a script, because the first try may have taken effect.
+ * It never repeats a script, because the first attempt may have taken effect.
  */
 export class RedisConnection {
 	readonly #url: string;

@@ -17,7 +17,7 @@ export interface AdminEndpoint {
 	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
 	readonly forward?: boolean | undefined;
-	/** For a `url` that stands for several processes: returns their present addresses. Each request uses the first that responds. */
+	/** For a `url` that stands for several processes: returns their current addresses. Each request uses the first that responds. */
 	readonly resolve?: (() => Promise<readonly string[]>) | undefined;
 }
 

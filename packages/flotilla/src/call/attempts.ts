@@ -247,8 +247,8 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 		const { limits, service } = this.remote;
 		const failed = this.#failed;
 		const isFirst = failed.find((one) => isShed(call.operation, one.error))?.error === error;
-		const mayTry = isFirst && failed.length < limits.callAttempts;
-		const other = mayTry ? service.connectedBeside(new Set([overloaded])) : undefined;
+		const mayMove = isFirst && failed.length < limits.callAttempts;
+		const other = mayMove ? service.connectedBeside(new Set([overloaded])) : undefined;
 		const nowMs = this.#nowMs();
 		if (other !== undefined && service.budget.takeSpare(nowMs))
 			this.#sendUnlessCancelled(other, nowMs);

@@ -89,7 +89,7 @@ export class CallContext implements Context {
 	readonly input: unknown;
 	/** The input as the caller gave it. Digests use it, so that a retry after an update is still the same command. */
 	readonly sent: SentInput;
-	/** Whether the idempotency key is made here, so that no earlier try can have used it. */
+	/** Whether the idempotency key is made here, so that no earlier attempt can have used it. */
 	readonly hasNewKey: boolean;
 	/** Whether the caller may only get the result of an earlier attempt, because its token has expired. */
 	readonly onlyRecorded: boolean;
@@ -172,7 +172,7 @@ export class CallContext implements Context {
 	}
 
 	/**
-	 * Whether the same command may come from a guest on one try and from a signed-in caller on the next: it
+	 * Whether the same command may come from a guest on one attempt and from a signed-in caller on the next: it
 	 * is public, or the handler of such a command calls it.
 	 */
 	get takesGuests(): boolean {

@@ -194,7 +194,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 	};
 }
 
-/** @param isReplayed Whether the error was recorded for an earlier try. */
+/** @param isReplayed Whether the error was recorded for an earlier attempt. */
 export function encodeDeclaredError(code: string, data: unknown, isReplayed: boolean): string {
 	return JSON.stringify({ code, isReplayed: isReplayed || undefined, data });
 }

@@ -42,7 +42,7 @@ export function invalid(
 }
 
 /**
- * The error for a handler that called a command with another input than on an earlier try. The callee only
+ * The error for a handler that called a command with another input than on an earlier attempt. The callee only
  * sees that a key, which was derived for the handler, is used again. Returns other errors unchanged.
  */
 export function explainKeyReuse({ inner, operation }: CallContext, error: unknown): unknown {

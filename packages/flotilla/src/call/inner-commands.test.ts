@@ -16,7 +16,7 @@ const order = {
 const tried = (other: Partial<typeof order> = {}) =>
 	new InnerCommands({ ...order, ...other }, crypto);
 
-test('each try gives the same keys in the same order, and each call has its own', () => {
+test('each attempt gives the same keys in the same order, and each call has its own', () => {
 	const keysOf = (commands: InnerCommands): string[] =>
 		['charge', 'charge', 'ship'].map((name) => commands.begin(name, { name }).idempotencyKey);
 	const keys = keysOf(tried());

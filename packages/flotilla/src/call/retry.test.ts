@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type FailedTry, mayRetry } from './retry.ts';
+import { type FailedAttempt, mayRetry } from './retry.ts';
 
-const first: FailedTry = {
+const first: FailedAttempt = {
 	code: 'FLOTILLA_UNAVAILABLE',
 	attempts: 1,
 	attemptsMax: 3,
@@ -13,7 +13,7 @@ const first: FailedTry = {
 };
 
 test('a call without a response is retried as long as its caller waits', () => {
-	const table: readonly (readonly [Partial<FailedTry>, boolean])[] = [
+	const table: readonly (readonly [Partial<FailedAttempt>, boolean])[] = [
 		[{}, true],
 		[{ code: 'FLOTILLA_CONNECTION_LOST' }, true],
 		[{ code: 'FLOTILLA_DATABASE_UNAVAILABLE' }, true],

@@ -3,7 +3,7 @@ import type { ErrorCode } from '../errors/error-table.ts';
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 
 /** A failed attempt of a call between instances. */
-export interface FailedTry {
+export interface FailedAttempt {
 	readonly code: ErrorCode;
 	/** The number of attempts so far. */
 	readonly attempts: number;
@@ -26,7 +26,7 @@ export interface FailedTry {
  * because they would add to its load. Nor do errors from further down: they were retried there, and
  * retries at each level would multiply.
  */
-export function mayRetry(failed: FailedTry): boolean {
+export function mayRetry(failed: FailedAttempt): boolean {
 	const { code, attempts, attemptsMax, remainingMs, waitMs, hasResponse, isNested } = failed;
 	if (hasResponse || isNested || attempts >= attemptsMax || waitMs >= remainingMs) return false;
 	return isRetried(code);

@@ -20,7 +20,7 @@ export async function decode(operation: Operation, response: Response): Promise<
 	return checked(operation, output, jsonOf(operation, text), 'The response', isReplay);
 }
 
-/** Whether the response was recorded for an earlier try, perhaps by another version of the service. */
+/** Whether the response was recorded for an earlier attempt, perhaps by another version of the service. */
 function isReplayed({ headers }: Response): boolean {
 	return headers.has('idempotency-replayed');
 }

@@ -63,7 +63,7 @@ export interface PendingMigration {
  *
  * @throws {FlotillaError} `FLOTILLA_MIGRATION_CHANGED`, `FLOTILLA_MIGRATION_NOT_PORTABLE`, or
  *   `FLOTILLA_DATA_NEWER` when the database has tables of a newer platform; `FLOTILLA_MIGRATION_FAILED`
- *   when an embedded one has a prepared transaction, whose statements know the present tables.
+ *   when an embedded one has a prepared transaction, whose statements know the current tables.
  */
 export async function checkMigrations(
 	database: Database,

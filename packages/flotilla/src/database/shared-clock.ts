@@ -6,7 +6,7 @@ const postgresNow = sql`cast(floor(extract(epoch from statement_timestamp()) * 1
 const sqliteNow = sql`cast(round(unixepoch('now', 'subsec') * 1000) as integer)`;
 
 /**
- * The present in milliseconds since 1970, as a piece of SQL. Processes that share a database have different
+ * The current time in milliseconds since 1970, as a piece of SQL. Processes that share a database have different
  * clocks, so they all use that of its server, or of its members.
  */
 export function sharedNow(
@@ -18,7 +18,7 @@ export function sharedNow(
 	return serverNow(database.dialect);
 }
 
-/** The present by the clock of a database server. */
+/** The current time by the clock of a database server. */
 export function serverNow(dialect: Dialect): Sql {
 	return dialect === 'postgres' ? postgresNow : sqliteNow;
 }

@@ -63,7 +63,7 @@ class NodeTimer implements Timer {
 		this.#dueMs = performance.now() + delayMs;
 		this.#isShort = delayMs <= 10_000;
 		this.#callback = callback;
-		// Node.js drops the fractions of the delay and of the present time, so it may fire almost a millisecond early. A timer
+		// Node.js drops the fractions of the delay and of the current time, so it may fire almost a millisecond early. A timer
 		// that had to wait again would lose its place among those with the same delay.
 		const wholeMs = Math.min(Math.max(0, Math.ceil(delayMs)) + 1, delayMsMax);
 		this.#handle = setTimeout(NodeTimer.#expire, wholeMs, this);

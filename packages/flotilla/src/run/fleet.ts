@@ -91,7 +91,7 @@ export interface CallOrigin {
 	/**
 	 * Whether the caller may only get the result that was recorded under the idempotency key. If there is none,
 	 * the command does not run, and the call rejects with `FLOTILLA_UNAUTHENTICATED`. For callers whose token
-	 * has expired since their first try.
+	 * has expired since their first attempt.
 	 */
 	readonly onlyRecorded?: boolean | undefined;
 	/**

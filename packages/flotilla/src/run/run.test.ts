@@ -481,7 +481,7 @@ test('a transaction that fails after its command has returned is logged', async 
 	assert.match(String(fields.error), /FLOTILLA_TX_SECOND/);
 });
 
-test('the first try of a retried command logs no error when its transaction comes late', async () => {
+test('the first attempt of a retried command logs no error when its transaction comes late', async () => {
 	await using data = await directory();
 	const Slow = contract('slow', { version: 1, commands: { act: {} } });
 	const [retried, caller] = [Promise.withResolvers<void>(), new AbortController()];

@@ -34,7 +34,7 @@ async function inTransaction(work: (t: Writer) => Promise<void>): Promise<void> 
 const addOne = (t: Writer, expect?: number) =>
 	stocks.change(t, 'tea', (row) => ({ ...row, onHand: row.onHand + 1 }), { expect });
 
-test('of two changes that expect one version, the second is stale and gets the present row', () =>
+test('of two changes that expect one version, the second is stale and gets the current row', () =>
 	inTransaction(async (t) => {
 		const row = { sku: 'tea', onHand: 1, version: 2 };
 		assert.deepEqual(await Promise.all([addOne(t, 1), addOne(t, 1)]), [

@@ -55,10 +55,10 @@ export interface RecordKey {
 	readonly untilSwept?: boolean;
 	/**
 	 * For a signed-in caller, when guests may send the same command: where its record is if the caller was a
-	 * guest on an earlier try.
+	 * guest on an earlier attempt.
 	 */
 	readonly asGuest?: OtherScope | undefined;
-	/** For a caller with a tenant: where its record is if a release that ignored tenants ran an earlier try. */
+	/** For a caller with a tenant: where its record is if a release that ignored tenants ran an earlier attempt. */
 	readonly beforeTenants?:
 		| (OtherScope & {
 				/** Whether no other tenant can have used the key. */

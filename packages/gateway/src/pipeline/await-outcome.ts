@@ -53,10 +53,10 @@ export async function awaitOutcome(
 	const endMs = clock.monotonicMs() + waitMs;
 	try {
 		// Only a long wait leaves time for the poll that finds a change without an event.
-		const origin = { ...caller, followsCommand: waitMs >= 2 * fixedLimits.presentStateMs };
+		const origin = { ...caller, followsCommand: waitMs >= 2 * fixedLimits.currentStateMs };
 		const values = fleet.stream(watch, inputOf(watch, response), origin)[Symbol.asyncIterator]();
 		try {
-			let leftMs = Math.max(waitMs, fixedLimits.presentStateMs);
+			let leftMs = Math.max(waitMs, fixedLimits.currentStateMs);
 			do {
 				const next = await withTimeout(clock, leftMs, values.next());
 				if (next === undefined || next.done) break;

@@ -48,7 +48,7 @@ export interface RequestRecord extends RateRecord {
 	isReplay: boolean;
 	/** How long it has waited for turns since its last call began. The next call has that much less time. */
 	waitedMs: number;
-	/** The end of its present turn, on the monotonic clock. */
+	/** The end of its current turn, on the monotonic clock. */
 	turnEndMs: number;
 	/** Whether that turn lasts until its next call begins, however long that takes. */
 	keepsTurn: boolean;

@@ -123,7 +123,7 @@ export class Log {
 	 * Drops the entries that a snapshot covers, except the last `keptBytes`. If the log does not
 	 * lead to the snapshot, it drops all entries and has the runtime restore the state.
 	 *
-	 * @returns `false`, and changes nothing, if the snapshot is not newer than the present one.
+	 * @returns `false`, and changes nothing, if the snapshot is not newer than the current one.
 	 */
 	adopt(snapshot: Snapshot, keptBytes = 0): boolean {
 		const { index, term } = snapshot.position;

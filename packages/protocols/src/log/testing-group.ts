@@ -31,7 +31,7 @@ export function groupOf<M, R>(
 		applied: (name: Member) => decided(name).flatMap(({ id, data }) => (data ? [id] : [])),
 		readable: (name: Member) => stage.of(name).effects.flatMap(({ readable }) => readable),
 		rejection: (name: Member, input: LogInput<M>) => stage.step(name, input).rejected[0]?.reason,
-		/** Campaigns twice if the first try only teaches the member that it is behind. */
+		/** Campaigns twice if the first attempt only teaches the member that it is behind. */
 		elect(name: Member, passes?: Filter<M>): void {
 			for (let attempts = 0; attempts < 2; attempts++) {
 				timeOut(name);

@@ -22,7 +22,7 @@ import { rejectIfInUse } from './postgres/session.ts';
 import { type RestoreOptions, restore } from './restore.ts';
 import { syncDirectory } from './snapshot/file.ts';
 
-/** The present location of an app's data, and the new one. */
+/** The current location of an app's data, and the new one. */
 export interface MoveOptions extends RestoreOptions {
 	/** A database server, `embedded` for files in the data directory, or all members of a new group, in directories inside it. */
 	readonly to: Databases | 'embedded' | { readonly memberDirs: readonly string[] };

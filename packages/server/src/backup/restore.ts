@@ -162,7 +162,7 @@ function keptJournals({ crdts }: Head, journals: readonly StoredData[]): readonl
 		.filter(({ service }) => !crdts.includes(service))
 		.map(
 			({ directory, service }) =>
-				`The CRDTs of '${service}' keep their present state. To empty them, delete ${journalPath(directory.path, service)}.`,
+				`The CRDTs of '${service}' keep their current state. To empty them, delete ${journalPath(directory.path, service)}.`,
 		);
 }
 

@@ -39,7 +39,7 @@ export async function findPolicy(
 	return { source, policy: await loadPolicy(file), ...(await findContracts(path)) };
 }
 
-/** Imports the present content of a `mesh.ts`. */
+/** Imports the current content of a `mesh.ts`. */
 export async function loadPolicy(file: string): Promise<MeshPolicy> {
 	// Commands take this file when none is named.
 	if (file === 'mesh.ts') requireOwn(file, './mesh.ts');

@@ -213,7 +213,7 @@ export class PostgresEngine implements DatabaseEngine {
 		return this.#server.execute(query).result.rows.length > 0;
 	}
 
-	/** Runs new work at the present time. */
+	/** Runs new work at the current time. */
 	#now<R>(work: () => R): R {
 		this.#server.nowMs = this.#surroundings.wallMs();
 		try {

@@ -40,7 +40,7 @@ export function replaceImpureFunctions(database: DatabaseSync, surroundings: Sur
 			if (name === 'unixepoch' && given.length === 2 && given[0] === 'now' && given[1] === 'subsec')
 				return Math.trunc(surroundings.wallMs()) / 1_000;
 			const values = given.filter((value, index) => index < first + count || !isZone(value));
-			// Without a time, SQLite takes the present, also when only `subsec` is given.
+			// Without a time, SQLite takes the current one, also when only `subsec` is given.
 			const isBare = values.length === first || isText(values[first], 'subsec');
 			if (count === 1 && isBare) values.splice(first, 0, 'now');
 			for (let index = first; index < first + count; index++) {

@@ -20,7 +20,7 @@ export function queryString(values: object): string {
 	return given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
 }
 
-/** The address of a page, with the present time range. */
+/** The address of a page, with the current time range. */
 export function linkTo(page: string, own: Parameters = {}): string {
 	const { minutes, fromMs, toMs } = parameters.value;
 	return `#/${page}${queryString({ minutes, fromMs, toMs, ...own })}`;

@@ -18,7 +18,7 @@ export function nowMs(): number {
 	return Date.now() + offsetMs;
 }
 
-/** The chosen time range. It has no end while it follows the present. */
+/** The chosen time range. It has no end while it follows the current time. */
 export function timeRange(): { readonly fromMs: number; readonly toMs?: number } {
 	const { minutes, fromMs, toMs } = parameters.value;
 	if (Number(fromMs) < Number(toMs)) return { fromMs: Number(fromMs), toMs: Number(toMs) };

@@ -180,7 +180,7 @@ function WholeSaga(saga: Journal) {
 					title="Steps by service"
 					note={
 						attemptCount.length > 0
-							? 'A red tick is a failed try'
+							? 'A red tick is a failed attempt'
 							: 'From the journal alone: its trace is not kept'
 					}
 				>
@@ -206,7 +206,7 @@ function WholeSaga(saga: Journal) {
 	);
 }
 
-/** Each try of a step, in the lanes of the services that it called. */
+/** Each attempt of a step, in the lanes of the services that it called. */
 function attemptsOf(id: string, trace: Trace): readonly Stretch[] {
 	const attempts = treeOf(trace).filter(({ span }) => span.attributes['flotilla.saga.id'] === id);
 	return attempts.flatMap(({ span, children }) => {

@@ -30,7 +30,7 @@ export class AdmissionQueue<Request extends Queued> {
 	readonly #burstMs: number;
 	readonly #waiting = new FairQueue<Entry<Request>>();
 	readonly #rate = new DrainRate();
-	/** The beginning of the present burst. */
+	/** The beginning of the current burst. */
 	#beganMs = 0;
 	/** When a request was last rejected. */
 	#rejectedMs = Number.NEGATIVE_INFINITY;

@@ -34,7 +34,7 @@ export interface ServerConnection {
 	 */
 	takeTurn(start: TransactionStart): Promise<void>;
 
-	/** Marks the present state of the open transaction. */
+	/** Marks the current state of the open transaction. */
 	savepoint(): Promise<void>;
 
 	/** Forgets the latest savepoint, and keeps the changes since then. */

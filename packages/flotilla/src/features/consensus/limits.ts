@@ -21,6 +21,6 @@ export const consensusLimits = {
 	responseTimeoutMs: 2_000,
 	/** Interval at which a member reports the end of its log to all others, and saves their reports. */
 	witnessIntervalMs: 5_000,
-	/** Logs of present and former members whose ends a member remembers; beyond it, the oldest is forgotten. */
+	/** Logs of current and former members whose ends a member remembers; beyond it, the oldest is forgotten. */
 	witnessedLogs: 64,
 } as const;

@@ -6,7 +6,7 @@ import { consensusLimits } from './limits.ts';
 import { TestGroup, until } from './testing-group.ts';
 import { Witness } from './witness.ts';
 
-/** Returns a function that writes the present files of a member back, in place as `cp` does. */
+/** Returns a function that writes the current files of a member back, in place as `cp` does. */
 function copyOf({ directory }: TestGroup, member: string): () => void {
 	const paths = readdirSync(`${directory}/${member}`).map(
 		(name) => `${directory}/${member}/${name}`,

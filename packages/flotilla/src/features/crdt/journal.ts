@@ -13,7 +13,7 @@ export interface JournalParts {
 	readonly host: Pick<Host, 'disk' | 'crypto'>;
 	readonly directory: string;
 	readonly service: string;
-	/** Returns the present states, which replace the lines of a file that has grown. */
+	/** Returns the current states, which replace the lines of a file that has grown. */
 	readonly states: () => readonly ShardState[];
 }
 

@@ -17,7 +17,7 @@ export interface Worker {
 	/** The condition that others have not taken its jobs over. */
 	readonly isAlive: Sql;
 	readonly dialect: Dialect;
-	/** The present, as a piece of SQL. */
+	/** The current time, as a piece of SQL. */
 	readonly now: Sql;
 }
 

@@ -21,7 +21,7 @@ export const storedRejected: Sql = sql`'refused'`; // Stored spelling
 /** A new job with its place in line, if it is due, and the worker that claims it, if there is one. */
 export type PlacedJob = NewJob & { readonly place?: number; readonly worker?: string };
 
-/** Inserts jobs in the transaction that sends them. @param now The present, as a piece of SQL. */
+/** Inserts jobs in the transaction that sends them. @param now The current time, as a piece of SQL. */
 export function insertJobs(session: SqlSession, jobs: readonly PlacedJob[], now: Sql): void {
 	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
 		const rows = jobs.slice(first, first + rowsAtOnce).map(rowOf);

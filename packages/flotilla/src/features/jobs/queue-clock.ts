@@ -20,7 +20,7 @@ export class QueueClock {
 		this.#telemetry = telemetry;
 	}
 
-	/** The present in whole milliseconds since 1970. For a server it lags by the time that a response takes. */
+	/** The current time in whole milliseconds since 1970. For a server it lags by the time that a response takes. */
 	nowMs(): number {
 		const isOnServer = this.#database.shared && this.#database.nowMs === undefined;
 		if (isOnServer && this.#offsetMs !== undefined) {

@@ -21,7 +21,7 @@ export interface Schedule {
 	readonly retry: RetryPolicy | undefined;
 }
 
-/** A run of a schedule: the next one, or another try of the last one. */
+/** A run of a schedule: the next one, or another attempt of the last one. */
 export interface Run {
 	readonly dueMs: number;
 	readonly idempotencyKey: string;

@@ -25,7 +25,7 @@ export function empty(connection: SqliteConnection): void {
 	}
 }
 
-/** SQL that sets the counters of `autoincrement` to their present values. Changesets lack them. */
+/** SQL that sets the counters of `autoincrement` to their current values. Changesets lack them. */
 export function sequencesOf(connection: SqliteConnection): string {
 	const exists = `select 1 from sqlite_schema where name = 'sqlite_sequence'`;
 	if (connection.prepare(exists).all([]).length === 0) return '';

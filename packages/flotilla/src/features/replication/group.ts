@@ -183,7 +183,7 @@ export class Group {
 				await ask();
 				return;
 			} catch {
-				// Each try has waited.
+				// Each attempt has waited.
 			}
 		}
 	}

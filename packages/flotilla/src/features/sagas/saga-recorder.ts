@@ -42,7 +42,7 @@ export class SagaRecorder {
 		this.#parts = parts;
 	}
 
-	/** The present on the same clock, as a piece of SQL. */
+	/** The current time on the same clock, as a piece of SQL. */
 	get now(): Sql {
 		return sharedNow(this.#parts.database, this.#parts.host.clock);
 	}

@@ -26,7 +26,7 @@ const entry = (step: string, state: Entry['state'], number: number): Entry => ({
 	isCompensable: true,
 });
 
-/** Decides again and again after the same ending, until there is something else than another try. */
+/** Decides again and again after the same ending, until there is something else than another attempt. */
 function decideOften(progress: Progress, ending: Ending): { last: Decision; attempts: number } {
 	let now = progress;
 	for (let attempts = 1; ; attempts++) {

@@ -11,7 +11,7 @@ interface Step {
 	readonly part: string;
 }
 
-/** Describes one try of a step of a saga as a span. */
+/** Describes one attempt of a step of a saga as a span. */
 export function stepShape(
 	{ saga, service, part }: Step,
 	failure: { readonly error: unknown } | undefined,

@@ -23,7 +23,7 @@ export class SchemaReader {
 	readonly #keys = new Map<unknown, string>();
 	/** The definitions that have yet to be read. */
 	readonly #pending = new Map<string, { readonly raw: unknown; readonly id: string | undefined }>();
-	/** The schemas around the present one. */
+	/** The schemas around the current one. */
 	readonly #open = new Set<unknown>();
 	#count = 0;
 

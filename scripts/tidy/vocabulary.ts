@@ -31,6 +31,7 @@ const PRIVATE_WORDS: readonly (readonly [words: string, instead: string])[] = [
 	['accidents?', 'incident'],
 	['judg(?:e|es|ed|ing|ement)', 'check'],
 	['fabric', 'transport'],
+	['strangers?', 'attacker, unauthenticated client, another origin, untrusted'],
 ];
 
 /** Terms of others in which these words are standard. */

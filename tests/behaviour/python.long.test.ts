@@ -114,8 +114,8 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	const typed = (await member(token)).client(Recommendations);
 	assert.deepEqual(known(await typed.recommend({ sku: 'COF-002' })), expected);
 
-	const stranger = (await member('a token that is another one')).client(Recommendations);
-	await assert.rejects(stranger.recommend({ sku: 'COF-002' }), { code: 'FLOTILLA_UNAVAILABLE' });
+	const outsider = (await member('a token that is another one')).client(Recommendations);
+	await assert.rejects(outsider.recommend({ sku: 'COF-002' }), { code: 'FLOTILLA_UNAVAILABLE' });
 	await third.says(/rejected: FLOTILLA_UNAUTHENTICATED/);
 	for (const service of ['recommendations@1', 'orders@1']) {
 		const [address] = fileRegistry(registry).instancesOf(service);

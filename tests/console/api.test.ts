@@ -32,7 +32,7 @@ async function statuses(
 
 const admitted = [200, 422];
 
-test('in development this machine needs no token, but pages of strangers and proxies do', async () => {
+test('in development this machine needs no token, but pages of other sites and proxies do', async () => {
 	await using app = await troubledApp();
 	const { url } = app;
 	const rebound = `attacker.example:${new URL(url).port}`;

@@ -51,7 +51,7 @@ test('each export decides as the library does, and by service on the transport',
 					allows[to](resources, { from: name, to: 'products', port, path });
 				assert.equal(passes(7402), decide(given, from, 'products', operation) !== 'denied');
 				assert.equal(passes(7400), !given.enforce || mayConnect(given, from, 'products'));
-				assert.equal(passes(7400, 'stranger') || passes(7402, 'stranger'), !given.enforce);
+				assert.equal(passes(7400, 'outsider') || passes(7402, 'outsider'), !given.enforce);
 			}
 		}),
 		{ numRuns: 300 },

@@ -291,7 +291,7 @@ test('a process can neither register another service nor pass for the control pl
 	const client = controlClient(`https://127.0.0.1:${products.port}`, orders.tls);
 	mesh.defer(client.close);
 	await assert.rejects(client.status(), /not for spiffe:\/\/shop.internal\/control-plane/);
-	const stranger = controlClient(mesh.control.url, { authority: orders.tls.authority ?? '' });
-	mesh.defer(stranger.close);
-	await assert.rejects(stranger.status(), { code: 'FLOTILLA_UNAUTHENTICATED' });
+	const attacker = controlClient(mesh.control.url, { authority: orders.tls.authority ?? '' });
+	mesh.defer(attacker.close);
+	await assert.rejects(attacker.status(), { code: 'FLOTILLA_UNAUTHENTICATED' });
 });

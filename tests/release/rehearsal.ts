@@ -55,8 +55,8 @@ test('without credentials, a release changes nothing', async () => {
 	await must(`git checkout --quiet -B main && git remote set-url origin ${REPOSITORY}.git`, clone);
 	// From the usual registry and cache, which is faster.
 	await must('npm run engines -- release-tools', clone);
-	const stranger = userWith('stranger', registry.forReading);
-	const { code, output } = await inShell('npm run release', clone, stranger);
+	const readOnly = userWith('readOnly', registry.forReading);
+	const { code, output } = await inShell('npm run release', clone, readOnly);
 	assert.equal(code, 1);
 	assert.match(output, /has not accepted your credentials/);
 	assert.equal(await must('git status --porcelain && git tag --points-at HEAD', clone), '');

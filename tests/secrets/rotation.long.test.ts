@@ -214,7 +214,7 @@ describe('a rotation', { concurrency: true, timeout: 120_000 }, () => {
 		assert.deepEqual([await accepts(NEW), await accepts(volume.setting('app'))], [true, false]);
 	});
 
-	test("of the collector's token needs no restart, and an empty file admits no stranger", async () => {
+	test("of the collector's token needs no restart, and an empty file admits no attacker", async () => {
 		using volume = new SecretVolume({ token: OLD });
 		const variables = { FLOTILLA_TELEMETRY_TOKEN: volume.setting('token') };
 		await using command = new RunningCommand(

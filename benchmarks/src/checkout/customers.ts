@@ -99,8 +99,8 @@ export class Customers {
 		const lacking = this.#orderOf(await this.#place(0, [scarce], 'lacking'), 201);
 		assert.deepEqual([lacking.status, lacking.reason], ['rejected', 'outOfStock']);
 
-		const stranger = { method: 'POST', path: '/v1/orders', body: { lines: basketOf(0).lines } };
-		assert.equal((await this.#client.ask(stranger)).status, 401, 'nobody orders without a token');
+		const anonymous = { method: 'POST', path: '/v1/orders', body: { lines: basketOf(0).lines } };
+		assert.equal((await this.#client.ask(anonymous)).status, 401, 'nobody orders without a token');
 		const none = await this.#place(0, [{ sku: 'COF-001', quantity: 0 }], 'none');
 		assert.ok(none.status >= 400 && none.status < 500, 'an empty order is rejected');
 

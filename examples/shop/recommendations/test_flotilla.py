@@ -99,8 +99,8 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(events, [event])
         unknown = {**event, "event": "orders@1/eaten"}
         await self.rejected("FLOTILLA_NOT_LISTENING", self.fleet.ask("echo", "event", unknown))
-        stranger = Fleet(self.registry.name, Member(TOKEN, ["products@1"]))
-        await self.rejected("FLOTILLA_FORBIDDEN", stranger.ask("echo", "event", event))
+        impostor = Fleet(self.registry.name, Member(TOKEN, ["products@1"]))
+        await self.rejected("FLOTILLA_FORBIDDEN", impostor.ask("echo", "event", event))
 
     async def test_a_malformed_frame_ends_its_connection_and_no_other(self):
         await self.ask("same")
@@ -139,5 +139,5 @@ class Wire(unittest.IsolatedAsyncioTestCase):
 
         server = await asyncio.start_server(impostor, "127.0.0.1", 0)
         self.addCleanup(server.close)
-        for port, token in ((self.port, "the token of a stranger"), (server.sockets[0].getsockname()[1], TOKEN)):
+        for port, token in ((self.port, "the token of another fleet"), (server.sockets[0].getsockname()[1], TOKEN)):
             await self.rejected("FLOTILLA_UNAUTHENTICATED", Connection.open("127.0.0.1", port, Member(token)))

@@ -12,7 +12,7 @@ export const limits = {
 	changeMs: 8_000,
 	/** The wait for the health of a process, whose checks take up to 5 seconds by default. */
 	healthMs: 7_000,
-	/** The tokens that the app verifies at once; further requests get 503. Strangers must not fill its operations port. */
+	/** The tokens that the app verifies at once; further requests get 503. Attackers must not fill its operations port. */
 	verificationsInFlight: 32,
 	/** The longest fault. */
 	faultSeconds: 300,

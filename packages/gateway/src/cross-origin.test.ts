@@ -4,7 +4,7 @@ import { testDirectory } from './pages/testing-directory.ts';
 import { openTestGateway, type TestGateway } from './testing-gateway.ts';
 
 const origin = 'https://shop.example.com';
-const stranger = 'https://shop.example.com.evil.example';
+const lookalike = 'https://shop.example.com.evil.example';
 
 let gateway: TestGateway;
 before(async () => {
@@ -55,7 +55,7 @@ test('a page of a listed origin may read results and errors, and their headers',
 
 test('a page of another origin may not, and caches keep the responses apart', async () => {
 	for (const from of [
-		stranger,
+		lookalike,
 		'null',
 		'https://SHOP.example.com',
 		'https://shop.example.com:444',

@@ -133,7 +133,7 @@ export function rejectForged(
 	throw new FlotillaError('FLOTILLA_ORIGIN_NOT_ALLOWED', message);
 }
 
-/** Whether a GET proves that no page of a stranger has caused it. Over plain HTTP, browsers send at most a `Referer`. */
+/** Whether a GET proves that no page of another origin has caused it. Over plain HTTP, browsers send at most a `Referer`. */
 export function isFromOwnPage(
 	{ headers }: Pick<RequestHead, 'headers'>,
 	allowed: CrossOrigin | undefined,

@@ -39,7 +39,7 @@ export class OperationCookie {
 
 	/**
 	 * Rejects requests that a page of another origin made a browser send: they would use the session of its user, or
-	 * begin one for a stranger.
+	 * begin one for an attacker.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
 	 */

@@ -122,7 +122,7 @@ export class OperationHandler {
 		reportDeprecation(operation, context.response);
 		context.operation = operation;
 		this.#cookie?.rejectForged(request);
-		// A form of a stranger could sign a browser in to that stranger's account.
+		// A form on another site could sign a browser in to an attacker's account (login CSRF).
 		if (this.#output?.sets('set-cookie') && http.method !== 'GET')
 			rejectForged(request, operation.address, this.#parts.crossOrigin);
 	}

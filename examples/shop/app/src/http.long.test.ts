@@ -58,7 +58,7 @@ test('a sign-in that fails is 401 and says nothing about the address', async () 
 	assert.equal(response.body.code, 'wrongCredentials');
 });
 
-test('a hundred strangers who guess passwords do not keep customers from signing in', async () => {
+test('a hundred attackers who guess passwords do not keep customers from signing in', async () => {
 	await using shop = await openHttpShop();
 	const ada = { email: 'ada@example.com', password: 'analytical engine' };
 	await shop.ask('POST /v1/users', { body: { ...ada, name: 'Ada' } });
@@ -129,17 +129,17 @@ test('a confirmed order can be cancelled, a rejected one is a conflict', async (
 test('the response depends on the caller: 401, 403 and 404', async () => {
 	await using shop = await openHttpShop();
 	const token = await shop.newToken();
-	const stranger = await shop.newToken();
+	const otherUser = await shop.newToken();
 	const { body: order } = await shop.ask('POST /v1/orders', { token, body: oneBag });
 	const status = async (route: string, who?: string): Promise<number> =>
 		(await shop.ask(route, who === undefined ? {} : { token: who })).status;
 
 	assert.equal(await status('GET /v1/orders'), 401);
 	assert.equal(await status('GET /v1/orders', 'no.valid.token'), 401);
-	assert.equal(await status(`GET /v1/orders/${order.id}`, stranger), 404);
-	assert.equal(await status(`POST /v1/orders/${order.id}/cancel`, stranger), 404);
-	assert.equal(await status(`GET /v1/orders/${order.id}/events`, stranger), 404);
-	assert.equal(await status(`GET /v1/orders/${order.id}/timeline`, stranger), 404);
+	assert.equal(await status(`GET /v1/orders/${order.id}`, otherUser), 404);
+	assert.equal(await status(`POST /v1/orders/${order.id}/cancel`, otherUser), 404);
+	assert.equal(await status(`GET /v1/orders/${order.id}/events`, otherUser), 404);
+	assert.equal(await status(`GET /v1/orders/${order.id}/timeline`, otherUser), 404);
 	await shop.ask('PUT /v1/basket/COF-001', { token, body: { quantity: 1 } });
 	const card = { token: shop.operatorToken, body: { amountMinor: 500 } };
 	const { body: code } = await shop.ask('POST /v1/gift-cards', card);
@@ -151,7 +151,7 @@ test('the response depends on the caller: 401, 403 and 404', async () => {
 		return [ordersList.items.length, visitsBasket.lines.length, walletsGet.balance.amountMinor];
 	};
 	assert.deepEqual(await owned(token), [1, 1, 500]);
-	assert.deepEqual(await owned(stranger), [0, 0, 0]);
+	assert.deepEqual(await owned(otherUser), [0, 0, 0]);
 	assert.equal((await shop.ask('POST /v1/gift-cards', { ...card, token })).status, 403);
 	assert.equal(await status('GET /v1/orders/no-such-order', token), 404);
 	assert.equal(await status('GET /v1/ledger', token), 403);

@@ -28,7 +28,7 @@ export const visits = service(
 				if (linesOf(user).length < baskets.at(user).keys().length) await baskets.remove(user);
 			}
 		};
-		// Strangers must not fill the maps with invented products.
+		// Attackers must not fill the maps with invented products.
 		const exists = async (sku: string): Promise<boolean> =>
 			views.at(sku).get() > 0 ||
 			(await call.products.try.get({ sku }, { consistency: 'eventual' })).ok;

@@ -61,7 +61,7 @@ test('an operator with an address and the token, and without the data directory,
 	const [usage, added, rejected] = await Promise.all([
 		flotilla('admin tags'),
 		flotilla('admin tags add name=007 weight=2 --json'),
-		flotilla(`status --address ${address}`, { FLOTILLA_ADMIN_TOKEN: 'a-guess-of-a-stranger' }),
+		flotilla(`status --address ${address}`, { FLOTILLA_ADMIN_TOKEN: 'a-guess-of-an-attacker' }),
 	]);
 	assert.match(
 		usage,

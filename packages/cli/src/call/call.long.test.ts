@@ -100,8 +100,8 @@ async function rejections(t: TestContext, { call }: Place): Promise<void> {
 		assert.equal(json.code, 1);
 		assert.equal(json.stderr, '');
 		assert.equal(JSON.parse(json.stdout).errors[0].path, '/name');
-		const stranger = await call('greeter.greet', '{"name":"Ada"}', '--token', 'wrong-token');
-		assert.match(stranger.stderr, /^FLOTILLA_UNAUTHENTICATED \(401\)/);
+		const rejected = await call('greeter.greet', '{"name":"Ada"}', '--token', 'wrong-token');
+		assert.match(rejected.stderr, /^FLOTILLA_UNAUTHENTICATED \(401\)/);
 	});
 }
 
@@ -210,7 +210,7 @@ test('when a command does not respond, the error says that it may have taken eff
 	);
 });
 
-test('what a stranger writes cannot steer the terminal', async () => {
+test('untrusted text cannot steer the terminal', async () => {
 	await withServer(
 		({ url }, response) => {
 			if (url === '/openapi.json') response.end(DOCUMENT);

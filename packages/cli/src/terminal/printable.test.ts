@@ -11,7 +11,7 @@ import { contract } from 'flotilla';
 import { openApiDocument } from 'flotilla/gateway';
 import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
-test('text of strangers can neither steer the terminal nor reverse a line', () => {
+test('untrusted text can neither steer the terminal nor reverse a line', () => {
 	assert.equal(printable('ä\u001b[2J\u202eb\u2067'), 'ä\\u001b[2J\\u202eb\\u2067');
 });
 

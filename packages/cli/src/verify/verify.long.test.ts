@@ -160,7 +160,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 			],
 			['nameless.jsonl', call, [], /The file names no model\. Add --model NAME:\n {2}register /],
 			[
-				'stranger.jsonl',
+				'untrusted.jsonl',
 				call,
 				['--model', 'register', '--format', 'csv'],
 				/Choose one of json, edn, jepsen-log/,

@@ -45,7 +45,7 @@ export function localEndpoints(ports: readonly LocalPort[]): readonly AdminEndpo
 /** The time that a forwarding process gets to report that another one has timed out. */
 const FORWARDING_MS = 3_000;
 
-/** A process reads only a short body from a stranger. Neither error has an effect. */
+/** A process reads only a short body from an unauthenticated client. Neither error has an effect. */
 const WRONG_TOKEN_CODES = ['FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_BODY_TOO_LARGE'] as const;
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL or the token is malformed. */

@@ -30,7 +30,7 @@ export interface InnerCommand {
 /**
  * Gives the commands that a handler calls their idempotency keys. A key derives from the key of the calling
  * command, its input and the number of the call, so it is the same each time that the handler runs for that
- * command. The input keeps strangers apart who sent different commands under the same short key.
+ * command. The input separates callers who sent different commands under the same short key.
  */
 export class InnerCommands {
 	readonly #outer: CallingCommand;

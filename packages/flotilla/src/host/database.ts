@@ -112,7 +112,7 @@ export interface ReadReplica {
 	position(): Promise<number>;
 
 	/**
-	 * Like `Database.snapshot`, on a state that includes a position. That may come from a stranger, so a position that
+	 * Like `Database.snapshot`, on a state that includes a position. That may come from any client, so a position that
 	 * the database never had must cost no more than a strong read.
 	 */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T>;

@@ -50,8 +50,8 @@ test('many megabytes pass through TLS with backpressure', async () => {
 
 test('a client without a certificate, or with one of another authority, gets nothing through', async () => {
 	await using server = await echo(serverTls);
-	const stranger = testAuthority().issue('URI:spiffe://shop/users');
-	for (const tls of [{}, stranger]) {
+	const attacker = testAuthority().issue('URI:spiffe://shop/users');
+	for (const tls of [{}, attacker]) {
 		const client = await server.connect({ ...tls, authority: authority.authority });
 		client.stream.write(Buffer.from('let me in'));
 		await client.closed;
@@ -145,13 +145,13 @@ test('a client that does not speak TLS does no harm', async () => {
 	await client.closed;
 });
 
-test('strangers that begin no handshake make room, and no client with a certificate does', async (t) => {
+test('attackers that begin no handshake make room, and no client with a certificate does', async (t) => {
 	t.mock.property(hostLimits as { pendingHandshakes: number }, 'pendingHandshakes', 2);
 	await using server = await echo(serverTls);
 	const client = await server.connect(clientTls);
 	await client.say('a');
 	using opened = new DisposableStack();
-	const stranger = async () => {
+	const attacker = async () => {
 		const socket = connectTcp(server.listener.address).on('error', () => {});
 		await once(
 			opened.adopt(socket.resume(), () => socket.destroy()),
@@ -159,10 +159,10 @@ test('strangers that begin no handshake make room, and no client with a certific
 		);
 		return socket;
 	};
-	const first = await stranger();
+	const first = await attacker();
 	const closed = new Promise((resolve) => first.once('close', resolve));
-	const second = await stranger();
-	await stranger();
+	const second = await attacker();
+	await attacker();
 	await closed;
 	assert.equal(await client.say('bb'), 'abb');
 	assert.equal(second.destroyed, false);

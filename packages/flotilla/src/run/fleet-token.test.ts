@@ -79,26 +79,26 @@ test('processes of one user agree on a token, and nobody else gets in', async ()
 	const file = join(directory, 'user/tested/fleet-token');
 	assert.match(await readFile(file, 'utf8'), /^(?:flotilla-loopback-[0-9a-f]{64}\n){1,2}$/);
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
-	using stranger = await connectRaw(server.address as Endpoint);
-	await stranger.next();
-	stranger.send([frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: rawNonce() }]);
-	assert.match((await stranger.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
+	using attacker = await connectRaw(server.address as Endpoint);
+	await attacker.next();
+	attacker.send([frameKind.hello, 0, { wire: 2, instance: 'raw', nonce: rawNonce() }]);
+	assert.match((await attacker.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
 });
 
-test('a stranger on the port of a dead instance cannot relay a handshake to a live one', async () => {
+test('an attacker on the port of a dead instance cannot relay a handshake to a live one', async () => {
 	// The caller connects again until it has closed.
 	await using listening = new AsyncDisposableStack();
-	const stranger = await listenRaw(listening);
+	const attacker = await listenRaw(listening);
 	await using opened = new AsyncDisposableStack();
 	const { start } = await openPlace(opened);
 	const server = await start('greeter');
-	const registry = staticRegistry({ greeter: [{ host: stranger.host, port: stranger.port }] });
+	const registry = staticRegistry({ greeter: [{ host: attacker.host, port: attacker.port }] });
 	const caller = await start('caller', { registry });
 	caller
 		.client(Greeter)
 		.hello(undefined, { timeoutMs: 1_000 })
 		.catch(() => {});
-	using victim = await stranger.accept();
+	using victim = await attacker.accept();
 	using target = await connectRaw(server.address as Endpoint);
 	victim.send([frameKind.greeting, 0, (await target.next())?.body]);
 	target.send([frameKind.hello, 0, (await victim.next())?.body]);

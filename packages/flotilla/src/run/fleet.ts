@@ -67,7 +67,7 @@ export interface Fleet extends AsyncDisposable, AdminConnection {
 	/**
 	 * Checks whether each part of the process works, which writes to each database and to the disk.
 	 *
-	 * @param options.cached Reuses a check of the last second. Set it wherever strangers can ask. `ready` still reports at
+	 * @param options.cached Reuses a check of the last second. Set it wherever clients need no credentials. `ready` still reports at
 	 *   once that the process has started or is closing.
 	 */
 	health(options?: { readonly cached?: boolean }): Promise<Health>;

@@ -79,7 +79,7 @@ export interface HandshakeValues {
 }
 
 /**
- * Begins a generated token. Its proofs also cover the addresses of the connection, so that a stranger on the port of a
+ * Begins a generated token. Its proofs also cover the addresses of the connection, so that an attacker on the port of a
  * dead instance cannot relay them. Other tokens must pass through address translation.
  */
 export const loopbackTokenPrefix = 'flotilla-loopback-';

@@ -158,21 +158,21 @@ test('a peer that does not finish the handshake in time is disconnected, even if
 	assert.equal(await peer.next(), undefined);
 });
 
-test('strangers that hold many connections make room, and no instance does', async () => {
+test('attackers that hold many connections make room, and no instance does', async () => {
 	await using opened = new AsyncDisposableStack();
 	const clock = new ManualClock();
 	const { server } = await openServer(opened, { host: { ...nodeHost(), clock } });
 	const enter = async () => opened.use(await advancing(clock, enterRaw(server.address)));
 	const instance = await enter();
-	const strangers: RawPeer[] = [];
+	const attackers: RawPeer[] = [];
 	for (let count = 0; count <= hostLimits.pendingHandshakes; count++) {
-		strangers.push(opened.use(await connectRaw(server.address)));
+		attackers.push(opened.use(await connectRaw(server.address)));
 	}
-	await strangers[0]?.closed;
+	await attackers[0]?.closed;
 	await advancing(clock, settled(await enter()));
-	await strangers[1]?.closed;
+	await attackers[1]?.closed;
 	await advancing(clock, settled(instance));
-	assert.equal(strangers.at(-1)?.socket.destroyed, false);
+	assert.equal(attackers.at(-1)?.socket.destroyed, false);
 });
 
 test('after the handshake, a malformed frame ends only its connection', async () => {

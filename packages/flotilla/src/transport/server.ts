@@ -96,7 +96,7 @@ export class TransportServer {
 		const connection = new ServerConnection(parts, stream);
 		this.#connections.add(connection);
 		this.#entering.add(connection);
-		// Strangers that hold many connections must not keep out instances, which need only a moment.
+		// Unauthenticated clients that hold many connections must not keep out instances, which need only a moment.
 		const [oldest] = this.#entering;
 		if (this.#entering.size > hostLimits.pendingHandshakes) oldest?.abort();
 		this.#heartbeat.wakeIn(transportLimits.idlePingIntervalMs);

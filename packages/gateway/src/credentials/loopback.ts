@@ -9,7 +9,7 @@ const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host'
  * Creates a verifier for development: requests from this machine get a principal without credentials. That includes
  * all users of the machine, and the clients of a local proxy that adds no header.
  *
- * A browser on this machine also runs the pages of strangers. Their requests stay those of guests, whether they name
+ * A browser on this machine also runs the pages of other sites. Their requests stay those of guests, whether they name
  * this address (cross-site request forgery) or point their own domain at it (DNS rebinding).
  */
 export function loopback({ principal }: { readonly principal: Principal }): Verifier {

@@ -95,18 +95,18 @@ test('an account that is no text is invalid input', async () => {
 	assert.equal((await enter(server, { toString: 1 }, 'guess')).status, 422);
 });
 
-test('strangers at one address are rejected, and others are not', async () => {
+test('attackers at one address are rejected, and others are not', async () => {
 	await using server = await openTestGateway({ limits, trustedProxies });
 	assert.equal((await enter(server, 'ada', 'right')).status, 204);
-	const strangers = Array.from({ length: 100 }, (_, index) => enter(server, `${index}`, 'guess'));
-	const rejected = (await Promise.all(strangers)).filter(({ status }) => status === 429);
+	const attackers = Array.from({ length: 100 }, (_, index) => enter(server, `${index}`, 'guess'));
+	const rejected = (await Promise.all(attackers)).filter(({ status }) => status === 429);
 	assert.equal(rejected.length, 100 - (limits.attemptsPerAddress - 1));
 	assert.equal((await enter(server, 'bob', 'right', '192.0.2.2')).status, 204);
 	// Ada has signed in before.
 	assert.equal((await enter(server, 'ada', 'right')).status, 204);
 });
 
-test('strangers take turns, and those who have signed in before need not wait', async () => {
+test('unknown clients take turns, and those who have signed in before need not wait', async () => {
 	const attempts = new Attempts(
 		nodeHost().clock,
 		resolveGatewayLimits({ attemptsPerAddress: 1_000 }),

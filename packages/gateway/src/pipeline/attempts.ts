@@ -11,7 +11,7 @@ export interface Attempt {
 	readonly address: string;
 	/** See `accountDigest`. */
 	readonly account: string;
-	/** A digest of service, tenant and exact name. A stranger may own the same name in another service, tenant or case. */
+	/** A digest of service, tenant and exact name. Another user may own the same name in another service, tenant or case. */
 	readonly exactAccount: string;
 	/** The tenant whose accounts are counted apart from those of others. */
 	readonly tenant?: string | undefined;
@@ -19,10 +19,10 @@ export interface Attempt {
 
 /**
  * Limits attempts to sign in and the like, by address and by account, before they cost anything. Otherwise
- * passwords could be guessed without end, and strangers would keep the hashing of passwords busy.
+ * passwords could be guessed without end, and attackers would keep the hashing of passwords busy.
  *
  * A client that has succeeded is known: its address and account together have their own rate, and it
- * need not wait for strangers. So strangers can lock out neither the owner of an account nor others behind the
+ * need not wait for unknown clients. So attackers can lock out neither the owner of an account nor others behind the
  * same address. Both kinds take turns, address by address: one address may have registered many accounts.
  */
 export class Attempts {
@@ -31,7 +31,7 @@ export class Attempts {
 	readonly #byAccount: RateLimiter;
 	/** Addresses with accounts that have succeeded, the oldest first. */
 	readonly #known = new Set<string>();
-	readonly #turnsOfStrangers = new Turns();
+	readonly #turnsOfUnknown = new Turns();
 	readonly #turnsOfKnown = new Turns();
 
 	constructor(clock: Clock, { attemptsPerAddress, attemptsPerAccount }: GatewayLimits) {
@@ -57,7 +57,7 @@ export class Attempts {
 			this.#take(this.#byAddress, address);
 			this.#take(this.#byAccount, account);
 		}
-		const turns = isKnown ? this.#turnsOfKnown : this.#turnsOfStrangers;
+		const turns = isKnown ? this.#turnsOfKnown : this.#turnsOfUnknown;
 		await turns.enter(address);
 		try {
 			const result = await work();

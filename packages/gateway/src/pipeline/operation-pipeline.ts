@@ -125,7 +125,7 @@ export class OperationPipeline {
 		// Only a command with a key can have a result from before its token expired.
 		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
-		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
+		// After the checks, so that callers cannot use up the rate of an operation that they may not call.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
 		const turn = this.#awaitFirstTurn(operation, request, hasExpired);
 		if (turn !== undefined) await turn;

@@ -75,7 +75,7 @@ test('a process lets others join with its own services, and its removal removes 
 	assert.throws(() => joined(unused[0] as string), /is unknown/);
 });
 
-test('600 processes may join in a minute, and strangers do not count', () => {
+test('600 processes may join in a minute, and wrong tokens do not count', () => {
 	const { state } = open();
 	const token = state.newToken(['orders']);
 	for (let count = 0; count < 599; count++) {

@@ -211,7 +211,7 @@ export class ControlState {
 	}
 
 	/**
-	 * Signs the first certificate of a process that has proved its right. Strangers cannot use up the rate of joins.
+	 * Signs the first certificate of a process that has proved its right. Attackers cannot use up the rate of joins.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */

@@ -1,6 +1,6 @@
 import { printableLines } from './printable.ts';
 
-/** Prints rows as JSON, an object in each line, or as text for people. Both may quote strangers. */
+/** Prints rows as JSON, an object in each line, or as text for people. Both may contain untrusted text. */
 export function printRows(
 	rows: readonly unknown[],
 	json: boolean | undefined,

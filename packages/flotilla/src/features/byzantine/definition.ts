@@ -46,7 +46,7 @@ export interface StateMachineSettings {
 	>;
 	/** The Ed25519 key of this member: `d` of the JWK. */
 	readonly privateKey: string;
-	/** At least 16 characters that all members know. It keeps strangers off the port; use no fleet token. */
+	/** At least 16 characters that all members know. It keeps attackers off the port; use no fleet token. */
 	readonly token: string;
 	/** The local interface to listen on. Default: the host of the member's own address. */
 	readonly listenHost?: string;

@@ -28,11 +28,11 @@ async function report(peer: RawPeer): Promise<string | undefined> {
 	return (await peer.next())?.body;
 }
 
-test('the port of a member does not respond to strangers', async () => {
+test('the port of a member does not respond to unauthenticated clients', async () => {
 	await using opened = new AsyncDisposableStack();
-	const stranger = opened.use(await connectRaw(await open(opened)));
-	await stranger.next();
-	assert.match(String(await report(stranger)), /before the handshake/);
+	const attacker = opened.use(await connectRaw(await open(opened)));
+	await attacker.next();
+	assert.match(String(await report(attacker)), /before the handshake/);
 });
 
 test('a party with the token holds only a few connections, and loses its own first', {

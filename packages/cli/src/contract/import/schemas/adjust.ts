@@ -80,7 +80,7 @@ function isOwnAlternative(node: SchemaNode, definitions: Definitions): boolean {
 
 function fitsDefault(node: SchemaNode, definitions: Definitions): boolean {
 	try {
-		// The pattern of a stranger may take years to fail, and the compiler does not look at it.
+		// An untrusted pattern may backtrack for years, and the compiler does not check it.
 		const json = JSON.stringify(standalone(node, definitions), (key, value) =>
 			key === 'pattern' && typeof value === 'string' ? undefined : value,
 		);

@@ -301,7 +301,7 @@ class Fleet:
                     raise Rejection(*map(fields_of(body, "code").get, ("code", "data")))
                 raise error_of(body)
             except FlotillaError as error:
-                # Another instance may be well.
+                # Another instance may be healthy.
                 if error.code != "FLOTILLA_UNAVAILABLE":
                     raise
                 failure = error

@@ -155,7 +155,7 @@ export class OperationHandler {
 		});
 	}
 
-	/** When a result was recorded, the contract may have had another output. */
+	/** A replayed result may come from an older contract, so the result decides, not the current contract. */
 	#hasOutput({ isReplay }: RequestContext, result: unknown): boolean {
 		return isReplay ? result !== undefined : this.#route.operation.output !== undefined;
 	}
@@ -210,7 +210,7 @@ export class OperationHandler {
 		return headers;
 	}
 
-	/** Whether the client may have another body of the same version: in another form, or from its time as a guest. */
+	/** Whether a cached body with the same version may differ from this one: by a transform or a header, or because it was fetched without a token. */
 	#versionMayDiffer({ admission }: RequestContext): boolean {
 		// A service that sets the tag itself decides when a body has changed.
 		if (this.#output?.sets('etag')) return false;

@@ -63,7 +63,7 @@ export class RequestContext<
 	readonly tokens: TokenSources;
 	readonly errors: ErrorFormatter;
 	readonly #headers: Readonly<Record<string, string>>;
-	/** The permission to call its operation, once it has it. */
+	/** Set once the pipeline has admitted the request. */
 	admission: Admission | undefined = undefined;
 	/** The principal that the budgets charge, once its credentials are verified. */
 	payer: Principal | undefined = undefined;
@@ -74,7 +74,7 @@ export class RequestContext<
 	/** The template of the path; `''` when no route matches. */
 	route = '';
 	operation: Operation | undefined = undefined;
-	/** The route that it wants to reach, when that is no operation. */
+	/** Its route, if that is a custom or proxy route instead of an operation. */
 	reachable: Reachable | undefined = undefined;
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined = undefined;

@@ -34,7 +34,7 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 				}
 				const order = await environment.call.orders.get({ id: orderId });
 				const customer = await environment.call.users.try.get({ id: principal.subject });
-				// Nobody is there any more to get it.
+				// The customer has been erased.
 				if (!customer.ok) return;
 				const { email, name } = customer.value;
 				await post(

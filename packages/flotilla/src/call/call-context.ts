@@ -50,7 +50,7 @@ export interface InvokeOptions {
 	readonly cancellation?: Cancellation;
 	/** Set only for a job. */
 	readonly job?: JobLink | undefined;
-	/** Set only for a call from another instance, and for a job: its place below the calls of its sender. */
+	/** Set only for a call from another instance, and for a job: what it inherits from its sender, in place of a calling context. */
 	readonly remote?: {
 		readonly peer: string | undefined;
 		readonly depth: number;

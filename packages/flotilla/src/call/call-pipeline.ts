@@ -474,7 +474,7 @@ function levelError({ kind, address }: Operation, level: unknown): FlotillaError
 	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
 }
 
-/** Rejects a key that passes for that of a job or a saga, as one that code forwards from a client may: those ignore the tenant. */
+/** Rejects a key with the prefix of a job or a saga step. Such keys are not scoped by tenant, and a handler may pass on a client's key. */
 function forgedKeyError(
 	{ address }: Operation,
 	principal: Principal | undefined,
@@ -491,7 +491,7 @@ function forgedKeyError(
 	return new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message, { details });
 }
 
-/** Ends a streaming result at its first item after the mesh has withdrawn its rule. */
+/** Checks the mesh's rules before each item, so that a stream ends when its caller loses permission. */
 function whileAllowed(mesh: Mesh | undefined, run: LocalOperation['run']): LocalOperation['run'] {
 	if (mesh === undefined) return run;
 	return async function* (input, call: CallContext) {
@@ -531,7 +531,7 @@ function logLevelOf(error: DeclaredError | FlotillaError): LogLevel {
 	return bugs.has(error.code) ? 'error' : 'warn';
 }
 
-/** The command as a part of the one whose handler calls it. With its own key, it is independent. */
+/** Derives the idempotency key of a command that another command's handler calls. `undefined` if the call has an explicit key. */
 function innerCommandOf(
 	{ kind, address }: Operation,
 	parent: Context | undefined,

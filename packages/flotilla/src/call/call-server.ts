@@ -51,7 +51,7 @@ export class CallServer {
 		this.#pipeline.mesh?.checkClaims(peer.certified, request, operation);
 	}
 
-	/** It is not async, which would keep the request and the options until the response: see `OpenedCall`. */
+	/** Not async: an async function would keep the request and the options alive until the response. See `OpenedCall`. */
 	#respond(
 		operation: Operation,
 		request: CallRequest,
@@ -147,7 +147,7 @@ function jobOf({ job }: CallRequest, incoming: IncomingRequest): JobLink | undef
 	};
 }
 
-/** The session of the caller, who hears of each advance. A newer format counts as none, so its causal reads are strong. */
+/** Parses the caller's session, and sends it back whenever it advances. A token of a newer format is ignored, which makes causal reads strong. */
 function sessionOf(request: CallRequest, incoming: IncomingRequest): Seen | undefined {
 	const seen = request.seen === undefined ? undefined : Seen.parse(request.seen);
 	if (seen === undefined) return undefined;

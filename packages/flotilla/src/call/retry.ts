@@ -54,7 +54,7 @@ export function isShed(operation: Operation, error: FlotillaError): boolean {
 	return details.retryAfterMs !== undefined && !isNested(operation, error);
 }
 
-/** Errors of one instance. Others may be well, for example when only this one has lost its database. */
+/** Errors of one instance. Others may be healthy, for example when only this one has lost its database. */
 const retried: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_UNAVAILABLE',
 	'FLOTILLA_CONNECTION_LOST',

@@ -124,7 +124,7 @@ export class CommandRunner {
 			const leader = this.#inFlight.get(id);
 			if (leader === undefined || isCancelled(leader.call)) break;
 			if (leader.inputDigest !== inputDigest) {
-				// The key is that of the command which commits: maybe neither, or one on another instance.
+				// Do not reject the reused key yet: it belongs to whichever input commits first, and the leader may still fail.
 				await ended(leader);
 				if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
 				continue;
@@ -220,7 +220,7 @@ export class CommandRunner {
 	async #replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord): Promise<unknown> {
 		checkSameInput(call, recorded, run.inputDigest);
 		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, 'record');
-		// A job needs no response. If it has to wait for the saga, it asks again.
+		// A job needs no result. The report makes its dispatcher call again, if the job must wait for the saga.
 		if (call.idempotencyKey.startsWith(keyPrefixes.job)) {
 			call.job?.report({ isSagaRunning: true });
 			return responseOf(call, { ...recorded, outcome: succeeded }, 'record');
@@ -240,6 +240,6 @@ function recordingResult<T>(
 }
 
 function recording({ key, expiresAtMs }: CommandRun, record: IdempotencyRecord): Idempotency<void> {
-	// A function makes the transaction return an existing record, not only detect it.
+	// Given as a function, so that a conflict returns the stored record. A plain value would only report that one exists.
 	return { key, expiresAtMs, record: () => record };
 }

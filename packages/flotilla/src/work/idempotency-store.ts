@@ -40,7 +40,7 @@ const scopeVersionMigration: Migration = {
 
 export const idempotencyMigrations: readonly Migration[] = [tableMigration, scopeVersionMigration];
 
-/** Stands in the keys of records that a saga needs until it ends, before the saga: `DIGEST saga trips/ID`. */
+/** Separates digest and saga in a record key such as `DIGEST saga trips/ID`. Such a record is kept until its saga ends. */
 export const sagaMarker = ' saga ';
 
 /** Identifies work that must take effect once. */

@@ -144,7 +144,7 @@ export class UnitOfWork {
 				endWait?.();
 				rejectCancelled(context);
 				const ran = await this.#run(session, context, once, work);
-				// Without its caller it could only be aborted, and would lock its rows until then.
+				// Do not prepare for a coordinator that has cancelled: the rows would stay locked until the abort.
 				if (branch !== undefined) rejectCancelled(context);
 				parts = ran.parts;
 				return ran.outcome;

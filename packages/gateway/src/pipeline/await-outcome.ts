@@ -52,7 +52,7 @@ export async function awaitOutcome(
 	if (!isPending(latest, condition.while)) return latest;
 	const endMs = clock.monotonicMs() + waitMs;
 	try {
-		// Only a long wait leaves time for the poll that finds a change without an event.
+		// `followsCommand` skips the query's first read. A change without an event then shows only at its next poll, which a short wait would miss.
 		const origin = { ...caller, followsCommand: waitMs >= 2 * fixedLimits.currentStateMs };
 		const values = fleet.stream(watch, inputOf(watch, response), origin)[Symbol.asyncIterator]();
 		try {

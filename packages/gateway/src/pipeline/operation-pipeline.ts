@@ -40,7 +40,7 @@ export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'>
 
 /** Notes of the pipeline about a request, for its log line and for headers of its response. */
 export interface RequestRecord extends RateRecord {
-	/** The principal that the budgets charge. The thief of an expired token counts as a guest. */
+	/** The principal that the budgets charge. A caller with an expired token counts as a guest: the token may be stolen. */
 	payer?: Principal | undefined;
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined;
@@ -54,7 +54,7 @@ export interface RequestRecord extends RateRecord {
 	keepsTurn: boolean;
 }
 
-/** A request that may call an operation. */
+/** A request that has passed `admit`, with its authenticated caller. */
 export interface Admission {
 	readonly request: GatewayRequest;
 	/** The authenticated caller; `undefined` for a guest. */
@@ -125,7 +125,7 @@ export class OperationPipeline {
 		// Only a command with a key can have a result from before its token expired.
 		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
-		// After the checks, so that callers cannot use up the rate of an operation that they may not call.
+		// After the checks, so that a caller without the scope cannot use up the rate of the operation.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
 		const turn = this.#awaitFirstTurn(operation, request, hasExpired);
 		if (turn !== undefined) await turn;
@@ -133,8 +133,8 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * A command whose outcome is awaited waits for a place among the outcomes, and only then for its turn. A queue before these two
-	 * would hide a flood from the first. If either would reject it, that happens before its body is read.
+	 * A command with `awaitOutcome` does not wait here: `#callAndWait` queues it in `OutcomeAdmission`, and then for its turn. An earlier
+	 * queue would hide a flood from `OutcomeAdmission`. It is only rejected here, before its body is read, if either queue has no room.
 	 */
 	#awaitFirstTurn(operation: Reachable, request: GatewayRequest, hasExpired: boolean) {
 		const wait = hasExpired ? undefined : this.#outcomeWaits.get(operation);
@@ -157,8 +157,8 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Throws the error of an input that cannot be parsed, once its request has had a turn. A command whose outcome is
-	 * awaited has had none by then, so a flood of malformed ones would pass every queue.
+	 * Waits for a turn, and then throws the error of an input that cannot be parsed. A command with `awaitOutcome` has not
+	 * been queued yet, so a flood of malformed ones would otherwise bypass admission control.
 	 */
 	async rejectInTurn(operation: Reachable, { request }: Admission, error: unknown): Promise<never> {
 		await this.awaitTurn(operation, request);
@@ -172,8 +172,8 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Returns `undefined` if the request may continue at once. A turn lasts only for a moment: a request whose body comes later, or
-	 * that calls many operations, needs further ones.
+	 * Waits for a turn: permission from admission control to use the CPU for `admissionLimits.turnMs`. Returns `undefined` if the
+	 * request may continue at once. A request whose body comes later, or that calls many operations, needs further turns.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`, `FLOTILLA_CANCELLED`; by rejecting.
 	 */
@@ -192,8 +192,8 @@ export class OperationPipeline {
 	}
 
 	/**
-	 * Counts a request for its address before its operations are known, in place of the first one. Finds its `payer`, and waits
-	 * until the process has time for it.
+	 * Counts a request against the rate of its address before its operations are known; the first of them is then not counted again.
+	 * Sets its `payer`, and waits for a turn.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
 	 */
@@ -373,7 +373,7 @@ function timeoutOf(
 	return Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs);
 }
 
-/** Charges the wait of the request to this call. */
+/** Returns the origin of a request's next call. Its timeout is shorter by `waitedMs`, which starts again at 0. */
 function takeOrigin(
 	operation: Operation,
 	{ principal, hasExpired, request }: Admission,

@@ -65,7 +65,7 @@ export class Rates {
 		sender: Sender | undefined,
 		record: RateRecord,
 	): Promise<void> {
-		// The thief of an old token must not use up the rates of valid ones.
+		// An expired token may be stolen, so it must not use up the rates of valid ones.
 		const prefix = sender?.hasExpired ? 'expired ' : '';
 		for (const rate of this.#ofCallers) {
 			const client = clientOf(rate, operation, sender);

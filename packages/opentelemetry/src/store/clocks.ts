@@ -1,6 +1,6 @@
 import type { Span } from '../queries.ts';
 
-/** Smaller differences between clocks are corrected without a word. */
+/** Smaller differences between clocks are corrected silently. */
 const noticeMs = 25;
 /** Telemetry reaches the collector within this time. A later date comes from a clock that is ahead. */
 export const transitMs = 5_000;

@@ -268,7 +268,7 @@ export class LogDispatcher {
 		}
 	}
 
-	/** Claiming again before the members are known would take the keys from their rightful holder. */
+	/** Closes the queue until the next poll of the members. Claiming at once would take the keys back from their new holder. */
 	#claimLost(reader: string, queue: ReaderQueue): void {
 		if (this.#queues.get(reader) !== queue) return;
 		this.#parts.host.onState?.('event.claim-lost');

@@ -292,7 +292,7 @@ export class ReaderQueue {
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
 		const count = Math.min(most, eventLimits.readAhead - this.#buffered);
 		if (count <= 0) return;
-		// Polls notify a share of new events, so it reads unasked only to notice that it has lost its claim.
+		// With a claim, `polled` announces new events. The periodic read only detects a lost claim.
 		if (this.claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
 		const range = {
 			reader: subscriber.service,
@@ -522,7 +522,7 @@ export class ReaderQueue {
 		this.#mayHaveParked = parked.length > 0;
 		const own = parked.filter(({ key }) => isInShare(this.claim, key));
 		const others = own.filter(({ key }) => !this.#queues.has(key));
-		// Keys without a stored hash may hide those of this share until their instances have taken them.
+		// Rows without a key hash pass the filter of every share, so those of other shares may have filled this page.
 		const mayBeHidden = parked.length > most && own.length < parked.length;
 		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
 		this.#parkedDueMs = Math.min(

@@ -141,7 +141,7 @@ function forwarded(
 	);
 }
 
-/** No erasure reaches a broker. An emitter whose app lacks this outbound connector takes it for a subscriber, and reveals the fields. */
+/** A broker cannot erase personal fields. An emitter whose app lacks this connector treats it as a subscriber and sends them, so they are removed here too. */
 function withoutPersonalFields({ personal }: EventType, event: StoredEvent): StoredEvent {
 	if (personal === undefined) return event;
 	return { ...event, data: JSON.stringify(splitPersonal(JSON.parse(event.data), personal).rest) };

@@ -227,6 +227,7 @@ export class Attempt {
 		} catch (error) {
 			// Other branches continue: one of them may be waiting for a deadline.
 			this.#failures.push({ error, retry });
+			// The poll of the open waits is the only task without a step.
 			if (step === '') this.end(failed(error));
 		}
 		this.#inFlight--;
@@ -248,7 +249,7 @@ export class Attempt {
 			return;
 		}
 		if (!isDeclaredError(error)) throw error;
-		// Only the response to the same call says what an earlier attempt has done.
+		// If an earlier attempt left a call in doubt, only a repetition of that call can show whether it took effect.
 		if (mayHaveEffect || (isBegun && entry.value === inDoubt && !hasCalled))
 			throw halfDone(step, error);
 		const { value } = storedResult(step, error, anyResult, limits);
@@ -273,7 +274,7 @@ export class Attempt {
 
 	#evaluate(): void {
 		this.#replayTimer?.cancel();
-		// One in each turn, so that the code reacts to it before it learns the next one.
+		// Deliver one outcome in each turn, so that the saga's code reacts to it before it gets the next one.
 		if (this.#deliverNext()) this.#evaluateSoon();
 		else if (this.#held !== undefined) this.#endReplay(this.#held);
 		else if (this.#ending === undefined && this.#waits.needsPoll) {
@@ -301,7 +302,7 @@ export class Attempt {
 		else if (suspension !== undefined) this.#finish({ type: 'waits', ...suspension });
 	}
 
-	/** Continues the saga if the code has got as far as it must. */
+	/** Continues the saga if the replay is complete; otherwise reports how the code differs from the journal. */
 	#endReplay(held: readonly Task[]): void {
 		const { isCompensating, isDryRun } = this.#parts;
 		const ending = this.#ending;
@@ -357,7 +358,7 @@ export class Attempt {
 
 	#finish(ending: Ending | 'can be compensated'): void {
 		this.#isOver = true;
-		// Code that continues later begins nothing.
+		// If the saga's code continues after this, its steps are held and never start.
 		this.#held = [];
 		this.#ended.resolve(ending);
 	}

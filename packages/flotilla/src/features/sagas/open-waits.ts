@@ -67,7 +67,7 @@ export class OpenWaits {
 			const { nowMs, signals, signalled } = await this.#parts.readWaitInputs(this.#lastSignal);
 			for (const signal of signals) this.#signals.add(signal);
 			this.#lastSignal = signals.at(-1)?.number ?? this.#lastSignal;
-			// One that has just begun has to begin after the time that was read.
+			// A wait that was added during the read must not start at this older time. The next poll starts it.
 			if (this.#waits.size > waits) return;
 			const open = [...this.#waits].map(([step, { signals, forMs }]) => {
 				return { step, signals, untilMs: this.#untilMs(step, nowMs + forMs) };

@@ -140,7 +140,7 @@ export class SagaKeeper {
 		);
 		if (nowMs < this.#polledAtMs) await database.transaction(retryFailedSagas, 'read-committed');
 		this.#polledAtMs = nowMs;
-		// Asked after the query: one that it has found may have begun here in the meantime.
+		// Checked after the query: a saga that it has found may have started here in the meantime.
 		const idle = found.filter((saga) => this.#isIdle(saga));
 		const sagas = this.#withRoom(idle).slice(0, sagaLimits.takeoverBatchSize);
 		if (sagas.some((saga) => saga.owner !== '')) {
@@ -151,7 +151,7 @@ export class SagaKeeper {
 		if (sagas.length > 0) await this.#take(sagas);
 		const mayBeMore = found.length === limit || sagas.length === sagaLimits.takeoverBatchSize;
 		if (mayBeMore && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
-		// The clock may be set back, other instances may end without a word, and running sagas may become slow.
+		// The clock may be set back, other instances may crash, and running sagas may become slow.
 		const isQuiet = !database.shared && runner.count === 0;
 		return Math.min(nextMs, isQuiet ? sagaLimits.countIntervalMs : databaseLimits.pollIntervalMs);
 	}

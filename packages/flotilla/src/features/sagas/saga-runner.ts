@@ -85,7 +85,7 @@ export class SagaRunner {
 
 	/** Runs a saga that this instance has just begun or taken over. Without room, it is taken over again later. */
 	run(stored: StoredSaga): void {
-		// The first attempt has no more of its caller's context than one after a restart.
+		// Detached from the caller's async context, so that the first attempt behaves like one after a restart.
 		this.#parts.host.clock.detach(() => this.#run(stored));
 	}
 
@@ -138,7 +138,7 @@ export class SagaRunner {
 		if (isLostSaga(error) || this.#isClosed) return false;
 		host.onState?.('saga.outcome-unsaved');
 		log.warn('a saga could not be recorded', { saga: id, operation, error: String(error) });
-		// The database has no delay for it either, so the keeper would take it again at once.
+		// The retry delay was not stored either, so without this sleep the keeper would resume the saga at once.
 		await sleep(host.clock, databaseLimits.pollIntervalMs, undefined);
 		return false;
 	}
@@ -176,7 +176,7 @@ export class SagaRunner {
 	async #record(saga: OwnedSaga, running: Running, ending: Ending): Promise<Decision> {
 		const { host, limits, recorder } = this.#parts;
 		const { journal, calls } = running;
-		// A journal of a newer version is no bug of this one.
+		// A journal that newer code has written is not a bug in this code.
 		if (ending.type === 'failed' && !incompatibilityOf(ending.error)?.isNewer)
 			host.onHandlerError?.(saga.operation, ending.error);
 		const decision = decide(saga, journal, ending, { limits, random: () => host.random.next() });
@@ -241,7 +241,7 @@ export class SagaRunner {
 							return changes;
 						})
 						.catch(async (error: unknown) => {
-							// A former owner meets the rows that its successor has written for the same step. That is no bug.
+							// The violation may come from a new owner that has run the same step. This empty write then throws the loss of the saga instead.
 							if (isFlotillaError(error, 'FLOTILLA_DATABASE_CONSTRAINT'))
 								await recorder.write(saga, { entries: [], taken: [] });
 							throw error;

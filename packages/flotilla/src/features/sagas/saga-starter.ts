@@ -46,7 +46,7 @@ export interface NewSaga extends NextInput {
 	readonly parent?: Pick<BegunSaga, 'id' | 'run' | 'depth'> | undefined;
 }
 
-/** How long a saga whose transaction has not been heard of is left to it. */
+/** How long the keeper leaves a new saga alone while the result of its COMMIT is unknown. */
 const commitTimeoutMs = 5_000;
 
 /** After a start has found its id taken, so many further ones of the command expect that too. */
@@ -188,7 +188,7 @@ export class SagaStarter {
 		return owned(saga, hasRoom && (owners?.stay() ?? true) ? owner : '');
 	}
 
-	/** A transaction that rolls back says nothing. */
+	/** Nothing reports a rollback, so the entries expire. */
 	#forgetOverdue(): void {
 		const nowMs = this.#parts.host.clock.monotonicMs();
 		for (const [id, insertedMs] of this.#uncommitted) {

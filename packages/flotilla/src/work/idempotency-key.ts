@@ -29,7 +29,7 @@ export function keptUntilMs(
 	) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
-			`The idempotency key must be 1 to ${formatLimits.idempotencyKeyLength} printable ASCII characters.`,
+			`The idempotency key must be 1 to ${formatLimits.idempotencyKeyLength} printable ASCII characters, without a space at either end.`,
 			{ details },
 		);
 	}

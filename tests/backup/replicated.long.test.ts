@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, test } from 'node:test';
@@ -48,17 +48,12 @@ async function withAda(place: Place): Promise<string> {
 }
 
 function flotilla(command: string, subject: string, ...flags: string[]) {
-	const [launcher, module] = ['../../packages/flotilla/bin/flotilla.js', 'testing-club.ts'].map(
-		(path) => join(import.meta.dirname, path),
-	);
-	return promisify(execFile)(process.execPath, [
-		'--conditions=flotilla-src',
-		`${launcher}`,
-		command,
-		subject,
-		`${module}`,
-		...flags,
-	]);
+	return launch(command, subject, join(import.meta.dirname, 'testing-club.ts'), ...flags);
+}
+
+function launch(...args: string[]) {
+	const launcher = join(import.meta.dirname, '../../packages/flotilla/bin/flotilla.js');
+	return promisify(execFile)(process.execPath, ['--conditions=flotilla-src', launcher, ...args]);
 }
 
 const [origin, file] = [places.embedded(), places.newPath()];
@@ -100,6 +95,22 @@ test('the command moves an app into a group of Raft, and out of it with the writ
 	for (const one of group.location.memberDirs) rmSync(one, { recursive: true });
 	await using fleet = await run(club, place);
 	await expectMembers(fleet, ['ada', 'bob']);
+});
+
+test('the command restores members where up starts them, also if the app has a directory elsewhere', async () => {
+	const project = places.newPath();
+	const { list: members } = await groupIn(project);
+	const config = { members, appDir: places.newPath() };
+	mkdirSync(project);
+	for (const [name, text] of Object.entries({
+		'package.json': '{ "type": "module" }',
+		'app.ts': `export { default } from '${import.meta.resolve('./testing-club.ts')}';`,
+		'flotilla.config.ts': `export default ${JSON.stringify(config)};`,
+	}))
+		writeFileSync(join(project, name), text);
+	await launch('restore', file, project);
+	const expected = ['a', 'b', 'c'].map((member) => `${club.name}-${member}`);
+	assert.deepEqual(readdirSync(join(project, '.flotilla')), expected);
 });
 
 test('an app moves from PostgreSQL into a group of Paxos, and back', { skip }, async () => {

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
 import { parseMembers, replicated } from 'flotilla/replication';
 import { backUp } from '../backup/back-up.ts';
@@ -9,10 +8,9 @@ import type { CopyOptions, CopyProgress, CopyResult } from '../backup/options.ts
 import { restore } from '../backup/restore.ts';
 import { keepNewest, snapshotName } from '../backup/retention.ts';
 import { verifySnapshot } from '../backup/snapshot/verify.ts';
-import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { openProject } from '../project/open-project.ts';
+import { type OpenProject, openProject } from '../project/open-project.ts';
 import { appDirOf, directoriesOf } from '../serve/data-directory.ts';
 import { databasesOf } from '../serve/database.ts';
 import { isReplicated } from '../serve/part.ts';
@@ -22,6 +20,7 @@ import { printable } from '../terminal/printable.ts';
 import { Progress } from '../terminal/progress.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { warn } from '../terminal/warn.ts';
+import { layoutOf } from '../up/layout.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The options of the three commands. */
@@ -119,12 +118,13 @@ async function locateMove(target: string, { path, flags }: Named) {
 		throw new UsageError(
 			'The target must be sqlite, a URL such as postgres://user@host/database, or members such as a=HOST:PORT,b=….',
 		);
-	const { app, settings } = await openProject(path, flags);
+	const opened = await openProject(path, flags);
+	const { app, settings } = opened;
 	const { member: _member, members: _members, protocol: _protocol, ...alone } = settings;
 	// The configuration may name the new members already.
-	const location = await locationOf(app, isGroup ? alone : settings);
+	const location = await locationOf(isGroup ? { ...opened, settings: alone } : opened);
 	if (isGroup) {
-		const to = { memberDirs: memberDirsOf(app, { ...settings, members: target }) };
+		const to = { memberDirs: memberDirsOf({ ...opened, settings: { ...settings, members: target } }) };
 		return {
 			app,
 			location,
@@ -145,29 +145,28 @@ async function locateMove(target: string, { path, flags }: Named) {
 }
 
 async function locate({ path, flags }: Named) {
-	const { app, settings } = await openProject(path, flags);
-	return { app, location: await locationOf(app, settings) };
+	const opened = await openProject(path, flags);
+	return { app: opened.app, location: await locationOf(opened) };
 }
 
-async function locationOf(app: App, settings: Settings): Promise<CopyOptions> {
+async function locationOf(opened: OpenProject): Promise<CopyOptions> {
+	const { app, settings } = opened;
 	const dataDir = appDirOf(app, settings);
-	if (isReplicated(settings)) return { dataDir, memberDirs: memberDirsOf(app, settings) };
+	if (isReplicated(settings)) return { dataDir, memberDirs: memberDirsOf(opened) };
 	return { dataDir, databases: (await databasesOf(app, settings)) as Databases | undefined };
 }
 
 /** The directory of `member`, or without one those of all members under `flotilla up`. */
-function memberDirsOf(app: App, settings: Settings): readonly string[] {
-	const { member, members, dataDir } = settings;
+function memberDirsOf(opened: OpenProject): readonly string[] {
+	const { app, settings } = opened;
+	const { member, members } = settings;
 	if (members === undefined) return [directoriesOf(app, settings).dataDir];
 	const names = Object.keys(parseMembers(members));
 	// Rejects a list with which no member would start.
 	replicated({ member: member ?? (names[0] as string), members });
 	if (member !== undefined) return [directoriesOf(app, settings).dataDir];
-	return names.map((name) =>
-		dataDir === undefined
-			? directoriesOf(app, { ...settings, member: name }).dataDir
-			: join(dataDir, name),
-	);
+	const { dataOf } = layoutOf(opened);
+	return names.map((name) => dataOf({ name }));
 }
 
 /** Shows the progress of a copy, and then its result or its error. @returns The exit code. */

@@ -11,7 +11,7 @@ export interface FleetLayout {
 	readonly appDir: string;
 	/** Has the telemetry. */
 	readonly fleetDir: string;
-	readonly dataOf: (planned: Planned) => string;
+	readonly dataOf: (planned: Pick<Planned, 'name'>) => string;
 }
 
 export function layoutOf({ project, settings, app }: OpenProject): FleetLayout {

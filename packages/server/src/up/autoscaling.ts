@@ -8,7 +8,7 @@ import type { ProcessGroup } from '../project/process-groups.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
 
-const LOOK_EVERY_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** A process that runs and responds later than this counts as always busy. */
 const LATE_MS = 4_000;
 const WAITING_SECONDS = 5;
@@ -19,7 +19,7 @@ export interface AutoscalingParts {
 	readonly dataOf: (planned: Planned) => string;
 }
 
-/** The state of a process at one look. */
+/** The state of a process at one poll. */
 interface Reported {
 	readonly atMs: number;
 	readonly processId?: number | undefined;
@@ -35,8 +35,8 @@ export class Autoscaling implements Disposable {
 	readonly #scalers = new Map<ProcessGroup, Autoscaler>();
 	readonly #task = new BackgroundTask({
 		clock: nodeHost().clock,
-		intervalMs: LOOK_EVERY_MS,
-		run: () => this.#look(),
+		intervalMs: POLL_INTERVAL_MS,
+		run: () => this.#poll(),
 	});
 	#reported: ReadonlyMap<Planned, Reported> = new Map();
 
@@ -46,7 +46,7 @@ export class Autoscaling implements Disposable {
 			const waitingMs = (group.waitingSeconds ?? WAITING_SECONDS) * 1_000;
 			if (isSpare) this.#scalers.set(group, new Autoscaler({ ...group, waitingMs }));
 		}
-		if (this.#scalers.size > 0) this.#task.start(LOOK_EVERY_MS);
+		if (this.#scalers.size > 0) this.#task.start(POLL_INTERVAL_MS);
 	}
 
 	[Symbol.dispose](): void {
@@ -55,7 +55,7 @@ export class Autoscaling implements Disposable {
 		this.#scalers.clear();
 	}
 
-	async #look(): Promise<void> {
+	async #poll(): Promise<void> {
 		const { plan, processes } = this.#parts;
 		const before = this.#reported;
 		const running = plan.filter((planned) => processes.has(planned));

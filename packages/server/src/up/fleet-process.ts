@@ -3,7 +3,7 @@ import type { ProcessStatus } from 'flotilla/admin';
 import { findOperationsPorts, type OperationsPort, statusOf } from '../admin/operations-port.ts';
 import { UsageError } from '../usage-error.ts';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** How long a process may take to end and to be ready again. */
 const LATE_MS = 60_000;
@@ -63,7 +63,7 @@ export async function replace(
 	process.kill(before, signal);
 	const lateMs = performance.now() + stopMs + LATE_MS;
 	while (performance.now() < lateMs) {
-		await setTimeout(LOOK_EVERY_MS, undefined, { signal: impatience });
+		await setTimeout(POLL_INTERVAL_MS, undefined, { signal: impatience });
 		try {
 			const [port] = findOperationsPorts(data) as readonly [OperationsPort];
 			const successor = await processAt(port);

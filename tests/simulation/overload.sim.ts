@@ -39,10 +39,45 @@ export const flooded: Simulation = simulation(
 	},
 );
 
+/** One tenant floods the reads of a distant database, first from commands and then from new streams. */
+export const floodedReads: Simulation = simulation(
+	'reads take turns, whichever kind of operation makes them',
+	import.meta.resolve('./overload/app.ts'),
+	{ instances: 1, clients: 1, faults: 'none', forMs: 60_000 },
+	async (world) => {
+		const [flood, calm] = [archiveOf(world, 'flood'), archiveOf(world, 'calm')];
+		await world.retry(() => calm.ping());
+		world.setDistance(['archive-1'], ['db-archive'], 40);
+		const entry = { id: 'any' };
+		const floods = {
+			commands: () => flood.check(entry),
+			streams: async () => {
+				for await (const _ of flood.follow(entry));
+			},
+		};
+		for (const [kind, call] of Object.entries(floods)) {
+			const errors: Promise<unknown>[] = [];
+			for (let count = 0; count < 400; count++) {
+				errors.push(call().catch((error: unknown) => error));
+				await world.sleep(12);
+			}
+			const sentMs = world.nowMs();
+			await calm.find(entry);
+			assert.ok(world.nowMs() - sentMs < 2_000, `a query waited behind the ${kind}`);
+			const ended = await Promise.all(errors);
+			assert.ok(ended.some((error) => isFlotillaError(error, 'FLOTILLA_OVERLOADED')));
+		}
+	},
+);
+
+function archiveOf(world: World, tenant: string) {
+	const principal = { issuer: 'test', subject: 'ada', scopes: [], tenant };
+	return world.client(Archive, { principal });
+}
+
 /** Sends commands at an interval, whatever becomes of them. Each must succeed, or be rejected without an effect. */
 async function send(world: World, tenant: string, intervalMs: number): Promise<Outcome[]> {
-	const principal = { issuer: 'test', subject: 'ada', scopes: [], tenant };
-	const archive = world.client(Archive, { principal });
+	const archive = archiveOf(world, tenant);
 	const store = async (id: string): Promise<Outcome> => {
 		const sentMs = world.nowMs();
 		const error = await archive.store({ id }).catch((thrown: unknown) => thrown);

@@ -70,6 +70,8 @@ export class CallContext implements Context {
 	readonly priority: Priority;
 	/** Whether it is part of work that was accepted earlier: an event, a job or a saga. Admission control never delays it. */
 	readonly isAccepted: boolean;
+	/** Whether admission control has given it a place in the queue of a database. */
+	hasEnteredDatabase = false;
 	/** Whether its caller is in another process, or is the queue of a job. */
 	readonly isIncoming: boolean;
 	/** The address of the client whose request causes the call, if it came through a gateway. */

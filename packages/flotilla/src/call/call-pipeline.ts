@@ -211,6 +211,7 @@ export class CallPipeline {
 			asCaller: captureAsyncContext(),
 			wire: opened.wire,
 			deadlines: this.#deadlines,
+			admission: target?.isRemote ? undefined : this.admission,
 			run: whileAllowed(target?.isRemote ? undefined : this.mesh, (target as Registered).run),
 			ended: (error) => {
 				this.#streams--;

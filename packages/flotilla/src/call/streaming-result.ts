@@ -3,6 +3,7 @@ import { runInContext } from '../context/current.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { CallAdmission } from './admission/call-admission.ts';
 import type { CallContext } from './call-context.ts';
 import { deadlineError, stoppingError } from './cancellation-errors.ts';
 import type { Deadlines, Expiring } from './deadlines.ts';
@@ -15,6 +16,8 @@ export interface StreamingParts {
 	/** Whether the values are returned in wire form. */
 	readonly wire: boolean;
 	readonly deadlines: Deadlines;
+	/** Decides when the handler may start. Absent if it runs in another process. */
+	readonly admission: Pick<CallAdmission, 'admit'> | undefined;
 	readonly run: (input: never, call: never) => unknown;
 	/** Called once, when the stream has ended, with its error if it failed. */
 	readonly ended: (error: unknown) => void;
@@ -121,13 +124,15 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 
 	/** The handler's values; `undefined` when the stream has ended or the input is invalid. */
 	async #open(): Promise<AsyncIterator<unknown> | undefined> {
-		const { call, run } = this.#parts;
+		const { call, admission, run } = this.#parts;
 		const { operation } = call;
 		const checked: Checked = (await operation.input?.check(call.input)) ?? { value: undefined };
 		if (checked.issues !== undefined) {
 			this.#fail(invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues));
 			return undefined;
 		}
+		const admitted = this.#ended ? undefined : admission?.admit(call);
+		if (admitted !== undefined) await admitted;
 		if (this.#ended) return undefined;
 		const values = await this.#inCall(() => run(checked.value as never, call as never));
 		return this.#inCall(() => (values as AsyncIterable<unknown>)[Symbol.asyncIterator]());

@@ -137,7 +137,7 @@ export class UnitOfWork {
 	): Promise<Outcome<T>> {
 		const { database, host, admission } = this.#parts;
 		return this.#traced(context, this.#writes, async () => {
-			const entered = admission?.enterDatabase(context, 'command');
+			const entered = admission?.enterDatabase(context, 'transactions');
 			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
@@ -193,7 +193,7 @@ export class UnitOfWork {
 				taken.catch(endWait);
 				return taken;
 			};
-			const entered = this.#parts.admission?.enterDatabase(context, 'query');
+			const entered = this.#parts.admission?.enterDatabase(context, 'reads');
 			if (entered === undefined) return snapshot(use);
 			return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
 		};

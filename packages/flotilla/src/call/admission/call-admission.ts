@@ -1,17 +1,23 @@
 import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import { CallContext } from '../call-context.ts';
 import { DatabaseAdmission, type EndWait } from './database-admission.ts';
 import { type AdmissionControl, ProcessAdmission } from './process-admission.ts';
 import type { AdmissionParts, NewRequest } from './waiting-room.ts';
+
+type DatabaseUse = 'reads' | 'transactions';
 
 /** Decides when the calls that run in this process may start. Calls of accepted work always start at once. */
 export class CallAdmission {
 	readonly process: AdmissionControl;
 	readonly #parts: AdmissionParts;
 	readonly #databases = new Map<string, DatabaseAdmission>();
-	/** By address. An operation enters when it first uses its database, so that other operations are never rejected for that. */
-	readonly #databaseOf = new Map<string, DatabaseAdmission>();
+	/** By address. An operation enters when it first uses a queue, so that other operations are never rejected for that. */
+	readonly #queuesOf: Record<DatabaseUse, Map<string, DatabaseAdmission>> = {
+		reads: new Map(),
+		transactions: new Map(),
+	};
 
 	constructor(parts: AdmissionParts) {
 		this.#parts = parts;
@@ -23,43 +29,59 @@ export class CallAdmission {
 	 * `FLOTILLA_OVERLOADED`.
 	 */
 	admit(call: CallContext): Promise<unknown> | undefined {
-		if (call.isAccepted) return undefined;
+		if (isAccepted(call)) return undefined;
 		// A call from within this process is part of a request that already has its share of the CPU.
 		const turn = call.isIncoming ? this.process.admit(this.#requestOf(call)) : undefined;
 		return turn?.then(() => this.#admitToDatabase(call)) ?? this.#admitToDatabase(call);
 	}
 
 	/**
-	 * Takes a place in the queue of a database: for the transaction of a command, or for a read of a query. Returns `undefined` for
+	 * Takes a place in the queue of a database: for a transaction or a read of a new call. Returns `undefined` for
 	 * all other work, which needs none. The promise rejects with `FLOTILLA_OVERLOADED`.
 	 */
-	enterDatabase(context: Context, kind: Operation['kind']): EndWait | Promise<EndWait> | undefined {
-		if (!(context instanceof CallContext) || context.isAccepted) return undefined;
+	enterDatabase(context: Context, use: DatabaseUse): EndWait | Promise<EndWait> | undefined {
+		if (!(context instanceof CallContext) || !takesTurns(context, use)) return undefined;
 		const { operation } = context;
-		// An open stream is accepted work, too.
-		if (operation.kind !== kind || operation.streaming) return undefined;
+		context.hasEnteredDatabase = true;
 		if (this.#parts.limits.admissionDelayMs === Infinity) return undefined;
-		const database = this.#databaseOf.get(operation.address) ?? this.#register(operation);
+		const database = this.#queuesOf[use].get(operation.address) ?? this.#register(operation, use);
 		return database.tryEnter() ?? database.enter(this.#requestOf(context));
 	}
 
-	#register({ address, service, kind, timeoutMs }: Operation): DatabaseAdmission {
-		const resource = `the ${kind === 'query' ? 'reads' : 'transactions'} of ${service}`;
+	#register({ address, service, timeoutMs }: Operation, use: DatabaseUse): DatabaseAdmission {
+		const resource = `the ${use} of ${service}`;
 		const database = this.#databases.get(resource) ?? new DatabaseAdmission(this.#parts, resource);
 		database.serve(timeoutMs ?? this.#parts.limits.callTimeoutMs);
 		this.#databases.set(resource, database);
-		this.#databaseOf.set(address, database);
+		this.#queuesOf[use].set(address, database);
 		return database;
 	}
 
 	#admitToDatabase(call: CallContext): Promise<unknown> | undefined {
-		const database = this.#databaseOf.get(call.operation.address);
-		const error = database?.isCongested ? database.rejectionOf(this.#requestOf(call)) : undefined;
+		const error = this.#rejectionOf(call, 'transactions') ?? this.#rejectionOf(call, 'reads');
 		return error && Promise.reject(error);
+	}
+
+	#rejectionOf(call: CallContext, use: DatabaseUse): FlotillaError | undefined {
+		const database = this.#queuesOf[use].get(call.operation.address);
+		if (!database?.isCongested || !takesTurns(call, use)) return undefined;
+		return database.rejectionOf(this.#requestOf(call));
 	}
 
 	#requestOf({ operation, principal, clientAddress, peer, deadlineMs }: CallContext): NewRequest {
 		const timeoutMs = deadlineMs - this.#parts.host.clock.monotonicMs();
 		return { name: operation.address, principal, source: clientAddress ?? peer, timeoutMs };
 	}
+}
+
+/** The wait for the outcome of a command belongs to a request that was admitted already. */
+function isAccepted(call: CallContext): boolean {
+	return call.isAccepted || call.followsCommand;
+}
+
+/** A stream after its first read, and a command after its commit, are accepted work too. */
+function takesTurns(call: CallContext, use: DatabaseUse): boolean {
+	if (isAccepted(call)) return false;
+	if (call.operation.streaming) return !call.hasEnteredDatabase;
+	return use === 'transactions' || (call.command?.effect ?? 'none') === 'none';
 }

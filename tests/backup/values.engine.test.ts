@@ -73,6 +73,20 @@ test('a table that no migration creates is left out only on request', async () =
 	await copy(things, source, { ...target, skip: ['things.stray'] });
 });
 
+test('a mistyped name of a table to skip changes nothing', async () => {
+	const things = appWith('create table things (id bigint)');
+	const [source, target] = [places.embedded(), places.embedded()];
+	await inDatabase(things, source, 'select 1');
+	await inDatabase(things, target, 'insert into things values (1)');
+	for (const name of ['things.thing', 'things.Things', 'things', 'things.flotilla_once']) {
+		await assert.rejects(copy(things, source, { ...target, overwrite: true, skip: [name] }), {
+			effect: 'none',
+			message: /cannot be skipped.* It has: things\.things\./,
+		});
+	}
+	assert.deepEqual(await inDatabase(things, target, 'select 1', 'select id from things'), [[1]]);
+});
+
 test('triggers, full-text search and counters of SQLite continue', async () => {
 	const things = appWith(
 		`create table things (id integer primary key autoincrement, word text, size as (length(word)));

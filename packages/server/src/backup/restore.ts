@@ -20,13 +20,13 @@ import { syncDirectory } from './snapshot/file.ts';
 import type { Head } from './snapshot/format.ts';
 import { RecordCursor } from './snapshot/record-cursor.ts';
 import { resultOf, verifiedHead } from './snapshot/verify.ts';
-import { matchTables } from './table-match.ts';
+import { checkSkipped, matchTables } from './table-match.ts';
 
 /** The target of a restore. */
 export interface RestoreOptions extends CopyOptions {
 	/** Whether existing data is replaced. Default: a target with data is rejected. */
 	readonly overwrite?: boolean | undefined;
-	/** Tables to leave out, as `SERVICE.TABLE`: the target keeps its own rows of them. */
+	/** Tables to leave out, as `SERVICE.TABLE`: the target keeps its own rows of them. An unknown name is rejected. */
 	readonly skip?: readonly string[] | undefined;
 }
 
@@ -115,8 +115,9 @@ async function restoreDatabases(
 			options,
 			sinceMs: databases && sinceMs,
 		});
-		// A database that is in use as it is must not get the mark of a restore that cannot succeed.
 		const present = await pairingsOf(targets, head);
+		checkSkipped(present, options.skip ?? []);
+		// A database that is in use as it is must not get the mark of a restore that cannot succeed.
 		if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, options.skip ?? []);
 		const plans = opened.plans.flatMap((planned) =>
 			head.services

@@ -63,6 +63,19 @@ export function targetFor(table: Table, targets: readonly Table[], place: string
 	return { ...target, columns };
 }
 
+/** Rejects a name that would skip nothing, because `--overwrite` would then replace the table that was meant. */
+export function checkSkipped(pairings: readonly Pairing[], skipped: readonly string[]): void {
+	const places = pairings.flatMap(({ head, targets }) => {
+		const added = targets.filter((one) => !isOfPlatform(one) && !namesake(head.tables, one));
+		return [...serviceTables(head), ...added].map(({ name }) => `${head.name}.${name}`);
+	});
+	const unknown = skipped.find((one) => !places.includes(one));
+	if (unknown !== undefined)
+		fail(
+			`'${unknown}' cannot be skipped, because the app has no such table. Nothing was changed. It has: ${places.join(', ') || 'none'}.`,
+		);
+}
+
 /**
  * Rejects a snapshot whose tables do not fit their targets. Services that share a schema each have all its tables.
  *

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -177,7 +178,16 @@ test('a damaged or truncated snapshot is rejected before anything is written', a
 	const offsets = Array.from({ length: 20 }, (_, index) =>
 		Math.floor(((bytes.length - 1) * index) / 19),
 	);
+	const [head, ...records] = lines.slice(0, -2).map((line) => JSON.parse(line));
+	const withChecksum = (...changed: object[]) => {
+		const body = changed.map((one) => `${JSON.stringify(one)}\n`).join('');
+		return gzipSync(`${body}{"sha256":"${hash('sha256', body)}"}\n`);
+	};
+	const [{ rows }] = records;
 	const damaged = [
+		withChecksum(head, ...records.toReversed()),
+		withChecksum(head, ...records.with(0, { ...records[0], rows: rows.with(0, []) })),
+		withChecksum({ ...head, services: [...head.services, head.services[0]] }, ...records),
 		...offsets.map((offset) => bytes.subarray(0, offset)),
 		...offsets.map((offset) => bytes.with(offset, ~(bytes[offset] as number))),
 		...lines.map((_, index) => gzipSync(lines.toSpliced(index, 1).join('\n'))).slice(0, -1),

@@ -5,7 +5,7 @@ import type { Head } from './format.ts';
 type Observers = Pick<CopyOptions, 'signal' | 'onProgress'>;
 
 /**
- * Reads a whole snapshot, and checks its checksum and the number of rows in each table.
+ * Reads a whole snapshot, and checks its checksum and that its rows are those that its head lists.
  *
  * @throws {FlotillaError} `FLOTILLA_BACKUP_FAILED`
  */
@@ -16,22 +16,29 @@ export async function verifySnapshot(file: string, options: Observers = {}): Pro
 export async function verifiedHead(file: string, { signal, onProgress }: Observers): Promise<Head> {
 	const records = readSnapshot(file, (share) => onProgress?.({ phase: 'verifying', share }));
 	const head = (await records.next()).value as Head;
-	const missing = new Map(
-		head.services.flatMap(({ name, tables }) =>
-			tables.map((table) => [`${name}.${table.name}`, table.rows]),
-		),
+	const damaged = (problem: string): never => fail(`${file} is damaged: ${problem}.`);
+	if (new Set(head.services.map(({ name }) => name)).size < head.services.length)
+		damaged('it lists a service twice');
+	// A restore reads the records in the order of the head.
+	const missing = head.services.flatMap(({ name: service, tables }) =>
+		tables.filter(({ rows }) => rows !== 0).map((table) => ({ service, ...table })),
 	);
 	for await (const record of records) {
 		signal?.throwIfAborted();
-		if ('crdt' in record && !head.crdts.includes(record.service))
-			fail(`${file} is damaged: it has unlisted CRDTs of '${record.service}'.`);
+		const [next] = missing;
+		if ('crdt' in record && (next || !head.crdts.includes(record.service)))
+			damaged(`it has unexpected CRDTs of '${record.service}'`);
 		if (!('table' in record)) continue;
-		const key = `${record.service}.${record.table}`;
-		missing.set(key, (missing.get(key) ?? 0) - record.rows.length);
+		const place = `${record.service}.${record.table}`;
+		if (next?.service !== record.service || next.name !== record.table)
+			return damaged(`it has unexpected rows of ${place}`);
+		if (record.rows.some((row) => row.length !== next.columns.length))
+			damaged(`a row of ${place} has the wrong number of values`);
+		next.rows -= record.rows.length;
+		if (next.rows === 0) missing.shift();
 	}
-	for (const [table, rows] of missing) {
-		if (rows !== 0) fail(`${file} is damaged: ${table} has the wrong number of rows.`);
-	}
+	for (const { service, name } of missing)
+		damaged(`${service}.${name} has the wrong number of rows`);
 	return head;
 }
 

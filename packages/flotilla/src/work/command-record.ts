@@ -29,9 +29,11 @@ export async function recordOfResult(
 	}
 	if (output === undefined) return { inputDigest, outcome: succeeded, value: undefined };
 	const checked = await output.check(result);
-	if (checked.issues !== undefined && result === undefined) throw missingResult(call.operation);
 	if (checked.issues !== undefined) {
-		throw invalid('FLOTILLA_OUTPUT_INVALID', call.operation, 'The output', checked.issues);
+		const isOfTransaction = call.command?.state === 'pending';
+		if (isOfTransaction && result === undefined) throw missingResult(call.operation);
+		const what = isOfTransaction ? 'The value that `tx` returns as the output' : 'The output';
+		throw invalid('FLOTILLA_OUTPUT_INVALID', call.operation, what, checked.issues);
 	}
 	if (call.command !== undefined) call.command.checkedOutput = { value: checked.value };
 	const value = checkedLength(call.operation, wireForm(output, result, checked.value));

@@ -158,3 +158,14 @@ test('a transaction that returns no result is rejected with a remedy, and change
 	assert.match(String(error), /return the result from the function that `tx` gets/);
 	assert.deepEqual(await book.entries(), { count: 0 });
 });
+
+test('an invalid output is blamed on the transaction only if it came from there', async () => {
+	await using opened = new AsyncDisposableStack();
+	const late = await openBook(opened, async ({ id }, { tx }) => {
+		await tx((t) => t.run`insert into entries (id) values (${id})`);
+		return { count: 1 };
+	});
+	await assert.rejects(late.write({ id: 'a' }), /The value that `tx` returns as the output of/);
+	const empty = await openBook(opened, async () => undefined as never);
+	await assert.rejects(empty.write({ id: 'a' }), /The output of book@1\/write is invalid/);
+});

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { adminClient, JobsAdmin, LanesAdmin } from 'flotilla/admin';
-import type { RunOptions } from 'flotilla/run';
+import { type RunOptions, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 import { Replay } from './testing-replay.ts';
 
@@ -252,4 +252,34 @@ test('jobs and sagas of a transaction that `atomic` rolls back never run', async
 	const endMs = replay.clock.monotonicMs() + 30_000;
 	await replay.until(() => replay.clock.monotonicMs() > endMs, 100);
 	assert.deepEqual(ran.sort(), ['job', 'saga']);
+});
+
+test('a job that fails in another process names the trace that has its cause', async () => {
+	await using replay = new Replay();
+	const Desk = contract('desk', { version: 1, commands: { plan: {} } });
+	const Printer = contract('printer', { version: 1, commands: { print: { idempotent: true } } });
+	const office = app('office', [
+		service(Desk, { needs: { printer: Printer }, migrations: [] }, ({ tx }) => ({
+			commands: { plan: () => tx((t) => t.enqueue.printer.print()) },
+		})),
+		service(Printer, () => ({ commands: { print: () => assert.fail('paper jam') } })),
+	]);
+	const token = 'the token of this test';
+	const { address } = await replay.start(office, 'printer', {
+		serve: ['printer'],
+		transport: { token, registry: staticRegistry({}), listen: { host: '127.0.0.1', port: 0 } },
+	});
+	assert.ok(address);
+	const desk = await replay.start(office, 'desk', {
+		serve: ['desk'],
+		transport: { token, registry: staticRegistry({ printer: [address] }) },
+	});
+	await replay.settled(desk.client(Desk).plan());
+	const failures = () => replay.logs.filter(({ fields }) => fields.kind === 'job');
+	await replay.until(() => failures().length > 0);
+	const cause = replay.logs.find((line) => JSON.stringify(line).includes('paper jam'));
+	assert.match(
+		String(failures()[0]?.fields.error),
+		new RegExp(`Trace id: ${cause?.fields.trace_id}`),
+	);
 });

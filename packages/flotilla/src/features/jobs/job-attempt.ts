@@ -78,9 +78,19 @@ export class JobAttempt {
 		} catch (error) {
 			const isRejected = isDeclaredError(error) && error.operation === job.operation;
 			if (!isRejected) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
-			const reason = isRejected ? `${error.code} ${JSON.stringify(error.data)}` : error;
+			const reason = isRejected
+				? `${error.code} ${JSON.stringify(error.data)}`
+				: this.#withTrace(error);
 			return { error: errorText(reason), cause: error, isRejected };
 		}
+	}
+
+	/** The cause of a bug in another process is only in the log of that process. */
+	#withTrace(error: unknown): unknown {
+		if (!isFlotillaError(error, 'FLOTILLA_HANDLER_FAILED') || error.cause !== undefined)
+			return error;
+		const { trace } = readOrigin(this.job.context);
+		return trace === undefined ? error : `${error} Trace id: ${trace.traceId}`;
 	}
 
 	#call(link: JobLink): Promise<unknown> {

@@ -39,7 +39,7 @@ export const tables = {
 		create table authors (id text primary key, name text not null, sold int not null default 0, heard int not null default 0);
 		create table books (
 			id text primary key, name text not null, author_id text not null references authors, price numeric(38, 18) not null,
-			written_in xid8 not null default pg_current_xact_id());`,
+			written_in text not null default pg_backend_pid() || now()::text);`,
 	// SQLite has no exact decimals.
 	sqlite: `
 		create table authors (id text primary key, name text not null, sold int not null default 0, heard int not null default 0);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import fc from 'fast-check';
 import { sql } from 'flotilla';
-import { defaultLimits, type SqlSession, type SqlStatement } from 'flotilla/engine';
+import { type Database, defaultLimits, type SqlSession, type SqlStatement } from 'flotilla/engine';
 import connect from 'postgres';
 import { postgres } from './postgres-databases.ts';
 import { open as openDatabase } from './testing-databases.ts';
@@ -280,9 +280,26 @@ test('a setting of one function does not reach its neighbors', { skip }, async (
 	assert.deepEqual(tenants, ['', '', '', 'ann', '', '', '', '', '', '']);
 });
 
+const actForAnn = "set_config('app.tenant', 'ann', true)";
+
+/** Every other transaction runs the statement, which sets the tenant. */
+async function checkTenants(database: Database, statement: SqlStatement): Promise<void> {
+	const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
+	const tenants = await times(40, (index) =>
+		database.transaction(async (t) => {
+			if (actsFor(index) !== '') await t.query(statement);
+			const { rows } = await t.query(
+				sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
+			);
+			return rows[0]?.tenant;
+		}),
+	);
+	assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
+}
+
 for (const [form, body] of Object.entries({
-	'a string': "language sql as $$ select set_config('app.tenant', 'ann', true) $$",
-	'the SQL standard': "language sql return set_config('app.tenant', 'ann', true)",
+	'a string': `language sql as $$ select ${actForAnn} $$`,
+	'the SQL standard': `language sql return ${actForAnn}`,
 	'PL/pgSQL': "language plpgsql as $$ begin set local\napp.tenant = 'ann'; return ''; end $$",
 })) {
 	test(`a setting that a stored function changes reaches no neighbor: ${form}`, {
@@ -290,29 +307,56 @@ for (const [form, body] of Object.entries({
 	}, async () => {
 		await using opened = new AsyncDisposableStack();
 		const { database } = await open(opened, `create function act_for_ann() returns text ${body}`);
-		const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
-		const tenants = await times(40, (index) =>
-			database.transaction(async (t) => {
-				if (actsFor(index) !== '') await t.query(sql`select act_for_ann()`);
-				const { rows } = await t.query(
-					sql`select coalesce(current_setting('app.tenant', true), '') as tenant`,
-				);
-				return rows[0]?.tenant;
-			}),
-		);
-		assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
+		await checkTenants(database, sql`select act_for_ann()`);
 	});
 }
 
-test('concurrent writers of a row get different values of `xmin`', { skip }, async () => {
+test('a setting that a view changes reaches no neighbor', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
-	const { database } = await open(opened);
-	const update = sql`update counter set value = value + 1 returning xmin::text as version`;
-	const versions = await times(40, () =>
-		database.transaction(async (t) => (await t.query(update)).rows[0]?.version),
-	);
-	assert.equal(new Set(versions).size, versions.length);
+	const { database } = await open(opened, `create view ann as select ${actForAnn}`);
+	await checkTenants(database, sql`select * from ann`);
 });
+
+test('a setting from a schema that the role cannot use reaches no neighbor', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const role = `groups_${randomUUID().slice(0, 8)}`;
+	const admin = opened.adopt(connect(url, { max: 1 }), (one) => one.end());
+	await admin.unsafe(`create role ${role} login createdb password 'secret'`);
+	opened.defer(async () => void (await admin.unsafe(`drop role ${role}`)));
+	const { href } = Object.assign(new URL(url), { username: role, password: 'secret' });
+	const { database } = opened.adopt(await openDatabase(href, { layout: 'database' }), (one) =>
+		one.close(),
+	);
+	await database.exclusive((t) =>
+		t.script(`
+			create schema private;
+			create function private.act_for_ann() returns text return ${actForAnn};
+			create function sign_in() returns text return private.act_for_ann();
+			revoke usage on schema private from ${role}`),
+	);
+	await checkTenants(database, sql`select sign_in()`);
+});
+
+for (const [form, [tables, statement]] of Object.entries({
+	'`xmin`': ['', sql`update counter set value = value + 1 returning xmin::text as id`],
+	'`xmin` in a view': [
+		'create view versioned as select value, xmin::text as id from counter',
+		sql`update versioned set value = value + 1 returning id`,
+	],
+	'the default of a column': [
+		'create table audit (id text default txid_current())',
+		sql`insert into audit default values returning id`,
+	],
+} as const)) {
+	test(`concurrent writers get different transaction ids from ${form}`, { skip }, async () => {
+		await using opened = new AsyncDisposableStack();
+		const { database } = await open(opened, tables);
+		const ids = await times(40, () =>
+			database.transaction(async (t) => (await t.query(statement)).rows[0]?.id),
+		);
+		assert.equal(new Set(ids).size, ids.length);
+	});
+}
 
 test('the `now()` of a neighbor violates no constraint', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();

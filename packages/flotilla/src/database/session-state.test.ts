@@ -15,6 +15,9 @@ test('state that would stay in the session is rejected, however it is written', 
 		sql`select set_config(${'DateStyle'}, 'SQL', true)`,
 		sql`select pg_try_advisory_lock(7)`,
 		sql`create temp table t (n int)`,
+		sql`create table pg_temp.t (n int)`,
+		sql`select 1 as n into temp t`,
+		sql`update pg_settings set setting = 'ann' where name = 'role'`,
 		sql`declare c cursor with hold for select 1`,
 	]) {
 		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
@@ -28,6 +31,7 @@ test('state of one transaction is accepted, and keeps its function out of groups
 		sql`select set_config(${'app.tenant'}, 'a', ${true}::boolean)`,
 		sql`select pg_advisory_xact_lock(7)`,
 		sql`create temporary table t (n int) on commit drop`,
+		sql`create table pg_temp.t (n int) on commit drop`,
 		sql`/* tag */ do $$ begin end $$`,
 		sql`; set local app.tenant = 'a'`,
 		sql`select pg_notify('changes', '')`,
@@ -35,6 +39,14 @@ test('state of one transaction is accepted, and keeps its function out of groups
 		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
 		rejectSessionState(statement);
 	}
+});
+
+test('a table with the name `temp` is an ordinary table', () => {
+	for (const statement of [
+		sql`insert into temp values (1)`,
+		sql`merge into temp t using readings r on false when not matched then do nothing`,
+	])
+		rejectSessionState(statement);
 });
 
 test('a comment cannot hide the verb of a statement', () => {

@@ -10,10 +10,16 @@ const rules: readonly (readonly [pattern: RegExp, what: string, instead: string]
 		'Use `pg_advisory_xact_lock`',
 	],
 	[
-		/\b(?:create|into)\s+(?:(?:global|local|or\s+replace)\s+)?temp(?:orary)?\s+(?:table|view|sequence)\b(?![\s\S]*\bon\s+commit\s+drop\b)/i,
+		/\bcreate\s+(?:(?:global|local|or\s+replace)\s+)?(?:temp(?:orary)?\s+(?:table|view|sequence)\b|\w+\s+(?:if\s+not\s+exists\s+)?pg_temp\.)(?![\s\S]*\bon\s+commit\s+drop\b)/i,
 		'A temporary object',
 		'Create a table with `on commit drop`',
 	],
+	[
+		/\b(?<!\b(?:insert|merge)\s+)into\s+(?:(?:(?:global|local)\s+)?temp(?:orary)?\s|pg_temp\.)/i,
+		'A temporary object',
+		'Create a table with `on commit drop`',
+	],
+	[/\bupdate\s+(?:pg_catalog\.)?pg_settings\b/i, 'An update of `pg_settings`', 'Use `set local`'],
 	[/^[\s;]*declare\b[\s\S]*\bwith\s+hold\b/i, 'A cursor `with hold`', 'Use `t.pages`'],
 ];
 

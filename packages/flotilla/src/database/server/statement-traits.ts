@@ -16,7 +16,7 @@ const settingSql = /\bset_config\b|^(?:set|do|call)\b/;
 
 /** The transaction's id, also as the version of a row, its locks, temporary tables, cursors, and notifications, which a commit deduplicates. */
 const statefulSql =
-	/_xact_|\btxid_|\bxmin\b|\bpg_(?:try_)?advisory_|\bpg_notify\b|\btemp(?:orary)?\s+(?:table|view|sequence)\b|^(?:declare|lock|notify)\b/;
+	/_xact_|\btxid_|\bxmin\b|\bpg_(?:try_)?advisory_|\bpg_notify\b|\btemp(?:orary)?\s+(?:table|view|sequence)\b|\binto\s+(?:\w+\s+)?temp(?:orary)?\s|\bpg_(?:temp|settings)\b|^(?:declare|lock|notify)\b/;
 
 const known = new WeakMap<Template, Traits>();
 

@@ -23,6 +23,11 @@ test('the client for pg responds as pg does', { skip }, async () => {
 			text: 'select $1::timestamptz a, $2::jsonb b, $3::text[] c, $4::bytea d, $5::int8 e, $6::bool f, $7::int g',
 			values,
 		},
+		// Bytes are the value of whichever type the statement asks for, as when a file goes into a `text` column.
+		{
+			text: 'select $1::text a, $2::json b, $3::uuid c',
+			values: [Buffer.from('ä'), Buffer.from('{"a":1}'), Buffer.alloc(16, 7)],
+		},
 		{
 			text: `select 1 as id, 2 as id, 0.10 as price, interval '1 day' as wait`,
 			rowMode: 'array' as const,

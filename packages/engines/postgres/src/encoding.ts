@@ -2,7 +2,7 @@ import { isSameDecimal, type SqlValue } from 'flotilla/engine';
 import { elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A parameter before its type is known. */
-export type Parameter = string | number | null | readonly Parameter[];
+export type Parameter = string | number | null | Buffer | readonly Parameter[];
 
 /** Converts a value as far as that is possible without its type. */
 export function toParameter(value: SqlValue): Parameter {
@@ -13,13 +13,17 @@ export function toParameter(value: SqlValue): Parameter {
 		return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : value;
 	}
 	if ('array' in value) return value.array.map(toParameter);
-	return 'json' in value ? value.json : `\\x${Buffer.from(value).toString('hex')}`;
+	return 'json' in value ? value.json : Buffer.from(value);
 }
 
-/** The type that a statement declares for a value; 0 lets the server infer it. */
-export function declaredType(value: SqlValue): number {
+/**
+ * The type that a statement declares for a value; 0 lets the server infer it.
+ *
+ * @param isRaw Whether bytes are the binary form of any type, as for `pg`.
+ */
+export function declaredType(value: SqlValue, isRaw = false): number {
 	if (typeof value === 'boolean') return types.boolean;
-	return value instanceof Uint8Array ? types.bytea : 0;
+	return value instanceof Uint8Array && !isRaw ? types.bytea : 0;
 }
 
 const BELOW_MICROSECONDS = /:\d\d\.\d{6}0*[1-9]/;
@@ -41,7 +45,7 @@ const wouldChange: ReadonlyMap<number | undefined, (text: string) => boolean> = 
 
 /** Whether some type would change the value, so that it cannot be sent before its type is known. */
 export function needsTypes(value: Parameter): boolean {
-	if (typeof value === 'object') return value !== null;
+	if (typeof value === 'object') return Array.isArray(value);
 	const text = String(value).trim();
 	return Object.is(value, -0) || wouldChange.values().some((changes) => changes(text));
 }
@@ -53,15 +57,17 @@ interface Encoding {
 }
 
 /**
- * Returns parameters as text. A value that its type would change gets a suffix: the server then rejects it, quotes the
+ * Returns parameters as text, or as bytes. A value that its type would change gets a suffix: the server then rejects it, quotes the
  * reason, and fails the transaction as for any other error.
  */
 export function encodeParameters(
 	values: readonly Parameter[],
 	{ parameterTypes, isExact }: Encoding,
-): (string | null)[] {
+): (string | Buffer | null)[] {
 	return values.map((value, index) =>
-		encode(value, isExact || Array.isArray(value) ? parameterTypes?.[index] : undefined),
+		Buffer.isBuffer(value)
+			? value
+			: encode(value, isExact || Array.isArray(value) ? parameterTypes?.[index] : undefined),
 	);
 }
 
@@ -70,6 +76,7 @@ const MISPLACED_ARRAY = '\0';
 
 function encode(value: Parameter, type: number | undefined): string | null {
 	if (value === null) return null;
+	if (Buffer.isBuffer(value)) return `\\x${value.toString('hex')}`;
 	if (typeof value === 'object') {
 		// These would take the literal for a string or for an empty object.
 		const isMisplaced = textTypes.has(type) || type === types.json || type === types.jsonb;
@@ -86,7 +93,7 @@ function arrayLiteral(values: readonly Parameter[], elementType: number | undefi
 	if (values.length === 0 && elementType === undefined) return '{\f}';
 	const elements = values.map((value) => {
 		if (value === null) return 'NULL';
-		if (typeof value === 'object') return arrayLiteral(value, elementType);
+		if (Array.isArray(value)) return arrayLiteral(value, elementType);
 		return `"${encode(value, elementType)?.replaceAll(/["\\]/g, '\\$&')}"`;
 	});
 	return `{${elements.join(',')}}`;

@@ -53,7 +53,7 @@ export class StatementTexts {
 		const known = variants.find(
 			({ declaredTypes }) =>
 				values.length === declaredTypes.length &&
-				values.every((value, index) => declaredType(value) === declaredTypes[index]),
+				values.every((value, index) => declaredType(value, isRaw) === declaredTypes[index]),
 		);
 		if (known !== undefined) {
 			// A template that was used twice will be used again. Dynamic texts never are.
@@ -68,7 +68,7 @@ export class StatementTexts {
 		const statement = {
 			text,
 			name: '',
-			declaredTypes: values.map(declaredType),
+			declaredTypes: values.map((value) => declaredType(value, isRaw)),
 			parameterTypes: undefined,
 			isExact: isRaw !== true,
 			quotients: quotientsOf(text),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, symlinkSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
+import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { externalApi } from '@flotilla/gateway/external';
 import { app, contract } from 'flotilla';
@@ -99,6 +100,23 @@ test('bad input gets a message, and changes nothing', async () => {
 	const out = project.write('mine.ts', '// Mine');
 	await assert.rejects(importContracts(file, { out }), /--force/);
 	assert.equal(readFileSync(out, 'utf8'), '// Mine');
+});
+
+test('a document cannot copy a file from outside its directory into the module', async () => {
+	using other = openProject();
+	const secret = other.write('secret #1.json', '{"token":"hunter2"}');
+	const directory = dirname(secret);
+	const path = `${directory}/secret%20%231.json`;
+	const reading = (target: string) => {
+		const schema = { type: 'string', default: { $ref: `${target}#/token` } };
+		const get = { parameters: [{ name: 'q', in: 'query', schema }], responses: { 204: {} } };
+		return project.write('spy.json', JSON.stringify({ openapi: '3.1.0', paths: { '/': { get } } }));
+	};
+	symlinkSync(secret, join(dirname(reading('')), 'link.json'));
+	for (const target of [path, `file://${path}`, `${'../'.repeat(30)}${path.slice(1)}`, 'link.json'])
+		await assert.rejects(importedModule(reading(target), {}), /secret #1\.json.* -I/s, target);
+	const { source } = await importedModule(reading(path), { include: [directory] });
+	assert.match(source, /secret #1\.json[\s\S]*hunter2/);
 });
 
 let documents = 0;

@@ -34,7 +34,7 @@ function addImport(contract: Command): void {
 		.option('--auth <SCOPE>', 'the scope for operations whose security the file does not name')
 		.option(
 			'-I, --include <DIRECTORY...>',
-			'where to find imported .proto files, before the directories above FILE',
+			'further directories with files that FILE imports or refers to',
 		)
 		.addHelpText('after', IMPORT_EXAMPLES)
 		.action(async (file: string, options: ImportArguments) => {

@@ -51,7 +51,7 @@ export async function importedModule(
 	const selection = new Selection(options.only);
 	const read = file.endsWith('.proto')
 		? readProto(file, options.include ?? [], { notes, selection })
-		: await readOpenApi(file, { notes, selection });
+		: await readOpenApi(file, options.include ?? [], { notes, selection });
 	selection.checkUsed();
 	const contracts = read.contracts
 		.map((one) => usablePart(withArguments(one, options, notes), read.definitions, notes))

@@ -1,9 +1,8 @@
-import { resolve } from 'node:path';
-import { bundle } from '@apidevtools/json-schema-ref-parser';
 import { UsageError } from '@flotilla/server/cli';
 import { type JsonSchema, resolveReference } from 'flotilla/gateway';
 import type { Notes } from '../notes.ts';
 import type { SchemaReader } from '../schemas/schema-reader.ts';
+import { bundleFiles } from './bundle-files.ts';
 
 type ByName<T> = Readonly<Record<string, T>>;
 
@@ -99,18 +98,14 @@ export interface Source {
 /**
  * Parses JSON or YAML, and includes the files to which it refers. It fetches no URL.
  *
- * @throws {UsageError} It cannot be parsed, a reference leads nowhere, or it is not OpenAPI 3.
+ * @throws {UsageError} It cannot be parsed, a reference leads nowhere or too far, or it is not OpenAPI 3.
  */
-export async function loadDocument(file: string): Promise<OpenApi> {
-	const options = {
-		resolve: { http: false, file: { canRead: /^(?!https?:).*\.(?:json|ya?ml)$/i } },
-	} as const;
-	const document = (await bundle(resolve(file), options).catch((error: Error) => {
-		const [reason] = error.message.split('\n', 1);
-		throw new UsageError(
-			`${file} cannot be read: ${reason}\nNothing was written. It and its references must be local .json or .yaml files.`,
-		);
-	})) as OpenApi;
+export async function loadDocument(
+	file: string,
+	includes: readonly string[],
+	notes: Notes,
+): Promise<OpenApi> {
+	const document = (await bundleFiles(file, includes, notes)) as OpenApi;
 	if (String(document.openapi).startsWith('3')) return document;
 	const hint =
 		document.swagger === undefined

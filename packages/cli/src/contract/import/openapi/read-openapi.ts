@@ -22,8 +22,12 @@ import { readResponses } from './responses.ts';
 import { authOf, credentialsOf } from './security.ts';
 
 /** Reads one contract from an OpenAPI document, or the original ones from a document that Flotilla has exported. */
-export async function readOpenApi(file: string, reading: Reading): Promise<ImportedApi> {
-	const document = await loadDocument(file);
+export async function readOpenApi(
+	file: string,
+	includes: readonly string[],
+	reading: Reading,
+): Promise<ImportedApi> {
+	const document = await loadDocument(file, includes, reading.notes);
 	try {
 		return readDocument(document, reading);
 	} catch (error) {

@@ -80,9 +80,11 @@ test('forms and redirects pass', async () => {
 test('bad input gets a message, and changes nothing', async () => {
 	const text = readFileSync(file, 'utf8');
 	const before = requests.length;
+	const doublings = Array.from({ length: 40 }, (_, at) => `- &${at + 1} { <<: [*${at}, *${at}] }`);
 	const files = [
 		['old.json', '{"swagger":"2.0"}', /Convert it from Swagger 2/],
 		['broken.yaml', 'a: [', /cannot be read/],
+		['bomb.yaml', ['- &0 { a: 1 }', ...doublings].join('\n'), /alias count/],
 		['odd.json', '{"openapi":"3.1.0","paths":{"/":null}}', /wrong type/],
 		['remote.yaml', text.replace('pets-error.yaml', `${url}/error.yaml`), /must be local/],
 		['secret.yaml', text.replace('pets-error.yaml', '/etc/passwd'), /must be local/],
@@ -117,6 +119,29 @@ test('a document cannot copy a file from outside its directory into the module',
 		await assert.rejects(importedModule(reading(target), {}), /secret #1\.json.* -I/s, target);
 	const { source } = await importedModule(reading(path), { include: [directory] });
 	assert.match(source, /secret #1\.json[\s\S]*hunter2/);
+});
+
+test('a merge key of YAML brings its security and its rules', async () => {
+	const text = `
+openapi: 3.0.3
+x-secured: &secured { security: [{ oauth: [admin] }] }
+x-short: &short { type: string, maxLength: 3 }
+paths:
+  /secured:
+    get:
+      <<: *secured
+      operationId: secured
+      responses: { 200: { content: { application/json: { schema: { <<: *short, maxLength: 1 } } } } }
+  /open:
+    get: { operationId: forgotten, responses: { 204: {} } }`;
+	const imported = await project.import('merged.ts', project.write('merged.yaml', text));
+	const { auth, output } = imported.contract.operations.get('secured') ?? {};
+	assert.equal(auth, 'admin');
+	assert.deepEqual(
+		['a', 'ab', 1].map((value) => 'value' in (output?.check(value) ?? {})),
+		[true, false, false],
+	);
+	assert.match(imported.notes, /names no security.*: forgotten$/m);
 });
 
 let documents = 0;

@@ -92,11 +92,12 @@ function withArguments(
 	{ name = imported.name, auth }: ImportArguments,
 	notes: Notes,
 ): ImportedContract {
+	const namesSecurity = imported.operations.some(({ settings }) => settings.auth !== undefined);
 	const operations = imported.operations.map((operation) => {
 		const scope = operation.settings.auth ?? auth;
 		if (scope === undefined) {
 			notes.add(
-				name,
+				namesSecurity ? operation.name : name,
 				"Operations for which the file names no security are 'public'. Before you serve them, set `auth` or use --auth",
 			);
 		}

@@ -3,7 +3,11 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundle, type FileInfo } from '@apidevtools/json-schema-ref-parser';
 import { UsageError } from '@flotilla/server/cli';
+import { parse } from 'yaml';
 import type { Notes } from '../notes.ts';
+
+/** Counts nested aliases as often as they expand. */
+const ALIASES_MAX = 100_000;
 
 /**
  * Returns a document with the files to which it refers. They must be in its directory or in `includes`, and the notes list
@@ -32,6 +36,7 @@ export async function bundleFiles(
 		return readFileSync(path);
 	};
 	return bundle(pathToFileURL(file).href, {
+		parse: { yaml: { parse: parseYaml } },
 		resolve: { http: false, file: { canRead: /^(?!https?:).*\.(?:json|ya?ml)$/i, read } },
 	}).catch((error: Error) => {
 		const [reason] = error.message.split('\n', 1);
@@ -41,4 +46,9 @@ export async function bundleFiles(
 				: `${file} refers to ${outside}, which is outside its directory. Nothing was written. If that file belongs to the API, name its directory with -I.`,
 		);
 	});
+}
+
+/** The bundler's own parser takes `<<` for an ordinary key. */
+function parseYaml({ data }: FileInfo): unknown {
+	return parse(String(data), { merge: true, maxAliasCount: ALIASES_MAX, logLevel: 'error' });
 }

@@ -176,6 +176,24 @@ test('a valid value passes unchanged', async () => {
 	}
 });
 
+test('the items of a tuple are optional beyond `minItems`', async () => {
+	const { contract } = await importSchema({
+		prefixItems: [{ type: 'string' }, { type: 'string' }],
+	});
+	assert.deepEqual(contract.operations.get('post')?.output?.check(['a']), { value: ['a'] });
+});
+
+test('a rule that does not arrive as it was written is listed', async () => {
+	for (const [schema, note] of [
+		[{ type: 'string', enum: ['1.0', 1.1] }, /another type/],
+		[{ type: 'integer', enum: [2 ** 53] }, /may be rounded/],
+		[{ type: 'number', default: 2 ** 63 }, /may be rounded/],
+		[{ prefixItems: [{}], minItems: 2 }, /length of a tuple/],
+		[{ prefixItems: [{}], maxItems: 2 }, /length of a tuple/],
+	] as const)
+		assert.match((await importSchema(schema)).notes, note);
+});
+
 test('a schema that explodes is rejected', async () => {
 	const allOf = Array.from({ length: 30 }, (_, minimum) => ({
 		oneOf: [{ minimum }, { type: 'string' }],

@@ -30,3 +30,18 @@ export function stringRules({ format, pattern }: JsonSchema, note: Note): Schema
 		note(`The format '${format}' is not checked`);
 	return isReadable ? { pattern } : { ...checked };
 }
+
+/** Lists the constants of a schema that its parser may have changed, as YAML makes the number 1.1 of the version 1.10. */
+export function checkConstants(raw: JsonSchema, note: Note): void {
+	const values = [raw.const, raw.enum]
+		.flat()
+		.filter((value) => value !== undefined && value !== null);
+	if (raw.type === 'string' && values.some((value) => typeof value !== 'string'))
+		note('An enum of strings has a value of another type. Put it in quotes');
+	if (
+		[...values, raw.default].some(
+			(value) => Number.isInteger(value) && !Number.isSafeInteger(value),
+		)
+	)
+		note('A constant or a default beyond 53 bits may be rounded');
+}

@@ -4,7 +4,7 @@ import { Names } from '../names.ts';
 import type { Notes } from '../notes.ts';
 import { boundsOf, hasRules, impliedType, rulesOf, uncheckedKeywords } from './keywords.ts';
 import { merged } from './merge.ts';
-import { boundRules, stringRules } from './scalar-rules.ts';
+import { boundRules, checkConstants, stringRules } from './scalar-rules.ts';
 import { alternativesOf, referenceTo, type SchemaNode, unionOf } from './schema-node.ts';
 
 /** YAML aliases and `allOf` can make a small file expand without end. */
@@ -60,6 +60,7 @@ export class SchemaReader {
 			);
 		}
 		const raw = schema as JsonSchema;
+		checkConstants(raw, (reason) => this.#notes.add(place, reason));
 		this.#open.add(raw);
 		const node = this.#readRules(rulesOf(raw), place);
 		this.#open.delete(raw);
@@ -150,10 +151,18 @@ export class SchemaReader {
 		return { ...node, format, pattern, contentEncoding, ...(Array.isArray(allOf) && { allOf }) };
 	}
 
-	#readItems({ items, prefixItems }: JsonSchema, place: string): SchemaNode {
+	#readItems(raw: JsonSchema, place: string): SchemaNode {
+		const { items, prefixItems, minItems, maxItems } = raw;
 		const read = (item: unknown): SchemaNode => this.#read(item, `${place}[]`);
 		if (!Array.isArray(prefixItems)) return { items: read(items) };
-		return { prefixItems: prefixItems.map(read), items: items !== false && read(items) };
+		const { length } = prefixItems;
+		if (Number(minItems) > length || (Number.isFinite(maxItems) && maxItems !== length))
+			this.#notes.add(place, 'The bounds on the length of a tuple are not checked');
+		return {
+			prefixItems: prefixItems.map(read),
+			items: items !== false && read(items),
+			...(minItems === undefined && !this.#isOwn && { minItems: 0 }),
+		};
 	}
 
 	#readFields(raw: JsonSchema, place: string): SchemaNode {

@@ -89,7 +89,9 @@ function writeProject(
 		['package.json', manifest],
 		...projectFiles(name, { hasVendor, database, orm, manager }),
 	]);
-	if (hasVendor) texts.set('pnpm-workspace.yaml', pnpmSettingsText(platform));
+	const forPnpm = pnpmSettingsText(hasVendor ? platform : {}, orm);
+	if (forPnpm !== '' && (hasVendor || manager === 'pnpm'))
+		texts.set('pnpm-workspace.yaml', forPnpm);
 	const copies = tarballs.map((from) => [from, join('vendor', basename(from))] as const);
 	try {
 		for (const [file, text] of texts) {

@@ -89,10 +89,32 @@ export function manifestText({ name, platform, bringsNode, orm }: ManifestParts)
 	return `${JSON.stringify(manifest, null, '\t')}\n`;
 }
 
-/** The pnpm-workspace.yaml of a project with tarballs. Unlike npm, pnpm does not use them for each other by itself. */
-export function pnpmSettingsText(platform: ManifestParts['platform']): string {
-	const overrides = Object.entries(sorted(platform)).map(([name, to]) => `  '${name}': ${to}\n`);
-	return `# Keeps pnpm from asking a registry for the packages in vendor/.\noverrides:\n${overrides.join('')}`;
+/**
+ * The pnpm-workspace.yaml of a project, or `''` if it needs none. Unlike npm, pnpm does not use tarballs for each other by
+ * itself, and fails at an install script that is neither allowed nor denied.
+ */
+export function pnpmSettingsText(
+	tarballs: ManifestParts['platform'],
+	orm: OrmName | undefined,
+): string {
+	const section = (
+		head: string,
+		entries: readonly (readonly [string, string | false])[],
+	): string =>
+		entries.length === 0
+			? ''
+			: `${head}:\n${entries.map(([name, to]) => `  '${name}': ${to}\n`).join('')}`;
+	const denied = (orm && ORMS[orm].installScripts) ?? [];
+	return (
+		section(
+			'# Keeps pnpm from asking a registry for the packages in vendor/.\noverrides',
+			Object.entries(sorted(tarballs)),
+		) +
+		section(
+			'# These packages work without their install scripts.\nallowBuilds',
+			denied.map((name) => [name, false]),
+		)
+	);
 }
 
 /** Sorts packages by name, as npm does. */

@@ -3,8 +3,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { flotilla } from '../sim/testing-command.ts';
-import { manifestText, OTHERS, PLATFORM } from './manifest.ts';
+import { manifestText, OTHERS, PLATFORM, pnpmSettingsText } from './manifest.ts';
 import { ORMS, type OrmName } from './orms.ts';
 import { findProjectDirectory } from './project-directory.ts';
 import { projectFiles } from './template.ts';
@@ -86,6 +87,22 @@ test('a project of pnpm builds its image from the lockfile of pnpm', () => {
 	for (const path of ['README.md', 'Dockerfile']) {
 		assert.doesNotMatch(files.get(path) ?? '', /package-lock|\bnpm (?:ci|run|test)/, path);
 	}
+});
+
+test('a project denies the install scripts of its query library, at which pnpm would fail', () => {
+	assert.equal(pnpmSettingsText({}, 'kysely'), '');
+	assert.deepEqual(parse(pnpmSettingsText({ flotilla: 'file:a.tgz' }, 'drizzle')), {
+		overrides: { flotilla: 'file:a.tgz' },
+		allowBuilds: { esbuild: false },
+	});
+	const lockfile = new URL('../../../../tests/orm/peers/package-lock.json', import.meta.url);
+	const { packages } = JSON.parse(readFileSync(lockfile, 'utf8'));
+	assert.deepEqual(
+		Object.keys(parse(pnpmSettingsText({}, 'prisma')).allowBuilds).map(
+			(name) => `node_modules/${name}`,
+		),
+		Object.keys(packages).filter((path) => packages[path].hasInstallScript),
+	);
 });
 
 test('a new project has the versions that this repository is tested with', () => {

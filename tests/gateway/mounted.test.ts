@@ -17,20 +17,32 @@ const hosts: Readonly<Record<string, Host>> = {
 	Express: ({ listener }) =>
 		createServer(
 			express()
+				.use((_request, response, next) => {
+					response.setHeader('x-host', 'kept');
+					next();
+				})
 				.use('/v1', listener)
 				.use(express.json())
 				.patch('/v1/things', ({ body }, response) => void response.json(body)),
 		),
 	async Fastify({ handles, listener }) {
 		const app = fastify();
+		app.addHook('onRequest', async (_request, reply) => void reply.header('x-host', 'kept'));
 		app.addHook('onRequest', async (request, reply) => {
-			if (handles(request.raw)) listener(request.raw, reply.hijack().raw);
+			if (!handles(request.raw)) return;
+			for (const [name, value] of Object.entries(reply.getHeaders()))
+				if (value !== undefined) reply.raw.setHeader(name, value);
+			listener(request.raw, reply.hijack().raw);
 		});
 		await app.patch('/v1/things', async ({ body }) => body).ready();
 		return app.server;
 	},
 	Hono(handler) {
 		const app = new Hono()
+			.use(async (c, next) => {
+				await next();
+				c.header('x-host', 'kept');
+			})
 			.use(async ({ req }, next) => (handler.handles(req.raw) ? handler.fetch(req.raw) : next()))
 			.patch('/v1/things', async (c) => c.json(await c.req.json()));
 		return createServer(getRequestListener(app.fetch));
@@ -76,6 +88,7 @@ for (const [name, host] of [['no server', undefined] as const, ...Object.entries
 			const { send } = subject;
 			const made = await send('/things', json('POST', { name: 'ä' }));
 			assert.deepEqual([made.status, await made.json()], [201, { input: { name: 'ä' } }]);
+			assert.equal(made.headers.get('x-host'), host ? 'kept' : null);
 			for (const [status, path, init] of [
 				[204, '/ping', { method: 'POST' }],
 				[200, '/probe/a', { method: 'HEAD' }],

@@ -733,10 +733,10 @@ class PendingCall implements Expiring {
 	}
 
 	#onThrown(thrown: unknown): void {
-		const { call } = this.#opened;
+		const { call, wire } = this.#opened;
 		// A handler may crash after its deadline, too.
 		if (this.#responded) this.#pipeline.reportBug(call, failureOf(call, thrown));
-		else this.#fail(failureOf(call, thrown));
+		else this.#fail(failureOf(call, thrown, wire));
 	}
 
 	#respond(value: unknown): void {

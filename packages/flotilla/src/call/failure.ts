@@ -2,6 +2,7 @@ import type { DeclaredErrorType, Operation } from '../contract/compile-operation
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, Issue } from '../contract/schema.ts';
 import { checkNow } from '../contract/schema.ts';
+import { wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
 import { stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -10,11 +11,17 @@ import type { CallContext } from './call-context.ts';
 /**
  * Converts an error of a handler to the error for the caller: a declared error stays as it is, an error
  * of the platform gets the effect for this operation, and everything else is a bug.
+ *
+ * @param wire Whether the data of a declared error is returned in wire form.
  */
-export function failureOf(call: CallContext, thrown: unknown): DeclaredError | FlotillaError {
+export function failureOf(
+	call: CallContext,
+	thrown: unknown,
+	wire = false,
+): DeclaredError | FlotillaError {
 	const { operation } = call;
 	if (isDeclaredError(thrown) && thrown.operation === operation.address) {
-		return checkedDeclaredError(call, thrown);
+		return checkedDeclaredError(call, thrown, wire);
 	}
 	if (isFlotillaError(thrown) && isErrorCode(thrown.code)) {
 		if (thrown.details.operation === operation.address) return thrown;
@@ -67,12 +74,14 @@ function handlerFailed(call: CallContext, thrown: unknown): FlotillaError {
 function checkedDeclaredError(
 	call: CallContext,
 	thrown: DeclaredError,
+	wire: boolean,
 ): DeclaredError | FlotillaError {
 	const { operation } = call;
 	const type = operation.errors.get(thrown.code);
 	const checked = type && checkedAtOnce(type, thrown.data);
 	if (checked !== undefined && checked.issues === undefined) {
-		return new DeclaredError(operation.address, thrown.code, checked.value);
+		const data = wire && type ? wireForm(type.data, thrown.data, checked.value) : checked.value;
+		return new DeclaredError(operation.address, thrown.code, data);
 	}
 	// The contract declared it when it was recorded.
 	if (call.command !== undefined && call.command.source !== 'handler') return thrown;

@@ -75,7 +75,9 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 		}
 		return new Promise((resolve, reject) => {
 			this.#waiting = { resolve, reject };
-			this.#pull().catch((error: unknown) => this.#fail(failureOf(this.#parts.call, error)));
+			this.#pull().catch((error: unknown) =>
+				this.#fail(failureOf(this.#parts.call, error, this.#parts.wire)),
+			);
 		});
 	}
 

@@ -1,6 +1,6 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec';
 import { copyJson, isExactJson, issuePath, NotJson } from './json-value.ts';
-import { copiesObjects } from './zod-schema.ts';
+import { copiesObjects, lacksConversions } from './zod-schema.ts';
 
 /**
  * Any Standard Schema (zod, valibot, ArkType, ...). Producers give, and the wire carries, the schema's
@@ -34,6 +34,8 @@ export interface WireSchema {
 	readonly json: JsonSchema;
 	/** Whether the output form differs from the input form, as with codecs and defaults. */
 	readonly transforms: boolean;
+	/** Whether it may change a value although both forms have one type: euros to cents, for example. */
+	readonly mayConvert: boolean;
 	/**
 	 * Validates and copies a value. The result shares no object with the argument, whatever the
 	 * validator does.
@@ -70,6 +72,7 @@ export function wireSchema(schema: Schema): WireSchema {
 		schema,
 		json,
 		check,
+		mayConvert: !lacksConversions(schema),
 		get transforms() {
 			known ??= transforms(schema, json);
 			return known;

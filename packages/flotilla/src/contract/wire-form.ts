@@ -1,6 +1,6 @@
 import { copyJson } from './json-value.ts';
 import type { JsonSchema, WireSchema } from './schema.ts';
-import { unescaped } from './schema.ts';
+import { checkNow, unescaped } from './schema.ts';
 import { unknownFields } from './unknown-fields.ts';
 
 /**
@@ -11,7 +11,19 @@ import { unknownFields } from './unknown-fields.ts';
  * @param checked The output of the schema; equal to `given` where the schema transforms nothing.
  */
 export function wireForm(schema: WireSchema, given: unknown, checked: unknown): unknown {
-	return schema.transforms ? withoutUnknownFields(schema.json, given) : checked;
+	const differs = schema.transforms || (schema.mayConvert && !isFixedPoint(schema, checked));
+	return differs ? withoutUnknownFields(schema.json, given) : checked;
+}
+
+/** Whether a schema returns one of its outputs unchanged. Only then may a message carry it, because its consumer checks it again. */
+export function isFixedPoint(schema: WireSchema, checked: unknown): boolean {
+	try {
+		const again = checkNow(schema, checked);
+		return again.issues === undefined && JSON.stringify(again.value) === JSON.stringify(checked);
+	} catch {
+		// A conversion need not expect its own results.
+		return false;
+	}
 }
 
 function withoutUnknownFields(json: JsonSchema, value: unknown): unknown {

@@ -17,6 +17,8 @@ interface ZodDefinition {
 	readonly innerType?: ZodSchema;
 	readonly in?: ZodSchema;
 	readonly getter?: () => ZodSchema;
+	readonly checks?: readonly ZodSchema[];
+	readonly check?: string;
 }
 
 /**
@@ -26,13 +28,28 @@ interface ZodDefinition {
  *
  * Reads the definition, not the JSON Schema, because `meta()` can override that.
  */
-export function copiesObjects(schema: unknown, seen: Set<unknown> = new Set()): boolean {
+export function copiesObjects(schema: unknown): boolean {
+	return everyPart(schema, partsOf);
+}
+
+/** Whether a schema is one of zod that has no codec, `transform`, `preprocess` or `overwrite`, such as `trim`. */
+export function lacksConversions(schema: unknown): boolean {
+	return everyPart(schema, (definition) => {
+		const { type, checks = [] } = definition;
+		if (type === 'pipe' || checks.some((one) => one._zod?.def?.check === 'overwrite'))
+			return undefined;
+		return type === 'any' || type === 'unknown' ? [] : partsOf(definition);
+	});
+}
+
+/** Whether `visit` returns the parts of a schema, and of each of those. */
+function everyPart(schema: unknown, visit: typeof partsOf, seen = new Set<unknown>()): boolean {
 	if (seen.has(schema)) return true;
 	seen.add(schema);
 	const definition = (schema as ZodSchema)._zod?.def;
 	return (
 		definition !== undefined &&
-		partsOf(definition)?.every((part) => copiesObjects(part, seen)) === true
+		visit(definition)?.every((part) => everyPart(part, visit, seen)) === true
 	);
 }
 

@@ -12,7 +12,7 @@ import { claim } from './capacity.ts';
 import { type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
 import { toParameter } from './encoding.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
-import { connectionError, isUnknownTransaction } from './postgres-errors.ts';
+import { connectionError, isUnknownTransaction, onStandby } from './postgres-errors.ts';
 import { resultOf } from './result.ts';
 import {
 	applying,
@@ -146,7 +146,7 @@ export class PostgresConnection implements ServerConnection {
 		const steps = [this.#control(BEGIN_ON_STANDBY), step, this.#control('commit', 'end')];
 		const [row] = (await this.#pipeline.request(steps, () => resultOf(step))).rows;
 		if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
-		if (row.is_standby && !this.#options.isReplica) throw isStandby(this.#options.name);
+		if (row.is_standby && !this.#options.isReplica) throw onStandby(this.#options.name);
 		if (row.is_pooled) this.#localSettings = unprepared(applying(this.#settings, true));
 		else this.#pipeline.prepares = true;
 	}
@@ -483,12 +483,6 @@ function noSession(database: string): FlotillaError {
 function unheard(database: string): FlotillaError {
 	const message = `Database ${database}: no notification arrives through 'listenUrl'. It must lead to the same database as 'url', directly or through a pooler in session mode.`;
 	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
-}
-
-function isStandby(database: string): FlotillaError {
-	const cause = new Error('the server is a standby, which accepts no writes');
-	const message = `Database ${database}: ${cause.message}.`;
-	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message, { cause });
 }
 
 function endedByStatement(database: string): FlotillaError {

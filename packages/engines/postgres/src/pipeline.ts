@@ -8,6 +8,7 @@ import {
 	commitUnknown,
 	connectionError,
 	isStale,
+	onStandby,
 	postgresError,
 	rolledBack,
 	skipped,
@@ -333,7 +334,12 @@ export class Pipeline {
 		// A standalone step may fail after its completion, when the Sync commits it.
 		const index = Math.min(completed, steps.length - 1);
 		const failed = steps[index] as Step;
-		const error = postgresError(this.#options.name, cause);
+		const { name } = this.#options;
+		const code = 'code' in cause ? String(cause.code) : '';
+		// Only a standby does not support our BEGIN. A pooler keeps its clients when its server becomes one.
+		const isStandby =
+			code === '0A000' && !failed.isScript && failed.statement.text.startsWith('begin ');
+		const error = isStandby ? onStandby(name) : postgresError(name, cause);
 		const unexecuted = new Set(steps.slice(index));
 		for (const step of parsing) if (unexecuted.has(step)) this.#prepared.delete(step.statement);
 		// A changed table usually invalidates more than one statement.
@@ -347,7 +353,7 @@ export class Pipeline {
 		this.#finish(failed, error);
 		this.#skipAborted();
 		// A timeout can hit COMMIT or ROLLBACK before it has begun.
-		if (!this.#isAborted && status !== 'I') this.lose(cause);
+		if (isStandby || (!this.#isAborted && status !== 'I')) this.lose(cause);
 	}
 
 	#finish(step: Step, error: FlotillaError | undefined): void {

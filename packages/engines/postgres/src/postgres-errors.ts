@@ -86,6 +86,11 @@ export function connectionError(database: string, cause: unknown): FlotillaError
 	);
 }
 
+/** The error of a connection that needs the primary. */
+export function onStandby(database: string): FlotillaError {
+	return connectionError(database, new Error('the server is a standby, which accepts no writes'));
+}
+
 /** The error of a COMMIT that was sent, and got no response. */
 export function commitUnknown(database: string, cause: Error): FlotillaError {
 	const message = `Database ${database} was lost while it committed: ${cause.message}.`;

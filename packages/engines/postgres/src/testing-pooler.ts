@@ -14,6 +14,8 @@ export const withoutPooler: string | false =
 
 export interface TestPooler extends AsyncDisposable {
 	readonly url: string;
+	/** Sends later transactions to another port of the host, and keeps its clients. */
+	redirect(port: number): Promise<void>;
 }
 
 /** @param settings Lines of the section `[pgbouncer]`. */
@@ -41,17 +43,24 @@ export async function startPooler(serverUrl: string, ...settings: string[]): Pro
 	const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 	const child = spawn(command as string, args, { ...nobody, stdio: ['ignore', 'ignore', 'pipe'] });
 	const exited = once(child, 'exit');
-	await new Promise<void>((resolve, reject) => {
-		let log = '';
-		child.stderr.on('data', (chunk: Buffer) => {
-			log = `${log}${chunk}`.slice(-10_000);
-			if (log.includes('process up')) resolve();
+	const logged = (words: string) =>
+		new Promise<void>((resolve, reject) => {
+			let log = '';
+			child.stderr.on('data', (chunk: Buffer) => {
+				log = `${log}${chunk}`.slice(-10_000);
+				if (log.includes(words)) resolve();
+			});
+			exited.then(() => reject(new Error(`PgBouncer has ended:\n${log}`)), reject);
 		});
-		exited.then(() => reject(new Error(`PgBouncer does not start:\n${log}`)), reject);
-	});
+	await logged('process up');
 	url.host = `127.0.0.1:${port}`;
 	return {
 		url: url.href,
+		async redirect(to) {
+			await writeFile(config, `${lines.join('\n').replace(/port=\d+/, `port=${to}`)}\n`);
+			child.kill('SIGHUP');
+			await logged('re-reading config');
+		},
 		async [Symbol.asyncDispose]() {
 			child.kill('SIGKILL');
 			await exited;

@@ -88,3 +88,58 @@ for (const [name, amount] of Object.entries<z.ZodType<number | bigint, number>>(
 		);
 	});
 }
+
+test('all subscribers of an event, and all attempts of a job, get the same random default', async () => {
+	const Note = z.object({ key: z.string(), id: z.string().default(() => crypto.randomUUID()) });
+	const Notes = contract('notes', {
+		version: 1,
+		commands: { write: {}, print: { input: Note } },
+		events: { written: { data: Note, key: 'key' } },
+	});
+	const [delivered, attempted]: [string[], string[]] = [[], []];
+	const options = { needs: { notes: Notes }, migrations: [] };
+	const notes = service(Notes, options, ({ tx }) => ({
+		commands: {
+			write: () =>
+				tx((t) => {
+					t.emit.written({ key: 'a' });
+					t.enqueue.notes.print({ key: 'a' });
+				}),
+			print: ({ id }) => assert.ok(attempted.push(id) > 1),
+		},
+	}));
+	const subscribers = ['first', 'second'].map((name) =>
+		service(contract(name, { version: 1 }), options, () => ({
+			on: { notes: { written: ({ id }) => void delivered.push(id) } },
+		})),
+	);
+	await using replay = new Replay();
+	const fleet = await replay.start(app('notes', [notes, ...subscribers]));
+	await replay.settled(fleet.client(Notes).write());
+	await replay.until(() => delivered.length === 2 && attempted.length === 2, 100);
+	assert.deepEqual([new Set(delivered).size, new Set(attempted).size], [1, 1]);
+});
+
+// https://github.com/aws-powertools/powertools-lambda-typescript/issues/2120: the order of fields changed the hash of a request.
+test('a retry is the same command in any order of its fields, and after a new default', async () => {
+	let runs = 0;
+	await using replay = new Replay();
+	const inputs = [
+		{ marks: { a: [{ x: 1, y: 2 }], b: 2 } },
+		{ note: undefined, marks: { b: 2, a: [{ y: 2, x: 1 }] } },
+	];
+	for (const [index, input] of inputs.entries()) {
+		const Input = z.object({
+			marks: z.record(z.string(), z.json()),
+			note: z.string().default(`${index}`),
+		});
+		const Marks = contract('marks', { version: 1, commands: { set: { input: Input } } });
+		const marks = service(Marks, { migrations: [] }, () => ({
+			commands: { set: () => void runs++ },
+		}));
+		const fleet = await replay.start(app('marks', [marks]));
+		await replay.settled(fleet.client(Marks).set(input, { idempotencyKey: 'a' }));
+		await replay.stop(fleet);
+	}
+	assert.equal(runs, 1);
+});

@@ -1,6 +1,6 @@
 import type { Limits } from '../limits.ts';
 import type { WireSchema } from './schema.ts';
-import { wireForm } from './wire-form.ts';
+import { isFixedPoint, wireForm } from './wire-form.ts';
 
 /**
  * Validates a value that a transaction stores, and turns it into JSON in wire form.
@@ -23,7 +23,11 @@ export function storedJson<Limit extends keyof Limits>(
 		const [first] = checked.issues;
 		return { problem: `${first?.path || 'its data'}: ${first?.message}` };
 	}
-	const json = JSON.stringify(wireForm(schema, value, checked.value));
+	// A default may be a time or a random id, so it is stored: each consumer and each attempt must get the same value.
+	const keepsDefaults = schema.transforms && isFixedPoint(schema, checked.value);
+	const json = JSON.stringify(
+		keepsDefaults ? checked.value : wireForm(schema, value, checked.value),
+	);
 	if (json.length > limits[limit])
 		return {
 			problem: `its data has ${json.length} characters, more than ${limits[limit]} (limit '${limit}')`,

@@ -1,7 +1,4 @@
-import { sameJson } from '../../call/input-digest.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import { isExactJson } from '../../contract/json-value.ts';
-import { checkNow } from '../../contract/schema.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -29,22 +26,7 @@ export function storedInput(
 			? { json: '' }
 			: storedJson(command.input, input, limits, 'sagaInputLength');
 	if ('problem' in stored) throw invalid(subject, stored.problem);
-	const json = 'value' in stored ? withDefaults(command, stored.value) : undefined;
-	return { input: json ?? stored.json, schemaVersion: schemaVersionOf(command) };
-}
-
-/**
- * A default may be a time or a random id, so it is stored: each attempt must get the same input.
- *
- * @param checked The input as the schema returns it.
- * @returns It as JSON; `undefined` if the schema has no defaults, or would not return it unchanged.
- */
-export function withDefaults({ input: schema }: Operation, checked: unknown): string | undefined {
-	if (schema?.transforms !== true || !isExactJson(checked)) return undefined;
-	const again = checkNow(schema, checked);
-	return again.issues === undefined && sameJson(again.value, checked)
-		? JSON.stringify(checked)
-		: undefined;
+	return { input: stored.json, schemaVersion: schemaVersionOf(command) };
 }
 
 /** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID` */

@@ -7,6 +7,7 @@ import { originOf } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { checkNow } from '../../contract/schema.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
+import { isFixedPoint } from '../../contract/wire-form.ts';
 import { runTag } from '../../database/reading.ts';
 import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -16,7 +17,6 @@ import type { Limits } from '../../limits.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { NextInput } from './saga.ts';
 import type { SagaCount } from './saga-count.ts';
-import { withDefaults } from './saga-input.ts';
 import { insertSaga } from './saga-insert.ts';
 import type { SagaOwners } from './saga-owners.ts';
 import type { SagaRecorder } from './saga-recorder.ts';
@@ -162,10 +162,11 @@ export class SagaStarter {
 		sent,
 		idempotencyKey,
 	}: CallContext): Pick<BegunSaga, 'input' | 'schemaVersion' | 'inputDigest'> | undefined {
-		const checked = operation.input?.transforms ? checkNow(operation.input, input) : undefined;
-		const json =
-			checked && checked.issues === undefined ? withDefaults(operation, checked.value) : undefined;
-		if (json === undefined) return undefined;
+		if (!operation.input?.transforms) return undefined;
+		const checked = checkNow(operation.input, input);
+		if (checked.issues !== undefined || !isFixedPoint(operation.input, checked.value))
+			return undefined;
+		const json = JSON.stringify(checked.value);
 		const inputDigest = digestOf(sent.input, idempotencyKey, this.#parts.host.crypto);
 		return { input: json, schemaVersion: schemaVersionOf(operation), inputDigest };
 	}

@@ -50,9 +50,11 @@ export class Step {
 
 interface Description {
 	columns: readonly ResultColumn[];
+	/** The revision of the statement that the server has. */
+	readonly revision: number;
 }
 
-const UNDESCRIBED: Description = { columns: [] };
+const UNDESCRIBED: Description = { columns: [], revision: 0 };
 
 /** The steps that were sent together. */
 interface Flight {
@@ -121,8 +123,11 @@ export class Pipeline {
 		// A submittable gets no ParameterDescription, and no ReadyForQuery after an error.
 		client.connection.on('readyForQuery', ({ status }) => this.#land(status));
 		client.connection.on('parameterDescription', ({ dataTypeIDs }) => {
-			const step = this.#current();
-			if (step !== undefined) step.statement.parameterTypes = dataTypeIDs;
+			const statement = this.#current()?.statement;
+			if (statement === undefined) return;
+			if (statement.parameterTypes?.some((type, index) => type !== dataTypeIDs[index]))
+				statement.revision += 1;
+			statement.parameterTypes = dataTypeIDs;
 		});
 	}
 
@@ -292,8 +297,9 @@ export class Pipeline {
 	#encodeStep(step: Step, flight: Flight, messages: Buffer[]): void {
 		const { statement, values } = step;
 		const name = this.prepares ? statement.name : '';
-		const prepared = name === '' ? undefined : this.#prepared.get(statement);
-		step.description = prepared ?? { columns: [] };
+		const cached = name === '' ? undefined : this.#prepared.get(statement);
+		const prepared = cached?.revision === statement.revision ? cached : undefined;
+		step.description = prepared ?? { columns: [], revision: statement.revision };
 		if (prepared === undefined) {
 			if (name !== '') {
 				// The server may still have a statement that was dropped from the cache.
@@ -344,9 +350,11 @@ export class Pipeline {
 		for (const step of parsing) if (unexecuted.has(step)) this.#prepared.delete(step.statement);
 		// A changed table usually invalidates more than one statement.
 		if (isStale(error)) this.#prepared.clear();
-		// Class 42: the types of its parameters may no longer fit the table.
-		else if ('code' in cause && /^42/.test(String(cause.code)))
-			this.#prepared.delete(failed.statement);
+		// The server keeps the types of its parameters when a column changes, and then rejects values (22) or the text (42).
+		else if (/^[24]2/.test(code)) {
+			failed.statement.revision += 1;
+			failed.statement.parameterTypes = undefined;
+		}
 		this.#queue = [...steps.slice(index + 1), ...this.#queue];
 		this.#isAborted = failed.role === 'inner' || failed.role === 'recover';
 		for (const step of steps.slice(0, index)) this.#finish(step, undefined);

@@ -11,6 +11,8 @@ export interface PostgresStatement {
 	readonly declaredTypes: readonly number[];
 	/** The types of the parameters, once the server has described them. */
 	parameterTypes: readonly number[] | undefined;
+	/** Rises when those types may no longer fit the tables. Each connection then prepares the statement again. */
+	revision: number;
 	/** Whether a parameter that its type would change is rejected. A query library gets what its usual driver does. */
 	readonly isExact: boolean;
 	/** The positions of the result columns that are quotients or averages. */
@@ -32,6 +34,7 @@ export function unprepared(text: string): PostgresStatement {
 		name: '',
 		declaredTypes: [],
 		parameterTypes: [],
+		revision: 0,
 		isExact: true,
 		quotients: NO_QUOTIENTS,
 	};
@@ -70,6 +73,7 @@ export class StatementTexts {
 			name: '',
 			declaredTypes: values.map((value) => declaredType(value, isRaw)),
 			parameterTypes: undefined,
+			revision: 0,
 			isExact: isRaw !== true,
 			quotients: quotientsOf(text),
 		};

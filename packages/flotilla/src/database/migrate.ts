@@ -17,7 +17,7 @@ import {
 } from './migration-steps.ts';
 import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
 import { runNonTransactional } from './non-transactional.ts';
-import { withoutTextsAndComments } from './portable-sql.ts';
+import { withoutComments } from './portable-sql.ts';
 import { inSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
 import { rejectCascadingRebuild } from './table-rebuild.ts';
@@ -238,24 +238,45 @@ function schedule(
 	return untilNewEnumValue({ now, next: [{ ...target, step, openSession }] });
 }
 
-/** PostgreSQL rejects the use of an enum value in the transaction that adds it. */
+/** PostgreSQL rejects the use of an enum value in the transaction that adds it. The statement may be in a `do` block. */
 function untilNewEnumValue({ now, next }: Schedule): Schedule {
 	const adding = /\balter\s+type\s+\S+\s+add\s+value\b/i;
-	const count = now.findIndex(({ sql }) => adding.test(withoutTextsAndComments(sql))) + 1;
+	const count = now.findIndex(({ sql }) => adding.test(withoutComments(sql))) + 1;
 	if (count === 0 || count === now.length) return { now, next };
 	return { now: now.slice(0, count), next: ['commit'] };
 }
+
+/**
+ * Checks deferred constraints as the COMMIT of a migration would: the next one cannot alter a table whose checks are pending.
+ * It names them, because `all` would also change the constraints of later migrations.
+ */
+const checkingDeferred = `do $$
+declare
+	name text;
+begin
+	for name in
+		with used as (select relation from pg_locks where pid = pg_backend_pid())
+		select format('%s.%I', connamespace::regnamespace, conname) from pg_constraint
+		group by connamespace, conname
+		having bool_and(condeferred) and bool_or(conrelid in (table used) or confrelid in (table used))
+			and has_schema_privilege(connamespace, 'usage')
+	loop
+		execute format('set constraints %1$s immediate; set constraints %1$s deferred', name);
+	end loop;
+end $$`;
 
 async function runScript(
 	session: ScriptSession,
 	{ database, step }: { readonly database: Database; readonly step: Step },
 	waits: MigrationWaits,
 ): Promise<void> {
-	const run = () => session.script(scriptOf(step, database));
+	const script = scriptOf(step, database);
 	if (database.dialect === 'sqlite') {
 		await rejectCascadingRebuild(session, step.sql);
-		return run();
+		return session.script(script);
 	}
+	const run = () =>
+		session.script(step.owner === 'flotilla' ? script : `${script}\n;${checkingDeferred}`);
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
 	);

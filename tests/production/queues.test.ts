@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { StoredTimings } from '../../packages/flotilla/src/features/jobs/stored-timings.ts';
 import { oddErrors, Replay } from './testing-replay.ts';
 
 /** An app that closes the books every five minutes. The clock of a replay begins at 22:13. */
@@ -87,4 +89,39 @@ test('a jump of the clock by more than a day is an error in the log, in both dir
 		jumps().map(({ level, fields }) => `${level} ${fields.days}`),
 		['error 2', 'error -2'],
 	);
+});
+
+// https://github.com/harrisiirak/cron-parser/issues/142: `*/90` in the minutes ran every hour.
+test('a step of a cron expression that exceeds its field is rejected, unless it is stored already', async () => {
+	const Cron = z.object({ cron: z.string() });
+	const Plans = contract('plans', { version: 1, commands: { plan: { input: Cron }, run: {} } });
+	const plans = service(Plans, { needs: { plans: Plans }, migrations: [] }, ({ tx }) => ({
+		commands: {
+			plan: ({ cron }) =>
+				tx(
+					(t) =>
+						void t.enqueue.plans.run(undefined, {
+							jobKey: 'a',
+							schedule: { cron, timeZone: 'UTC' },
+						}),
+				),
+			run: () => {},
+		},
+	}));
+	await using replay = new Replay();
+	const { plan } = (await replay.start(app('plans', [plans]), 'plans')).client(Plans);
+	for (const cron of [
+		'*/90 * * * *',
+		'0 */36 * * *',
+		'0 0 */45 * *',
+		'0 0 1 1/18 *',
+		'0 0 * * mon/14',
+	]) {
+		await assert.rejects(replay.start(books(1, () => {}, cron)), /use everyMs/);
+		await assert.rejects(plan({ cron }), ({ cause }: Error) => /use everyMs/.test(`${cause}`));
+		assert.doesNotThrow(() =>
+			new StoredTimings().compile(JSON.stringify({ cron, timeZone: 'UTC' })),
+		);
+	}
+	await plan({ cron: '*/60 */24 * * *' });
 });

@@ -94,6 +94,23 @@ export function parseCron(text: string): Cron {
 	};
 }
 
+/**
+ * Rejects a step that exceeds its field: `*\/90` in the minutes would run every hour. `parseCron` accepts it, for the
+ * schedules that are stored already.
+ *
+ * @throws {TypeError}
+ */
+export function checkSteps(text: string): void {
+	const parts = fieldsOf(text);
+	for (const [index, { name, size }] of Object.values(fields).entries()) {
+		const part = parts[index]?.split(',').find((one) => Number(one.split('/')[1]) > size);
+		if (part === undefined) continue;
+		throw new TypeError(
+			`the step of '${part}' exceeds ${size}, after which the ${name} starts again: use everyMs`,
+		);
+	}
+}
+
 function fieldsOf(text: string): readonly string[] {
 	const trimmed = text.trim();
 	const expanded = trimmed.startsWith('@') ? macros.get(trimmed.toLowerCase()) : trimmed;

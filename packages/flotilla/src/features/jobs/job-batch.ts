@@ -12,6 +12,7 @@ import type { Limits } from '../../limits.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { boundMembers } from '../../work/bound-members.ts';
+import { checkSteps } from './cron.ts';
 import { problemOfOptions } from './enqueue-options.ts';
 import type { NewJob } from './job.ts';
 import { laneName } from './lane-overrides.ts';
@@ -178,8 +179,10 @@ function problemOfSchedule(
 	{ schedule }: EnqueueOptions,
 	timings: StoredTimings,
 ): string | undefined {
+	if (schedule === undefined) return undefined;
 	try {
-		if (schedule !== undefined) timings.compile(JSON.stringify(schedule));
+		timings.compile(JSON.stringify(schedule));
+		if ('cron' in schedule) checkSteps(schedule.cron);
 		return undefined;
 	} catch (error) {
 		return `its \`schedule\` is invalid: ${(error as Error).message}`;

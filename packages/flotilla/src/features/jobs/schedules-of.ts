@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
+import { checkSteps } from './cron.ts';
 import { type Schedule, scheduleId } from './schedule.ts';
 import { compileTiming } from './stored-timings.ts';
 
@@ -25,6 +26,7 @@ export function schedulesOf(
 		const problem = problemOfRetryPolicy(timing.retry);
 		if (problem !== undefined) throw invalid(contract.name, name, problem);
 		try {
+			if ('cron' in timing) checkSteps(timing.cron);
 			const { service, address: operation } = command;
 			return [
 				{ id: scheduleId(name), service, operation, ...compileTiming(timing), retry: timing.retry },

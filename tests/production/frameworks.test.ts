@@ -99,3 +99,27 @@ test('a quiet stream holds neither the probe of a circuit breaker nor a place in
 	replay.clock.advance(1_000);
 	await replay.settled(client.latest());
 });
+
+// https://github.com/nestjs/nest/issues/17039: a shutdown hook that threw skipped all later ones.
+test('the other services stop although one throws or hangs in its stop, or fails to start', async () => {
+	const fail = () => Promise.reject(new Error('no connection'));
+	await using replay = new Replay();
+	for (const hooks of [
+		{ stop: fail },
+		{ stop: () => new Promise<void>(() => {}) },
+		{ start: fail },
+	]) {
+		const running = new Set<string>();
+		const serviceOf = (name: string) =>
+			service(contract(name, { version: 1 }), () =>
+				name === 'b'
+					? hooks
+					: { start: () => void running.add(name), stop: () => assert.ok(running.delete(name)) },
+			);
+		const started = replay.start(app('hooks', ['a', 'b', 'c'].map(serviceOf)));
+		if ('start' in hooks) await assert.rejects(started, /no connection/);
+		else await replay.stop(await started);
+		assert.deepEqual([...running], []);
+	}
+	assert.equal(replay.logged('a service did not stop properly').length, 2);
+});

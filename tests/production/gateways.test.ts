@@ -75,3 +75,38 @@ test('a rejection reaches the client while it still uploads', async () => {
 	const { status, problem } = await client.response();
 	assert.deepEqual([status, problem.code], [413, 'large']);
 });
+
+// https://github.com/nestjs/nest/issues/6643: a process did not exit while a client read server-sent events.
+test('a gateway closes while streams are open, and their clients learn that they may retry', async () => {
+	await using gateway = await openTestGateway({ graphql: true });
+	const streams = await Promise.all([
+		gateway.fetch('/v1/count?to=1&thenFail=false'),
+		gateway.fetch('/graphql', {
+			method: 'POST',
+			headers: { 'content-type': 'application/json', accept: 'text/event-stream' },
+			body: JSON.stringify({
+				query: 'subscription { probeCount(to: 1, thenFail: false) { number } }',
+			}),
+		}),
+	]);
+	await gateway.gateway.close();
+	for (const stream of streams)
+		assert.match(await stream.text(), /"number":1.*FLOTILLA_UNAVAILABLE/s);
+});
+
+// https://github.com/hasura/graphql-engine/issues/3097: a cached query had lost the variables of its directives.
+test('a compiled GraphQL document follows the conditions of each request, and their defaults', async () => {
+	await using gateway = await openTestGateway({ graphql: true });
+	const query = `query ($a: Boolean = true, $b: Boolean = true) {
+		a: __typename @include(if: $a) ... @skip(if: $b) { b: __typename } }`;
+	const fields = [];
+	for (const variables of [{}, { a: false }, { b: false }, { a: false, b: false }, {}]) {
+		const response = await gateway.fetch('/graphql', {
+			method: 'POST',
+			headers: { 'content-type': 'application/json' },
+			body: JSON.stringify({ query, variables }),
+		});
+		fields.push(Object.keys(JSON.parse(await response.text()).data).join(''));
+	}
+	assert.deepEqual(fields, ['a', '', 'ab', 'b', 'a']);
+});

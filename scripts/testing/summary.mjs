@@ -10,7 +10,10 @@ const indent = (line) => `    ${line}`;
 const section = (title, lines) => (lines.length === 0 ? [] : ['', title, ...lines]);
 
 /** One line for a job that has ended, followed by its failures and, with `verbose`, all its tests. */
-export function progressOf({ name, wallMs, cpuMs, failures, transcript }, { done, total, verbose }) {
+export function progressOf(
+	{ name, wallMs, cpuMs, failures, transcript },
+	{ done, total, verbose },
+) {
 	const count = `${done}/${total}`.padStart(2 * String(total).length + 1);
 	return [
 		`${count}  ${failures.length === 0 ? 'ok    ' : 'FAILED'} ${time(wallMs)} ${cpu(cpuMs).padEnd(12)}  ${name}`,

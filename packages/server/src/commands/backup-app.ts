@@ -124,7 +124,9 @@ async function locateMove(target: string, { path, flags }: Named) {
 	// The configuration may name the new members already.
 	const location = await locationOf(isGroup ? { ...opened, settings: alone } : opened);
 	if (isGroup) {
-		const to = { memberDirs: memberDirsOf({ ...opened, settings: { ...settings, members: target } }) };
+		const to = {
+			memberDirs: memberDirsOf({ ...opened, settings: { ...settings, members: target } }),
+		};
 		return {
 			app,
 			location,

@@ -139,6 +139,14 @@ test('a configuration that no process would accept is rejected once', async () =
 	});
 });
 
+test('a lock that lacks fields of the contracts is rejected once', async () => {
+	const files = { 'app.ts': PROCESSES, 'contracts.lock.json': '{ "lock": 1, "contracts": {} }' };
+	await inDirectory(files, async (directory) => {
+		const { stderr } = await flotilla(directory, 'up', '--port', '0');
+		assert.match(stderr, /^FLOTILLA_CONFIGURATION: contracts\.lock\.json lacks [^\n]*\n$/);
+	});
+});
+
 test('commands find a fleet by its data directory, and report a frozen process', async () => {
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		const place = ['--data', 'elsewhere'];

@@ -4,6 +4,7 @@ import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { checkData, checkOptions, staticRegistry } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
+import { requireLocked } from '../project/lock-file.ts';
 import type { OpenProject } from '../project/open-project.ts';
 import { isOwn } from '../project/ownership.ts';
 import { databasesOf } from '../serve/database.ts';
@@ -28,6 +29,7 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 			"Each process of `flotilla up` needs its own name. Remove 'transport.instance'.";
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
+	requireLocked(app, settings.projectDir);
 	const { network, disk } = nodeHost();
 	await checkOptions(app, {
 		policies,

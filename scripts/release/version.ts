@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { publishedPackages } from '../pack/package-files.ts';
 import { type Change, hasUnreleasedNotes, withRelease } from './changelog.ts';
 import { outputOf, run } from './commands.ts';
+import { removeNotices } from './unpublished.ts';
 
 const CHANGESET = 'scripts/release/tools/node_modules/.bin/changeset';
 
@@ -42,6 +43,7 @@ export function commitRelease(root: string): void {
 	run(root, 'npm', 'install', '--package-lock-only', '--ignore-scripts', '--loglevel=error');
 	const date = new Date().toISOString().slice(0, 10);
 	writeFileSync(join(root, 'CHANGELOG.md'), withRelease(changelog, { version, date, changes }));
+	removeNotices(root);
 	const freeze = [process.execPath, 'tests/storage/released/freeze.ts', version];
 	run(root, process.execPath, 'scripts/engines.mjs', 'postgres', '--', ...freeze);
 	run(root, 'git', 'add', '--all');

@@ -9,12 +9,7 @@ import { fencesOf } from './fences.ts';
 import { Follower } from './tutorial.ts';
 
 const page = new URL('docs/tutorial/first-app.md', root);
-const [preparation, ...steps] = fencesOf(page);
-
-test('the tutorial begins with a clone in which npm ci has run', () => {
-	assert.deepEqual(preparation?.words, ['prepare']);
-	assert.equal(preparation.code, 'npm ci\n');
-});
+const steps = fencesOf(page);
 
 test('the commands of the tutorial print what it shows', async () => {
 	const directory = emptyDirectory('tutorial');
@@ -23,10 +18,10 @@ test('the commands of the tutorial print what it shows', async () => {
 	cleanUp.defer(() => rmSync(directory, { recursive: true, force: true }));
 	const follower = cleanUp.use(new Follower(fileURLToPath(root), env));
 	assert.ok(steps.length > 30, `only ${steps.length} steps`);
-	for (const step of steps) {
-		// The only change to the text of the page: the directory beside this checkout may contain
-		// something else.
-		const code = step.code.replaceAll('../my-app', join(directory, 'my-app'));
-		await follower.follow({ ...step, code });
-	}
+	const [creation, ...others] = steps;
+	assert.equal(creation?.code, 'npm create flotilla my-app\ncd my-app\n');
+	// The only change to the text of the page: the project gets the packages of this checkout.
+	const project = join(directory, 'my-app');
+	await follower.follow({ ...creation, code: `npx flotilla new ${project}\ncd ${project}\n` });
+	for (const step of others) await follower.follow(step);
 });

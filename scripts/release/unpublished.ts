@@ -1,0 +1,19 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { outputOf } from './commands.ts';
+
+const NOTICE = /^<!-- until published -->\n[\s\S]*?\n<!-- end -->\n\n/gm;
+
+/** Removes the passages of a page that hold only while no registry has the packages. */
+export function withoutNotices(page: string): string {
+	return page.replaceAll(NOTICE, '');
+}
+
+/** Does that in all committed pages. */
+export function removeNotices(root: string): void {
+	for (const path of outputOf(root, 'git', 'ls-files', '*.md')?.split('\n') ?? []) {
+		const page = readFileSync(join(root, path), 'utf8');
+		const published = withoutNotices(page);
+		if (published !== page) writeFileSync(join(root, path), published);
+	}
+}

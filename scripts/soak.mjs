@@ -19,7 +19,7 @@ const parts = {
 		(project) => `${sim} ${project}/src/app.ts --seeds 200 --strict`,
 	),
 	orms: ['tests/soak/orms.ts'],
-	release: ['scripts/engines.mjs node-24 release-tools -- node tests/release/rehearsal.ts'],
+	release: ['scripts/engines.mjs node-24 buildah release-tools -- node tests/release/rehearsal.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
 };
 

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { versionOf } from '../../scripts/release/version.ts';
 import { environmentOf, inShell, must, nodes } from '../packages/commands.ts';
 import { emptyDirectory, root } from '../packages/consumer.ts';
+import { buildahIn, makeBase, runReadOnly } from '../packages/image.ts';
 import { startInShell } from '../packages/running.ts';
 import { startRegistry, tools } from './registry.ts';
 
@@ -76,6 +77,7 @@ test('one command publishes the next version, and a second run finds nothing lef
 	assert.equal(await must('git status --porcelain && git describe', clone), `v${version}\n`);
 	const changelog = readFileSync(join(clone, 'CHANGELOG.md'), 'utf8');
 	assert.match(changelog, new RegExp(`^## ${version} \\([\\d-]+\\)\\n\\n- ${NOTE}$`, 'm'));
+	assert.doesNotMatch(readFileSync(join(clone, 'README.md'), 'utf8'), /not on npm/);
 	await must('npx node scripts/tidy.ts && npx biome ci && npm ci --dry-run', clone);
 	assert.match(
 		await must('npm run release', clone, publisher),
@@ -131,6 +133,23 @@ for (const [manager, create] of Object.entries(creating)) {
 		});
 	}
 }
+
+test('the image of a project builds and runs, with each package manager', {
+	skip: process.getuid?.() !== 0 && 'needs root',
+}, async () => {
+	// The base gets the registry of its builder.
+	const env = { ...buildahIn(directory), npm_config_registry: registry.url };
+	await makeBase(process.execPath, directory, env);
+	for (const manager of Object.keys(creating)) {
+		const project = join(directory, `first-${manager}/my-app`);
+		const build = `node_modules/.bin/flotilla image --tag ${manager}:1 --base localhost/base:1`;
+		await must(build, project, env);
+		const variables = 'FLOTILLA_HOST=127.0.0.1 FLOTILLA_PORT=0';
+		await using running = await runReadOnly(`${manager}:1`, { directory, env, variables });
+		const [, url] = await running.says(/Health +(http:\S+)/);
+		assert.equal((await fetch(url ?? '')).status, 200);
+	}
+});
 
 test('Node 22 gets a message that names the required version', async () => {
 	const home = emptyDirectory('node-22');

@@ -125,9 +125,9 @@ export class Calls {
 		if (this.#isCatchingUp(sinceMs) && OF_BACKLOG.test(error))
 			return 'the backlog of a database outage was shed';
 		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
-		const ofOrders = ['a killed', 'a stopped', 'b stopped', 'b freeze', 'b cut'].map(
-			(outage) => `orders-${outage}`,
-		);
+		const ofOrders = this.#fleet
+			.namesOf('orders')
+			.flatMap((name) => ['killed', 'stopped', 'freeze', 'cut'].map((fault) => `${name} ${fault}`));
 		if (isStreaming && was(`${gateway.name} stopped`, ...ofOrders) && OF_STREAM.test(error))
 			return 'an open stream lost its gateway or its instance';
 		return undefined;

@@ -4,7 +4,8 @@ import { type Order, Orders, Payments, Products, Wallets } from '@shop/contracts
 import { httpClient } from 'flotilla/client';
 import { scarceStock, skus } from '../crash/order-plan.ts';
 import { type Customer, type Customers, learn } from './customers.ts';
-import { type Fleet, servicesOf } from './fleet.ts';
+import type { Fleet } from './fleet.ts';
+import { allServices } from './topology.ts';
 
 const DECLINED_ABOVE_MINOR = 100_000;
 
@@ -103,14 +104,17 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 	'the console has seen calls of every service in the last minutes': async ({ fleet }) => {
 		const { nodes } = await consoleOf(fleet).map({ fromMs: Date.now() - 300_000 });
 		const seen = new Set(nodes.filter(({ calls }) => calls > 0).map(({ name }) => name));
-		assert.deepEqual([...new Set(Object.values(servicesOf).flat()).difference(seen)], []);
+		assert.deepEqual([...new Set(allServices).difference(seen)], []);
 	},
 
 	'the mesh has all processes under one authority, and has denied no call': async ({ fleet }) => {
 		const { mesh } = await consoleOf(fleet).mesh({});
 		assert.ok(mesh?.enforce && mesh.calls.some(({ allowed }) => allowed > 0));
 		const rejected = mesh.calls.filter((call) => call.denied > 0);
-		assert.deepEqual([mesh.processes.length, mesh.authorities.length, rejected], [8, 1, []]);
+		assert.deepEqual(
+			[mesh.processes.length, mesh.authorities.length, rejected],
+			[fleet.instances.length, 1, []],
+		);
 	},
 };
 

@@ -12,12 +12,13 @@ import { SeededRandom } from '../crash/seeded-random.ts';
 import { Calls } from './calls.ts';
 import { checks, ordersOf } from './checks.ts';
 import { type Customer, Customers } from './customers.ts';
-import { drills, rollOut } from './drills.ts';
+import { drillsOf, rollOut } from './drills.ts';
 import { Fleet } from './fleet.ts';
 import { Journal } from './journal.ts';
 import { openMailServer } from './mail-server.ts';
 import { Recoveries } from './recoveries.ts';
 import { callsReport, checkLatency, checkResources } from './report.ts';
+import { engines } from './topology.ts';
 
 const WARM_UP_MS = 5_000;
 const BETWEEN_CHECKS_MS = 5_000;
@@ -26,15 +27,16 @@ const MEASURE_EVERY_MS = 2_000;
 const SETTLE_MS = 120_000;
 
 const Options = z.strictObject({
+	engine: z.enum(engines).default('postgres'),
 	minutes: z.coerce.number().positive().default(30),
 	rate: z.coerce.number().positive().default(10),
 	seed: z.coerce.number().int().default(randomInt(1_000_000)),
 	drills: z.string().default(''),
 });
 
-const { minutes, rate, seed, chosen, databaseUrl } = readOptions();
+const { engine, minutes, rate, seed, chosen } = readOptions();
 const journal = new Journal(mkdtempSync(`${tmpdir()}/flotilla-soak-`));
-const fleet = new Fleet(journal, databaseUrl);
+const fleet = new Fleet(journal, engine);
 const calls = new Calls(fleet);
 const customers = new Customers(calls, fleet.operatorToken, seed);
 const recoveries = new Recoveries(fleet, calls);
@@ -46,7 +48,9 @@ setInterval(() => {
 
 try {
 	await using _ = fleet;
-	journal.say(`--minutes ${minutes} --rate ${rate} --seed ${seed}, logs in ${journal.directory}`);
+	journal.say(
+		`--engine ${engine} --minutes ${minutes} --rate ${rate} --seed ${seed}, logs in ${journal.directory}`,
+	);
 	await fleet.open(mailServer.url);
 	await customers.prepare();
 	journal.say(`the console is at ${fleet.consoleUrl}`);
@@ -72,17 +76,19 @@ function readOptions() {
 	try {
 		const text = { type: 'string' } as const;
 		const { values } = parseArgs({
-			options: { minutes: text, rate: text, seed: text, drills: text },
+			options: { engine: text, minutes: text, rate: text, seed: text, drills: text },
 		});
 		const options = Options.parse({ ...values });
+		const drills = drillsOf(options.engine);
 		const chosen = Object.entries(drills).filter(([name]) => name.match(options.drills));
 		assert.ok(chosen.length > 0, `No drill matches. There are: ${Object.keys(drills).join('; ')}.`);
-		const databaseUrl = process.env.FLOTILLA_POSTGRES_URL;
-		assert.ok(databaseUrl && process.platform === 'linux', 'The soak needs Linux and PostgreSQL.');
-		return { ...options, chosen, databaseUrl };
+		assert.ok(process.platform === 'linux', 'The soak needs Linux.');
+		const hasDatabase = options.engine !== 'postgres' || process.env.FLOTILLA_POSTGRES_URL;
+		assert.ok(hasDatabase, 'The soak needs PostgreSQL, or another --engine.');
+		return { ...options, chosen };
 	} catch (error) {
 		console.error(`${(error as Error).message}
-npm run soak -- everything [--minutes N] [--rate VISITS_A_SECOND] [--seed N] [--drills PATTERN]`);
+npm run soak -- everything [--engine postgres|raft|paxos] [--minutes N] [--rate VISITS_A_SECOND] [--seed N] [--drills PATTERN]`);
 		process.exit(2);
 	}
 }

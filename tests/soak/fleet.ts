@@ -7,16 +7,9 @@ import { ReflectingClient } from '../gateway/testing-grpc.ts';
 import type { Journal } from './journal.ts';
 import { Outages } from './outages.ts';
 import { flotilla, SoakProcess } from './soak-process.ts';
+import { type Engine, type Instance, instancesOf, PORTS } from './topology.ts';
 
 const shop = fileURLToPath(new URL('shop', import.meta.url));
-
-/** The services of each kind of process. Each kind has the instances `-a` and `-b`. */
-export const servicesOf = {
-	orders: ['orders'],
-	stock: ['products', 'users', 'cards'],
-	money: ['payments', 'wallets', 'visits', 'mailer'],
-	gateway: [],
-} as const;
 
 /** So short that each process renews its certificate every minute. */
 const CERTIFICATE_SECONDS = 120;
@@ -28,7 +21,7 @@ export interface Gateway {
 	readonly grpc: ReflectingClient;
 }
 
-/** The shop in eight processes of a mesh, with its control plane and its collector. */
+/** The shop in the processes of a mesh, with its control plane and its collector. */
 export class Fleet implements AsyncDisposable {
 	readonly journal: Journal;
 	readonly outages = new Outages();
@@ -36,17 +29,18 @@ export class Fleet implements AsyncDisposable {
 	/** The gateways that get new calls, as behind a load balancer. */
 	readonly gateways = new Map<string, Gateway>();
 	readonly operatorToken = randomBytes(32).toString('base64url');
-	readonly databaseUrl: string;
+	readonly engine: Engine;
+	instances: readonly Instance[] = [];
 	consoleUrl = '';
 	readonly #grpcClients = new DisposableStack();
 
-	constructor(journal: Journal, databaseUrl: string) {
+	constructor(journal: Journal, engine: Engine) {
 		this.journal = journal;
-		this.databaseUrl = databaseUrl;
+		this.engine = engine;
 	}
 
 	async open(mailUrl: string): Promise<void> {
-		const [control, collector, ...ports] = await freePorts(10);
+		const [control, collector, ...ports] = await freePorts(2 + PORTS);
 		this.consoleUrl = `http://127.0.0.1:${collector}`;
 		const shared = { SOAK_MAIL_URL: mailUrl, SOAK_OPERATOR_TOKEN: this.operatorToken };
 		const add = (name: string, args: readonly string[], variables = {}): void =>
@@ -68,26 +62,30 @@ export class Fleet implements AsyncDisposable {
 			`--certificate-seconds=${CERTIFICATE_SECONDS}`,
 		]);
 		await Promise.all([this.start('collector'), this.start('control')]);
-		const instances = Object.entries(servicesOf).flatMap(([kind, services]) =>
-			['a', 'b'].map((letter) => ({ name: `${kind}-${letter}`, serve: services.join() })),
-		);
-		for (const [index, { name, serve }] of instances.entries()) {
-			add(name, ['run', shop, `--serve=${serve || 'none'}`], {
-				...(serve
-					? { FLOTILLA_LISTEN: `127.0.0.1:${ports[index]}` }
-					: { FLOTILLA_PORT: `${ports[index]}` }),
-				FLOTILLA_DATABASE: this.databaseUrl,
+		this.instances = instancesOf(this.engine, ports);
+		for (const { name, services, variables } of this.instances) {
+			const identities =
+				variables.FLOTILLA_PORT === undefined ? services : [...services, 'gateway'];
+			add(name, ['run', shop], {
+				...variables,
 				FLOTILLA_MESH: `https://127.0.0.1:${control}`,
-				FLOTILLA_JOIN_TOKEN: await this.mesh('token', serve || 'gateway'),
+				FLOTILLA_JOIN_TOKEN: await this.mesh('token', identities.join()),
 				FLOTILLA_TELEMETRY: this.consoleUrl,
 				FLOTILLA_RELEASE: 'stable',
 			});
 		}
 		// A gateway asks users for its keys when it starts.
 		for (const isGateway of [false, true]) {
-			const some = instances.filter(({ serve }) => (serve === '') === isGateway);
+			const some = this.instances.filter(({ services }) => (services.length === 0) === isGateway);
 			await Promise.all(some.map(({ name }) => this.start(name)));
 		}
+	}
+
+	/** The names of the processes that run a service. */
+	namesOf(service: string): readonly string[] {
+		return this.instances
+			.filter(({ services }) => services.includes(service))
+			.map(({ name }) => name);
 	}
 
 	process(name: string): SoakProcess {
@@ -97,9 +95,8 @@ export class Fleet implements AsyncDisposable {
 	async start(name: string): Promise<void> {
 		const child = this.process(name);
 		await child.start();
-		const port = child.variables.FLOTILLA_PORT;
-		if (port === undefined) return;
-		const url = `http://127.0.0.1:${port}`;
+		if (!name.startsWith('gateway')) return;
+		const url = `http://127.0.0.1:${child.variables.FLOTILLA_PORT}`;
 		const grpc = await ReflectingClient.open(url, ['orders.v1.Orders', 'products.v1.Products']);
 		this.gateways.set(name, { name, url, grpc: this.#grpcClients.use(grpc) });
 	}

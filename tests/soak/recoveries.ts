@@ -6,7 +6,7 @@ import { recoveryBoundMs } from './promises.ts';
 
 /** The fleet has recovered when no call has failed or been late for this long. */
 const CALM_MS = 5_000;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The next drill begins after this time even if the fleet has not recovered. */
 const GIVE_UP_MS = 90_000;
 
@@ -30,7 +30,7 @@ export class Recoveries {
 		const endedMs = performance.now();
 		const troubledMs = (): number => Math.max(endedMs, this.#calls.troubledAtMs);
 		while (performance.now() < Math.min(troubledMs() + CALM_MS, endedMs + GIVE_UP_MS))
-			await sleep(LOOK_EVERY_MS);
+			await sleep(POLL_INTERVAL_MS);
 		const tookMs = Math.round(troubledMs() - endedMs);
 		const outageMs = outages.wasUnavailable('database', beganMs) ? endedMs - beganMs : 0;
 		const boundMs = Math.round(recoveryBoundMs(outageMs));

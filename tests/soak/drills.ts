@@ -79,6 +79,14 @@ const loseMajority =
 		await Promise.all(victims.map((drill) => drill(fleet)));
 	};
 
+/** Every write and strong read waits for a leader that is slow, as for a slow database server. It keeps its role. */
+const slowLeader =
+	(name: string): Drill =>
+	async (fleet) => {
+		using _ = fleet.outages.begin('database');
+		await fault('slow', name)(fleet);
+	};
+
 /** Runs a drill on the member that leads at that time, or on one that follows. */
 const byRole =
 	(role: 'leader' | 'follower', drillOf: (name: string) => Drill): Drill =>
@@ -115,6 +123,7 @@ const inGroup: Readonly<Record<string, Drill>> = {
 			...LASTING.map((kind) => [`${kind} the ${role}`, byRole(role, (name) => fault(kind, name))]),
 		]),
 	),
+	'slow the leader': byRole('leader', slowLeader),
 	'kill control, and concurrently restart member-a': kill('control', restart('member-a')),
 	'kill two members': loseMajority(0),
 	'kill two members, and keep them down': loseMajority(FAULT_MS),

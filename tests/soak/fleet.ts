@@ -11,8 +11,8 @@ import { type Engine, type Instance, instancesOf, PORTS } from './topology.ts';
 
 const shop = fileURLToPath(new URL('shop', import.meta.url));
 
-/** So short that each process renews its certificate every minute. */
-const CERTIFICATE_SECONDS = 120;
+/** A process renews its certificate after half of this. The other half outlasts the longest drill. */
+const CERTIFICATE_SECONDS = 180;
 
 /** A gateway as its clients know it. */
 export interface Gateway {

@@ -168,6 +168,18 @@ test('an expired certificate opens no connection, from its process or to it', as
 	await assert.rejects(connected.where(), { code });
 });
 
+test('a join token of another authority does not hide that the stored certificate has expired', async () => {
+	await using mesh = await TestMesh.open();
+	await using other = await TestMesh.open();
+	const joining = await mesh.joining('products');
+	await (await mesh.run('products', { mesh: joining })).close();
+	mesh.host.clock.wallMs = () => Date.now() + 90_000_000;
+	const stale = { ...joining, token: (await other.joining('products')).token };
+	await assert.rejects(mesh.run('products', { mesh: stale }), {
+		message: /cannot be reached.*stored certificate is unusable.*expired/,
+	});
+});
+
 test('a proxy speaks mutual TLS for a plain HTTP app, in both directions', async () => {
 	await using mesh = await TestMesh.open();
 	await mesh.run('products');

@@ -83,11 +83,21 @@ async function openPlane(
 		joined = await join(options);
 	} catch (error) {
 		if (kept !== undefined) return kept;
-		// The environment may still have the token of the first start, which would hide the reason.
-		throw isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED') ? (unusable ?? error) : error;
+		throw joinError(error, unusable);
 	}
 	await file.write(joined);
 	return planeOf(joined);
+}
+
+/**
+ * The environment may still have the token of the first start, whose error would hide why the stored identity is unusable.
+ * That token is used up, and after a rotation it does not even trust the control plane.
+ */
+function joinError(error: unknown, unusable: unknown): unknown {
+	if (!isFlotillaError(unusable) || !isFlotillaError(error)) return error;
+	if (error.code === 'FLOTILLA_UNAUTHENTICATED') return unusable;
+	const message = `The join token did not help. ${error.message} The stored certificate is unusable: ${unusable.message}`;
+	return new FlotillaError(error.code, message, { cause: error });
 }
 
 /** Whether the stored certificate is rejected, as after a removal or under another authority. A missing response does not count. */

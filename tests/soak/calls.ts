@@ -15,6 +15,8 @@ const OF_DATABASE =
 const OF_BREAKERS = /FLOTILLA_UNAVAILABLE/;
 /** The error of a call that is shed, because all clients repeat their calls at once. */
 const OF_BACKLOG = /FLOTILLA_OVERLOADED/;
+/** The error of a customer who has repeated a sign-in too often. */
+const OF_ATTEMPTS = /FLOTILLA_RATE_LIMITED: There were too many attempts/;
 /** The errors of a client whose gateway is gone. */
 const OF_GATEWAY = /FLOTILLA_CONNECTION_LOST|fetch failed|terminated|^1[34] (UNAVAILABLE|INTERNAL)/;
 /** The errors of a stream whose gateway or instance is gone. */
@@ -124,6 +126,8 @@ export class Calls {
 		if (mayBeOpen && OF_BREAKERS.test(error)) return 'the database had opened the circuit breakers';
 		if (this.#isCatchingUp(sinceMs) && OF_BACKLOG.test(error))
 			return 'the backlog of a database outage was shed';
+		if (this.#isCatchingUp(sinceMs) && OF_ATTEMPTS.test(error))
+			return 'a database outage had used up the attempts to sign in';
 		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
 		const ofOrders = this.#fleet
 			.namesOf('orders')

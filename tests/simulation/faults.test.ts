@@ -139,6 +139,7 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'database.crash': ({ record }) => assert.match(record.text, /the database machine \S+ stops/),
 	'point.reply-lost': strikes,
 	'point.delivery-repeated': strikes,
+	'point.delivery-late': strikes,
 	'point.cursor-unsaved': strikes,
 	'point.small-batch': strikes,
 	'point.outcome-unsent': strikes,

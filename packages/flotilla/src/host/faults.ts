@@ -42,6 +42,7 @@ export const faults = {
 	'database.crash': 'A database machine stops and comes back with what was committed.',
 	'point.reply-lost': 'A callee commits, and its connection breaks before the response is sent.',
 	'point.delivery-repeated': 'An event is delivered again although its subscriber has seen it.',
+	'point.delivery-late': 'An event is delivered late, so that events with other keys overtake it.',
 	'point.cursor-unsaved':
 		'The cursor of a reader is not saved, so its events come again after a restart.',
 	'point.outcome-unsent':

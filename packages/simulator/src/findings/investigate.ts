@@ -93,10 +93,13 @@ async function withFewFaults(
 ): Promise<Replay> {
 	// Faults may depend on each other's times. Then they cannot be replayed by id.
 	if (!(await fails(faults.map(({ id }) => id)))) return { seed };
-	// The faults that a workload aims at its calls are the likeliest to suffice.
-	const aimed = isGenerated ? faults.filter(({ id }) => id.includes('/after ')) : [];
-	const ids = await ofOneKind(faults, aimed, fails);
+	const ids = await ofOneKind(faults, isGenerated ? faults.filter(isLikely) : [], fails);
 	return { seed, only: await shrink(ids, fails, attemptsMax) };
+}
+
+/** The faults that a workload aims at its calls, and late events, are the likeliest to suffice. */
+function isLikely({ id, fault }: FaultRecord): boolean {
+	return id.includes('/after ') || fault === 'clock.jump' || fault === 'point.delivery-late';
 }
 
 /** More faults than a single kind usually has. */

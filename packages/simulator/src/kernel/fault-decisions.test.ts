@@ -90,3 +90,18 @@ test('after healing nothing strikes, and nothing that a plan has chosen may', ()
 		['network.loss/x#0'],
 	);
 });
+
+test('an aimed fault strikes without a weight, but only if it is selected and the faults have not ended', () => {
+	const decisions = new FaultDecisions({
+		chance: new Chance(1),
+		weights: new Map(),
+		selected: ['process.crash'],
+		nowMs: () => 0,
+		struck: () => {},
+	});
+	const strikes = (fault: FaultName) =>
+		decisions.strikesAimed(fault, faultScope('x'), 0, 1, () => '');
+	assert.deepEqual([strikes('process.crash'), strikes('network.partition')], [true, false]);
+	decisions.heal();
+	assert.equal(strikes('process.crash'), false);
+});

@@ -27,6 +27,8 @@ export interface FaultDecisionsOptions {
 	readonly chance: Chance;
 	/** The enabled faults, each with a weight of 0 to 1 that multiplies its probability. */
 	readonly weights: ReadonlyMap<FaultName, number>;
+	/** The faults that `strikesAimed` may choose. Default: none. */
+	readonly selected?: readonly FaultName[] | undefined;
 	/** The ids of the only faults that may strike. Default: all. */
 	readonly only?: ReadonlySet<string> | undefined;
 	readonly nowMs: () => number;
@@ -79,10 +81,31 @@ export class FaultDecisions {
 		describe: () => string,
 	): boolean {
 		const weight = this.weight(fault);
-		if (weight === 0) return false;
+		return weight > 0 && this.#decide(fault, scope, count, probability * weight, describe);
+	}
+
+	/** Like `strikes` without the weight, for an occasion that is too rare to wait for a run that enables the fault. */
+	strikesAimed(
+		fault: FaultName,
+		scope: FaultScope,
+		count: number,
+		probability: number,
+		describe: () => string,
+	): boolean {
+		if (this.#healed || !this.#options.selected?.includes(fault)) return false;
+		return this.#decide(fault, scope, count, probability, describe);
+	}
+
+	#decide(
+		fault: FaultName,
+		scope: FaultScope,
+		count: number,
+		probability: number,
+		describe: () => string,
+	): boolean {
 		const { chance, only } = this.#options;
 		const salt = getOrAdd(this.#scopes, fault, () => hashOf(fault));
-		if (chance.draw(salt ^ scope.hash, count) >= probability * weight) return false;
+		if (chance.draw(salt ^ scope.hash, count) >= probability) return false;
 		const id = `${fault}/${scope.name}#${count}`;
 		if (only !== undefined && !only.has(id)) return false;
 		this.record(id, fault, describe());

@@ -33,6 +33,8 @@ export type Death =
 export interface KernelOptions {
 	readonly seed: number;
 	readonly weights: ReadonlyMap<FaultName, number>;
+	/** All faults of the simulation, also those without a weight in this run. */
+	readonly selected?: readonly FaultName[] | undefined;
 	/** The ids of the only faults that may strike. */
 	readonly only?: ReadonlySet<string> | undefined;
 	/** The maximum number of trace entries with descriptions. */
@@ -96,7 +98,7 @@ export class Kernel {
 	#eventMachine = 'world';
 	#endings: Ending[] = [];
 
-	constructor({ seed, weights, only, entries }: KernelOptions) {
+	constructor({ seed, weights, selected, only, entries }: KernelOptions) {
 		this.seed = seed;
 		this.chance = new Chance(seed);
 		this.trace = new Trace({ entries });
@@ -105,6 +107,7 @@ export class Kernel {
 		this.faults = new FaultDecisions({
 			chance: this.chance,
 			weights,
+			selected,
 			only,
 			nowMs: () => this.nowMs,
 			struck: (record) => this.#struck(record),

@@ -13,9 +13,12 @@ export function faultPointsOf(
 		strikes: (point) => {
 			const count = counts.get(point) ?? 0;
 			counts.set(point, count + 1);
-			return kernel.faults.strikes(point, scope, count, POINT_PROBABILITY, () => machine);
+			const probability = point === 'point.delivery-late' ? LATE_PROBABILITY : POINT_PROBABILITY;
+			return kernel.faults.strikes(point, scope, count, probability, () => machine);
 		},
 	};
 }
 
 const POINT_PROBABILITY = 0.05;
+/** A late event matters only if another one about the same data follows at once. */
+const LATE_PROBABILITY = 0.4;

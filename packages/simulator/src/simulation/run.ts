@@ -43,7 +43,7 @@ export async function runOnce(
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);
 	const weights = drawSwarm(new Chance(seed), faults, options.focus);
-	const kernel = new Kernel({ seed, weights, only, entries });
+	const kernel = new Kernel({ seed, weights, selected: selectFaults(faults), only, entries });
 	const world = new SimulatedWorld({
 		kernel,
 		app: inspected,

@@ -371,6 +371,7 @@ export class SimulatedWorld implements World {
 			machines: this.#machines,
 			instancesOf: (service) => this.instances(service),
 		});
+		aimed.skewClocks();
 		observer.startChecks();
 		observer.recording.onCommit = (transaction) => aimed.committed(transaction);
 		await this.#inFlight(() => running.run());

@@ -10,10 +10,15 @@ interface AimedFaultsParts {
 	readonly instancesOf: (service: string) => readonly string[];
 }
 
-/** Before the weight of the fault. */
-const PROBABILITY = 0.5;
+/** At each occasion. The crash is tried first. */
+const PROBABILITIES = {
+	'process.crash': 0.2,
+	'network.partition': 0.6,
+	'clock.jump': 0.25,
+} as const;
 /** Recovery takes seconds of virtual time. */
-const STRIKES_MAX = 2;
+const STRIKES_MAX = 3;
+const SKEW_MS = 60_000;
 const RESTART_AFTER_MS = 100;
 /** Longer than the default timeout of a call. */
 const PARTITION_MS = 12_000;
@@ -26,26 +31,44 @@ export class AimedFaults {
 	readonly #parts: AimedFaultsParts;
 	/** The occasions so far, by caller and operation. */
 	readonly #counts = new Map<string, number>();
-	#strikes = 0;
+	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
+	readonly #struck = new Set<string>();
 
 	constructor(parts: AimedFaultsParts) {
 		this.#parts = parts;
 	}
 
+	/** Sets clocks back before the first call. A jump at a random time rarely falls between two steps of one piece of work. */
+	skewClocks(): void {
+		const { kernel, machines } = this.#parts;
+		for (const machine of machines.instances) {
+			const text = (): string => `the wall clock of ${machine} jumps by ${-SKEW_MS} ms`;
+			const probability = PROBABILITIES['clock.jump'];
+			if (kernel.faults.strikesAimed('clock.jump', faultScope(machine), 0, probability, text))
+				machines.jumpClock(machine, -SKEW_MS);
+		}
+	}
+
 	committed(transaction: RecordedTransaction): void {
 		const { run } = transaction;
-		if (run?.cause?.kind !== 'call' || !hasEffect(transaction) || this.#strikes >= STRIKES_MAX)
-			return;
+		if (run?.cause?.kind !== 'call' || !hasEffect(transaction)) return;
 		const place = `after ${run.address}`;
+		if (this.#struck.has(place) || this.#struck.size >= STRIKES_MAX) return;
 		const count = this.#counts.get(place) ?? 0;
 		this.#counts.set(place, count + 1);
 		const { kernel, machines } = this.#parts;
 		const { machine } = run.cause.run;
 		const when = `while it waits for ${run.address}, which has committed`;
 		const strikes = (fault: 'process.crash' | 'network.partition', text: string): boolean =>
-			kernel.faults.strikes(fault, faultScope(place), count, PROBABILITY, () => `${text} ${when}`);
+			kernel.faults.strikesAimed(
+				fault,
+				faultScope(place),
+				count,
+				PROBABILITIES[fault],
+				() => `${text} ${when}`,
+			);
 		if (strikes('process.crash', `the process on ${machine} ends`)) {
-			this.#strike(RESTART_AFTER_MS, () => {
+			this.#strike(place, RESTART_AFTER_MS, () => {
 				machines.crash(machine, 'crash');
 				return () => machines.restart(machine);
 			});
@@ -53,7 +76,7 @@ export class AimedFaults {
 			machine !== run.machine &&
 			strikes('network.partition', `${machine} loses touch with ${run.service}`)
 		) {
-			this.#strike(PARTITION_MS, () => this.#cut(machine, run));
+			this.#strike(place, PARTITION_MS, () => this.#cut(machine, run));
 		}
 	}
 
@@ -64,9 +87,9 @@ export class AimedFaults {
 	}
 
 	/** @param begin Returns the function that ends the fault. */
-	#strike(forMs: number, begin: () => () => void): void {
+	#strike(place: string, forMs: number, begin: () => () => void): void {
 		const { kernel } = this.#parts;
-		this.#strikes++;
+		this.#struck.add(place);
 		kernel.after(0, undefined, 'nemesis', 'aimed', () => {
 			kernel.after(forMs, undefined, 'nemesis', 'aimed ends', begin());
 		});

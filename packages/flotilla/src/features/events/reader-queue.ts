@@ -1,3 +1,4 @@
+import { sleep } from '../../call/sleep.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { errorText } from '../../errors/error-text.ts';
@@ -35,6 +36,9 @@ import {
 import { Progress } from './progress.ts';
 import { moveReader } from './readers.ts';
 import { type Claim, ClaimLost, holdClaim, isInShare, moveShare } from './shares.ts';
+
+/** The delay of the fault `point.delivery-late`. */
+const LATE_MS = 1_000;
 
 /** A service that subscribes to events of another one. */
 export interface Subscriber {
@@ -344,10 +348,11 @@ export class ReaderQueue {
 	}
 
 	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
-		const { database, subscriber, faults } = this.#parts;
+		const { database, subscriber, faults, clock } = this.#parts;
 		this.#inFlight++;
 		if (this.claim !== undefined) this.#parts.onState?.('event.shared');
 		try {
+			if (faults?.strikes('point.delivery-late') === true) await sleep(clock, LATE_MS, undefined);
 			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true)
 				await subscriber.deliver(event, true);

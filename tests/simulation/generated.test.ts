@@ -138,6 +138,19 @@ test('correct and dismissed code is clean, and recording changes no trace', asyn
 	assert.equal(plain.traceHash, described.traceHash);
 });
 
+test('a workload sets clocks back at its start, and strikes the caller of each operation once', async () => {
+	const kinds = new Set<string>();
+	for (const seed of [1, 2, 3]) {
+		const faults = ['clock.jump', 'process.crash', 'network.partition'];
+		const report = await run(['deposit', 'withdrawInSaga'], seed, { faults });
+		const aimed = report.faults.filter(({ isAimed }) => isAimed);
+		const operations = aimed.flatMap(({ text }) => /waits for (\S+),/.exec(text)?.[1] ?? []);
+		assert.deepEqual(operations, [...new Set(operations)], `seed ${seed}`);
+		for (const { fault } of aimed) kinds.add(fault === 'clock.jump' ? 'clock' : 'caller');
+	}
+	assert.deepEqual([...kinds].sort(), ['caller', 'clock']);
+});
+
 test('silent streams, slow commands and random numbers are no problems', async () => {
 	const setup = { settleMs: 5_000, forMs: 0, rerunTransactions: 0.5, workload: { calls: 18 } };
 	const report = await run(['silence', 'think', 'drawPrize'], 1, setup);

@@ -98,8 +98,8 @@ async function withFewFaults(
 }
 
 /** The faults that a workload aims at its calls, and late events, are the likeliest to suffice. */
-function isLikely({ id, fault }: FaultRecord): boolean {
-	return id.includes('/after ') || fault === 'clock.jump' || fault === 'point.delivery-late';
+function isLikely({ isAimed, fault }: FaultRecord): boolean {
+	return isAimed || fault === 'point.delivery-late';
 }
 
 /** More faults than a single kind usually has. */

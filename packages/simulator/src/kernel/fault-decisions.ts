@@ -11,6 +11,8 @@ export interface FaultRecord {
 	readonly atMs: number;
 	/** Its effect, in words. */
 	readonly text: string;
+	/** Present if a generated workload chose the moment. */
+	readonly isAimed?: true;
 }
 
 /** A place where faults of one kind may strike, such as a link: the first part of their ids. */
@@ -81,7 +83,9 @@ export class FaultDecisions {
 		describe: () => string,
 	): boolean {
 		const weight = this.weight(fault);
-		return weight > 0 && this.#decide(fault, scope, count, probability * weight, describe);
+		const id = weight > 0 ? this.#draw(fault, scope, count, probability * weight) : undefined;
+		if (id !== undefined) this.record(id, fault, describe());
+		return id !== undefined;
 	}
 
 	/** Like `strikes` without the weight, for an occasion that is too rare to wait for a run that enables the fault. */
@@ -93,23 +97,22 @@ export class FaultDecisions {
 		describe: () => string,
 	): boolean {
 		if (this.#healed || !this.#options.selected?.includes(fault)) return false;
-		return this.#decide(fault, scope, count, probability, describe);
+		const id = this.#draw(fault, scope, count, probability);
+		if (id !== undefined) this.record(id, fault, describe(), { isAimed: true });
+		return id !== undefined;
 	}
 
-	#decide(
+	/** Returns the id of the fault if it strikes. */
+	#draw(
 		fault: FaultName,
 		scope: FaultScope,
 		count: number,
 		probability: number,
-		describe: () => string,
-	): boolean {
-		const { chance, only } = this.#options;
+	): string | undefined {
 		const salt = getOrAdd(this.#scopes, fault, () => hashOf(fault));
-		if (chance.draw(salt ^ scope.hash, count) >= probability) return false;
+		if (this.#options.chance.draw(salt ^ scope.hash, count) >= probability) return undefined;
 		const id = `${fault}/${scope.name}#${count}`;
-		if (only !== undefined && !only.has(id)) return false;
-		this.record(id, fault, describe());
-		return true;
+		return this.allows(id) ? id : undefined;
 	}
 
 	/** Whether a planned fault may strike. */
@@ -118,8 +121,8 @@ export class FaultDecisions {
 	}
 
 	/** Records a fault that strikes now. */
-	record(id: string, fault: FaultName, text: string): void {
-		const record = { id, fault, atMs: this.#options.nowMs(), text };
+	record(id: string, fault: FaultName, text: string, aim?: Pick<FaultRecord, 'isAimed'>): void {
+		const record = { id, fault, atMs: this.#options.nowMs(), text, ...aim };
 		this.#records.push(record);
 		this.#options.struck(record);
 	}

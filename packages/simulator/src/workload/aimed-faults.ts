@@ -38,7 +38,10 @@ export class AimedFaults {
 		this.#parts = parts;
 	}
 
-	/** Sets clocks back before the first call. A jump at a random time rarely falls between two steps of one piece of work. */
+	/**
+	 * Sets clocks back before the first call. A jump at a random time rarely falls between two steps of one piece of work,
+	 * and `clock.offset` is decided before the scenario says that it runs a workload.
+	 */
 	skewClocks(): void {
 		const { kernel, machines } = this.#parts;
 		for (const machine of machines.instances) {

@@ -1,10 +1,13 @@
 // `npm run soak -- blind`: plants each bug of bugs.ts and later-bugs.ts, and prints the table of docs/reference/bug-bank.md.
+// It fails if an app without a bug is not clean, or if fewer bugs of bugs.ts are found than REQUIRED.
 // Arguments select bugs or apps by name. --print shows the findings. --quick neither shrinks them nor runs the correct apps.
 import { parseArgs } from 'node:util';
 import { findingText, runBatch } from '@flotilla/simulator';
 import { type Bug, bugs } from './bugs.ts';
 import { batchOf, type Entry, hunt } from './hunt.ts';
 import { laterBugs } from './later-bugs.ts';
+
+const REQUIRED = { withNothing: 14, withInvariants: 18, withTheirLine: 16 };
 
 const { values, positionals } = parseArgs({
 	options: { print: { type: 'boolean' }, quick: { type: 'boolean' } },
@@ -29,12 +32,25 @@ for (const app of values.quick ? [] : new Set(chosen.map((bug) => bug.app))) {
 console.log(
 	'\n| bug | kind | found with | as | CPU | names the line |\n|---|---|---|---|---:|---|',
 );
+const found = { withNothing: 0, withInvariants: 0, withTheirLine: 0 };
 for (const bug of chosen) {
-	const row = (await rowOf(bug, 'app.ts')) ?? (await rowOf(bug, 'invariants.sim.ts'));
-	console.log(`| ${bug.name} | ${bug.kind} | ${row ?? '**missed** | | |'} |`);
+	const alone = await rowOf(bug, 'app.ts');
+	const row = alone ?? (await rowOf(bug, 'invariants.sim.ts'));
+	console.log(`| ${bug.name} | ${bug.kind} | ${row?.text ?? '**missed** | | |'} |`);
+	if (!bugs.includes(bug)) continue;
+	if (alone) found.withNothing++;
+	if (row) found.withInvariants++;
+	if (row?.namesLine) found.withTheirLine++;
 }
 
-async function rowOf(bug: Bug, entry: Entry): Promise<string | undefined> {
+if (falseAlarms.length > 0) process.exitCode = 1;
+if (!values.quick && bugs.every((bug) => chosen.includes(bug))) {
+	console.log('\nOf the bugs of bugs.ts, found:', found, 'required:', REQUIRED);
+	const ways = Object.keys(REQUIRED) as (keyof typeof REQUIRED)[];
+	if (ways.some((way) => found[way] < REQUIRED[way])) process.exitCode = 1;
+}
+
+async function rowOf(bug: Bug, entry: Entry) {
 	const batch = { ...batchOf(bug.app, entry), ...(values.quick && { shrinkAttemptsMax: 1 }) };
 	const { finding, cpuSeconds, namesLine } = await hunt(bug, batch, falseAlarms);
 	if (finding === undefined) return undefined;
@@ -42,7 +58,6 @@ async function rowOf(bug: Bug, entry: Entry): Promise<string | undefined> {
 		console.log(findingText(bug.name, finding.investigated, 200));
 	const { kind, name } = finding.failure;
 	const way = entry === 'app.ts' ? 'nothing' : 'invariants';
-	return [way, `${kind}: ${name}`, `${Math.ceil(cpuSeconds)} s`, namesLine ? 'yes' : 'no'].join(
-		' | ',
-	);
+	const cells = [way, `${kind}: ${name}`, `${Math.ceil(cpuSeconds)} s`, namesLine ? 'yes' : 'no'];
+	return { text: cells.join(' | '), namesLine };
 }

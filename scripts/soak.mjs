@@ -5,6 +5,7 @@ const sim = 'packages/flotilla/bin/flotilla.js sim';
 
 /** The arguments of Node for each command of a part. */
 const parts = {
+	tests: ['--run test:all -- --full'],
 	cores: [
 		`${sim} --cores raft --random --seeds 10000`,
 		`${sim} --cores paxos --random --seeds 10000`,
@@ -30,7 +31,7 @@ if (part !== undefined && !Object.hasOwn(parts, part)) {
 }
 const names =
 	part === undefined
-		? ['cores', 'replicated', 'simulations', 'states', 'benchmarks', 'orms']
+		? ['tests', 'cores', 'replicated', 'simulations', 'states', 'benchmarks', 'orms']
 		: [part];
 for (const command of names.flatMap((name) => parts[name])) {
 	const code = await runCommand(['node', ...command.split(' '), ...options]);

@@ -7,6 +7,7 @@
 //   npm test -- --all command      also the long files
 //   npm run test:all -- --rest     exactly the files that `npm test` leaves out
 //
+//   --full      runs searches and repetitions at their full size; tests read it as FLOTILLA_FULL
 //   --list      prints the files instead of running them
 //   --jobs=N    runs N processes at a time; by default one for each core, and two more while cores are idle
 //   --record    saves the durations of slow files, so that later runs start them first
@@ -21,7 +22,7 @@ import { findTests, select, tierOf } from './testing/plan.mjs';
 import { runTests } from './testing/run-tests.mjs';
 import { changesIn } from './testing/watch.mjs';
 
-const OWN_FLAG = /^--(?:all|rest|watch|list|record|jobs=[1-9]\d*)$/;
+const OWN_FLAG = /^--(?:all|rest|full|watch|list|record|jobs=[1-9]\d*)$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const args = process.argv.slice(2);
@@ -36,6 +37,7 @@ const options = {
 	verbose: words.length > 0,
 };
 
+if (args.includes('--full')) process.env.FLOTILLA_FULL = '1';
 useCompileCache(join(root, 'node_modules/.cache/flotilla-compile'));
 
 // Exits normally, so that the running jobs are stopped and their files removed.

@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [cores, replicated, simulations, states, generated, benchmarks, everything, release]
+        part: [tests, cores, replicated, simulations, states, generated, blind, benchmarks, everything, release]
     env:
       PART: ${{ matrix.part }}
     steps:

@@ -14,7 +14,9 @@ import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
 import { dropDatabases, openPlaces, skip, url } from './testing-places.ts';
 
 /** Three shops in a group are costly. */
-const BACKUPS = { SQLite: 10, PostgreSQL: 10, replicated: 3 };
+const BACKUPS = process.env.FLOTILLA_FULL
+	? { SQLite: 10, PostgreSQL: 10, replicated: 3 }
+	: { SQLite: 5, PostgreSQL: 5, replicated: 2 };
 
 const eventsOf = (name: string) =>
 	`select ordering_key from orders.flotilla_log where event = 'orders@1/${name}'`;

@@ -1,4 +1,5 @@
 // With UPDATE_MATRIX=1, this file writes its results into the page instead of comparing them.
+// Without that or `--full`, each way to run is tried on each engine either with or without a mesh.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -14,47 +15,69 @@ const cells: readonly Cell[] = [false, true].flatMap((isInMesh) =>
 );
 const titleOf = ({ engine, isInMesh }: Cell): string => (isInMesh ? `${engine}, mesh` : engine);
 
-const rows: string[][] = [];
-const reasons: string[] = [];
+const isFull = (process.env.FLOTILLA_FULL ?? process.env.UPDATE_MATRIX) !== undefined;
+const page = readFileSync(PAGE, 'utf8');
+const part = /(?<=<!-- results of tests\/matrix -->\n\n)[\s\S]*?(?=\n\n<!-- end -->)/;
+const published = part.exec(page)?.[0] ?? '';
 
-/** Tests each cell of a row. `attempt` returns the reason of a rejection. */
+/** Returns the reason of a rejection that the page gives for a cell. */
+function publishedReason(title: string, cell: Cell): string | undefined {
+	const lines = published.split('\n');
+	const row = lines.find((line) => line.startsWith(`| ${title} |`))?.split(' | ');
+	const number = /\d+/.exec(row?.[cells.indexOf(cell) + 1] ?? '')?.[0];
+	return lines.find((line) => line.startsWith(`${number}. `))?.replace(/^\d+\. /, '');
+}
+
+/** The rows of the table. `reasonOf` has the reason of each rejected cell. */
+const rows: { title: string; success: string; reasonOf: Map<Cell, string | undefined> }[] = [];
+
+/** Tests the cells of a row, and takes the others from the page. `attempt` returns the reason of a rejection. */
 function testRow(
 	title: string,
 	success: string,
+	tried: readonly Cell[],
 	attempt: (cell: Cell) => Promise<string | undefined>,
 ): void {
-	const row = [title];
-	rows.push(row);
-	for (const cell of cells) {
+	const reasonOf = new Map(cells.map((cell) => [cell, publishedReason(title, cell)]));
+	rows.push({ title, success, reasonOf });
+	for (const cell of tried) {
 		test(`${title} on ${titleOf(cell)} works, or is rejected at the start`, { skip }, async () => {
-			const reason = (await attempt(cell))?.trim().replace(/^(?:error: )?(?:FLOTILLA_\w+: )?/, '');
-			if (reason !== undefined && !reasons.includes(reason)) reasons.push(reason);
-			row.push(reason === undefined ? success : `rejected (${reasons.indexOf(reason) + 1})`);
+			const reason = await attempt(cell);
+			reasonOf.set(cell, reason?.trim().replace(/^(?:error: )?(?:FLOTILLA_\w+: )?/, ''));
 		});
 	}
 }
 
-for (const [title, wayOn] of Object.entries(ways)) {
-	testRow(title, 'works', (cell) => tryCell(wayOn(cell.engine), cell));
+for (const [index, [title, wayOn]] of Object.entries(ways).entries()) {
+	// Every other cell, like the squares of a chessboard.
+	const tried = cells.filter((_, column) => isFull || (index + column) % 2 === 0);
+	testRow(title, 'works', tried, (cell) => tryCell(wayOn(cell.engine), cell));
 }
 
 for (const target of ['kubernetes', 'compose', 'systemd'] as const) {
-	testRow(`\`deploy ${target}\``, 'generated', (cell) => tryDeploy(target, cell));
+	testRow(`\`deploy ${target}\``, 'generated', cells, (cell) => tryDeploy(target, cell));
 }
 
 test('the reference shows these results', { skip }, () => {
 	const head = ['way to run', ...cells.map(titleOf)];
+	const reasons = [...new Set(rows.flatMap(({ reasonOf }) => [...reasonOf.values()]))].filter(
+		(reason) => reason !== undefined,
+	);
+	const body = rows.map(({ title, success, reasonOf }) => [
+		title,
+		...[...reasonOf.values()].map((reason) =>
+			reason === undefined ? success : `rejected (${reasons.indexOf(reason) + 1})`,
+		),
+	]);
 	const results = [
-		[head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n'),
+		[head, head.map(() => '---'), ...body].map((row) => `| ${row.join(' | ')} |`).join('\n'),
 		`"Works" means that real processes passed a check of each of these: ${Object.keys(features).join(', ')}.`,
 		reasons.map((reason, index) => `${index + 1}. ${reason}`).join('\n'),
 	].join('\n\n');
-	const page = readFileSync(PAGE, 'utf8');
-	const part = /(?<=<!-- results of tests\/matrix -->\n\n)[\s\S]*?(?=\n\n<!-- end -->)/;
 	if (process.env.UPDATE_MATRIX)
 		writeFileSync(
 			PAGE,
 			page.replace(part, () => results),
 		);
-	else assert.equal(results, part.exec(page)?.[0]);
+	else assert.equal(results, published);
 });

@@ -35,6 +35,8 @@ async function send({ ports }: Running, route: string, input?: object, key: stri
 }
 
 const CALLERS = [1, 2, 3];
+/** Callers avoid an instance after slow responses, as on a busy machine, until its recent latency has decayed. */
+const AVOIDED_MS = 90_000;
 
 /** Asserts that concurrent callers each get another number. */
 async function assertNumbered(call: (caller: number) => Promise<{ count: number }>) {
@@ -71,15 +73,15 @@ export const features: Readonly<Record<string, (app: Running) => Promise<void>>>
 	locks: (app) => assertNumbered(() => send(app, 'POST /v1/tickets')),
 	CRDTs: async (app) => {
 		await send(app, 'POST /v1/visits');
-		const agreeing = new Set<string>();
+		const countOf = new Map<string, number>();
 		await eventually(async () => {
 			for (const { count, instance } of await Promise.all(
 				CALLERS.map(() => send(app, 'GET /v1/visits')),
 			)) {
-				if (count === 1) agreeing.add(instance);
+				countOf.set(instance, count);
 			}
-			assert.equal(agreeing.size, app.instances);
-		});
+			assert.deepEqual([...countOf.values()], Array(app.instances).fill(1));
+		}, AVOIDED_MS);
 	},
 	GraphQL: async (app) => {
 		const response = await send(app, 'POST /graphql', { query: '{ archiveProjected { count } }' });

@@ -3,6 +3,7 @@
 // the first range runs. --only-bugs leaves out the unchanged code, which other tests simulate. With
 // --write the command updates the table in results.md. --known-first begins the
 // first range with the seed that found the bug for that table, which saves time until the code changes.
+// --sample plants only the first bug of each simulation, which shows that the simulation can still fail.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -60,17 +61,21 @@ const { values, positionals } = parseArgs({
 		seeds: { type: 'string', default: String(SEEDS_IN_RANGE) },
 		'only-bugs': { type: 'boolean', default: false },
 		'known-first': { type: 'boolean', default: false },
+		sample: { type: 'boolean', default: false },
 		write: { type: 'boolean', default: false },
 	},
 });
-if (values.write && values['known-first']) throw new Error('--known-first falsifies the table.');
+if (values.write && (values['known-first'] || values.sample))
+	throw new Error('--known-first and --sample falsify the table.');
 const pageUrl = new URL('results.md', import.meta.url);
 const oldPage = readFileSync(pageUrl, 'utf8');
 const seedsInRange = Number(values.seeds);
 const ranges = Array.from({ length: Number(values.ranges) }, (_, index) =>
 	Array.from({ length: seedsInRange }, (__, seed) => index * SEEDS_IN_RANGE + seed + 1),
 );
-const wanted = bank.filter(
+const isFirstOfSimulation = (mutant: Mutant): boolean =>
+	mutant === bank.find(({ simulations }) => simulations[0] === mutant.simulations[0]);
+const wanted = (values.sample ? bank.filter(isFirstOfSimulation) : bank).filter(
 	({ name }) => positionals.length === 0 || positionals.some((word) => name.includes(word)),
 );
 
@@ -182,7 +187,7 @@ function page(): string {
 
 [The bug bank](../../docs/reference/bug-bank.md) explains the method. The numbers are the runs until the bug was found, in each range of seeds.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
 
-Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` runs the first range.
+Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all -- --full\` runs the first range.
 
 | bug | mistaken reasoning | found as | ${heads.join(' | ')} |
 |---|---|---|${heads.map(() => '---|').join('')}

@@ -5,8 +5,11 @@ import { fileURLToPath } from 'node:url';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-test('the simulator finds every bug of the bank', () => {
+const isFull = process.env.FLOTILLA_FULL !== undefined;
+
+test(`the simulator finds ${isFull ? 'every bug of the bank' : 'a bug with each simulation'}`, () => {
 	const args = [main, '--ranges', '1', '--only-bugs', '--known-first'];
+	if (!isFull) args.push('--sample');
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 	assert.equal(status, 0, `${stdout}\n${stderr}`);
 });

@@ -17,7 +17,8 @@ test('same trace, with both ways to drain microtasks and with shared or separate
 	const platform = import.meta.resolve('flotilla');
 	const source = readFileSync(new URL(platform), 'utf8');
 	const replacements = new Map([[platform, `${source}\n// changed`]]);
-	for (const simulation of [bank, shop.fleet, shop.oneProcess]) {
+	const simulations = [bank, shop.oneProcess, ...(process.env.FLOTILLA_FULL ? [shop.fleet] : [])];
+	for (const simulation of simulations) {
 		const seed = 4;
 		const { traceHash } = await runSeed(simulation, { seed });
 		const macrotask = await runSeed(simulation, { seed, drain: 'macrotask' });

@@ -20,39 +20,46 @@ function heapMiB(): number {
 /** Node never frees modules and their data: about a quarter of a MiB for each run of this app. */
 const heldByRunMiB = 0.4;
 
-test('three hundred runs of one thread leave their modules, and nothing else', async (context) => {
-	for (let seed = 1; seed <= 50; seed++) await runSeed(short, { seed });
+const { warmUp, measured, inBatch } = process.env.FLOTILLA_FULL
+	? { warmUp: 50, measured: 250, inBatch: 500 }
+	: { warmUp: 30, measured: 60, inBatch: 60 };
+
+test('the runs of one thread leave their modules, and nothing else', async (context) => {
+	for (let seed = 1; seed <= warmUp; seed++) await runSeed(short, { seed });
 	const first = heapMiB();
 	const { external } = process.memoryUsage();
-	for (let seed = 51; seed <= 300; seed++) await runSeed(short, { seed });
+	for (let run = 1; run <= measured; run++) await runSeed(short, { seed: warmUp + run });
 	const grownMiB = heapMiB() - first;
 	context.diagnostic(
-		`heap after 50 runs ${first.toFixed(0)} MiB, after 300 ${heapMiB().toFixed(0)} MiB`,
+		`${measured} runs grew a heap of ${first.toFixed(0)} MiB by ${grownMiB.toFixed(0)}`,
 	);
-	assert.ok(grownMiB < 250 * heldByRunMiB, `grown by ${grownMiB.toFixed(1)} MiB`);
+	assert.ok(grownMiB < measured * heldByRunMiB, `grown by ${grownMiB.toFixed(1)} MiB`);
 	const outside = (process.memoryUsage().external - external) / mebibyte;
-	assert.ok(outside < 5, `memory of databases: grown by ${outside.toFixed(1)} MiB`);
+	assert.ok(outside < measured * 0.02, `memory of databases: grown by ${outside.toFixed(1)} MiB`);
 });
 
-test('a batch of five hundred seeds stays within the memory limit of its worker', async (context) => {
+test('a batch stays within the memory limit of its worker', async (context) => {
 	const resident: number[] = [];
 	const heapBeforeMiB = heapMiB();
 	let runs = 0;
 	const { findings } = await runBatch({
 		files: [file],
-		seeds: Array.from({ length: 500 }, (_, index) => index + 1),
+		seeds: Array.from({ length: inBatch }, (_, index) => index + 1),
 		jobs: 1,
 		on: {
 			ran: () => {
 				runs += 1;
-				if ([50, 250, 500].includes(runs)) resident.push(process.memoryUsage.rss() / mebibyte);
+				if ([warmUp, inBatch].includes(runs)) resident.push(process.memoryUsage.rss() / mebibyte);
 			},
 		},
 	});
 	assert.deepEqual(findings, []);
-	const [after50 = 0, , after500 = 0] = resident;
+	const [early = 0, last = 0] = resident;
 	context.diagnostic(`resident MiB: ${resident.map(Math.round).join(', ')}`);
 	// The pool replaces a worker above its limit, which frees all of its memory.
-	assert.ok(after500 - after50 < 256, 'grown by more than the limit of the worker');
-	assert.ok(heapMiB() - heapBeforeMiB < 20, 'the main thread keeps nothing of the runs');
+	assert.ok(last - early < 256, 'grown by more than the limit of the worker');
+	assert.ok(
+		heapMiB() - heapBeforeMiB < inBatch * 0.04,
+		'the main thread keeps nothing of the runs',
+	);
 });

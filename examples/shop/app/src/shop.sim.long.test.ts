@@ -1,3 +1,5 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 4, jobs: 1 });
+const seeds = process.env.FLOTILLA_FULL ? 4 : 2;
+
+simTests(import.meta.resolve('./shop.sim.ts'), { seeds, jobs: 1 });

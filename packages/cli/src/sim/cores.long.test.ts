@@ -14,9 +14,12 @@ const OF_LOGS = [
 	'crashes that lost records',
 ];
 
+/** A tenth of the search, except with `--full`. */
+const share = process.env.FLOTILLA_FULL ? 1 : 0.1;
+
 const SEARCHES = [
-	{ name: 'raft', seeds: 1_750, eventsMin: 16_000_000, expected: OF_LOGS },
-	{ name: 'paxos', seeds: 1_550, eventsMin: 14_000_000, expected: OF_LOGS },
+	{ name: 'raft', seeds: 1_750 * share, eventsMin: 16_000_000 * share, expected: OF_LOGS },
+	{ name: 'paxos', seeds: 1_550 * share, eventsMin: 14_000_000 * share, expected: OF_LOGS },
 	{
 		name: 'pbft',
 		seeds: 100,
@@ -25,7 +28,7 @@ const SEARCHES = [
 	},
 ];
 
-describe('30 million events of cores', { concurrency: true }, () => {
+describe('millions of events of cores', { concurrency: true }, () => {
 	for (const { name, seeds, eventsMin, expected } of SEARCHES) {
 		test(`${name} keeps its invariants under all faults, and recovers`, async (t) => {
 			const { code, stdout, stderr } = await flotilla(

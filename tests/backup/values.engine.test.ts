@@ -154,6 +154,19 @@ test('a schema of PostgreSQL goes from PGlite to a server, and on to another lay
 	});
 });
 
+test('a table keeps its rows although it stores no column', { skip }, async () => {
+	const things = appWith(
+		'create table ticks (); create table ones (one int generated always as (1) stored)',
+		{ dialect: 'postgres' },
+	);
+	const [source, target] = [await places.onServer(), await places.onServer()];
+	const rows = 'insert into ticks select from generate_series(1, 3); insert into ones default values';
+	await inDatabase(things, source, rows);
+	await copy(things, source, target);
+	const counts = 'select (select count(*)::int from ticks) as ticks, one from ones';
+	assert.deepEqual(await inDatabase(things, target, 'select 1', counts), [[3, 1]]);
+});
+
 test('sequences continue, whether they were used, restarted or neither', { skip }, async () => {
 	const things = appWith(
 		`create table things (id text); create sequence unused owned by things.id; create sequence down increment -1;

@@ -49,9 +49,9 @@ export class PostgresReader implements TableReader {
 	async tables(): Promise<readonly Table[]> {
 		const rows = await this.#run(`
 			select name, target, concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), r.oid) as id,
-				json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum)::text as columns
-			from ${this.relations} r join pg_attribute on attrelid = r.oid
-			where relkind = 'r' and attnum > 0 and not attisdropped and attgenerated = '' group by name, target, r.oid order by name`);
+				(select coalesce(json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum), '[]')::text
+				from pg_attribute where attrelid = r.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns
+			from ${this.relations} r where relkind = 'r' order by name`);
 		this.#targets = new Map(rows.map(({ name, target }) => [name, target]));
 		const twice = rows.find(({ name, target }) => this.#targets.get(name) !== target);
 		if (twice !== undefined)
@@ -93,7 +93,7 @@ export class PostgresReader implements TableReader {
 		const texts = table.columns.map(({ name }) => `${quoted(name)}::text`);
 		const converters = table.columns.map(({ type }) => converterOf.get(type) ?? String);
 		await this.#run(
-			`declare flotilla_backup no scroll cursor for select to_json(array[${texts}])::text as row from only ${this.targetOf(table)}`,
+			`declare flotilla_backup no scroll cursor for select to_json(array[${texts}]::text[])::text as row from only ${this.targetOf(table)}`,
 		);
 		for (let count = 8; count > 0; ) {
 			const lines = (await this.#run(`fetch ${count} from flotilla_backup`)).map(({ row }) =>

@@ -57,7 +57,8 @@ function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {
 			if (invalid) throw new Error(`a string in the column ${invalid.name} is not valid UTF-8`);
 			const names = table.columns.map(({ name }) => quoted(name));
 			const values = table.columns.map(({ type }, index) => `(given ->> ${index})::${type}`);
-			const start = `insert into ${reader.targetOf(table)} (${names}) overriding system value select ${values} from jsonb_array_elements(`;
+			const list = names.length > 0 ? `(${names})` : '';
+			const start = `insert into ${reader.targetOf(table)} ${list} overriding system value select ${values} from jsonb_array_elements(`;
 			return session.query({
 				strings: [start, '::text::jsonb) as given'],
 				values: [JSON.stringify(rows.map((row) => row.map(textOf)))],

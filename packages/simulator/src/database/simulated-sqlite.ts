@@ -1,6 +1,12 @@
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { threadId } from 'node:worker_threads';
-import type { ChangesetConnection, RandomSource, SqliteValue, SqlRow } from 'flotilla/engine';
+import {
+	type ChangesetConnection,
+	NodeSqliteConnection,
+	type RandomSource,
+	type SqliteValue,
+	type SqlRow,
+} from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
@@ -95,10 +101,16 @@ export class SimulatedSqlite {
 	 * 2^53.
 	 */
 	rows(sql: string, values: readonly SqliteValue[] = []): readonly SqlRow[] {
-		const prepare = () => getOrAdd(this.#prepared, sql, () => this.#database.prepare(sql));
+		const prepare = () => getOrAdd(this.#prepared, sql, () => this.#prepareOne(sql));
 		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];
 		const read = (): SqlRow[] => (onlyReads(sql) ? select() : this.#withoutWriting(select));
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
+	}
+
+	/** SQLite ignores all statements but the first. A connection of the platform rejects them. */
+	#prepareOne(sql: string): StatementSync {
+		new NodeSqliteConnection(this.#database).prepare(sql);
+		return this.#database.prepare(sql);
 	}
 
 	#withoutWriting<R>(work: () => R): R {

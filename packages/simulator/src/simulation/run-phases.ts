@@ -26,6 +26,8 @@ export interface RunTarget {
 	lastRejection(): string | undefined;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
 	readonly livenessChecks: ReadonlyMap<string, () => unknown>;
+	/** Each checks an invariant that has not been checked yet, and would otherwise pass unseen. */
+	readonly uncheckedInvariants: ReadonlySet<() => void>;
 }
 
 /** The interval at which a phase checks its conditions. */
@@ -112,6 +114,7 @@ export class RunPhases {
 		this.heal();
 		if (!(await this.#untilReady('healing'))) return;
 		await this.#untilChecksPass();
+		for (const verify of this.#target.uncheckedInvariants) verify();
 		this.#done = true;
 	}
 

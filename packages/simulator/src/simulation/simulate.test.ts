@@ -250,6 +250,27 @@ test('what must always hold cannot be asynchronous', async () => {
 	assert.match(failures[0]?.message ?? '', /it is asynchronous/);
 });
 
+test('an invariant that no commit follows is checked at the end', async () => {
+	const { failures } = await run(async (world) => {
+		await world.client(Rows).add({ id: 'a' });
+		world.always('too late', 'rows', 'select * from rows');
+	});
+	assert.deepEqual(
+		failures.map(({ kind, name }) => [kind, name]),
+		[['always', 'too late']],
+	);
+});
+
+test('a malformed check is rejected, not half applied', async () => {
+	const two = await run(async (world) => {
+		world.always('both', 'rows', 'select 1 where false; select * from rows');
+		await world.client(Rows).add({ id: 'a' });
+	});
+	assert.match(two.failures[0]?.message ?? '', /only one statement.*select \* from rows/);
+	const query = await run((world) => world.eventually('none', 'select * from rows' as never));
+	assert.match(query.failures[0]?.message ?? '', /The check of 'none' is not a function/);
+});
+
 test('a scenario that does not wait for what it began is wrong', async () => {
 	for (const begin of [
 		(world: World) => void world.times(1, () => world.sleep(10)),

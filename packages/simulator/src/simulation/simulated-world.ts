@@ -104,6 +104,8 @@ export class SimulatedWorld implements World {
 	readonly #phases: RunPhases;
 	readonly #process: MachineProcess;
 	readonly #livenessChecks = new Map<string, () => unknown>();
+	/** The invariants that no commit has followed. */
+	readonly #unchecked = new Set<() => void>();
 	readonly #sometimes = new Map<string, number>();
 	#isRolledOut = (): boolean => true;
 	#rolloutCalls = 0;
@@ -438,7 +440,7 @@ export class SimulatedWorld implements World {
 		await this.#parts.scenario(this);
 		if (this.#open === 0) return;
 		throw new TypeError(
-			`The scenario returned before its 'times' and 'retry' had ended (${this.#open} in progress): await them.`,
+			`The scenario returned before its 'runWorkload', 'times' and 'retry' had ended (${this.#open} in progress): await them.`,
 		);
 	}
 
@@ -448,7 +450,8 @@ export class SimulatedWorld implements World {
 		const evaluate = () =>
 			typeof check === 'string' ? rows(query as TemplateStringsArray) : check(rows);
 		const observer = this.#observer;
-		this.#hardware.onCommit(service, () => {
+		const verify = (): void => {
+			this.#unchecked.delete(verify);
 			if (this.done) return;
 			const wrong = runAs(this.#process, () =>
 				violationOf(() => observer.evaluate(name, evaluate)),
@@ -456,10 +459,14 @@ export class SimulatedWorld implements World {
 			if (wrong === undefined) return;
 			observer.explain({ transactions: observer.committing(service) });
 			this.fail('always', name, wrong);
-		});
+		};
+		this.#hardware.onCommit(service, verify);
+		this.#unchecked.add(verify);
 	}
 
 	eventually(name: string, check: () => unknown): void {
+		if (typeof check !== 'function')
+			throw new TypeError(`The check of '${name}' is not a function. Run a query with world.rows.`);
 		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check));
 	}
 
@@ -543,6 +550,7 @@ export class SimulatedWorld implements World {
 			runScenario: () => this.#runScenario(),
 			lastRejection: () => this.#lastRejection,
 			livenessChecks: this.#livenessChecks,
+			uncheckedInvariants: this.#unchecked,
 		};
 	}
 

@@ -165,6 +165,17 @@ test('time passes for the jobs of replicated databases', async () => {
 	assert.equal(report.operations['bank@1/thaw'] !== 0, true);
 });
 
+test('the last timers run before the faults end', async () => {
+	let frozen: unknown;
+	const before = (world: World): void =>
+		void world.healed().then(() => {
+			frozen = world.rows('bank')`select * from accounts where state = 'frozen'`;
+		});
+	const report = await run(['freeze'], 1, { before, workload: { calls: 18 } });
+	assert.ok(report.operations['bank@1/thaw']);
+	assert.deepEqual(frozen, []);
+});
+
 test('the story of an invariant has the writers of the offending row, and no others', async () => {
 	const before = (world: World) =>
 		world.always('no overdraft', 'bank', 'select * from accounts where balance < 0');

@@ -54,8 +54,8 @@ export class Workload {
 			this.#host.progressed();
 			if (round < ROUNDS) this.#passTime(await this.#drain());
 		}
-		world.faults.heal();
 		await this.#runOutTimers();
+		world.faults.heal();
 		this.#callers.checkEffects();
 		await checkRebuilds(this.#host, () => this.#drain());
 	}

@@ -50,10 +50,11 @@ function keep(
 	investigated: Finding,
 	{ batch }: SimRequest,
 ): string {
-	const { forMs, limits } = batch.options ?? {};
+	const { forMs, faults, limits } = batch.options ?? {};
 	const beside = fileURLToPath(new URL('regressions/', simulation.file));
 	return saveRegression(beside, simulation.name, investigated, {
 		...(forMs !== undefined && { forMs }),
+		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
 		...(simulation.name === generatedName && { module: basename(fileURLToPath(simulation.file)) }),

@@ -132,6 +132,22 @@ test('a finding is shrunk, saved and drawn, and replayed first from then on', as
 	});
 });
 
+test('a saved finding keeps the faults that --faults has added to its simulation', async () => {
+	const lines = `await world.sleep(1_000);
+		const { connections } = world.effort();
+		await world.sleep(20_000);
+		if (world.effort().connections > connections) throw new Error('reconnected');`;
+	const quiet = simulationOf('quiet', lines).replace('forMs: 1_000', "faults: 'none'");
+	await inDirectory({ 'quiet.sim.ts': quiet }, async (directory) => {
+		const few = ['--seeds', '3', '--jobs', '1', '--shrink-attempts', '1'];
+		const { stdout } = await flotilla(directory, 'sim', ...few, '--faults', 'process.*');
+		assert.match(stdout, /⚡ process\./);
+		const [, saved = ''] = /Shrunk: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
+		const replayed = await flotilla(directory, 'sim', saved, '--shrink-attempts', '0');
+		assert.match(replayed.stdout, /scenario: reconnected/);
+	});
+});
+
 test('with --no-save nothing is written, and the line to replay can be typed as it stands', async () => {
 	const named = broken.replace("simulation('broken'", "simulation('broken, they say'");
 	await inDirectory({ 'broken.sim.ts': named }, async (directory) => {

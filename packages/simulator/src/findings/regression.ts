@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import type { Finding } from './investigate.ts';
 
@@ -16,6 +17,8 @@ export interface Regression {
 	 * The duration of the faults in virtual milliseconds, if it differs from that of the simulation.
 	 */
 	readonly forMs?: number;
+	/** The selection of faults, if it differs from that of the simulation. */
+	readonly faults?: FaultSelection;
 	/** The limits that its run had in addition to those of the simulation. */
 	readonly limits?: SimulateOptions['limits'];
 	/** The goal towards which its batch had steered the run. */
@@ -44,7 +47,13 @@ export function saveRegression(
 	directory: string,
 	simulation: string,
 	finding: Finding,
-	{ forMs, limits, focus, module }: Pick<Regression, 'forMs' | 'limits' | 'focus' | 'module'> = {},
+	{
+		forMs,
+		faults,
+		limits,
+		focus,
+		module,
+	}: Pick<Regression, 'forMs' | 'faults' | 'limits' | 'focus' | 'module'> = {},
 ): string {
 	const { seed, only, failure } = finding;
 	const { kind, name, message } = failure;
@@ -54,6 +63,7 @@ export function saveRegression(
 		seed,
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
+		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
 		...(module !== undefined && { module }),
@@ -104,13 +114,15 @@ export function replayOptionsOf({
 	seed,
 	only,
 	forMs,
+	faults,
 	limits,
 	focus,
-}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'limits' | 'focus'> {
+}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'faults' | 'limits' | 'focus'> {
 	return {
 		seed,
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
+		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
 	};

@@ -21,6 +21,11 @@ export function addSim(cli: Command): void {
 			'only these faults: all, none, or names such as network.*,process.crash',
 			parseList,
 		)
+		.addOption(
+			new Option('--only <IDS>', 'with --seed: only the faults with these ids strike, or none')
+				.argParser(parseList)
+				.conflicts(['cores', 'demo']),
+		)
 		.option(
 			'--for <DURATION>',
 			'how long to inject faults, in virtual time, such as 30s',

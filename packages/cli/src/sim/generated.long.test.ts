@@ -52,6 +52,9 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 		assert.match(stdout, /read +app\.ts:11 .*\n.*\n +written +app\.ts:13 /);
 		assert.match(stdout, /Errors that were never thrown:\n +counter@1\/add:full/);
 		assert.ok(!existsSync(join(directory, 'regressions')));
+		const [, line = ''] = /Replay: +npx flotilla (.+)/.exec(stdout) ?? [];
+		const replayed = await flotilla(directory, ...line.split(' '));
+		assert.match(replayed.stdout, /warning: suspected race in counter@1\/add\n/);
 		const strict = await flotilla(directory, 'sim', ...few, '--strict', '--shrink-attempts', '0');
 		assert.equal(strict.code, 1);
 	});

@@ -71,7 +71,7 @@ export class JsonLines implements View {
 			story: investigated?.report.stories[`${failure.kind}: ${failure.name}`] ?? [],
 			only: investigated?.only ?? null,
 			remark: remark ?? null,
-			replay: replayLine(finding, this.#typed),
+			replay: replayLine(finding, this.#typed, saved),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),
 			page: saved?.page ?? null,
 			diagrams: saved?.diagrams ?? [],

@@ -1,16 +1,30 @@
 import { shellWord, shownPath } from '@flotilla/server/cli';
 import { type BatchFinding, generatedName } from '@flotilla/simulator';
 import type { SimArguments } from './request.ts';
+import type { SavedFinding } from './saved-finding.ts';
 
-/** Returns the command that repeats the run of a finding, with all relevant options. */
+/** With more faults, the line has the whole seed. */
+const IDS_MAX = 40;
+
+/**
+ * Returns the command that repeats the run of a finding, with all relevant options. That is the shrunk run, which has
+ * the story, unless a regression replays that one.
+ */
 export function replayLine(
-	{ simulation, seed, regression, focus }: BatchFinding,
-	{ faults, for: forMs, rollout }: SimArguments,
+	finding: BatchFinding,
+	typed: SimArguments,
+	saved: SavedFinding | undefined,
 ): string {
+	const { simulation, regression, focus, investigated } = finding;
+	const { faults, for: forMs, rollout } = typed;
 	if (regression !== undefined) {
 		return `npx flotilla sim ${shellWord(shownPath(regression))} --trace`;
 	}
+	const isShort = investigated?.only !== undefined && investigated.only.length <= IDS_MAX;
+	const { seed, only } =
+		isShort && saved?.regression === undefined ? investigated : { ...typed, seed: finding.seed };
 	const words = ['npx', 'flotilla', 'sim', shownPath(simulation.file), '--seed', String(seed)];
+	if (only !== undefined) words.push('--only', only.join(',') || 'none');
 	if (simulation.name !== generatedName) words.push('--simulation', simulation.name);
 	if (focus !== undefined) words.push('--focus', focus);
 	if (faults !== undefined) words.push('--faults', faults.join(','));

@@ -40,6 +40,18 @@ test('--seed alone is one run, with --seeds the first of several', async () => {
 	});
 });
 
+test('--only names the faults of one seed, and --trace leaves out earlier findings', async () => {
+	await withFinding((directory) => {
+		const onlyOf = (...only: string[]) =>
+			requestOf(directory, { ...plain, seed: 5, only }).batch.options?.only;
+		assert.deepEqual(onlyOf('none'), []);
+		assert.deepEqual(onlyOf('process.crash/nemesis#0'), ['process.crash/nemesis#0']);
+		assert.throws(() => onlyOf('process.crash'), /'process.crash' is not the id of a fault/);
+		assert.throws(() => requestOf(directory, { ...plain, only: ['none'] }), /--only needs --seed/);
+		assert.equal(requestOf(directory, { ...plain, trace: true }).batch.regressions, false);
+	});
+});
+
 test('a saved finding is run as it was found, and nothing about it can be changed', async () => {
 	await withFinding((_, finding) => {
 		const { batch, saves } = requestOf(finding, { ...plain, trace: true });

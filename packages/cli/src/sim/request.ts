@@ -19,6 +19,8 @@ export interface SimArguments {
 	readonly random?: boolean;
 	readonly simulation?: readonly string[];
 	readonly faults?: readonly string[];
+	/** The ids of faults, or `none`. */
+	readonly only?: readonly string[];
 	/** Virtual milliseconds. */
 	readonly for?: number;
 	/** The paths of the old and the new version. */
@@ -90,8 +92,8 @@ export function requestOf(
 				...runOptionsOf(typed, regression),
 			},
 			steer: true,
-			// With an explicit seed only that seed runs.
-			regressions: typed.seed === undefined && regression === undefined,
+			// With an explicit seed, or for a trace, only that seed runs.
+			regressions: typed.seed === undefined && !trace && regression === undefined,
 			...(simulations !== undefined && { simulations }),
 			...(jobs !== undefined && { jobs }),
 			...(trace
@@ -119,6 +121,7 @@ function runOptionsOf(
 	const { trace = false, for: forMs } = typed;
 	return {
 		...(typed.faults !== undefined && { faults: faultsOf(typed.faults) }),
+		...(typed.only !== undefined && { only: onlyOf(typed.only, typed) }),
 		...(forMs !== undefined && { forMs }),
 		...(typed.focus !== undefined && { focus: typed.focus }),
 		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
@@ -148,10 +151,20 @@ function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] 
 	}
 }
 
+function onlyOf(ids: readonly string[], { seed }: SimArguments): readonly string[] {
+	if (seed === undefined) throw new UsageError('--only needs --seed: ids belong to one seed.');
+	if (ids.length === 1 && ids[0] === 'none') return [];
+	const wrong = ids.find((id) => !/^[^/]+\/.+#\d+$/.test(id));
+	if (wrong === undefined) return ids;
+	throw new UsageError(
+		`'${wrong}' is not the id of a fault, such as process.crash/nemesis#0. For names, use --faults.`,
+	);
+}
+
 /** Rejects options beside a saved finding, which already fixes the seed and its faults. */
 function rejectBesideRegression(typed: SimArguments): void {
-	const { seed, seeds, random, simulation, faults, for: forMs, rollout, focus } = typed;
-	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout, focus };
+	const { seed, seeds, random, simulation, faults, only, for: forMs, rollout, focus } = typed;
+	const given = { seed, seeds, random, simulation, faults, only, for: forMs, rollout, focus };
 	const name = Object.entries(given).find(([, value]) => value !== undefined)?.[0];
 	if (name === undefined) return;
 	throw new UsageError(`A saved finding defines its own run: leave out --${name}.`);

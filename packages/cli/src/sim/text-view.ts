@@ -111,7 +111,7 @@ export class TextView implements View {
 		];
 		if (finding.remark !== undefined) lines.push(`  ${paint('yellow', finding.remark)}`);
 		if (finding.regression !== undefined) lines.push('  An earlier finding, which has come back.');
-		lines.push(`  Replay:  ${replayLine(finding, this.#typed)}`);
+		lines.push(`  Replay:  ${replayLine(finding, this.#typed, saved)}`);
 		if (saved === undefined) return lines.join('\n');
 		const { regression, page, diagrams } = saved;
 		if (regression !== undefined) lines.push(`  Shrunk:  npx flotilla sim ${regression} --trace`);

@@ -31,8 +31,9 @@ export class TraceView implements View {
 	ran({ report, failures, seed }: SeedRun): void {
 		if (report !== undefined) this.#entries(report.entries, report.events);
 		if (this.#json) return;
-		for (const { kind, name, message } of failures) {
-			console.log(`\n${paint('red', `${kind}: ${name}`)}\n  ${message.replaceAll('\n', '\n  ')}`);
+		for (const { kind, name, message } of [...failures, ...(report?.warnings ?? [])]) {
+			const title = paint(kind === 'warning' ? 'yellow' : 'red', `${kind}: ${name}`);
+			console.log(`\n${title}\n  ${message.replaceAll('\n', '\n  ')}`);
 		}
 		if (report === undefined) return;
 		const { events, virtualMs, traceHash } = report;

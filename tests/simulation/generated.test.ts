@@ -252,4 +252,12 @@ test('coverage names what was not reached, with a hint that reaches it', async (
 test('invalid options of a workload fail the run by name', async () => {
 	const { failures } = await run([], 1, { workload: { examples: { 'bank.opne': [] } } });
 	assert.match(failures[0]?.message ?? '', /no operation 'bank.opne'. There are: .*bank.open,/);
+	const wrong: readonly (readonly [workload: object, says: RegExp])[] = [
+		[{ examples: { 'bank.open': [{ acountId: 'a' }] } }, /'bank.open' has no field 'acountId'/],
+		[{ examples: { 'bank.open': [{ accountId: 5 }] } }, /'bank.open' is invalid: \/accountId/],
+		[{ include: 'bank.thaw' }, /'include' is not a list/],
+		[{ principals: ['ada'] }, /Each of 'principals' needs/],
+	];
+	for (const [workload, says] of wrong)
+		assert.match((await run([], 1, { workload })).failures[0]?.message ?? '', says);
 });

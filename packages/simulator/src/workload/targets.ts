@@ -2,6 +2,7 @@ import type { App, Contract } from 'flotilla';
 import { rejectUnknownOptions } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import type { Schema } from './literals.ts';
 
 /** An operation that a workload calls. */
 export interface Target {
@@ -50,6 +51,9 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 		principals: true,
 		calls: true,
 	});
+	for (const [name, value] of Object.entries({ exclude, include, principals: principals ?? [] })) {
+		if (!Array.isArray(value)) throw new TypeError(`'${name}' is not a list.`);
+	}
 	const known = all.map(({ operation }) => shortNameOf(operation));
 	const unknown = [...Object.keys(examples), ...exclude, ...include].find(
 		(one) => !known.includes(one),
@@ -60,7 +64,27 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 	const [notListed] = Object.entries(examples).find(([, inputs]) => !Array.isArray(inputs)) ?? [];
 	if (notListed !== undefined)
 		throw new TypeError(`The examples of '${notListed}' are not a list.`);
+	for (const target of all) checkExamples(target);
 	if (principals?.length === 0) throw new TypeError("'principals' is empty.");
+	if (principals?.some((one) => !(one?.subject && one.issuer && Array.isArray(one.scopes))))
+		throw new TypeError("Each of 'principals' needs a subject, an issuer and a list of scopes.");
 	if (Number.isInteger(calls) && calls >= 1 && calls <= CALLS_MAX) return;
 	throw new TypeError(`'calls' is ${calls}, not a whole number from 1 to ${CALLS_MAX}.`);
+}
+
+/** An example with a misspelt or invalid field would have no effect. It may lack fields. */
+function checkExamples({ operation, examples }: Target): void {
+	const { properties, additionalProperties } = (operation.input?.json ?? {}) as Schema;
+	const name = shortNameOf(operation);
+	for (const example of examples) {
+		const fields = Object.keys(example);
+		const unknown = fields.find((field) => properties !== undefined && !(field in properties));
+		if (unknown !== undefined && !additionalProperties)
+			throw new TypeError(`The input of '${name}' has no field '${unknown}', but an example does.`);
+		const checked = operation.input?.check(example);
+		const issues = checked instanceof Promise ? [] : (checked?.issues ?? []);
+		const own = issues.find(({ path }) => fields.includes(path.split('/')[1] ?? ''));
+		if (own !== undefined)
+			throw new TypeError(`An example of '${name}' is invalid: ${own.path}: ${own.message}.`);
+	}
 }

@@ -105,5 +105,7 @@ function within(value: number, least: number, most: number): number {
 }
 
 export function escapeXml(text: string): string {
-	return text.replaceAll(/[&<>"']/g, (mark) => `&#${mark.charCodeAt(0)};`);
+	// XML forbids most control characters, even as entities.
+	const printable = text.replaceAll(/(?![\t\n\r])\p{Cc}/gu, '\ufffd');
+	return printable.replaceAll(/[&<>"']/g, (mark) => `&#${mark.charCodeAt(0)};`);
 }

@@ -54,3 +54,8 @@ test('nothing in the picture stands outside of it', () => {
 		assert.ok(Number(y) <= Number(height));
 	}
 });
+
+test('the picture has no character that XML forbids', () => {
+	const svg = toSvg({ ...sequence, title: 'a coloured \x1b[31mlog\0' });
+	assert.ok(!svg.includes('\x1b') && !svg.includes('\0'), svg);
+});

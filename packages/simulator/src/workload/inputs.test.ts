@@ -32,6 +32,14 @@ const Tree: z.ZodType = z.object({
 	},
 });
 
+const Filter: z.ZodType = z.lazy(() =>
+	z.union([
+		z.object({ is: z.int() }),
+		z.object({ left: Filter, right: Filter }),
+		z.object({ when: Filter, so: Filter, otherwise: Filter }),
+	]),
+);
+
 const schemas: Readonly<Record<string, z.ZodType>> = {
 	formats: z.object({
 		a: z.email(),
@@ -78,6 +86,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
 		e: z.unknown(),
 	}),
 	recursion: Tree,
+	'recursion through a union': Filter,
 };
 
 for (const [name, schema] of Object.entries(schemas)) {

@@ -72,7 +72,10 @@ export class Inputs {
 		if ('const' in schema) return schema.const;
 		if (schema.enum !== undefined) return choices.pick(schema.enum);
 		if (examples.length > 0 && choices.chance(0.7)) return choices.pick(examples);
-		if (anyOf !== undefined) return this.#value(choices.pick(anyOf), field, draft, depth + 1);
+		if (anyOf !== undefined) {
+			const ends = depth < DEPTH_MAX ? [] : anyOf.filter((one) => !hasReference(one));
+			return this.#value(choices.pick(ends.length > 0 ? ends : anyOf), field, draft, depth + 1);
+		}
 		if (allOf !== undefined && schema.type === undefined) {
 			return Object.assign({}, ...allOf.map((one) => this.#value(one, field, draft, depth + 1)));
 		}
@@ -199,6 +202,11 @@ function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft)
 
 function best(candidates: readonly Candidate[]): Candidate | undefined {
 	return candidates.toSorted((left, right) => right.affinity - left.affinity)[0];
+}
+
+/** A schema can only be recursive through a reference. */
+function hasReference(schema: Schema): boolean {
+	return JSON.stringify(schema).includes('"$ref"');
 }
 
 function resolved(schema: Schema, operation: Operation): Schema {

@@ -249,6 +249,16 @@ test('coverage names what was not reached, with a hint that reaches it', async (
 	assert.ok(helped.get('operation bank@1/redeem')?.count);
 });
 
+test('a hint does not blame the input for a timeout during the faults', async () => {
+	const before = (world: World): void => {
+		world.faults.partition(world.instances('bank'), world.instances('audit'));
+		world.always('the run ends early', 'bank', () => world.nowMs() < 5_000);
+	};
+	const { coverage } = await run(['withdrawInSaga'], 1, { before, workload: { calls: 18 } });
+	const item = coverage.find(({ name }) => name === 'bank@1/withdrawInSaga');
+	assert.deepEqual([item?.count, item?.hint], [0, undefined]);
+});
+
 test('invalid options of a workload fail the run by name', async () => {
 	const { failures } = await run([], 1, { workload: { examples: { 'bank.opne': [] } } });
 	assert.match(failures[0]?.message ?? '', /no operation 'bank.opne'. There are: .*bank.open,/);

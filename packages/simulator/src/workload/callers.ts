@@ -138,8 +138,10 @@ export class Callers {
 	}
 }
 
-function isRetryable(code: keyof typeof errorTable): boolean {
-	return RETRYABLE.has(errorTable[code]?.status) || code === 'FLOTILLA_COMMIT_UNKNOWN';
+/** Whether a fault may have caused an error. */
+export function isRetryable(code: string): boolean {
+	const { status = 0 } = errorTable[code as keyof typeof errorTable] ?? {};
+	return RETRYABLE.has(status) || code === 'FLOTILLA_COMMIT_UNKNOWN';
 }
 
 function describe(outcome: Outcome): string {

@@ -1,5 +1,5 @@
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
-import type { Outcome, PlannedCall } from './callers.ts';
+import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
 import { canBeAbout, type Generated, Inputs } from './inputs.ts';
 import { type Entity, Memory, type Scalar } from './memory.ts';
@@ -144,7 +144,8 @@ export class Planner {
 	ended({ target, input, principal, learn, isFirst }: Plan, outcome: Outcome): Entity | undefined {
 		const { operation } = target;
 		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
-		if (outcome.kind !== 'result') this.#hint(target, `it failed with '${outcome.code}'`);
+		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
+			this.#hint(target, `it failed with '${outcome.code}'`);
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
 		if (!hasFailed) this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
 		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);

@@ -76,7 +76,7 @@ export interface BatchOptions {
 	 */
 	readonly jobs?: number;
 	/**
-	 * The maximum number of runs to shrink a finding. Default: 150, and 24 for a generated workload. With 0, findings are not
+	 * The maximum number of runs to shrink a finding. Default: 150, and 14 for a generated workload. With 0, findings are not
 	 * shrunk.
 	 */
 	readonly shrinkAttemptsMax?: number;

@@ -138,6 +138,14 @@ test('correct and dismissed code is clean, and recording changes no trace', asyn
 	assert.equal(plain.traceHash, described.traceHash);
 });
 
+test('a story shows the time that was skipped before a job', async () => {
+	const { story } = await find(['freeze', 'close']);
+	const skip = story.findIndex(({ kind }) => kind === 'skip');
+	assert.match(story[skip]?.text ?? '', /^all wall clocks skip [\d.]+ (?:s|min|h|d) ahead$/);
+	assert.ok(story.slice(0, skip).some(({ text }) => text.startsWith('enqueues ')));
+	assert.ok(story.slice(skip).some(({ text }) => text.startsWith('bank@1/thaw')));
+});
+
 test('a workload sets clocks back at its start, and strikes the caller of each operation once', async () => {
 	const kinds = new Set<string>();
 	for (const seed of [1, 2, 3]) {

@@ -13,6 +13,7 @@ const MARKS: Readonly<Record<Moment['kind'], string>> = {
 	output: '  ',
 	fault: '⚡ ',
 	stalled: '… ',
+	skip: '» ',
 };
 
 /**

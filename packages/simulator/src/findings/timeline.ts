@@ -34,7 +34,7 @@ export function timelineOf(finding: Finding): readonly Moment[] {
 
 function faultsOf(finding: Finding, steps: readonly StoryStep[]): readonly Moment[] {
 	const [firstMs = 0, lastMs = Infinity] = [steps[0]?.atMs, steps.at(-1)?.atMs];
-	const machines = [...new Set(steps.map(({ machine }) => machine))];
+	const machines = [...new Set(steps.map(({ machine }) => machine))].filter(Boolean);
 	const namedIn = (text: string) =>
 		machines.filter((machine) => text.split(/[^a-z0-9-]+/).includes(machine));
 	const isNear = ({ atMs, text }: FaultRecord): boolean =>

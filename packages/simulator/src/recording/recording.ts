@@ -48,6 +48,10 @@ export class Recording {
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
+	/** The calls of `world.skipTime`. */
+	readonly skips: Latest<{ readonly atMs: number; readonly ms: number }> = new Latest(
+		limits.recordedRuns,
+	);
 	readonly #kernel: Kernel;
 	readonly #runs = new Latest<HandlerRun>(limits.recordedRuns);
 	readonly #transactions = new Latest<RecordedTransaction>(limits.recordedRuns);

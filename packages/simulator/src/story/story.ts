@@ -17,8 +17,9 @@ import type { Causes } from './causes.ts';
 export interface StoryStep {
 	/** Virtual time. */
 	readonly atMs: number;
-	/** `start` and `end` are those of a handler. An `action` is a call, an event, a job or a step. */
-	readonly kind: 'start' | 'statement' | 'action' | 'commit' | 'end' | 'stalled';
+	/** `start` and `end` are those of a handler. An `action` is a call, an event, a job or a step. A `skip` moves all wall clocks ahead. */
+	readonly kind: 'start' | 'statement' | 'action' | 'commit' | 'end' | 'stalled' | 'skip';
+	/** Empty for a `skip`. */
 	readonly machine: string;
 	/** The other machine: the database of a statement, or the caller of a handler. */
 	readonly peer?: string;
@@ -79,7 +80,28 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 		});
 	}
 	const ordered = steps.sort((left, right) => left.atMs - right.atMs || left.order - right.order);
-	return lettered(ordered, (traceId) => byTrace.get(traceId)?.[0]?.key ?? traceId);
+	const callOf = (traceId: string): string => byTrace.get(traceId)?.[0]?.key ?? traceId;
+	return lettered(withSkips(ordered, recording), callOf);
+}
+
+/** Virtual time does not include skips, so without them a job that was delayed by an hour would seem to run at once. */
+function withSkips(steps: readonly Step[], { skips }: Recording): readonly Step[] {
+	const all = skips.items;
+	return steps.flatMap((step, index) => {
+		const sinceMs = steps[index - 1]?.atMs ?? Infinity;
+		const between = all.filter(({ atMs, ms }) => atMs >= sinceMs && atMs < step.atMs && ms > 0);
+		const last = between.at(-1);
+		if (last === undefined) return [step];
+		const text = `all wall clocks skip ${durationText(between.reduce((sum, { ms }) => sum + ms, 0))} ahead`;
+		return [{ kind: 'skip', atMs: last.atMs, machine: '', traceId: '', order: 0, text }, step];
+	});
+}
+
+const UNITS_MS = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1_000 };
+
+function durationText(ms: number): string {
+	const [unit, unitMs] = Object.entries(UNITS_MS).find(([, one]) => ms >= one) ?? ['ms', 1];
+	return `${Number((ms / unitMs).toFixed(1))} ${unit}`;
 }
 
 function isRun(part: Part): part is HandlerRun {

@@ -13,7 +13,11 @@ function operationOf(name: string, input: z.ZodType): Operation {
 	return operations.get(name) as Operation;
 }
 
-function inputsOf(operation: Operation, memory = new Memory()): readonly Record<string, unknown>[] {
+function inputsOf(
+	operation: Operation,
+	memory = new Memory(),
+	count = 100,
+): readonly Record<string, unknown>[] {
 	const inputs = new Inputs(new Choices(new Chance(1).stream('test')), 1);
 	const material = {
 		entities: memory.entities,
@@ -22,7 +26,7 @@ function inputsOf(operation: Operation, memory = new Memory()): readonly Record<
 		isMinimal: false,
 		isExhausted: () => false,
 	};
-	return Array.from({ length: 100 }, () => inputs.generate(operation, material).input as never);
+	return Array.from({ length: count }, () => inputs.generate(operation, material).input as never);
 }
 
 const Tree: z.ZodType = z.object({
@@ -97,6 +101,14 @@ for (const [name, schema] of Object.entries(schemas)) {
 		}
 	});
 }
+
+test('an input is cut short if its schema has only huge values, or no finite one', () => {
+	const Endless: z.ZodType = z.lazy(() => z.object({ a: Endless, b: Endless, c: Endless }));
+	for (const value of [Endless, z.array(z.string().min(500_000)).min(5_000)]) {
+		const [input] = inputsOf(operationOf('use', z.object({ value })), new Memory(), 1);
+		assert.ok(JSON.stringify(input).length < 2_000_000);
+	}
+});
 
 test('most inputs name what earlier responses have named, with the version that belongs to it', () => {
 	const memory = new Memory();

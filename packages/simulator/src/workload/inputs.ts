@@ -28,6 +28,8 @@ interface Draft extends Omit<Material, 'anchor'> {
 	anchor: Entity | undefined;
 	/** Fields such as `from` and `to` should rarely be equal. */
 	readonly used: Set<Scalar>;
+	/** What is left of `SIZE_MAX`. */
+	room: number;
 }
 
 /** A remembered value that fits a field. */
@@ -39,6 +41,10 @@ interface Candidate {
 }
 
 const DEPTH_MAX = 6;
+/** In characters. An input is cut short there, and the hint then says that it is invalid. */
+const SIZE_MAX = 1_000_000;
+/** What each value counts in addition to its characters. */
+const VALUE_SIZE = 100;
 /** The least affinity of two names that mean the same. */
 const LIKELY = 5;
 const PERSON = /user|customer|member|owner|subject|employee|person|author|assignee|manager|by$/i;
@@ -59,13 +65,16 @@ export class Inputs {
 	/** The result may still fail a refinement of the schema. */
 	generate(operation: Operation, material: Material): Generated {
 		if (operation.input === undefined) return { input: undefined, anchor: material.anchor };
-		const draft: Draft = { ...material, operation, used: new Set() };
+		const draft: Draft = { ...material, operation, used: new Set(), room: SIZE_MAX };
 		const field = { name: '', topic: topicOf(operation) };
 		const input = this.#value(operation.input.json as Schema, field, draft, 0);
 		return { input, anchor: draft.anchor };
 	}
 
 	#value(given: Schema | boolean | undefined, field: Field, draft: Draft, depth: number): unknown {
+		// This deep, the schema has no end.
+		draft.room -= depth > 3 * DEPTH_MAX ? SIZE_MAX : VALUE_SIZE;
+		if (draft.room < 0) return null;
 		const choices = this.#choices;
 		const schema = resolved(typeof given === 'object' ? given : {}, draft.operation);
 		const { anyOf = schema.oneOf, allOf, examples = [], type = 'string' } = schema;
@@ -80,12 +89,13 @@ export class Inputs {
 			return Object.assign({}, ...allOf.map((one) => this.#value(one, field, draft, depth + 1)));
 		}
 		const chosen = typeof type === 'string' ? type : choices.pick(type);
-		if (chosen === 'null' || depth > 3 * DEPTH_MAX) return null;
+		if (chosen === 'null') return null;
 		if (chosen === 'boolean') return choices.chance(0.5);
 		if (chosen === 'object') return this.#object(schema, field, draft, depth);
 		if (chosen === 'array') return this.#array(schema, field, draft, depth);
 		const value = this.#scalar(schema, chosen, field, draft);
 		draft.used.add(value);
+		draft.room -= String(value).length;
 		return value;
 	}
 

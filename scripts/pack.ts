@@ -3,7 +3,7 @@
 // tarball stay valid.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { publint } from 'publint';
@@ -35,8 +35,10 @@ async function lint({ name, file }: Package, place: string): Promise<void> {
 }
 
 async function main(): Promise<string> {
-	npm('run', '--silent', 'build');
 	const packages = publishedPackages(root);
+	const projects = packages.map((one) => relative(root, one.directory));
+	// Projects compile in parallel already, and further checkers would repeat much of each other's work.
+	npm('run', '--silent', 'build', '--', ...projects, '--checkers', '1');
 	for (const one of packages) removeLeftovers(one);
 	const stale = packages.filter((one) => isStale(one, join(directory, one.file)));
 	// Somebody may be installing from the directory, so a new tarball takes its place as a whole.

@@ -53,7 +53,9 @@ async function typeCheck(scripts: readonly Example[]): Promise<string[]> {
 		files: scripts.map(({ path }) => path),
 	};
 	writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config));
-	const { isGood, output } = await run(join(bin, 'tsc'), ['-p', directory, '--pretty', 'false']);
+	// Further checkers would repeat most of each other's work.
+	const args = ['-p', directory, '--pretty', 'false', '--checkers', '1'];
+	const { isGood, output } = await run(join(bin, 'tsc'), args);
 	return isGood ? [] : output.split('\n').filter(Boolean);
 }
 

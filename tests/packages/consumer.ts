@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { must } from './commands.ts';
+import { environmentOf, must } from './commands.ts';
 
 export const root: URL = new URL('../../', import.meta.url);
 const packed: URL = new URL('.flotilla/packages/', root);
@@ -31,6 +31,15 @@ export async function pack(): Promise<PackedPackages> {
 /** Creates an empty directory outside of this repository. */
 export function emptyDirectory(name: string): string {
 	return mkdtempSync(join(realpathSync(tmpdir()), `flotilla-${name}-`));
+}
+
+/** Runs `flotilla new` in this checkout for a user who has this Node. @returns The output of `--json`. */
+export async function newProject(directory: string, options = ''): Promise<string> {
+	// A Node in `node_modules` does not count as the user's. The project would bring its own, and npm would prefer that one.
+	const node = join(dirname(directory), 'node');
+	symlinkSync(process.execPath, node);
+	const line = `npx flotilla new ${directory} ${options} --json 2>/dev/null`;
+	return must(line, fileURLToPath(root), environmentOf(node));
 }
 
 /** Installs all of our packages from tarballs in a new directory. */

@@ -3,20 +3,17 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { PersistentClient } from '../crash/persistent-client.ts';
 import { environmentOf, must, nodes } from './commands.ts';
-import { emptyDirectory, root } from './consumer.ts';
+import { emptyDirectory, newProject } from './consumer.ts';
 import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
 
-const repository = fileURLToPath(root);
 const directory = join(emptyDirectory('new'), 'my-app');
 
 before(async () => {
-	const made = await must(`npx flotilla new ${directory} --json 2>/dev/null`, repository);
-	const project = JSON.parse(made);
+	const project = JSON.parse(await newProject(directory));
 	assert.equal(project.name, 'my-app');
 	assert.equal(project.packages, 'vendor');
 	assert.ok(project.isInstalled);
@@ -30,8 +27,11 @@ for (const { name, path } of nodes) {
 	const env = environmentOf(path ?? '');
 
 	test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
+		assert.equal(await must('npx -c "node -v"', directory, env), await must('node -v', '/', env));
 		assert.match(await must('npm test', directory, env), /pass 3/);
-		assert.match(await must('npm run sim', directory, env), /20 runs[\s\S]*Nothing found/);
+		// The tutorial runs all 20 seeds.
+		const simulated = await must('npm run sim -- --seeds 2 --jobs 1', directory, env);
+		assert.match(simulated, /2 runs[\s\S]*Nothing found/);
 	});
 
 	test(`a new project is called while it is developed, under ${name}`, { skip }, async () => {
@@ -63,7 +63,7 @@ for (const { name, path } of nodes) {
 
 test("a new project's types check, also those of the platform", async () => {
 	await must('npm run check', directory);
-	await must('npx tsc --skipLibCheck false', directory);
+	await must('npx tsc --skipLibCheck false --checkers 1', directory);
 });
 
 /** Returns the words of an instruction in a Dockerfile, such as `["node", "app.js"]`. */

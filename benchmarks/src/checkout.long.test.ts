@@ -3,22 +3,26 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench as whole } from './checkout.ts';
-import { withBudgetsOnly, withoutPeers } from './harness/bench.ts';
+import { withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
 import type { Row } from './harness/metrics.ts';
 import type { Observation } from './harness/subject.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
-// `npm run soak -- benchmarks` runs the peers, and the forms without a budget.
-const bench = withoutPeers(withBudgetsOnly(whole));
+// `npm run soak -- benchmarks` runs the peers, the forms without a budget, and this file with --full. In CI,
+// counts.engine.test.ts runs the full shop on PostgreSQL, and tests/crash/fleet.long.test.ts kills its processes.
+const forms = process.argv.includes('--full') ? ['shop'] : ['plain shop', 'built'];
+const ratios = whole.ratios.filter(({ name }) => forms.some((form) => name.includes(form)));
+const bench = withoutPeers(withBudgetsOnly(withSubjectsOf(ratios, whole)));
 const present = bench.subjects.filter(({ missing }) => missing?.() === undefined);
 
-test('a smoke run of the checkout opens each form of our shop that has a budget, and each keeps the rules', () => {
+test('a smoke run of the checkout opens forms of our shop that have a budget, and each keeps the rules', () => {
 	const args = [
 		'--conditions=flotilla-src',
 		main,
 		'checkout',
 		'--alone',
 		'--brief',
+		...forms.flatMap((form) => ['--ratio', form]),
 		'--smoke',
 		'--json',
 	];

@@ -63,8 +63,8 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
           observed, then the ratios
 --alone   leaves out other systems
 --brief   leaves out the subjects that no budget needs, and starts a fleet once instead of five times
---ratio   runs only the subjects of the ratios whose names contain TEXT. For a cold start it
-          skips the long warm-up, so the other columns mean nothing
+--ratio   runs only the subjects of the ratios whose names contain TEXT; may be repeated. For a cold
+          start it skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces the chapter in ${DOCUMENT} and its file in benchmarks/results,
           and for checkout the table of the README
@@ -89,7 +89,7 @@ function parse(): Asked | 'help' {
 			json: flag,
 			alone: flag,
 			brief: flag,
-			ratio: { type: 'string' },
+			ratio: { type: 'string', multiple: true },
 			smoke: flag,
 			write: flag,
 			help: flag,
@@ -109,9 +109,10 @@ function parse(): Asked | 'help' {
 	return { ...values, chosen: values.alone ? needed.map(withoutPeers) : needed };
 }
 
-function withRatio(text: string, bench: Bench): Bench {
-	const ratios = bench.ratios.filter(({ name }) => name.includes(text));
-	if (ratios.length === 0) throw new Error(`No ratio of ${bench.name} contains '${text}'.`);
+function withRatio(texts: readonly string[], bench: Bench): Bench {
+	const unknown = texts.find((text) => !bench.ratios.some(({ name }) => name.includes(text)));
+	if (unknown !== undefined) throw new Error(`No ratio of ${bench.name} contains '${unknown}'.`);
+	const ratios = bench.ratios.filter(({ name }) => texts.some((text) => name.includes(text)));
 	const narrowed = withSubjectsOf(ratios, bench);
 	if (narrowed.ratios.some(({ metric }) => metric !== 'coldStartMs')) return narrowed;
 	return { ...narrowed, plan: { ...bench.plan, rounds: 1, warmUpOperations: 0 } };

@@ -12,8 +12,8 @@ async function shopWith(
 	{ trials }: Plan,
 ): Promise<Subject> {
 	const { simulatedShop } = await import('./simulator/simulated-shop.ts');
-	// A smoke run takes a sixtieth of the time, and at least an order of each customer.
-	return simulatedShop(trials > 1 ? seconds : Math.max(2, seconds / 60), { faults });
+	// A smoke run lasts for one order of each customer.
+	return simulatedShop(trials > 1 ? seconds : 2, { faults });
 }
 
 /** The cost of a seed, and the speed of virtual time, in a simulation of the whole shop. */

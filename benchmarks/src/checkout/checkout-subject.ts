@@ -4,7 +4,7 @@ import { median } from '../harness/statistics.ts';
 import type { Footprint, Subject } from '../harness/subject.ts';
 import type { HttpResponse } from '../load/http-connection.ts';
 import { observeCrashes } from './crashes.ts';
-import { Customers, isConfirmed } from './customers.ts';
+import { accountsFor, Customers, isConfirmed } from './customers.ts';
 import { linesOfCode } from './lines-of-code.ts';
 import { countOrders } from './order-counts.ts';
 import { startShop } from './running-shop.ts';
@@ -24,7 +24,7 @@ export async function checkoutSubject(
 		shop = await startShop(kind);
 	}
 	opened.defer(() => shop.stop());
-	const customers = await Customers.of(shop);
+	const customers = await Customers.of(shop, accountsFor(trials));
 	const constant = { linesOfCode: linesOfCode(kind.sources), coldStartMs: median(coldStartsMs) };
 	const running = opened.move();
 	return {

@@ -11,6 +11,11 @@ const PATIENCE_SECONDS = 20;
 /** An order above the payment limit. */
 const TOO_DEAR = { sku: 'COF-011', quantity: 1 };
 
+/** Returns the number of accounts for a plan with so many trials: a smoke run has one trial. */
+export function accountsFor(trials: number): number {
+	return trials > 1 ? CUSTOMERS : 2;
+}
+
 export interface Order {
 	readonly id: string;
 	readonly status: string;
@@ -44,11 +49,15 @@ export class Customers {
 		this.#operator = { authorization: `Bearer ${shop.operatorToken}` };
 	}
 
-	/** Registers and signs in the customers, and fills the stock. */
-	static async of(shop: RunningShop): Promise<Customers> {
+	/**
+	 * Registers and signs in the customers, and fills the stock.
+	 *
+	 * @param accounts Customers share them if there are fewer. Each costs two password hashes.
+	 */
+	static async of(shop: RunningShop, accounts: number = CUSTOMERS): Promise<Customers> {
 		const tokens: string[] = [];
 		// One at a time, because hashing all passwords at once exceeds the deadline on a busy machine.
-		for (let index = 0; index < CUSTOMERS; index++) {
+		for (let index = 0; index < accounts; index++) {
 			const credentials = { email: `customer-${index}@example.com`, password: 'analytical engine' };
 			const user = { ...credentials, name: `Customer ${index}` };
 			await shop.client.json({ method: 'POST', path: '/v1/users', body: user }, 201);
@@ -125,7 +134,7 @@ export class Customers {
 			method: 'POST',
 			path: '/v1/orders',
 			headers: {
-				authorization: `Bearer ${this.#tokens[n % CUSTOMERS]}`,
+				authorization: `Bearer ${this.#tokens[n % this.#tokens.length]}`,
 				'idempotency-key': idempotencyKey,
 				prefer: `wait=${waitSeconds}`,
 			},

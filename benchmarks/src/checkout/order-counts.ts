@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Observation } from '../harness/subject.ts';
 import { type CountedPostgres, type Counts, countedPostgres } from '../load/counted-postgres.ts';
-import { CUSTOMERS, Customers, isConfirmed } from './customers.ts';
+import { accountsFor, CUSTOMERS, Customers, isConfirmed } from './customers.ts';
 import { startShop } from './running-shop.ts';
 import type { ShopKind } from './shop-kind.ts';
 
@@ -21,10 +21,11 @@ export interface CountedShop {
 export async function countedShop(
 	opened: AsyncDisposableStack,
 	kind: ShopKind,
+	accounts: number = CUSTOMERS,
 ): Promise<CountedShop> {
 	const server = await countedPostgres(opened);
 	const shop = opened.adopt(await startShop(kind, server.url), (started) => started.stop());
-	const customers = await Customers.of(shop);
+	const customers = await Customers.of(shop, accounts);
 	let placed = 0;
 	const place = (callers: number, orders: number) => {
 		const end = placed + orders;
@@ -50,7 +51,7 @@ export async function countedShop(
 /** Returns a row for each number of customers. */
 export async function countOrders(kind: ShopKind, trials: number): Promise<readonly Observation[]> {
 	await using opened = new AsyncDisposableStack();
-	const shop = await countedShop(opened, kind);
+	const shop = await countedShop(opened, kind, accountsFor(trials));
 	const rows: Observation[] = [];
 	for (const customers of [CUSTOMERS, 1] as const) {
 		const counts = await shop.count(customers, trials * (customers === 1 ? 20 : 80));

@@ -28,4 +28,4 @@ export const fullPlan: Plan = {
 };
 
 /** A short run that only shows that the benchmark works. Its results mean nothing. */
-export const smokePlan: Plan = { rounds: 2, roundMs: 40, warmUpMs: 60, trials: 1 };
+export const smokePlan: Plan = { rounds: 1, roundMs: 40, warmUpMs: 60, trials: 1 };

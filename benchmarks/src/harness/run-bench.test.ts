@@ -2,9 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Bench, withBudgetsOnly } from './bench.ts';
 import { documentText, resultsText } from './document.ts';
-import { smokePlan } from './plan.ts';
+import { smokePlan as oneRound } from './plan.ts';
 import { runBench } from './run-bench.ts';
 import type { BenchSubject } from './subject.ts';
+
+/** The second round runs in reverse order. */
+const smokePlan = { ...oneRound, rounds: 2 };
 
 /**
  * Makes the source of a subject that increments a number. `n` is the operation, `runs` counts the

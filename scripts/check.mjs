@@ -11,7 +11,8 @@ const PEERS = 'benchmarks/tsconfig.moleculer.json benchmarks/tsconfig.nestjs.jso
 
 const PARTS = {
 	'format and lint': 'biome ci --colors=off --error-on-warnings',
-	types: `tsc -b . ${PEERS} --pretty false`,
+	// Projects are checked in parallel already, and further checkers would repeat much of each other's work.
+	types: `tsc -b . ${PEERS} --pretty false --checkers 1`,
 	tidy: 'node scripts/tidy.ts',
 	'unused code': 'knip --no-progress --no-config-hints',
 };

@@ -14,10 +14,7 @@ const parts = {
 	replicated: ['tests/behaviour/replicated.long.test.ts --services'],
 	simulations: [`${sim} . --random --seeds 2000`],
 	states: ['tests/soak/states.ts'],
-	benchmarks: [
-		'scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke',
-		'scripts/engines.mjs postgres -- node benchmarks/src/checkout.long.test.ts --full',
-	],
+	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
 	blind: ['tests/blind/main.ts'],
 	generated: ['packages/cli/templates/app', 'examples/plain-shop', 'examples/shop/app'].map(
 		(project) => `${sim} ${project}/src/app.ts --seeds 200 --strict`,

@@ -160,7 +160,8 @@ test('a table keeps its rows although it stores no column', { skip }, async () =
 		{ dialect: 'postgres' },
 	);
 	const [source, target] = [await places.onServer(), await places.onServer()];
-	const rows = 'insert into ticks select from generate_series(1, 3); insert into ones default values';
+	const rows =
+		'insert into ticks select from generate_series(1, 3); insert into ones default values';
 	await inDatabase(things, source, rows);
 	await copy(things, source, target);
 	const counts = 'select (select count(*)::int from ticks) as ticks, one from ones';

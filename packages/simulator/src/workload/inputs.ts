@@ -28,7 +28,7 @@ interface Draft extends Omit<Material, 'anchor'> {
 	anchor: Entity | undefined;
 	/** Fields such as `from` and `to` should rarely be equal. */
 	readonly used: Set<Scalar>;
-	/** What is left of `SIZE_MAX`. */
+	/** The rest of `SIZE_MAX`. */
 	room: number;
 }
 
@@ -43,7 +43,7 @@ interface Candidate {
 const DEPTH_MAX = 6;
 /** In characters. An input is cut short there, and the hint then says that it is invalid. */
 const SIZE_MAX = 1_000_000;
-/** What each value counts in addition to its characters. */
+/** Each value counts this much in addition to its characters. */
 const VALUE_SIZE = 100;
 /** The least affinity of two names that mean the same. */
 const LIKELY = 5;

@@ -9,9 +9,10 @@ export function withoutNotices(page: string): string {
 	return page.replaceAll(NOTICE, '');
 }
 
-/** Does that in all committed pages. */
+/** Does that in all committed pages. The release has deleted its changesets by then. */
 export function removeNotices(root: string): void {
-	for (const path of outputOf(root, 'git', 'ls-files', '*.md')?.split('\n') ?? []) {
+	const pages = outputOf(root, 'git', 'ls-files', '*.md', ':!.changeset')?.split('\n') ?? [];
+	for (const path of pages) {
 		const page = readFileSync(join(root, path), 'utf8');
 		const published = withoutNotices(page);
 		if (published !== page) writeFileSync(join(root, path), published);

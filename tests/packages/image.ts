@@ -38,7 +38,7 @@ export async function makeBase(
 		mkdir -p bin usr/bin etc root; mkdir -m 1777 tmp
 		cp '${node}' bin/node; cp /bin/sh /bin/rm /bin/mkdir /bin/chown bin; cp /usr/bin/env usr/bin
 		cp --parents $(ldd bin/* usr/bin/* '${bundler}'/*-gnu/*.node | grep -o '[[:space:]]/[^ ]*' | sort -u) .
-		cp -rL "$(dirname "$(readlink -f "$(command -v npm)")")/.." npm; ln -s /npm/bin/npm-cli.js bin/npm
+		cp -rL "$(dirname "$(readlink -f "$(command -v npm)")")/.." npm; ln -s /npm/bin/npm-cli.js bin/npm; ln -s /npm/bin/npx-cli.js bin/npx
 		cat "\${NODE_EXTRA_CA_CERTS:-/dev/null}" > etc/authorities.pem
 		printf 'registry=%s\\naudit=false\\n' "$(npm config get registry)" > root/.npmrc
 		echo 'root:x:0:0::/root:/bin/sh' > etc/passwd

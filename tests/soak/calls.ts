@@ -98,14 +98,14 @@ export class Calls {
 		const { atMs, tookMs } = sample;
 		if (!this.samples.has(kind)) this.samples.set(kind, []);
 		this.samples.get(kind)?.push(sample);
-		if (this.#isCatchingUp(atMs) || outages.wasUnavailable(`${gateway.name} freeze`, atMs)) return;
+		if (this.isCatchingUp(atMs) || outages.wasUnavailable(`${gateway.name} freeze`, atMs)) return;
 		this.checked[classOf(kind)].push(sample);
 		if (tookMs > latencyBoundsMs[classOf(kind)])
 			journal.note(`${kind} at ${gateway.name} took ${Math.round(tookMs)} ms`);
 	}
 
 	/** Whether the database was unavailable, or the fleet may have worked off the backlog of that, since this time. */
-	#isCatchingUp(sinceMs: number): boolean {
+	isCatchingUp(sinceMs: number): boolean {
 		const outage = this.#fleet.outages.last('database');
 		return (
 			outage !== undefined && sinceMs <= outage.untilMs + outage.lengthMs / 2 + BREAKERS_CLOSE_MS
@@ -124,9 +124,9 @@ export class Calls {
 		if (was('database') && OF_DATABASE.test(error)) return 'the only database was unavailable';
 		const mayBeOpen = this.#fleet.outages.wasUnavailable('database', sinceMs - BREAKERS_CLOSE_MS);
 		if (mayBeOpen && OF_BREAKERS.test(error)) return 'the database had opened the circuit breakers';
-		if (this.#isCatchingUp(sinceMs) && OF_BACKLOG.test(error))
+		if (this.isCatchingUp(sinceMs) && OF_BACKLOG.test(error))
 			return 'the backlog of a database outage was shed';
-		if (this.#isCatchingUp(sinceMs) && OF_ATTEMPTS.test(error))
+		if (this.isCatchingUp(sinceMs) && OF_ATTEMPTS.test(error))
 			return 'a database outage had used up the attempts to sign in';
 		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
 		const ofOrders = this.#fleet

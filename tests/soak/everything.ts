@@ -43,7 +43,8 @@ const recoveries = new Recoveries(fleet, calls);
 const mailServer = await openMailServer();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 setInterval(() => {
-	for (const child of fleet.processes.values()) child.measure();
+	const hasBacklog = calls.isCatchingUp(performance.now());
+	for (const child of fleet.processes.values()) child.measure(hasBacklog);
 }, MEASURE_EVERY_MS);
 
 try {

@@ -69,9 +69,10 @@ function lengthMs(life: readonly Usage[]): number {
 	return (life.at(-1)?.atMs ?? 0) - (life[0]?.atMs ?? 0);
 }
 
-/** The lower quartile in a fifth of a life, 0 to 4. A leak raises it; the backlog of a drill does not. */
+/** The lower quartile in a fifth of a life, 0 to 4. A leak raises it. It leaves out outages of the database, which may fill a whole fifth. */
 function floorOf(life: readonly Usage[], fifth: number, what: keyof typeof bounds): number {
-	const part = life.slice((life.length * fifth) / 5, (life.length * (fifth + 1)) / 5);
+	const calm = life.filter(({ hasBacklog }) => !hasBacklog);
+	const part = calm.slice((calm.length * fifth) / 5, (calm.length * (fifth + 1)) / 5);
 	const values = part.map((usage) => usage[what]).toSorted((a, b) => a - b);
 	return Math.round(values[values.length >> 2] ?? 0);
 }

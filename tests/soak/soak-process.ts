@@ -19,6 +19,8 @@ export interface Usage {
 	readonly atMs: number;
 	readonly memoryMiB: number;
 	readonly descriptors: number;
+	/** Whether calls were piling up behind an outage of the database. */
+	readonly hasBacklog: boolean;
 }
 
 /** A command of `flotilla` that keeps running, and starts again with the same data directory and ports. */
@@ -80,12 +82,17 @@ export class SoakProcess {
 			this.#journal.violation(`${this.name} ended with ${code} after SIGTERM`);
 	}
 
-	measure(): void {
+	measure(hasBacklog: boolean): void {
 		try {
 			const directory = `/proc/${this.processId}`;
 			const [, kib] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`${directory}/status`, 'utf8')) ?? [];
 			const descriptors = readdirSync(`${directory}/fd`).length;
-			const usage = { atMs: performance.now(), memoryMiB: Number(kib) / 1_024, descriptors };
+			const usage = {
+				atMs: performance.now(),
+				memoryMiB: Number(kib) / 1_024,
+				descriptors,
+				hasBacklog,
+			};
 			if (kib !== undefined) this.lives.at(-1)?.push(usage);
 		} catch {
 			// A drill has ended the process.

@@ -35,8 +35,6 @@ async function send({ ports }: Running, route: string, input?: object, key: stri
 }
 
 const CALLERS = [1, 2, 3];
-/** Callers avoid an instance after slow responses, as on a busy machine, until its recent latency has decayed. */
-const AVOIDED_MS = 90_000;
 
 /** Asserts that concurrent callers each get another number. */
 async function assertNumbered(call: (caller: number) => Promise<{ count: number }>) {
@@ -81,7 +79,7 @@ export const features: Readonly<Record<string, (app: Running) => Promise<void>>>
 				countOf.set(instance, count);
 			}
 			assert.deepEqual([...countOf.values()], Array(app.instances).fill(1));
-		}, AVOIDED_MS);
+		});
 	},
 	GraphQL: async (app) => {
 		const response = await send(app, 'POST /graphql', { query: '{ archiveProjected { count } }' });

@@ -91,9 +91,9 @@ function customerOf(fleet: Fleet, subject: string): Customer {
 	};
 }
 
-/** Retries `check` until it no longer throws, by default for at most 10 seconds. For effects of events. */
-export async function eventually(check: () => Promise<void>, timeoutMs = 10_000): Promise<void> {
-	const deadline = performance.now() + timeoutMs;
+/** Retries `check` until it no longer throws, for at most 10 seconds. For effects of events. */
+export async function eventually(check: () => Promise<void>): Promise<void> {
+	const deadline = performance.now() + 10_000;
 	for (;;) {
 		try {
 			return await check();

@@ -210,8 +210,9 @@ for (const [compiler, tsc] of Object.entries(COMPILERS)) {
 				// @ts-expect-error There is no such query.
 				void fleet.client(A).got({ id: 'a' });`;
 			writeFileSync(join(directory, below, 'wrong.ts'), wrong);
-			// The older compiler is slow, so it checks our declarations only with the stricter resolution.
-			const skipLibCheck = compiler === 'typescript-5' && moduleResolution === 'Bundler';
+			// The older compiler is slow, so without `--full` it checks our declarations only with the stricter resolution.
+			const skipLibCheck =
+				!process.env.FLOTILLA_FULL && compiler === 'typescript-5' && moduleResolution === 'Bundler';
 			const compilerOptions = { ...STRICT, module, moduleResolution, skipLibCheck };
 			const config = { compilerOptions, include: ['**/*.ts'] };
 			writeFileSync(join(directory, below, 'tsconfig.json'), JSON.stringify(config));

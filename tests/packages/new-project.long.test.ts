@@ -29,9 +29,10 @@ for (const { name, path } of nodes) {
 	test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
 		assert.equal(await must('npx -c "node -v"', directory, env), await must('node -v', '/', env));
 		assert.match(await must('npm test', directory, env), /pass 3/);
-		// The tutorial runs all 20 seeds.
-		const simulated = await must('npm run sim -- --seeds 2 --jobs 1', directory, env);
-		assert.match(simulated, /2 runs[\s\S]*Nothing found/);
+		// In CI, the tutorial runs all 20 seeds.
+		const seeds = process.env.FLOTILLA_FULL ? 20 : 2;
+		const simulated = await must(`npm run sim -- --seeds ${seeds} --jobs 1`, directory, env);
+		assert.match(simulated, new RegExp(`${seeds} runs[^]*Nothing found`));
 	});
 
 	test(`a new project is called while it is developed, under ${name}`, { skip }, async () => {

@@ -30,6 +30,16 @@ export function addDrill(cli: Command): void {
 			parseDuration,
 		)
 		.option(
+			'--before <DURATION>',
+			'how long calls run before the fault (default: 5s)',
+			parseDuration,
+		)
+		.option(
+			'--after <DURATION>',
+			'how long the app has to recover after the fault (default: 10s)',
+			parseDuration,
+		)
+		.option(
 			'--data <DIR>',
 			'the data directory of the app (default: the app running in this directory)',
 		)

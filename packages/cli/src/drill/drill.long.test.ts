@@ -12,8 +12,8 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<Outcome> => {
-			const options = ['--rate', '50', '--for', '3s', '--json'];
-			const { code, stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
+			const options = ['--rate', '20', '--before', '2s', '--for', '3s', '--json'];
+			const { code, stdout, stderr } = await flotilla(directory, 'drill', ...options, ...args);
 			// On a busy machine, calls may be slow until the end.
 			assert.ok(code === 0 || code === 1, stderr);
 			const outcome = JSON.parse(stdout) as Outcome;
@@ -27,18 +27,22 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		await up.says('stderr', /^asker-1 +ended by SIGKILL/m);
 		assert.ok(Number(killed.phases[1]?.failed) > 0, JSON.stringify(killed));
 
-		const frozen = await drill('freeze', 'asker', 'asker.ask');
+		const frozen = await drill('freeze', 'asker', 'asker.ask', '--after', '6s');
 		assert.ok(Number(frozen.phases[1]?.longestMs) > 2_500, JSON.stringify(frozen));
 
-		const slowed = await drill('slow', 'asker', 'asker.ask');
+		const slowed = await drill('slow', 'asker', 'asker.ask', '--after', '2s');
 		const [before, during] = slowed.phases;
 		assert.ok(Number(during?.p50Ms) > Number(before?.p50Ms) + 20, JSON.stringify(slowed));
 
 		// The service has two processes, so nobody notices.
-		const restarted = await drill('restart', 'who', 'asker.ask');
+		const restarted = await drill('restart', 'who', 'asker.ask', '--rate', '50', '--after', '2s');
 		assert.deepEqual(restarted.failures, {});
 		await up.says('stderr', /^who-1 +ended with exit code 0/m);
 		await up.says('stderr', /^who-2 +ended with exit code 0/m);
+
+		const hasty = await flotilla(directory, 'drill', 'kill', 'who', 'asker.ask', '--after', '1s');
+		assert.equal(hasty.code, 2);
+		assert.match(hasty.stderr, /--after takes 2s to 10m/);
 
 		const rejected = await flotilla(directory, 'drill', 'kill', 'nobody', 'asker.ask');
 		assert.equal(rejected.code, 2);
@@ -54,7 +58,15 @@ test('a process continues when the drill that froze it is interrupted', async ()
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
-		await using drill = new RunningCommand({ directory }, 'drill', 'freeze', 'who', 'asker.ask');
+		await using drill = new RunningCommand(
+			{ directory },
+			'drill',
+			'freeze',
+			'who',
+			'asker.ask',
+			'--before',
+			'2s',
+		);
 		const victim = await drill.says('stderr', /freeze who \(process (\d+)\)/);
 		const isStopped = (): boolean =>
 			/^State:\tT/m.test(readFileSync(`/proc/${victim}/status`, 'utf8'));
@@ -87,7 +99,7 @@ test('calls fail while a disk is full or the network is cut, and succeed afterwa
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<void> => {
-			const options = ['--rate', '10', '--for', '3s', '--json'];
+			const options = ['--rate', '10', '--before', '2s', '--for', '3s', '--json'];
 			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
 			assert.notEqual(stdout, '', stderr);
 			const [before, during, after] = (JSON.parse(stdout) as Outcome).phases;

@@ -8,12 +8,12 @@ import { outcomeOf } from './outcome.ts';
 import { phaseTable, picture, verdict } from './picture.ts';
 
 const RATE = 100;
-const FOR_MS = 10_000;
-const FOR_MAX_MS = 600_000;
-
-/** How long the calls run before the fault and after it. */
 const BEFORE_MS = 5_000;
+const FOR_MS = 10_000;
 const AFTER_MS = 10_000;
+const PHASE_MAX_MS = 600_000;
+/** A shorter time before the fault gives no baseline, and one after it cannot show a recovery. */
+const UNDISTURBED_MIN_MS = 2_000;
 
 export interface DrillRequest {
 	readonly fault: FaultName;
@@ -29,6 +29,10 @@ export interface DrillOptions {
 	readonly rate?: number;
 	/** How long a fault lasts that does not end by itself, in milliseconds. */
 	readonly for?: number;
+	/** How long the calls run before the fault, in milliseconds. */
+	readonly before?: number;
+	/** How long the calls run after the fault, and so how long the fleet has to recover, in milliseconds. */
+	readonly after?: number;
 	/** The data directory of the fleet, instead of the one that runs here. */
 	readonly data?: string;
 	readonly json?: boolean;
@@ -42,9 +46,10 @@ export interface DrillOptions {
  */
 export async function drill(
 	{ fault, service, operation, input }: DrillRequest,
-	{ rate = RATE, for: forMs = FOR_MS, data, json = false }: DrillOptions,
+	options: DrillOptions,
 ): Promise<number> {
-	if (forMs > FOR_MAX_MS) throw new UsageError('--for takes at most 10m.');
+	const { rate = RATE, data, json = false } = options;
+	const { beforeMs, forMs, afterMs } = phasesOf(options);
 	const processes = (await processesOf(service, data)) as readonly [
 		FleetProcess,
 		...FleetProcess[],
@@ -61,17 +66,17 @@ export async function drill(
 	}
 	const ids = (fault === 'restart' ? processes : [processes[0]]).map(({ processId }) => processId);
 	console.error(
-		`Calls ${operation} ${rate} times a second. In ${BEFORE_MS / 1_000} s: ${fault} ${service} (process ${ids.join(', ')})`,
+		`Calls ${operation} ${rate} times a second. In ${beforeMs / 1_000} s: ${fault} ${service} (process ${ids.join(', ')})`,
 	);
 	const over = new AbortController();
 	const startMs = performance.now();
 	const load = steadyLoad({ send, rate, signal: over.signal });
 	try {
-		await setTimeout(BEFORE_MS);
+		await setTimeout(beforeMs);
 		const beganMs = performance.now() - startMs;
 		await faults[fault](processes, forMs);
 		const endedMs = performance.now() - startMs;
-		await setTimeout(AFTER_MS);
+		await setTimeout(afterMs);
 		over.abort();
 		const samples = await load;
 		const outcome = outcomeOf(samples, { beganMs, endedMs });
@@ -83,4 +88,14 @@ export async function drill(
 	} finally {
 		over.abort();
 	}
+}
+
+function phasesOf({ before = BEFORE_MS, for: forMs = FOR_MS, after = AFTER_MS }: DrillOptions) {
+	if (forMs > PHASE_MAX_MS) throw new UsageError('--for takes at most 10m.');
+	for (const [name, ms] of Object.entries({ before, after })) {
+		if (ms < UNDISTURBED_MIN_MS || ms > PHASE_MAX_MS) {
+			throw new UsageError(`--${name} takes 2s to 10m.`);
+		}
+	}
+	return { beforeMs: before, forMs, afterMs: after };
 }

@@ -14,6 +14,8 @@ const parts = {
 	protobuf: /\/(?:src|@bufbuild)\/protobuf[/.]/,
 	jose: /\/node_modules\/jose\//,
 	'api-page': /\/packages\/api-page\//,
+	'node:tls': /^NativeModule tls$/,
+	fetch: /^NativeModule internal\/deps\/undici\//,
 };
 
 /** Runs a scenario in a new process. Returns the parts of which each step has loaded at least one module. */
@@ -43,4 +45,8 @@ test('neither the exporter of telemetry nor the mesh loads the gateway', async (
 	const { exporter, mesh } = await partsLoadedBy('others');
 	assert.deepEqual(exporter, ['protobuf']);
 	assert.equal(mesh?.includes('gateway'), false);
+});
+
+test("no server loads Node's HTTP client at its start, and one without a gateway no TLS", async () => {
+	assert.deepEqual(await partsLoadedBy('builtins'), { server: [], all: ['node:tls'] });
 });

@@ -64,5 +64,17 @@ async function othersScenario(): Promise<void> {
 	endStep('mesh');
 }
 
-await (process.argv[2] === 'gateway' ? gatewayScenario() : othersScenario());
+/** The steps have Node's own modules instead of files. */
+async function builtinsScenario(): Promise<void> {
+	const builtins = () => [...(process as unknown as { moduleLoadList: string[] }).moduleLoadList];
+	await import('@flotilla/server');
+	steps.server = builtins();
+	await import('@flotilla/gateway');
+	await import('@flotilla/mesh');
+	await import('@flotilla/opentelemetry/collector');
+	steps.all = builtins();
+}
+
+const scenarios = { gateway: gatewayScenario, others: othersScenario, builtins: builtinsScenario };
+await scenarios[process.argv[2] as keyof typeof scenarios]();
 console.log(JSON.stringify(steps));

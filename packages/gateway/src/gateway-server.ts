@@ -1,7 +1,7 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { hasBody, isHandshake, malformedHead } from '@flotilla/http';
+import { hasBody, isHandshake, malformedHead, nodeHttp } from '@flotilla/http';
 import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import { ProcessAdmission } from 'flotilla/gateway';
@@ -163,7 +163,7 @@ export class GatewayServer {
 
 	#createServer(): Server {
 		const { fleet, limits } = this.#options;
-		const server = createServer(
+		const server = nodeHttp.createServer(
 			{
 				IncomingMessage: HttpRequest,
 				maxHeaderSize: limits.headerBytes,

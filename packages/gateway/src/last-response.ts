@@ -1,4 +1,5 @@
-import { type IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { nodeHttp } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { fixedLimits } from './limits.ts';
 
@@ -30,7 +31,7 @@ export function withLastResponse(
 			earlier.once('close', begin);
 			return;
 		}
-		const response = new ServerResponse(request);
+		const response = new nodeHttp.ServerResponse(request);
 		response.assignSocket(socket);
 		response.shouldKeepAlive = false;
 		response.on('finish', () => {

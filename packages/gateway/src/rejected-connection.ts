@@ -1,5 +1,6 @@
-import { type ServerResponse, STATUS_CODES } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { nodeHttp } from '@flotilla/http';
 import { type ErrorCode, FlotillaError } from 'flotilla';
 import { uuidV7 } from 'flotilla/gateway';
 import type { HandlerParts } from './handler-parts.ts';
@@ -40,7 +41,7 @@ export function rejectConnection(
 	const problem = problemOf(new FlotillaError(code, message), id, undefined);
 	const { status, headers, body } = errors.responseOf(problem, request, context?.operation);
 	const head = [
-		`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`,
+		`HTTP/1.1 ${status} ${nodeHttp.STATUS_CODES[status] ?? ''}`,
 		...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
 		`content-length: ${Buffer.byteLength(body)}`,
 		`x-request-id: ${id}`,

@@ -1,9 +1,9 @@
-import { IncomingMessage } from 'node:http';
 import {
 	Budget,
 	type Claim,
 	type Client,
 	type Holder,
+	nodeHttp,
 	takeWholeBody,
 	tooLarge,
 } from '@flotilla/http';
@@ -44,7 +44,7 @@ export class RequestBodies {
 		if (request.aborted || response.destroyed) return Promise.reject(cancelled());
 		// A small body that has arrived with its head needs neither a copy nor a claim.
 		const isSmall =
-			request instanceof IncomingMessage &&
+			request instanceof nodeHttp.IncomingMessage &&
 			request.readableLength <= Math.min(bytesMax, fixedLimits.unchargedBytes);
 		const whole = isSmall ? takeWholeBody(request) : undefined;
 		if (whole !== undefined) return Promise.resolve(whole);

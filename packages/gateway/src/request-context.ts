@@ -1,5 +1,5 @@
-import { IncomingMessage, type ServerResponse } from 'node:http';
-import type { Client } from '@flotilla/http';
+import type { ServerResponse } from 'node:http';
+import { type Client, nodeHttp } from '@flotilla/http';
 import { type Effect, FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import {
 	Cancellation,
@@ -31,7 +31,7 @@ import { noRoomForResponse, UnsentBytes } from './responses/unsent-bytes.ts';
 export type ResponseHeaders = Record<string, string>;
 
 /** A request with its context. A field costs the garbage collector less than a `WeakMap`. */
-export class HttpRequest extends IncomingMessage {
+export class HttpRequest extends nodeHttp.IncomingMessage {
 	context: RequestContext | undefined = undefined;
 	/** Whether node:http has handed the connection over, so that it can become a WebSocket. */
 	mayUpgrade = false;

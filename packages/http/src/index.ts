@@ -13,6 +13,7 @@ export {
 	type HeaderFields,
 	writableHeaders,
 } from './header-filter.ts';
+export { nodeHttp } from './node-http.ts';
 export { malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead, type RequestHead } from './request-head.ts';
 export { takeWholeBody } from './whole-body.ts';

@@ -1,8 +1,9 @@
 import { connect as connectTcp, type Socket } from 'node:net';
-import { connect as connectTls, TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { ByteStream, ConnectOptions } from '../host/network.ts';
 import { SocketStream } from './byte-stream.ts';
+import { nodeTls } from './node-tls.ts';
 import { peerIdentity } from './peer-identity.ts';
 import { remoteAddress } from './remote-address.ts';
 import { connectingTls } from './tls-options.ts';
@@ -23,7 +24,7 @@ export async function connect(options: ConnectOptions): Promise<ByteStream> {
 	const socket =
 		tls === undefined
 			? connectTcp({ host, port })
-			: connectTls({ host, port, ...connectingTls(tls, host) });
+			: nodeTls().connect({ host, port, ...connectingTls(tls, host) });
 	return await established(socket, options, timeoutMs);
 }
 
@@ -49,7 +50,7 @@ function established(
 				return;
 			}
 			stopWaiting();
-			const peer = socket instanceof TLSSocket ? peerIdentity(socket) : undefined;
+			const peer = options.tls === undefined ? undefined : peerIdentity(socket as TLSSocket);
 			resolve(new SocketStream(socket, remote, peer));
 		}
 

@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Address } from '../host/network.ts';
 import { bind } from './bind.ts';
@@ -41,6 +41,8 @@ export async function serveHttp(
 	reply: (request: HttpRequest) => Promise<HttpResponse>,
 	bodyLengthMax: (head: HttpRequest) => number,
 ): Promise<HttpServer> {
+	// An `import` would load Node's whole HTTP client, too.
+	const { createServer } = process.getBuiltinModule('node:http');
 	const server = createServer(
 		{
 			headersTimeout: nodeLimits.operationsRequestTimeoutMs,

@@ -1,9 +1,10 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from 'node:tls';
+import type { TLSSocket, Server as TlsServer } from 'node:tls';
 import { hostLimits } from '../host/limits.ts';
 import type { ByteStream, Listener, ListenOptions } from '../host/network.ts';
 import { bind } from './bind.ts';
 import { SocketStream } from './byte-stream.ts';
+import { nodeTls } from './node-tls.ts';
 import { peerIdentity } from './peer-identity.ts';
 import { remoteAddress } from './remote-address.ts';
 import { listeningTls } from './tls-options.ts';
@@ -15,7 +16,7 @@ export async function listen(
 ): Promise<Listener> {
 	const { tls } = options;
 	const server =
-		tls === undefined ? createServer() : boundHandshakes(createTlsServer(listeningTls(tls)));
+		tls === undefined ? createServer() : boundHandshakes(nodeTls().createServer(listeningTls(tls)));
 	await bind(server, options);
 	const end = tls?.onRenewal?.((next) =>
 		(server as TlsServer).setSecureContext(listeningTls(next)),
@@ -23,7 +24,7 @@ export async function listen(
 	if (end !== undefined) server.once('close', end);
 	server.on(tls === undefined ? 'connection' : 'secureConnection', (socket: Socket) => {
 		const remote = remoteAddress(socket);
-		const peer = socket instanceof TLSSocket ? peerIdentity(socket) : undefined;
+		const peer = tls === undefined ? undefined : peerIdentity(socket as TLSSocket);
 		const isMutual = tls?.authority !== undefined;
 		const proved = !isMutual || (peer !== undefined && (socket as TLSSocket).authorized);
 		// The connection ended before it could be checked, or its handshake ended after the listener

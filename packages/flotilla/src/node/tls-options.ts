@@ -1,15 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import {
-	type ConnectionOptions,
-	checkServerIdentity,
-	createSecureContext,
-	type PeerCertificate,
-	type SecureContext,
-	type TlsOptions as ServerOptions,
+import type {
+	ConnectionOptions,
+	PeerCertificate,
+	SecureContext,
+	TlsOptions as ServerOptions,
 } from 'node:tls';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { TlsOptions } from '../host/network.ts';
+import { nodeTls } from './node-tls.ts';
 import { alternativeNames } from './peer-identity.ts';
 
 /** A handshake takes a few round trips. A slower client would occupy a connection for nothing. */
@@ -46,7 +45,7 @@ export function connectingTls(tls: TlsOptions, host: string): ConnectionOptions 
 		// The server name indication must be a domain name (RFC 6066, section 3).
 		...(isDomainName && { servername: name }),
 		checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
-			isUri(name) ? checkUri(name, certificate) : checkServerIdentity(name, certificate),
+			isUri(name) ? checkUri(name, certificate) : nodeTls().checkServerIdentity(name, certificate),
 	};
 }
 
@@ -78,7 +77,7 @@ export function secureContext(tls: TlsOptions): SecureContext {
 	try {
 		// OpenSSL ignores an invalid authority, and then trusts no certificate.
 		if (tls.authority !== undefined) new X509Certificate(tls.authority);
-		return createSecureContext(pemOptions(tls));
+		return nodeTls().createSecureContext(pemOptions(tls));
 	} catch (error) {
 		throw unusable((error as Error).message, error);
 	}

@@ -1,10 +1,11 @@
 // Turns a `Request` into HTTP/1.1 on a connection in memory. So the parser, the limits and the timeouts of the gateway apply
 // to it, and no handler needs a second form.
 
-import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout } from 'node:timers/promises';
+import { nodeHttp } from '@flotilla/http';
 import type { MemorySocket } from './memory-socket.ts';
 
 /** They describe the connection of the host, or that in memory. */
@@ -43,7 +44,7 @@ async function exchange(connect: () => MemorySocket, request: Request): Promise<
 	// With a length that middleware has made wrong, the rest of the body would be a second request.
 	const framing = body && { 'transfer-encoding': 'chunked' };
 	const headers = { host, ...Object.fromEntries(given), ...framing };
-	const sent = httpRequest({
+	const sent = nodeHttp.request({
 		method,
 		path: pathname + search,
 		headers,

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
-import * as http from 'node:http';
+import type * as http from 'node:http';
 import * as https from 'node:https';
 import { type AddressInfo, isIPv6, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
-import { Budget, forwardableHeaders } from '@flotilla/http';
+import { Budget, forwardableHeaders, nodeHttp } from '@flotilla/http';
 import { Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { bindError, defaultLimits, listeningTls, nodeHost, transportLimits } from 'flotilla/engine';
@@ -131,7 +131,7 @@ function outbound(plane: DataPlane, forwarder: Forwarder): http.Server {
 	plane.onChange(() => {
 		endpoints = endpointsIn(plane.snapshot, 'httpsPort');
 	});
-	return http.createServer(
+	return nodeHttp.createServer(
 		relay(async (request, response) => {
 			const rejection = rejectionOfPages(request) ?? plane.self.lapse();
 			if (rejection !== undefined) throw rejection;

@@ -1,5 +1,6 @@
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { nodeHttp } from '@flotilla/http';
 import { type GrpcMethod, grpcServer, statusCodes } from '@flotilla/http/grpc';
 import { errorTable, FlotillaError } from 'flotilla';
 import type { Tokens } from 'flotilla/engine';
@@ -35,7 +36,7 @@ export interface Receivers {
 
 export function receivers(thread: StoreThread, token: Tokens | undefined): Receivers {
 	const intake = new Intake(thread, token);
-	const http = createServer(
+	const http = nodeHttp.createServer(
 		{
 			requestTimeout: limits.requestMs,
 			connectionsCheckingInterval: 1_000,

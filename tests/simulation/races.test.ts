@@ -18,6 +18,8 @@ interface Race {
 	readonly simulation: Simulation;
 	readonly changes: readonly (readonly [before: string, after: string])[];
 	readonly found: string;
+	/** The seed that found it last, which is tried first. The test prints another one if that has changed. */
+	readonly knownSeed?: number;
 }
 
 const races: readonly Race[] = [
@@ -46,6 +48,7 @@ const races: readonly Race[] = [
 			],
 		],
 		found: 'there is one charge for each order',
+		knownSeed: 6,
 	},
 	{
 		story: 'a hold that is checked before the transaction, and not in it',
@@ -54,6 +57,7 @@ const races: readonly Race[] = [
 			[`where spot = \${spot} and held_by = \${by} and taken_by is null`, `where spot = \${spot}`],
 		],
 		found: 'each confirmed spot keeps its driver',
+		knownSeed: 36,
 	},
 	{
 		story: 'a reader that uses row ids and skips rows that commit later',
@@ -65,15 +69,19 @@ const races: readonly Race[] = [
 			],
 		],
 		found: 'every entry is read',
+		knownSeed: 2,
 	},
 ];
 
-for (const { story, simulation, changes, found } of races) {
+for (const { story, simulation, changes, found, knownSeed = 1 } of races) {
 	test(`finds ${story}`, async () => {
 		const replacements = new Map([[simulation.app as string, changed(simulation, changes)]]);
-		for (let seed = 1; seed <= SEEDS; seed++) {
+		const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
+		for (const seed of new Set([knownSeed, ...seeds])) {
 			const { failures } = await runSeed(simulation, { seed, replacements });
-			if (failures.some(({ name }) => name === found)) return;
+			if (!failures.some(({ name }) => name === found)) continue;
+			if (seed !== knownSeed) console.log(`knownSeed: ${seed}`);
+			return;
 		}
 		assert.fail(`not within ${SEEDS} seeds`);
 	});

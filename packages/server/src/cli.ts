@@ -50,7 +50,7 @@ export { duration, quantity, rate } from './terminal/quantity.ts';
 export { shellWord, shownPath } from './terminal/shown-path.ts';
 export { details, firstLine, table } from './terminal/table.ts';
 export { warn } from './terminal/warn.ts';
-export { AppChild, type Ended } from './up/child-process.ts';
+export { AppChild, type Ended, sendBlocking } from './up/child-process.ts';
 export { endAfterParent } from './up/orphan-watch.ts';
 export type { UpTools } from './up/up.ts';
 export { UsageError } from './usage-error.ts';

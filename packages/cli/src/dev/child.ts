@@ -1,15 +1,13 @@
 // The process that `flotilla dev` restarts at each change. It reports the files that it loads, so the
 // app's modules must be imported after the hooks are registered.
 
-import { endAfterParent } from '@flotilla/server/cli';
+import { endAfterParent, sendBlocking } from '@flotilla/server/cli';
 import { reportLoadedFiles } from './loaded-files.ts';
 import type { DevMessage, DevRequest } from './messages.ts';
 
 const request = JSON.parse(process.argv[2] ?? '') as DevRequest;
 
-const send = (message: DevMessage): void => {
-	if (process.connected) process.send?.(message);
-};
+const send: (message: DevMessage) => void = sendBlocking;
 
 endAfterParent();
 reportLoadedFiles((path, version) => send({ kind: 'file', path, version }));

@@ -68,6 +68,25 @@ test('a change restarts the app, at the same port, and a broken file waits for t
 	});
 });
 
+/** Holds up `flotilla dev` while it misses more files than a pipe has room for, and then fails. */
+const MANY_FILES = `
+const resume = () => process.kill(process.ppid, 'SIGCONT');
+process.once('exit', resume);
+(await import('node:child_process')).exec('sleep 2; kill -CONT ' + process.ppid);
+process.kill(process.ppid, 'SIGSTOP');
+for (let n = 0; n < 1_000; n++) await import('./missing-' + n + '.ts').catch(() => {});
+await import('./last.ts');
+`;
+
+test('the last file of an app that fails is watched, even if the command was slow to listen', async () => {
+	await inDirectory({ 'app.ts': `${GREETER}${MANY_FILES}` }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
+		await dev.says('stderr', WAITING);
+		writeFileSync(join(directory, 'last.ts'), '');
+		await dev.says('stderr', /last\.ts changed/);
+	});
+});
+
 test('its configuration is watched too, and an invalid setting is reported', async () => {
 	const config = (port: string): string => `export default { port: ${port} };`;
 	await inDirectory({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (directory) => {

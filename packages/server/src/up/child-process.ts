@@ -1,12 +1,21 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { writeSync } from 'node:fs';
 import { extname } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
 /**
  * How long to wait for the last output: a process that the child started may keep the pipe open.
  */
 const LAST_LINES_MS = 500;
+
+/** The descriptor of the pipe for `sendBlocking`. */
+const BLOCKING_PIPE = 4;
+
+/** Ends each of its lines. `JSON.stringify` never writes this character. */
+const END = '\t';
 
 export interface ChildOptions<Message> {
 	/** The entry point without its extension: `new URL('./child', import.meta.url)`. */
@@ -15,6 +24,7 @@ export interface ChildOptions<Message> {
 	readonly request: object;
 	/** Changes of its environment. Unlike arguments, other users cannot read them. */
 	readonly variables?: NodeJS.ProcessEnv;
+	/** Receives what it sends with `process.send` or `sendBlocking`. */
 	readonly onMessage: (message: Message) => void;
 	/** Receives its standard error. */
 	readonly onErrorOutput: (text: string) => void;
@@ -36,13 +46,18 @@ export class AppChild<Message> {
 		const module = `${fileURLToPath(entry)}${extname(import.meta.url)}`;
 		const child = fork(module, [JSON.stringify(request)], {
 			env: { ...process.env, ...variables },
-			stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+			stdio: ['ignore', 'inherit', 'pipe', 'ipc', 'pipe'],
 			// Ctrl-C in a terminal then reaches only this process, which asks the child once. A child that is asked twice
 			// drops its calls.
 			detached: true,
 		});
 		this.#process = child;
 		child.on('message', (message) => onMessage(message as Message));
+		const lines = createInterface({ input: child.stdio[BLOCKING_PIPE] as Readable });
+		lines.on('line', (line) => {
+			// A child that was killed may have written half a message.
+			if (line.endsWith(END)) onMessage(JSON.parse(line));
+		});
 		child.stderr?.setEncoding('utf8').on('data', onErrorOutput);
 		this.ended = this.#end();
 	}
@@ -68,5 +83,18 @@ export class AppChild<Message> {
 		const late = AbortSignal.timeout(LAST_LINES_MS);
 		await Promise.race([closed, once(late, 'abort')]);
 		return { code, signal };
+	}
+}
+
+/**
+ * Sends a message from an `AppChild` to its parent, and blocks while the parent does not read. `process.send` would queue
+ * the message then, and lose it when the process exits.
+ */
+export function sendBlocking(message: object): void {
+	try {
+		writeSync(BLOCKING_PIPE, `${JSON.stringify(message)}${END}\n`);
+	} catch (error) {
+		// The parent has ended, and this process is about to.
+		if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error;
 	}
 }

@@ -105,12 +105,7 @@ function rejectInvalid(database: Database, step: Step): void {
 		? portabilityProblem(withIdentityKeysAs(transaction ? sql : withoutConcurrently(sql), 'bigint'))
 		: undefined;
 	if (problem !== undefined) {
-		const otherwise =
-			step.owner === 'service'
-				? " A service that needs one engine declares it: `database: { dialect: 'postgres' }`."
-				: '';
-		const message = `${subject}: ${problem}.${otherwise}`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', message);
+		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', `${subject}: ${problem}.`);
 	}
 	const statement = transactionStatement(sql);
 	if (statement !== undefined) {

@@ -138,7 +138,7 @@ async function restoreDatabases(
 
 function incomplete(cause: Error | undefined): never {
 	const reason = String(cause?.message ?? cause).replace(
-		/^FLOTILLA_BACKUP_FAILED: | Its source is unchanged\.$/g,
+		/^FLOTILLA_BACKUP_FAILED: | The original data is unchanged\.$/g,
 		'',
 	);
 	const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;

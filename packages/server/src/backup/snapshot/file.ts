@@ -15,7 +15,12 @@ export async function writeSnapshot(
 	records: AsyncIterable<Head | SnapshotRecord>,
 ): Promise<void> {
 	const partial = `${path}.${randomUUID().slice(0, 8)}.partial`;
-	await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+	await mkdir(dirname(path), { recursive: true, mode: 0o700 }).catch((cause) =>
+		fail(
+			`The directory ${dirname(path)} for the snapshot cannot be created: ${reasonOf(cause)}.`,
+			cause,
+		),
+	);
 	try {
 		await pipeline(
 			linesWithChecksum(records),
@@ -58,9 +63,9 @@ export async function* readSnapshot(
 	path: string,
 	onShare: (share: number) => void,
 ): AsyncGenerator<Head | SnapshotRecord, undefined> {
-	const { size } = await stat(path).catch((cause) =>
-		fail(`The snapshot ${path} cannot be read: ${cause.code}.`, cause),
-	);
+	const unreadable = (cause: NodeJS.ErrnoException): never =>
+		fail(`The snapshot ${path} cannot be read: ${reasonOf(cause)}.`, cause);
+	const { size } = await stat(path).catch(unreadable);
 	const file = createReadStream(path);
 	const gunzip = createGunzip({ chunkSize: 65_536 });
 	// The reader of `gunzip` gets the error.
@@ -88,8 +93,21 @@ export async function* readSnapshot(
 		if (state !== 'ended') throw new Error('It ends before its checksum.');
 	} catch (cause) {
 		if (isFlotillaError(cause)) throw cause;
+		if ((cause as NodeJS.ErrnoException).syscall) unreadable(cause as NodeJS.ErrnoException);
 		fail(`${path} is damaged or truncated, or is no snapshot.`, cause);
 	}
+}
+
+/** The usual errors of the file system, in words. */
+const REASONS: Readonly<Record<string, string>> = {
+	ENOENT: 'there is no such file or directory',
+	EISDIR: 'it is a directory. Name one of its files',
+	EEXIST: 'a file has that name',
+	EACCES: 'this user lacks the permission',
+};
+
+function reasonOf({ code = '', message }: NodeJS.ErrnoException): string {
+	return REASONS[code] ?? message;
 }
 
 /** Yields each line with its line feed, and then any rest. */

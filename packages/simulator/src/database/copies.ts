@@ -1,5 +1,6 @@
 import type { SqliteValue, SqlRow } from 'flotilla/engine';
 import type { EmbeddedStorage } from './embedded-storage.ts';
+import { valuesText } from './values-text.ts';
 
 /** The copies of a replicated database. Scenarios see the newest one. */
 export class Copies {
@@ -51,9 +52,7 @@ export class Copies {
 			tables.flatMap(({ name }) => {
 				// A missing counter and one at 0 are the same.
 				const where = name === 'sqlite_sequence' ? 'where seq > 0' : '';
-				return rows(`select * from "${name}" ${where}`).map(
-					(row) => `${name} ${JSON.stringify(row)}`,
-				);
+				return rows(`select * from "${name}" ${where}`).map((row) => `${name} ${valuesText(row)}`);
 			}),
 		);
 	}

@@ -16,6 +16,7 @@ import { clockOf } from '../kernel/clock.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
+import { valuesText } from './values-text.ts';
 
 /** The database engines of a process, which has its own copy of the platform's modules. */
 export interface OwnEngine {
@@ -124,12 +125,12 @@ function traced(
 				columns,
 				all: (values, form) => {
 					const rows = all(values, form);
-					note(sql, text([values, rows]));
+					note(sql, valuesText([values, rows]));
 					return rows;
 				},
 				run: (values) => {
 					const changes = run(values);
-					note(sql, text([values, changes]));
+					note(sql, valuesText([values, changes]));
 					return changes;
 				},
 			};
@@ -145,9 +146,4 @@ function traced(
 		},
 		close: () => connection.close(),
 	};
-}
-
-/** Converts values to text. SQLite gets integers as BigInt, which JSON does not support. */
-function text(given: unknown): string {
-	return JSON.stringify(given, (_, value) => (typeof value === 'bigint' ? Number(value) : value));
 }

@@ -275,6 +275,8 @@ const postgresAt = (port) => ({
 	FLOTILLA_POSTGRES_URL: `postgres://postgres@127.0.0.1:${port}/postgres`,
 });
 
+const STOP_MS = 30_000;
+
 /** On Linux the kernel ends the engine even when this process is killed outright. */
 function startServer(command, options) {
 	const prefix = ['setpriv', '--pdeathsig', 'INT'];
@@ -285,7 +287,10 @@ function startServer(command, options) {
 	const ended = new Promise((resolve) => child.once('close', resolve).once('error', resolve));
 	const stop = async () => {
 		child.kill('SIGINT');
+		// PostgreSQL 15 may never finish a shutdown that began during its recovery from a crash.
+		const late = setTimeout(() => child.kill('SIGQUIT'), STOP_MS);
 		await ended;
+		clearTimeout(late);
 	};
 	return { child, ended, stop };
 }

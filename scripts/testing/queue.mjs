@@ -3,7 +3,9 @@ import { availableParallelism, cpus } from 'node:os';
 /** Longer than the start of a process, so that a sample includes the job that started last. */
 const SAMPLE_MS = 1_500;
 /** Another job starts when at least this many cores were idle during a sample. */
-const IDLE_CORES = 0.5;
+const IDLE_CORES = 0.25;
+/** With fewer idle cores than this, an extra job that ends has no successor. */
+const BUSY_BELOW_CORES = 0.05;
 /** More would overload the machine, and the database server, when all of them stop waiting. */
 const EXTRA_JOBS = 2;
 
@@ -17,8 +19,8 @@ export const fixedJobs = () =>
 
 /**
  * Calls `run` for each job, in order. One job runs for each core. Many tests mostly wait for
- * timeouts and restarts, so up to two more start while cores are idle. `jobs` sets
- * a fixed number instead.
+ * timeouts and restarts, so up to two more start while cores are idle. Such a place is filled again
+ * until a sample finds the machine busy. `jobs` sets a fixed number instead.
  */
 export async function runQueue(queue, run, options = {}) {
 	const { jobs, cores = availableParallelism(), busy = busyMs, sampleMs = SAMPLE_MS } = options;
@@ -29,8 +31,9 @@ export async function runQueue(queue, run, options = {}) {
 		running.add(job);
 	};
 	let sample = { atMs: performance.now(), busyMs: busy() };
+	let places = jobs ?? cores;
 	while (waiting.length > 0) {
-		if (running.size < (jobs ?? cores)) {
+		if (running.size < places) {
 			startNext();
 			continue;
 		}
@@ -38,10 +41,16 @@ export async function runQueue(queue, run, options = {}) {
 		const now = { atMs: performance.now(), busyMs: busy() };
 		if (now.atMs - sample.atMs < sampleMs) continue;
 		const idleCores = cores - (now.busyMs - sample.busyMs) / (now.atMs - sample.atMs);
-		if (idleCores >= IDLE_CORES && running.size < (jobs ?? cores + EXTRA_JOBS)) startNext();
+		places = jobs ?? placesFor(idleCores, running.size, cores);
 		sample = now;
 	}
 	await Promise.all(running);
+}
+
+function placesFor(idleCores, running, cores) {
+	if (idleCores < BUSY_BELOW_CORES) return cores;
+	const wanted = idleCores >= IDLE_CORES ? running + 1 : running;
+	return Math.min(Math.max(wanted, cores), cores + EXTRA_JOBS);
 }
 
 async function settledOrElapsed(promises, ms) {

@@ -169,9 +169,36 @@ test('every fault has its proof', () => {
 
 const SEEDS = 60;
 
+/** The seed in which a fault struck first, if not 1. It is tried first. The test prints another one if that has changed. */
+const knownSeeds: Partial<Readonly<Record<string, number>>> = {
+	'network.delay': 3,
+	'network.loss': 2,
+	'network.half-open': 5,
+	'network.partition': 3,
+	'network.one-way-partition': 17,
+	'network.bridge': 6,
+	'network.flapping': 12,
+	'process.crash': 3,
+	'process.power-loss': 6,
+	'process.stop': 10,
+	'process.slow': 2,
+	'process.twin': 2,
+	'clock.drift': 2,
+	'database.connection-lost': 4,
+	'database.serialization-failure': 2,
+	'database.crash': 3,
+	'point.reply-lost': 8,
+	'point.delivery-repeated': 2,
+	'point.delivery-late': 3,
+	'point.cursor-unsaved': 2,
+	'point.projection-rebuilt': 6,
+};
+
 for (const [fault, check] of Object.entries(inFleet)) {
 	test(`${fault} strikes alone, has its documented effect, and stops at the end of the faults`, async () => {
-		for (let seed = 1; seed <= SEEDS; seed++) {
+		const known = knownSeeds[fault] ?? 1;
+		const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
+		for (const seed of new Set([known, ...seeds])) {
 			const struck = special[fault] ?? fleet;
 			const report = await runSeed(struck, { seed, faults: [fault], entries: 50_000 });
 			assert.deepEqual(report.failures, [], `seed ${seed}`);
@@ -191,6 +218,7 @@ for (const [fault, check] of Object.entries(inFleet)) {
 			const [record] = report.faults;
 			if (record === undefined) continue;
 			check(struckBy(report, record, healedMs));
+			if (seed !== known) console.log(`'${fault}': ${seed},`);
 			return;
 		}
 		assert.fail(`it did not strike in ${SEEDS} seeds`);

@@ -13,9 +13,13 @@ import { bench as twoPhase } from './two-phase.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
+const skip = !process.env.FLOTILLA_FULL && 'this benchmark runs only with --full';
+
 // `npm run soak -- benchmarks` runs the peers.
 for (const bench of [saga, twoPhase, queue, append, projection, subscribe].map(withoutPeers)) {
-	test(`a smoke run of ${bench.name} has a row for each subject that is there, and says who is not`, () => {
+	test(`a smoke run of ${bench.name} has a row for each subject that is there, and says who is not`, {
+		skip,
+	}, () => {
 		const args = ['--conditions=flotilla-src', main, bench.name, '--alone', '--smoke', '--json'];
 		const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 		assert.equal(status, 0, stderr);

@@ -6,8 +6,11 @@ import type { Comparison, Row } from './harness/metrics.ts';
 import { bench } from './simulator.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
+const skip = !process.env.FLOTILLA_FULL && 'this benchmark runs only with --full';
 
-test('a smoke run of the simulator comes to its end, with a row for each subject and all ratios', () => {
+test('a smoke run of the simulator comes to its end, with a row for each subject and all ratios', {
+	skip,
+}, () => {
 	const args = ['--conditions=flotilla-src', main, 'simulator', '--smoke', '--json'];
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 	assert.equal(status, 0, stderr);

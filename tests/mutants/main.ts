@@ -3,7 +3,7 @@
 // the first range runs. --only-bugs leaves out the unchanged code, which other tests simulate. With
 // --write the command updates the table in results.md. --known-first begins the
 // first range with the seed that found the bug for that table, which saves time until the code changes.
-// --sample plants only the first bug of each simulation, which shows that the simulation can still fail.
+// --sample plants only every tenth bug.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -73,9 +73,7 @@ const seedsInRange = Number(values.seeds);
 const ranges = Array.from({ length: Number(values.ranges) }, (_, index) =>
 	Array.from({ length: seedsInRange }, (__, seed) => index * SEEDS_IN_RANGE + seed + 1),
 );
-const isFirstOfSimulation = (mutant: Mutant): boolean =>
-	mutant === bank.find(({ simulations }) => simulations[0] === mutant.simulations[0]);
-const wanted = (values.sample ? bank.filter(isFirstOfSimulation) : bank).filter(
+const wanted = (values.sample ? bank.filter((_, index) => index % 10 === 0) : bank).filter(
 	({ name }) => positionals.length === 0 || positionals.some((word) => name.includes(word)),
 );
 

@@ -7,7 +7,7 @@ const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
 const isFull = process.env.FLOTILLA_FULL !== undefined;
 
-test(`the simulator finds ${isFull ? 'every bug of the bank' : 'a bug with each simulation'}`, () => {
+test(`the simulator finds ${isFull ? 'every' : 'every tenth'} bug of the bank`, () => {
 	const args = [main, '--ranges', '1', '--only-bugs', '--known-first'];
 	if (!isFull) args.push('--sample');
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });

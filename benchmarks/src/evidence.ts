@@ -29,8 +29,8 @@ npm run evidence -- kubernetes [--only postgres|replicated|compose] [--reuse-ima
     \`npm run engines -- ${clusterEngines.join(' ')}\` first.
 npm run evidence -- log-size [--postgres] [--short]
     Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
-npm run evidence -- mesh
-    Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes, and a rule is withdrawn.
+npm run evidence -- mesh [--short]
+    Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes (--short: 10 s), and a rule is withdrawn.
 npm run evidence -- mesh-pods
     Joins a mesh with good and bad tokens of service accounts. Needs the engines kubernetes and etcd.
 npm run evidence -- overload [--postgres | --write]
@@ -69,7 +69,13 @@ async function sagas(): Promise<void> {
 }
 
 async function mesh(): Promise<void> {
-	const counts = await shopInMesh({ certificateSeconds: 1_500, outageMs: 600_000, delayMs: 250 });
+	const plan = values.short
+		? { certificateSeconds: 60, outageMs: 10_000 }
+		: { certificateSeconds: 1_500, outageMs: 600_000 };
+	console.error(
+		`This waits for new certificates, which last ${plan.certificateSeconds} s, and for an outage of ${plan.outageMs / 1_000} s.`,
+	);
+	const counts = await shopInMesh({ ...plan, delayMs: 250 });
 	console.log(JSON.stringify(counts));
 	if (counts.failures.length > 0) process.exitCode = 1;
 }

@@ -198,7 +198,8 @@ for (const [fault, check] of Object.entries(inFleet)) {
 	test(`${fault} strikes alone, has its documented effect, and stops at the end of the faults`, async () => {
 		const known = knownSeeds[fault] ?? 1;
 		const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
-		for (const seed of new Set([known, ...seeds])) {
+		// The earlier seeds must be clean too, which `--full` checks.
+		for (const seed of process.env.FLOTILLA_FULL ? seeds : new Set([known, ...seeds])) {
 			const struck = special[fault] ?? fleet;
 			const report = await runSeed(struck, { seed, faults: [fault], entries: 50_000 });
 			assert.deepEqual(report.failures, [], `seed ${seed}`);

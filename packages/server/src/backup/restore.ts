@@ -1,7 +1,7 @@
 import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { type App, FlotillaError } from 'flotilla';
+import { type App, errorTable, FlotillaError } from 'flotilla';
 import { type AppDatabases, findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
 import { journalPath } from './crdt-files.ts';
 import { GroupTarget } from './group/group-target.ts';
@@ -137,10 +137,10 @@ async function restoreDatabases(
 }
 
 function incomplete(cause: Error | undefined): never {
-	const reason = String(cause?.message ?? cause).replace(
-		/^FLOTILLA_BACKUP_FAILED: | The original data is unchanged\.$/g,
-		'',
-	);
+	// The new error adds the code and the remedy again.
+	const reason = String(cause?.message ?? cause)
+		.replace(/^FLOTILLA_BACKUP_FAILED: /, '')
+		.replace(` ${errorTable.FLOTILLA_BACKUP_FAILED.remedy}`, '');
 	const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;
 	throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
 }

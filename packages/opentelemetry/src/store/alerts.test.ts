@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { from, type Sketch, TestStore, times } from './testing-store.ts';
+import { batchOf, from, type Sketch, TestStore, times } from './testing-store.ts';
 
 const attributes = { 'flotilla.slo.latency_ms': 300, 'flotilla.slo.target': 0.9 };
 const slow = (count: number) => (call: number) => ({ durationMs: call <= count ? 301 : 300 });
@@ -49,6 +49,22 @@ test('an alert reports when the miss began, the deploy before it, and a trace', 
 	]);
 	assert.equal((await kept.ask('trace', { traceId: alert?.traceId ?? '' }))?.durationMs, 301);
 });
+
+for (const instance of ['one', 'two']) {
+	test(`a deploy begins with the oldest batch of its run, also if that of process ${instance} arrives second`, async () => {
+		using kept = new TestStore();
+		const deployMs = kept.nowMs + 9_900;
+		kept.nowMs += 10_100;
+		kept.write([]);
+		const calls = times(5, (trace) => ({ trace, attributes, durationMs: 301 }));
+		kept.store.write([batchOf(calls, from(instance, 'first'), deployMs)], kept.nowMs - deployMs);
+		await kept.store.tend();
+		assert.partialDeepStrictEqual((await kept.ask('alerts')).rows, [
+			{ sinceMs: deployMs, follows: { id: 'first', fromMs: deployMs, toMs: deployMs } },
+		]);
+		assert.partialDeepStrictEqual((await kept.ask('runs')).rows, [{ firstMs: deployMs }]);
+	});
+}
 
 test('a service that is down raises one alert, which reaches a webhook over its outage and a restart', async () => {
 	const posted: unknown[] = [];

@@ -19,19 +19,26 @@ export interface ProcessRow {
 
 const other: Attributes = { 'service.name': 'other', 'service.instance.id': 'other' };
 
-/** Notes that a process has sent something, and returns its id. The first process of a run marks a deploy. */
+/**
+ * Notes that a process has sent something, and returns its id. The oldest batch of a run marks a deploy. It need not be
+ * the first to arrive.
+ */
 export function seeProcess(tables: Tables, resource: Attributes, atMs: number): number {
 	const { 'service.name': service, ...attributes } = resource;
 	const named = (name: string) => (name in resource ? boundedName(resource[name]) : null);
 	const instance = named('service.instance.id');
 	const run = named('flotilla.run.id');
 	const key = JSON.stringify([instance, run ?? service, named('process.pid')]);
-	const known = tables.number(
-		'update processes set lastMs = max(lastMs, ?) where key = ? returning id',
+	const [known] = tables.all<Pick<ProcessRow, 'id' | 'firstMs'>>(
+		'update processes set firstMs = min(firstMs, ?), lastMs = max(lastMs, ?) where key = ? returning id, firstMs',
+		atMs,
 		atMs,
 		key,
 	);
-	if (known !== 0) return known;
+	if (known !== undefined) {
+		if (run !== null && known.firstMs === atMs) backdateDeploy(tables, run, atMs);
+		return known.id;
+	}
 	const count = tables.number('select count(*) from processes where lastMs > ?', atMs - hourMs);
 	if (count >= limits.processes && resource !== other) return seeProcess(tables, other, atMs);
 	const services = String(resource['flotilla.services'] || service).split(',', limits.resultRows);
@@ -39,6 +46,7 @@ export function seeProcess(tables: Tables, resource: Attributes, atMs: number): 
 	if (run !== null) {
 		const text = boundedName(['the start of', app, named('service.version')].join(' ').trim());
 		tables.run("insert or ignore into marks values (?, 'deploy', ?, ?, ?)", run, text, atMs, atMs);
+		backdateDeploy(tables, run, atMs);
 	}
 	return tables.insert(
 		'insert into processes values (null, ?, ?, ?, ?, ?, ?, ?, ?)',
@@ -51,6 +59,12 @@ export function seeProcess(tables: Tables, resource: Attributes, atMs: number): 
 		JSON.stringify(services),
 		JSON.stringify(attributes),
 	);
+}
+
+function backdateDeploy(tables: Tables, run: string, atMs: number): void {
+	const sql =
+		"update marks set fromMs = ?, toMs = ? where id = ? and kind = 'deploy' and fromMs > ?";
+	tables.run(sql, atMs, atMs, run, atMs);
 }
 
 export function writeMark(tables: Tables, { id, kind, text, fromMs, toMs }: Mark): void {

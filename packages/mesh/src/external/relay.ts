@@ -39,22 +39,29 @@ export function relay(
 			if (problem !== undefined) malformed(problem);
 			await forward(request, response);
 		} catch (error) {
-			sendProblem(response, meshErrorOf(error));
+			sendProblem(response, failureOf(error));
 		}
 	};
 }
 
-/** Callers get the same codes as for a call between two processes of the mesh. */
-function meshErrorOf(error: unknown): FlotillaError {
-	if (isFlotillaError(error) && !isUpstreamFailure(error)) return error;
-	const message = (error as Error).message.replace(/^FLOTILLA_\w+: /, '');
-	if (isFlotillaError(error) && error.effect === 'none') {
-		return new FlotillaError('FLOTILLA_UNAVAILABLE', message);
-	}
-	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { effect: 'unknown' });
+type Failure = Pick<FlotillaError, 'code' | 'message' | 'effect'>;
+
+/**
+ * Callers get the same codes as for a call between two processes of the mesh, but not their remedies: an external app may
+ * ignore idempotency keys.
+ */
+function failureOf(thrown: unknown): Failure {
+	const error = isFlotillaError(thrown)
+		? thrown
+		: new FlotillaError('FLOTILLA_UPSTREAM_FAILED', `${(thrown as Error).message}.`);
+	if (!isUpstreamFailure(error)) return error;
+	const code = error.effect === 'none' ? 'FLOTILLA_UNAVAILABLE' : 'FLOTILLA_CONNECTION_LOST';
+	const { remedy } = errorTable.FLOTILLA_UPSTREAM_FAILED;
+	const message = error.message.replace(error.code, code).replace(errorTable[error.code].remedy, remedy);
+	return { code, message, effect: error.effect };
 }
 
-function sendProblem(response: ServerResponse, { code, message, effect }: FlotillaError): void {
+function sendProblem(response: ServerResponse, { code, message, effect }: Failure): void {
 	if (response.headersSent) {
 		response.destroy();
 		return;

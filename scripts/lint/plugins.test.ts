@@ -110,3 +110,10 @@ test('a test that keeps others from running, or is skipped without a reason, is 
 	const found = lint({ 'a.test.ts': bad, 'b.test.ts': good, 'c.ts': bad });
 	assert.deepEqual([...new Set(found)], linesOf('a.test.ts', bad));
 });
+
+test("the packages may not split data with Node's readers of lines", () => {
+	const bad = ['createInterface(stream);', 'file.readLines();'];
+	const path = 'packages/server/src/a.ts';
+	const found = lint({ [path]: bad, 'packages/server/src/a.test.ts': bad });
+	assert.deepEqual([...new Set(found)], linesOf(path, bad));
+});

@@ -17,6 +17,7 @@ export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/
 export { followSecret } from './config/follow-secret.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
+export { linesOf } from './lines.ts';
 export { requireOwn } from './project/ownership.ts';
 export {
 	appSourceOf,

@@ -84,8 +84,10 @@ test('an import checks each line, may be repeated, and brings no erased person b
 			await start(opened, directory, 'target'),
 		];
 		const long = 'x'.repeat(300_000);
+		// Some readers of lines take this character for an end.
+		const author = source.clientOf('a\u2028b');
 		for (const [id, name] of Object.entries({ a: 'Ada', b: long, c: 'Cyd' }))
-			await source.client.name({ id, name });
+			await author.name({ id, name });
 		await target.client.forget({ id: 'c' });
 		const names = () => Promise.all(['a', 'b', 'c'].map((id) => target.client.get({ id })));
 		const importing = async (text: string) => {

@@ -1,5 +1,5 @@
-import { createInterface } from 'node:readline';
 import { paxos, raft } from '@flotilla/protocols';
+import { linesOf } from '@flotilla/server/cli';
 import { MaelstromNode } from './maelstrom-node.ts';
 import { type Packet, parsePacket, rejection, replyTo } from './packet.ts';
 import { type WorkloadName, workloads } from './workloads.ts';
@@ -8,7 +8,7 @@ import { type WorkloadName, workloads } from './workloads.ts';
 export async function serve(workload: WorkloadName, protocol: 'raft' | 'paxos'): Promise<void> {
 	const options = { protocol: { raft, paxos }[protocol], workload: workloads[workload], send };
 	let node: MaelstromNode | undefined;
-	for await (const line of createInterface({ input: process.stdin })) {
+	for await (const line of linesOf(process.stdin)) {
 		const packet = parsePacket(line);
 		if (packet === undefined) console.error('Ignored a line: it needs src, dest and body.type.');
 		else if (node !== undefined) node.receive(packet);

@@ -7,6 +7,7 @@ import {
 	allPages,
 	pages,
 } from 'flotilla/admin';
+import { linesOf } from '../lines.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -146,7 +147,7 @@ async function importStreams(
 	let [imported, read] = [0, 0];
 	try {
 		await using file = await open(path);
-		for await (const lines of batchesOf(file.readLines())) {
+		for await (const lines of batchesOf(linesOf(file.createReadStream()))) {
 			const [batch] = found(await client.import({ lines }, { service }), noAggregates(service));
 			imported += batch.imported;
 			read += lines.length;

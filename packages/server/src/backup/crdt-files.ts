@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App } from 'flotilla';
 import type { StoredData } from 'flotilla/run';
+import { linesOf } from '../lines.ts';
 import type { SnapshotRecord } from './snapshot/format.ts';
 
 export function servicesWithCrdts({ services, features }: App): readonly string[] {
@@ -19,7 +20,7 @@ export function journalPath(directory: string, service: string): string {
 export async function* crdtRecords(journals: readonly StoredData[]): AsyncIterable<SnapshotRecord> {
 	for (const { directory, service } of journals) {
 		await using file = await open(journalPath(directory.path, service));
-		for await (const crdt of file.readLines()) {
+		for await (const crdt of linesOf(file.createReadStream())) {
 			if (!/^\w+ ?\{"format":/.test(crdt)) yield { service, crdt };
 		}
 	}

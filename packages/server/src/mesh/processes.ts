@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { open, readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { nodeHost } from 'flotilla/engine';
 import { main } from 'flotilla/run';
+import { linesOf } from '../lines.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { UsageError } from '../usage-error.ts';
 import { addressIn } from './address.ts';
@@ -73,7 +73,7 @@ async function startDetached(directory: string): Promise<string> {
 		stdio: ['ignore', 'pipe', log.fd],
 	});
 	const output = child.stdout as Readable;
-	for await (const line of createInterface(output)) {
+	for await (const line of linesOf(output)) {
 		output.destroy();
 		child.unref();
 		return line;

@@ -2,9 +2,9 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { extname } from 'node:path';
-import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { byteLinesOf } from '../lines.ts';
 
 /**
  * How long to wait for the last output: a process that the child started may keep the pipe open.
@@ -13,9 +13,6 @@ const LAST_LINES_MS = 500;
 
 /** The descriptor of the pipe for `sendBlocking`. */
 const BLOCKING_PIPE = 4;
-
-/** Ends each of its lines. `JSON.stringify` never writes this character. */
-const END = '\t';
 
 export interface ChildOptions<Message> {
 	/** The entry point without its extension: `new URL('./child', import.meta.url)`. */
@@ -53,13 +50,8 @@ export class AppChild<Message> {
 		});
 		this.#process = child;
 		child.on('message', (message) => onMessage(message as Message));
-		const lines = createInterface({ input: child.stdio[BLOCKING_PIPE] as Readable });
-		lines.on('line', (line) => {
-			// A child that was killed may have written half a message.
-			if (line.endsWith(END)) onMessage(JSON.parse(line));
-		});
 		child.stderr?.setEncoding('utf8').on('data', onErrorOutput);
-		this.ended = this.#end();
+		this.ended = this.#end(receiveBlocking(child.stdio[BLOCKING_PIPE] as Readable, onMessage));
 	}
 
 	/**
@@ -77,8 +69,8 @@ export class AppChild<Message> {
 		this.#process.kill('SIGKILL');
 	}
 
-	async #end(): Promise<Ended> {
-		const closed = once(this.#process, 'close');
+	async #end(received: Promise<void>): Promise<Ended> {
+		const closed = Promise.all([once(this.#process, 'close'), received]);
 		const [code, signal] = (await once(this.#process, 'exit')) as [number | null, NodeJS.Signals];
 		const late = AbortSignal.timeout(LAST_LINES_MS);
 		await Promise.race([closed, once(late, 'abort')]);
@@ -92,9 +84,20 @@ export class AppChild<Message> {
  */
 export function sendBlocking(message: object): void {
 	try {
-		writeSync(BLOCKING_PIPE, `${JSON.stringify(message)}${END}\n`);
+		writeSync(BLOCKING_PIPE, `${JSON.stringify(message)}\n`);
 	} catch (error) {
 		// The parent has ended, and this process is about to.
 		if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error;
+	}
+}
+
+async function receiveBlocking<Message>(
+	pipe: Readable,
+	onMessage: (message: Message) => void,
+): Promise<void> {
+	for await (const line of byteLinesOf(pipe)) {
+		const text = line.toString();
+		// A child that was killed may have written half a message.
+		if (text.endsWith('\n')) onMessage(JSON.parse(text));
 	}
 }

@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { isFlotillaError } from 'flotilla';
+import { byteLinesOf } from '../../lines.ts';
 import { backupLimits } from '../limits.ts';
 import { fail } from '../options.ts';
 import { FORMAT, type Head, headSchema, recordSchema, type SnapshotRecord } from './format.ts';
@@ -73,7 +74,7 @@ export async function* readSnapshot(
 	const hash = createHash('sha256');
 	let state: 'head' | 'records' | 'ended' = 'head';
 	try {
-		for await (const line of linesOf(gunzip)) {
+		for await (const line of byteLinesOf(gunzip, backupLimits.recordBytes)) {
 			const json = JSON.parse(line.toString());
 			onShare(file.bytesRead / size);
 			if (state === 'ended') throw new Error('It continues after its checksum.');
@@ -108,20 +109,4 @@ const REASONS: Readonly<Record<string, string>> = {
 
 function reasonOf({ code = '', message }: NodeJS.ErrnoException): string {
 	return REASONS[code] ?? message;
-}
-
-/** Yields each line with its line feed, and then any rest. */
-async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-	const parts: Buffer[] = [];
-	let bytes = 0;
-	for await (let rest of chunks) {
-		for (let end = rest.indexOf('\n'); end >= 0; end = rest.indexOf('\n')) {
-			yield Buffer.concat([...parts.splice(0), rest.subarray(0, end + 1)]);
-			[rest, bytes] = [rest.subarray(end + 1), 0];
-		}
-		parts.push(rest);
-		bytes += rest.length;
-		if (bytes > backupLimits.recordBytes) throw new Error('A line is too long.');
-	}
-	if (bytes > 0) yield Buffer.concat(parts);
 }

@@ -344,7 +344,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			"Write portable SQL or separate SQL for each dialect, or declare one for the service: `database: { dialect: 'postgres' }`.",
+			"Write portable SQL or separate SQL for each dialect, or declare the dialect of the service: `database: { dialect: 'postgres' }`.",
 	},
 	FLOTILLA_EVENT_UNREADABLE: {
 		when: 'The contract cannot read a stored event: it was removed or changed, its schema version is newer or ambiguous, or an upcaster failed.',
@@ -421,7 +421,7 @@ export const errorTable = {
 		when: 'A backup, a restore or a move was rejected, or could not be completed.',
 		effect: 'none',
 		status: 500,
-		remedy: 'The original data is unchanged.',
+		remedy: 'The source of the copy is unchanged.',
 	},
 	FLOTILLA_DATA_MISMATCH: {
 		when: 'The data directory belongs to another app, its description file is unreadable, or starting would ignore existing data.',

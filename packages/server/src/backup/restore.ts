@@ -141,7 +141,7 @@ function incomplete(cause: Error | undefined): never {
 	const reason = String(cause?.message ?? cause)
 		.replace(/^FLOTILLA_BACKUP_FAILED: /, '')
 		.replace(` ${errorTable.FLOTILLA_BACKUP_FAILED.remedy}`, '');
-	const message = `The restore is incomplete, and the app does not start on its target until one succeeds: ${reason}`;
+	const message = `The restore is incomplete. Earlier data of its target may be lost, and the app does not start there until a restore succeeds: ${reason}`;
 	throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
 }
 

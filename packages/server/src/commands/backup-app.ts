@@ -196,7 +196,7 @@ async function report<Result extends CopyResult>(
 		const message =
 			error instanceof Error
 				? error.message
-				: `It was stopped by ${error}. The original data is unchanged.`;
+				: `It was stopped by ${error}. The source of the copy is unchanged.`;
 		console.error(
 			`error: ${message
 				.split('\n')

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -16,5 +16,11 @@ test('a wrong path is named with its reason, and never called a damaged snapshot
 	await assert.rejects(
 		writeSnapshot(join(file, 'a.snapshot'), (async function* () {})()),
 		/FLOTILLA_BACKUP_FAILED: The directory \S+ for the snapshot cannot be created: a file has that name/,
+	);
+	const taken = join(directory.path, 'taken');
+	await mkdir(taken);
+	await assert.rejects(
+		writeSnapshot(taken, (async function* () {})()),
+		/FLOTILLA_BACKUP_FAILED: The snapshot \S+ cannot be written: it is a directory/,
 	);
 });

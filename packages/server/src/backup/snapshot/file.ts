@@ -30,6 +30,11 @@ export async function writeSnapshot(
 		);
 		await rename(partial, path);
 		await syncDirectory(dirname(path));
+	} catch (thrown) {
+		const cause = thrown as NodeJS.ErrnoException | undefined;
+		// Other errors come from the records.
+		if (cause?.path !== partial && cause?.code !== 'ENOSPC') throw thrown;
+		fail(`The snapshot ${path} cannot be written: ${reasonOf(cause)}.`, cause);
 	} finally {
 		await rm(partial, { force: true });
 	}
@@ -104,7 +109,10 @@ const REASONS: Readonly<Record<string, string>> = {
 	ENOENT: 'there is no such file or directory',
 	EISDIR: 'it is a directory. Name one of its files',
 	EEXIST: 'a file has that name',
+	ENOTDIR: 'a part of the path is a file',
 	EACCES: 'this user lacks the permission',
+	EROFS: 'the file system is read-only',
+	ENOSPC: 'the disk is full',
 };
 
 function reasonOf({ code = '', message }: NodeJS.ErrnoException): string {

@@ -54,7 +54,7 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 	});
 });
 
-test('a process continues when the drill that froze it is interrupted', async () => {
+test('a process continues when the drill that froze it is interrupted, and one that has ended gets no fault', async () => {
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
@@ -76,6 +76,11 @@ test('a process continues when the drill that froze it is interrupted', async ()
 		// A stopped process would outlive a failed test.
 		process.kill(Number(victim), 'SIGCONT');
 		assert.ok(!isLeftStopped);
+
+		const args = ['drill', 'freeze', 'who', 'asker.ask', '--before', '2s'];
+		await using late = new RunningCommand({ directory }, ...args);
+		process.kill(Number(await late.says('stderr', /freeze who \(process (\d+)\)/)), 'SIGKILL');
+		await late.says('stderr', /Process \d+ of who has ended .* before the fault/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

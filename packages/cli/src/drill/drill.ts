@@ -64,7 +64,8 @@ export async function drill(
 	for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 		process.once(signal, () => process.exit(exitCodes.interrupted));
 	}
-	const ids = (fault === 'restart' ? processes : [processes[0]]).map(({ processId }) => processId);
+	const victims = fault === 'restart' ? processes : [processes[0]];
+	const ids = victims.map(({ processId }) => processId);
 	console.error(
 		`Calls ${operation} ${rate} times a second. In ${beforeMs / 1_000} s: ${fault} ${service} (process ${ids.join(', ')})`,
 	);
@@ -73,6 +74,7 @@ export async function drill(
 	const load = steadyLoad({ send, rate, signal: over.signal });
 	try {
 		await setTimeout(beforeMs);
+		for (const victim of victims) await requireRunning(victim, service);
 		const beganMs = performance.now() - startMs;
 		await faults[fault](processes, forMs);
 		const endedMs = performance.now() - startMs;
@@ -88,6 +90,15 @@ export async function drill(
 	} finally {
 		over.abort();
 	}
+}
+
+/** A fault would miss a process that has ended, or hit another program that has got its id. */
+async function requireRunning({ processId, data }: FleetProcess, service: string): Promise<void> {
+	const running = await processesOf(service, data).catch(() => []);
+	if (running.some((one) => one.processId === processId)) return;
+	throw new UsageError(
+		`Process ${processId} of ${service} has ended or stopped responding before the fault. Nothing was broken. The log of \`flotilla up\` may say why.`,
+	);
 }
 
 function phasesOf({ before = BEFORE_MS, for: forMs = FOR_MS, after = AFTER_MS }: DrillOptions) {

@@ -8,8 +8,6 @@ import type { Usage } from './soak-process.ts';
 
 /** A younger process still warms up, so its growth says nothing. */
 const CHECKED_AFTER_MS = 300_000;
-/** With fewer samples outside outages, all count. Otherwise a run of nothing but outages would check nothing. */
-const CALM_SAMPLES_MIN = 25;
 
 /** No process may ever use more than `most`, or grow by more than half and `slack`. */
 const bounds = {
@@ -71,10 +69,13 @@ function lengthMs(life: readonly Usage[]): number {
 	return (life.at(-1)?.atMs ?? 0) - (life[0]?.atMs ?? 0);
 }
 
-/** The lower quartile in a fifth of a life, 0 to 4. A leak raises it. It leaves out outages of the database, which may fill a whole fifth. */
+/**
+ * The lower quartile in a fifth of a life, 0 to 4. A leak raises it. It leaves out outages of the database, which may fill
+ * a whole fifth, unless they fill most of the life.
+ */
 function floorOf(life: readonly Usage[], fifth: number, what: keyof typeof bounds): number {
 	const calm = life.filter(({ hasBacklog }) => !hasBacklog);
-	const used = calm.length < CALM_SAMPLES_MIN ? life : calm;
+	const used = calm.length >= life.length / 2 ? calm : life;
 	const part = used.slice((used.length * fifth) / 5, (used.length * (fifth + 1)) / 5);
 	const values = part.map((usage) => usage[what]).toSorted((a, b) => a - b);
 	return Math.round(values[values.length >> 2] ?? 0);

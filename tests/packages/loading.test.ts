@@ -48,5 +48,9 @@ test('neither the exporter of telemetry nor the mesh loads the gateway', async (
 });
 
 test("no server loads Node's HTTP client at its start, and one without a gateway no TLS", async () => {
-	assert.deepEqual(await partsLoadedBy('builtins'), { server: [], all: ['node:tls'] });
+	assert.deepEqual(await partsLoadedBy('builtins'), {
+		server: [],
+		all: ['node:tls'],
+		client: ['node:tls', 'fetch'],
+	});
 });

@@ -73,6 +73,8 @@ async function builtinsScenario(): Promise<void> {
 	await import('@flotilla/mesh');
 	await import('@flotilla/opentelemetry/collector');
 	steps.all = builtins();
+	await fetch('data:,');
+	steps.client = builtins();
 }
 
 const scenarios = { gateway: gatewayScenario, others: othersScenario, builtins: builtinsScenario };

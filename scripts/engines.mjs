@@ -239,7 +239,7 @@ async function startPostgres(initdb) {
 		...[...settings, 'max_connections=200'].flatMap((setting) => ['-c', setting]),
 	];
 	const output = openSync(log, 'w');
-	const server = startServer(command, { ...options, stdio: ['ignore', output, output] });
+	const server = startServer(command, { ...options, stdio: ['ignore', output, output] }, 'QUIT');
 	const stop = () => server.stop().then(() => rmSync(directory, { recursive: true, force: true }));
 	const startedMs = Date.now();
 	while (spawnSync(tool('pg_isready'), ['-q', '-h', '127.0.0.1', '-p', `${port}`]).status !== 0) {
@@ -277,9 +277,9 @@ const postgresAt = (port) => ({
 
 const STOP_MS = 30_000;
 
-/** On Linux the kernel ends the engine even when this process is killed outright. */
-function startServer(command, options) {
-	const prefix = ['setpriv', '--pdeathsig', 'INT'];
+/** On Linux the kernel ends the engine with `orphanSignal` when this process is killed outright. */
+function startServer(command, options, orphanSignal = 'INT') {
+	const prefix = ['setpriv', '--pdeathsig', orphanSignal];
 	const canDieWithUs = spawnSync(prefix[0], [...prefix.slice(1), 'true']).status === 0;
 	const [file, ...args] = canDieWithUs ? [...prefix, ...command] : command;
 	// In its own process group: Ctrl-C is for the tests, which need the server to clean up.

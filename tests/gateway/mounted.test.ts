@@ -221,3 +221,38 @@ test('a body that fails or never begins ends its request', async () => {
 		415,
 	);
 });
+
+test('a route is served at the path where the listener is mounted', async () => {
+	await using subject = await open(({ listener }) =>
+		createServer(express().use('/v1/things', listener)),
+	);
+	assert.equal((await subject.send('/things', json('POST', { name: 'a' }))).status, 201);
+});
+
+test('a second slash that Express 4 has dropped still counts', async () => {
+	await using subject = await open(({ listener }) =>
+		createServer((request, response) => {
+			const { url = '' } = request;
+			// See `trim_prefix` of its router.
+			const mounted = { originalUrl: url, baseUrl: '/v1', url: url.replace(/^\/v1\/?(?=\/)/, '') };
+			listener(Object.assign(request, mounted), response, () => response.writeHead(418).end());
+		}),
+	);
+	assert.equal((await subject.send('/probe/a')).status, 200);
+	assert.equal((await subject.send('//probe/a')).status, 418);
+});
+
+test('headers pass middleware that reads a list as pairs, like morgan before 1.10.1', async () => {
+	await using subject = await open(({ listener }) =>
+		createServer((request, response) => {
+			const original = response.writeHead.bind(response);
+			const writeHead = (status: number, pairs: readonly [string, string][]) => {
+				for (const [name, value] of pairs) response.setHeader(name, value);
+				return original(status);
+			};
+			listener(request, Object.assign(response, { writeHead }));
+		}),
+	);
+	const { status, headers } = await subject.send('/probe/a');
+	assert.deepEqual([status, headers.get('x-content-type-options')], [200, 'nosniff']);
+});

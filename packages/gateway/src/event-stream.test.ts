@@ -9,7 +9,7 @@ test('a streaming result is server-sent events, one JSON value each', async () =
 	const response = await gateway.fetch('/v1/count?to=3');
 	assert.equal(response.status, 200);
 	assert.equal(response.headers.get('content-type'), 'text/event-stream');
-	assert.equal(response.headers.get('cache-control'), 'no-store');
+	assert.equal(response.headers.get('cache-control'), 'no-store, no-transform');
 	assert.equal(
 		await response.text(),
 		'data: {"number":1}\n\ndata: {"number":2}\n\ndata: {"number":3}\n\n',

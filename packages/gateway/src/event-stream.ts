@@ -1,3 +1,4 @@
+import { streamHeaders } from './responses/stream-headers.ts';
 import type { LastingParts } from './handler-parts.ts';
 import type { RequestContext } from './request-context.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -29,8 +30,7 @@ export async function writeEvents(
 	response.writeHead(200, {
 		...headers,
 		'content-type': 'text/event-stream',
-		'cache-control': 'no-store',
-		'x-accel-buffering': 'no',
+		...streamHeaders,
 	});
 	response.flushHeaders();
 	try {

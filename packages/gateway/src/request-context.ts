@@ -208,8 +208,21 @@ export class RequestContext<
 		if (hasContent && (body !== undefined || !isHead) && !response.hasTrailers) {
 			list.push('content-length', String(bytes));
 		}
-		response.writeHead(status, list);
+		this.writeHead(status, list);
 		response.end(hasContent && !isHead ? sentForm(body) : undefined);
+	}
+
+	/** @param list From `headerList`. */
+	writeHead(status: number, list: string[]): void {
+		const { response } = this;
+		if (!Object.hasOwn(response, 'writeHead')) {
+			response.writeHead(status, list);
+			return;
+		}
+		// Middleware of a host has wrapped the method. That of morgan and compression misreads a list before on-headers 1.1.
+		for (let at = 0; at < list.length; at += 2)
+			response.setHeader(list[at] as string, list[at + 1] as string);
+		response.writeHead(status, []);
 	}
 
 	/**

@@ -1,3 +1,4 @@
+import { streamHeaders } from '../responses/stream-headers.ts';
 import { unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, framed, type GrpcStatus, onlyFrame } from '@flotilla/http/grpc';
 import type { LastingParts } from '../handler-parts.ts';
@@ -52,10 +53,7 @@ export class WebCall {
 	/** Sends the headers of a stream. */
 	begin(): void {
 		const { context } = this;
-		context.response.writeHead(
-			200,
-			context.headerList({ ...this.#headers(), 'x-accel-buffering': 'no' }),
-		);
+		context.writeHead(200, context.headerList({ ...this.#headers(), ...streamHeaders }));
 		context.response.flushHeaders();
 	}
 

@@ -95,12 +95,23 @@ export async function gatewayHandler(
 	};
 }
 
+interface ExpressRequest extends IncomingMessage {
+	readonly baseUrl?: string;
+	readonly originalUrl?: string;
+}
+
 /** Express removes the path of `app.use('/api', …)` from the URL, but routes and the OpenAPI document have whole paths. */
-function wholeUrlOf({
-	baseUrl = '',
-	url = '',
-}: IncomingMessage & { readonly baseUrl?: string }): string {
-	return baseUrl + url;
+function wholeUrlOf({ baseUrl = '', url = '', originalUrl = '' }: ExpressRequest): string {
+	if (baseUrl === '') return url;
+	const whole = baseUrl + url;
+	const hasAddedSlash = /^\/(?:\?|$)/.test(url) && originalUrl === baseUrl + url.slice(1);
+	// Express 4 drops one of two slashes after a mount path, so that the request passes a guard of the whole path.
+	const hasDroppedSlash = singleSlashes(originalUrl) === singleSlashes(whole);
+	return hasAddedSlash || hasDroppedSlash ? originalUrl : whole;
+}
+
+function singleSlashes(url: string): string {
+	return url.replaceAll(/\/{2,}/g, '/');
 }
 
 function rejectPortOptions(options: GatewayOptions): void {

@@ -15,7 +15,7 @@ import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import type { TokenSources } from './credentials/token-sources.ts';
-import type { CrossOrigin } from './cross-origin.ts';
+import { type CrossOrigin, isFromOwnPage } from './cross-origin.ts';
 import type { Incoming, Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
@@ -149,6 +149,13 @@ export class RequestContext<
 	/** The names under which the budgets charge the request. */
 	get client(): Client {
 		return clientOf(this.#address, this.payer);
+	}
+
+	/** Whether the page of another origin may have made a browser send the request with its cookies. */
+	get mayBeForged(): boolean {
+		const { request } = this;
+		const trusted = this.#crossOrigin?.allowsCredentials ? this.#crossOrigin : undefined;
+		return request.headers.cookie !== undefined && !isFromOwnPage(request, trusted);
 	}
 
 	/** The request as the pipeline takes it, with what its protocol adds. */

@@ -74,14 +74,16 @@ export class JsonResponses {
 
 /** Chooses the coding of a body, and signals to caches whether it depends on the request. */
 function negotiateCoding(
-	{ request }: RequestContext,
+	context: RequestContext,
 	json: string,
 	headers: ResponseHeaders,
 ): ContentCoding | undefined {
 	if (json.length < SMALLEST_COMPRESSED_BYTES) return undefined;
 	headers.vary =
 		headers.vary === undefined ? 'accept-encoding' : `${headers.vary}, accept-encoding`;
-	return contentCodingFor(request.headers['accept-encoding']);
+	// The size would tell whether a guess in the request matches a secret in the response (BREACH).
+	if (context.mayBeForged) return undefined;
+	return contentCodingFor(context.request.headers['accept-encoding']);
 }
 
 function compress(text: string, coding: ContentCoding): Promise<Buffer> {

@@ -104,6 +104,18 @@ test('large responses to GET are compressed as the client prefers, and those to 
 	);
 });
 
+test('a response is not compressed if another site may have sent its request with cookies', async () => {
+	await using server = await openNotes();
+	for (const [site, coding] of [
+		['same-origin', 'gzip'],
+		['cross-site', null],
+	] as const) {
+		const headers = { 'accept-encoding': 'gzip', cookie: 'session=1', 'sec-fetch-site': site };
+		const response = await server.ask('/v1/notes/5000', headers);
+		assert.equal(response.headers.get('content-encoding'), coding);
+	}
+});
+
 const Envelope = z.object({ data: z.object({ body: z.string() }), requestId: z.string() });
 const enveloped = transform(Notes, 'versioned', {
 	output: Envelope,

@@ -75,6 +75,7 @@ export type {
 	ScriptSession,
 	ServerCapacity,
 	SqlArray,
+	SqlInteger,
 	SqlJson,
 	SqlResult,
 	SqlRow,

@@ -13,7 +13,8 @@ export function toParameter(value: SqlValue): Parameter {
 		return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : value;
 	}
 	if ('array' in value) return value.array.map(toParameter);
-	return 'json' in value ? value.json : Buffer.from(value);
+	if ('json' in value) return value.json;
+	return 'integer' in value ? value.integer : Buffer.from(value);
 }
 
 /**

@@ -29,6 +29,12 @@ const insert = (t: Writer, id: number) => t.run`insert into items (id) values ($
 const has = (id: number) =>
 	tx(async (t) => (await t.query('select 1 from items where id = ?', [id])).rows.length > 0);
 
+test('a bigint in a raw query is an integer, also beside an expression', async () => {
+	const query = (value: bigint) => tx((t) => t.query('select 1 + 500 <= ?', [value]));
+	for (const value of [100n, -(2n ** 63n)]) assert.deepEqual((await query(value)).rows, [[0]]);
+	await assert.rejects(query(2n ** 63n), /Parameter 1 is no integer of 64 bits/);
+});
+
 test('a raw query returns exact values by position, and counts its changes', async () => {
 	const id = 2n ** 60n + 1n;
 	assert.equal((await tx((t) => t.query('insert into items (id) values (?)', [id]))).changes, 1);

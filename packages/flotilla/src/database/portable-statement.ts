@@ -1,6 +1,6 @@
 import { textProblem } from '../contract/json-value.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { SqlArray, SqlJson, SqlStatement, SqlValue } from '../host/database.ts';
+import type { SqlArray, SqlInteger, SqlJson, SqlStatement, SqlValue } from '../host/database.ts';
 import { isSqlArray } from './postgres-parameters.ts';
 
 /**
@@ -96,7 +96,7 @@ function problemOf(value: SqlValue): string | undefined {
 			if (value === null || value instanceof Uint8Array) return undefined;
 			return problemOfObject(value);
 		case 'bigint':
-			return `a bigint; pass it as a string, ${OR_DECLARE}`;
+			return `a bigint; pass it as a string with \`cast(… as bigint)\`, ${OR_DECLARE}`;
 		default:
 			return `of type ${typeof value}`;
 	}
@@ -104,8 +104,15 @@ function problemOf(value: SqlValue): string | undefined {
 
 const OR_DECLARE = "or declare `database: { dialect: 'postgres' }`";
 
-function problemOfObject(value: Partial<SqlJson & SqlArray>): string | undefined {
+function problemOfInteger(digits: string): string | undefined {
+	const fits = /^-?\d{1,19}$/.test(digits) && BigInt.asIntN(64, BigInt(digits)) === BigInt(digits);
+	return fits ? undefined : 'no integer of 64 bits';
+}
+
+function problemOfObject(value: Partial<SqlInteger & SqlJson & SqlArray>): string | undefined {
 	if (typeof value.json === 'string') return problemOfJson(value.json);
+	if (typeof value.integer === 'string' && Object.keys(value).length === 1)
+		return problemOfInteger(value.integer);
 	if (isSqlArray(value)) return value.array.map(problemOf).find((problem) => problem !== undefined);
 	if (Array.isArray(value))
 		return `an array; pass list(values) after \`in\`, or json(value), ${OR_DECLARE}`;

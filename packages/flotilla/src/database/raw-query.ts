@@ -22,9 +22,8 @@ export function rawQuery(
 ): Promise<QueryResult> {
 	if (statement.type !== 'statement') return control(savepoints?.(), statement);
 	const { strings, isWrite } = statement;
-	// SQLite converts the digits of a `bigint` for an integer column.
 	const values = given.map((value) =>
-		typeof value === 'bigint' ? String(value) : (value ?? null),
+		typeof value === 'bigint' ? bigintValue(value, dialect) : (value ?? null),
 	);
 	const issued = session.query({ strings, values: values as SqlValue[], isRaw: true, isWrite });
 	return reading(issued, (result) => {
@@ -37,6 +36,10 @@ export function rawQuery(
 			changes: result.changes,
 		};
 	});
+}
+
+function bigintValue(value: bigint, dialect: Dialect): SqlValue {
+	return dialect === 'sqlite' ? { integer: String(value) } : String(value);
 }
 
 async function control(

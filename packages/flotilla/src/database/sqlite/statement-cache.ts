@@ -194,7 +194,9 @@ function toSqlite(value: SqlValue): SqliteValue {
 			// The driver binds a number as a real, and a column without a type would store it as one.
 			return Number.isSafeInteger(value) ? BigInt(value) : value;
 		case 'object':
-			return value !== null && 'json' in value ? value.json : (value as Uint8Array | null);
+			if (value === null) return null;
+			if ('json' in value) return value.json;
+			return 'integer' in value ? BigInt(value.integer) : (value as Uint8Array);
 		default:
 			return value;
 	}

@@ -39,4 +39,16 @@ test('Kysely on SQLite', async (t) => {
 			[700n, 900n],
 		);
 	});
+
+	await t.test('an upsert never gets the id of another row', async () => {
+		const db = bindKysely<{ authors: { id: string; name: string } }>();
+		const { insertId } = await shop.tx((t) =>
+			db(t)
+				.insertInto('authors')
+				.values({ id: 'r700', name: '' })
+				.onConflict((conflict) => conflict.column('id').doUpdateSet({ name: 'Ada' }))
+				.executeTakeFirstOrThrow(),
+		);
+		assert.equal(insertId, undefined);
+	});
 });

@@ -30,7 +30,11 @@ async function execute<Row>(
 	connection: Connection,
 	{ sql, parameters, query }: CompiledQuery,
 ): Promise<QueryResult<Row>> {
-	const needsId = query.kind === 'InsertQueryNode' && query.returning === undefined;
+	// An upsert that updates a row would get the id of an earlier insert.
+	const needsId =
+		query.kind === 'InsertQueryNode' &&
+		query.returning === undefined &&
+		query.onConflict?.updates === undefined;
 	// Both are sent at once, so that no other insert comes between them.
 	const [{ columns, rows, changes }, ids] = await Promise.all([
 		connection.query(sql, parameters),

@@ -165,6 +165,9 @@ test('a valid value passes unchanged', async () => {
 	const schemas: object[] = [
 		{ properties: { kind }, discriminator: { propertyName: 'kind' } },
 		{ required: ['kind'] },
+		JSON.parse('{"properties":{"kind":{}},"if":{},"then":{"properties":{"barks":{}}}}'),
+		{ properties: { kind }, dependentSchemas: { kind: { properties: { barks: {} } } } },
+		{ properties: { kind }, unevaluatedProperties: { type: 'boolean' } },
 		{ properties: { kind, barks: {}, valueOf: kind } },
 		{ anyOf: [{ $ref: '#/components/schemas/A' }, { type: 'object' }] },
 		{ properties: { kind: { pattern: '^(a+)+$|dog', default: `${'a'.repeat(60)}!` }, barks: {} } },
@@ -174,6 +177,35 @@ test('a valid value passes unchanged', async () => {
 		assert.deepEqual(imported.contract.operations.get('post')?.output?.check(value), { value });
 		assert.match(imported.notes, /GET has a body/);
 	}
+});
+
+test('a field of one direction is optional behind a reference too, and discriminates no union', async () => {
+	const animal = (kind: string, field: string) => ({
+		required: ['kind'],
+		properties: { kind: { enum: [kind], writeOnly: true }, [field]: {} },
+	});
+	const secret = { $ref: '#/components/schemas/A/$defs/secret' };
+	const $defs = { secret: { type: 'string', writeOnly: true } };
+	const value = { barks: true };
+	for (const schema of [
+		{ $defs, required: ['secret'], properties: { secret, barks: {} } },
+		{ $defs, required: ['secret'], properties: { secret: { allOf: [secret, { minLength: 8 }] }, barks: {} } },
+		{ $defs, required: ['secret'], properties: { secret: { allOf: [secret], nullable: true }, barks: {} } },
+		{ oneOf: [animal('cat', 'lives'), animal('dog', 'barks')] },
+	]) {
+		const { contract } = await importSchema(schema);
+		assert.deepEqual(contract.operations.get('post')?.output?.check(value), { value });
+	}
+});
+
+test('a subtype may narrow a recursive field of its base', async () => {
+	const base = { $ref: '#/components/schemas/A/$defs/base' };
+	const { contract } = await importSchema({
+		$defs: { base: { properties: { parent: base } } },
+		allOf: [base, { properties: { name: {}, parent: { $ref: '#/components/schemas/A' } } }],
+	});
+	const value = { name: 'c', parent: { name: 'b', parent: { name: 'a' } } };
+	assert.deepEqual(contract.operations.get('post')?.output?.check(value), { value });
 });
 
 test('the items of a tuple are optional beyond `minItems`', async () => {

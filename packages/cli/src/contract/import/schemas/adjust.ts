@@ -24,6 +24,8 @@ export function adjustSchemas(
 		delete node.$ref;
 		notes.add(key, 'A schema is no longer one of its alternatives');
 	}
+	// First, because an optional field discriminates no union.
+	relaxOneWayFields(operations, definitions, notes);
 	const owners = [...definitions].map(([name, node]) => ({
 		name,
 		roots: [node] as readonly SchemaNode[],
@@ -49,6 +51,10 @@ export function adjustSchemas(
 			}
 		}
 	}
+}
+
+/** One schema may serve both directions, so a field of only one becomes optional. */
+function relaxOneWayFields(operations: readonly ImportedOperation[], definitions: Definitions, notes: Notes): void {
 	for (const [side, flag] of [
 		['input', 'readOnly'],
 		['output', 'writeOnly'],
@@ -58,7 +64,7 @@ export function adjustSchemas(
 			definitions,
 		)) {
 			const flagged = Object.keys(node.properties ?? {}).filter(
-				(name) => node.properties?.[name]?.[flag],
+				(name) => hasFlag(node.properties?.[name] ?? {}, flag, definitions),
 			);
 			for (const name of flagged)
 				notes.add(
@@ -68,6 +74,15 @@ export function adjustSchemas(
 			if (node.required) node.required = node.required.filter((name) => !flagged.includes(name));
 		}
 	}
+}
+
+function hasFlag(node: SchemaNode, flag: string, definitions: Definitions): boolean {
+	const chain = new Set([node]);
+	for (const one of chain) {
+		const [only, other] = one.anyOf?.filter(({ type }) => type !== 'null') ?? [];
+		if (other === undefined) chain.add(only ?? definitions.get(keyOf(one) ?? '') ?? one);
+	}
+	return chain.values().some((one) => one[flag]);
 }
 
 function isOwnAlternative(node: SchemaNode, definitions: Definitions): boolean {

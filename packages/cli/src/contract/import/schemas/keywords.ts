@@ -44,6 +44,12 @@ export function hasRules(schema: JsonSchema): boolean {
 	return Object.keys(rulesOf(schema)).length > 0;
 }
 
+/** Whether `properties` has every field that an object declares, so that dropping the others loses nothing. */
+export function listsAllFields(schema: JsonSchema): boolean {
+	const elsewhere = ['if', 'dependencies', 'dependentSchemas', 'unevaluatedProperties'];
+	return schema.properties !== undefined && !elsewhere.some((keyword) => schema[keyword]);
+}
+
 /** The type that a schema without `type` is meant for. */
 export function impliedType(schema: JsonSchema): string | undefined {
 	const has = (keywords: readonly string[]): boolean =>

@@ -8,6 +8,8 @@ const ALTERNATIVES_MAX = 1_000;
 interface Merging {
 	readonly resolve: (reference: string) => JsonSchema;
 	readonly note: (reason: string) => void;
+	/** Returns the `allOf` of two schemas. */
+	readonly intersect: (left: unknown, right: unknown) => JsonSchema;
 }
 
 /** Unites the parts of an `allOf`, which documents use for inheritance, so that its object has one list of fields. */
@@ -21,7 +23,10 @@ export function merged(schema: JsonSchema, merging: Merging): JsonSchema {
 				: value;
 		}
 	}
-	return { ...whole, nullable: parts.some(({ nullable }) => nullable === true) };
+	for (const flag of ['nullable', 'readOnly', 'writeOnly']) {
+		if (parts.some((part) => part[flag] === true)) whole[flag] = true;
+	}
+	return whole;
 }
 
 function* partsOf(schema: JsonSchema, merging: Merging, seen: Set<unknown>): Iterable<JsonSchema> {
@@ -42,11 +47,11 @@ function* partsOf(schema: JsonSchema, merging: Merging, seen: Set<unknown>): Ite
 	yield ((oneOf ?? anyOf ?? []) as readonly JsonSchema[]).some(isHeir) ? base : own;
 }
 
-function both(keyword: string, left: unknown, right: unknown, { note }: Merging): unknown {
+function both(keyword: string, left: unknown, right: unknown, { note, intersect }: Merging): unknown {
 	if (isDeepStrictEqual(left, right)) return left;
-	if (keyword === 'properties') return bothProperties(left as JsonSchema, right as JsonSchema);
+	if (keyword === 'properties') return bothProperties(left as JsonSchema, right as JsonSchema, intersect);
 	if (keyword === 'required') return [left, right].flat();
-	if (keyword === 'items') return { allOf: [left, right] };
+	if (keyword === 'items') return intersect(left, right);
 	if (keyword === 'oneOf' || keyword === 'anyOf') {
 		if ((left as unknown[]).length * (right as unknown[]).length > ALTERNATIVES_MAX) {
 			throw new UsageError(
@@ -66,13 +71,13 @@ function both(keyword: string, left: unknown, right: unknown, { note }: Merging)
 	return right;
 }
 
-function bothProperties(left: JsonSchema, right: JsonSchema): JsonSchema {
+function bothProperties(left: JsonSchema, right: JsonSchema, intersect: Merging['intersect']): JsonSchema {
 	const shared = Object.keys(right).filter(
 		(name) => Object.hasOwn(left, name) && !isDeepStrictEqual(left[name], right[name]),
 	);
 	return {
 		...left,
 		...right,
-		...Object.fromEntries(shared.map((name) => [name, { allOf: [left[name], right[name]] }])),
+		...Object.fromEntries(shared.map((name) => [name, intersect(left[name], right[name])])),
 	};
 }

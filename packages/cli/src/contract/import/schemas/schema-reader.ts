@@ -2,7 +2,7 @@ import { UsageError } from '@flotilla/server/cli';
 import { type JsonSchema, resolveReference } from 'flotilla/gateway';
 import { Names } from '../names.ts';
 import type { Notes } from '../notes.ts';
-import { boundsOf, hasRules, impliedType, rulesOf, uncheckedKeywords } from './keywords.ts';
+import { boundsOf, hasRules, impliedType, listsAllFields, rulesOf, uncheckedKeywords } from './keywords.ts';
 import { merged } from './merge.ts';
 import { boundRules, checkConstants, stringRules } from './scalar-rules.ts';
 import { alternativesOf, referenceTo, type SchemaNode, unionOf } from './schema-node.ts';
@@ -25,6 +25,8 @@ export class SchemaReader {
 	readonly #pending = new Map<string, { readonly raw: unknown; readonly id: string | undefined }>();
 	/** The schemas around the current one. */
 	readonly #open = new Set<unknown>();
+	/** By their two parts. Each is one object, so that `#open` recognizes a recursion through it. */
+	readonly #intersections = new Map<unknown, Map<unknown, JsonSchema>>();
 	#count = 0;
 
 	constructor(root: object, { notes, isOwn }: { readonly notes: Notes; readonly isOwn: boolean }) {
@@ -113,10 +115,16 @@ export class SchemaReader {
 			if (this.#isOwn) return { allOf: parts.map((part) => this.#read(part, place)) };
 		}
 		const resolve = (reference: string) => resolveReference(reference, this.#root) as JsonSchema;
-		return this.#read(
-			merged(raw, { resolve, note: (reason) => this.#notes.add(place, reason) }),
-			place,
-		);
+		const note = (reason: string): void => this.#notes.add(place, reason);
+		const intersect = this.#intersect.bind(this);
+		return this.#read(merged(raw, { resolve, note, intersect }), place);
+	}
+
+	#intersect(left: unknown, right: unknown): JsonSchema {
+		const byRight = this.#intersections.get(left) ?? new Map<unknown, JsonSchema>();
+		const both = byRight.get(right) ?? { allOf: [left, right] };
+		this.#intersections.set(left, byRight.set(right, both));
+		return both;
 	}
 
 	#readUnion(raw: JsonSchema, place: string): SchemaNode {
@@ -174,7 +182,7 @@ export class SchemaReader {
 		const further =
 			'patternProperties' in raw
 				? true
-				: (raw.additionalProperties ?? (isRecord || raw.properties === undefined || undefined));
+				: (raw.additionalProperties ?? (isRecord || !listsAllFields(raw) || undefined));
 		const rest = further !== undefined && {
 			additionalProperties: further !== false && this.#read(further, `${place}.*`),
 		};

@@ -144,6 +144,24 @@ paths:
 	assert.match(imported.notes, /names no security.*: forgotten$/m);
 });
 
+test('operations with different security schemes get different scopes', async () => {
+	const text = `
+openapi: 3.0.3
+security: [{ token: [] }]
+paths:
+  /me:
+    get: { operationId: me, responses: { 204: {} } }
+    delete: { operationId: purge, security: [{ adminKey: [] }], responses: { 204: {} } }`;
+	const { contract } = await project.import('schemes.ts', project.write('schemes.yaml', text));
+	assert.deepEqual(
+		['me', 'purge'].map((name) => contract.operations.get(name)?.auth),
+		['scheme:token', 'scheme:adminKey'],
+	);
+	const scoped = project.write('scoped.yaml', text.replace('token: []', 'token: [user]'));
+	const { operations } = (await project.import('scoped.ts', scoped)).contract;
+	assert.equal(operations.get('purge')?.auth, 'scheme:adminKey');
+});
+
 let documents = 0;
 /** Imports a document whose operation `post` has the schema A as its output, and whose operation `get` has a body. */
 function importSchema(A: object) {

@@ -93,6 +93,8 @@ export interface Source {
 	readonly document: OpenApi;
 	readonly schemas: SchemaReader;
 	readonly notes: Notes;
+	/** Whether operations differ in their security schemes. */
+	readonly hasKindsOfCallers: boolean;
 }
 
 /**

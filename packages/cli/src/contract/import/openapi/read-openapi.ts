@@ -19,7 +19,7 @@ import { isExported, readExported } from './exported.ts';
 import { idempotencyHeaderOf } from './parameters.ts';
 import { readRequest } from './request.ts';
 import { readResponses } from './responses.ts';
-import { authOf, credentialsOf } from './security.ts';
+import { authOf, credentialsOf, hasKindsOfCallers } from './security.ts';
 
 /** Reads one contract from an OpenAPI document, or the original ones from a document that Flotilla has exported. */
 export async function readOpenApi(
@@ -40,11 +40,13 @@ export async function readOpenApi(
 }
 
 function readDocument(document: OpenApi, { notes, selection }: Reading): ImportedApi {
-	const routes = routesOf(document).filter(({ place, method, path, tags = [] }) =>
+	const all = routesOf(document);
+	const routes = all.filter(({ place, method, path, tags = [] }) =>
 		selection.has(place, `${method} ${path}`, path, ...tags),
 	);
 	const isOwn = isExported(document, routes);
-	const source = { document, notes, schemas: new SchemaReader(document, { notes, isOwn }) };
+	const schemas = new SchemaReader(document, { notes, isOwn });
+	const source = { document, notes, schemas, hasKindsOfCallers: hasKindsOfCallers(all, document) };
 	for (const name of Object.keys(document.webhooks ?? {})) {
 		if (selection.has(name)) notes.add(name, 'Left out, because webhooks are not supported');
 	}

@@ -1,6 +1,6 @@
 import type { TokenSource } from 'flotilla';
 import { capitalized } from 'flotilla/gateway';
-import { type Route, resolved, type SecurityScheme, type Source } from './document.ts';
+import { type OpenApi, type Route, resolved, type SecurityScheme, type Source } from './document.ts';
 
 /** The scope for an operation that needs credentials, but names no scope. */
 const ANY_USER = 'user';
@@ -8,23 +8,54 @@ const ANY_USER = 'user';
 /** Returns `undefined` if the document says nothing. */
 export function authOf(
 	{ security, place }: Route,
-	{ document, notes }: Source,
+	{ document, notes, hasKindsOfCallers }: Source,
 ): string | undefined {
 	const alternatives = security ?? document.security;
 	if (alternatives === undefined) return undefined;
-	const counts = alternatives.map((one) => Object.keys(one).length);
-	if (counts.length === 0 || counts.includes(0)) return 'public';
-	const [scope, ...others] = new Set(alternatives.flatMap((one) => Object.values(one).flat()));
-	if (others.length > 0 || Math.max(...counts) > 1)
+	if (isPublic(alternatives)) return 'public';
+	const scopes = scopesIn(alternatives);
+	if (scopes.length > 1 || alternatives.some((one) => Object.keys(one).length > 1))
 		notes.add(place, 'A service checks only one credential, and only the first of several scopes');
-	if (scope === undefined || scope === 'public') {
-		notes.add(
-			place,
-			`An operation that needs credentials has the scope '${ANY_USER}', which your verifier must grant`,
-		);
-		return ANY_USER;
+	if (!lacksScope(alternatives)) {
+		if (hasKindsOfCallers) notes.add(place, 'Only the scope is checked, not the security scheme that grants it');
+		return scopes[0];
 	}
+	// The verifier gets a token without its scheme. With one scope for all, that of a user would open what needs an admin's key.
+	const scope = hasKindsOfCallers ? scopeOfSchemes(alternatives) : ANY_USER;
+	notes.add(
+		place,
+		`An operation that needs credentials has the scope '${scope}', which your verifier must grant`,
+	);
 	return scope;
+}
+
+/** See `Source`. */
+export function hasKindsOfCallers(routes: readonly Route[], document: OpenApi): boolean {
+	const kinds = routes
+		.map(({ security }) => security ?? document.security ?? [])
+		.filter((alternatives) => !isPublic(alternatives))
+		.map(scopeOfSchemes);
+	return new Set(kinds).size > 1;
+}
+
+type Alternatives = NonNullable<Route['security']>;
+
+function isPublic(alternatives: Alternatives): boolean {
+	return alternatives.length === 0 || alternatives.some((one) => Object.keys(one).length === 0);
+}
+
+function scopesIn(alternatives: Alternatives): readonly string[] {
+	return [...new Set(alternatives.flatMap((one) => Object.values(one).flat()))];
+}
+
+function lacksScope(alternatives: Alternatives): boolean {
+	return (scopesIn(alternatives)[0] ?? 'public') === 'public';
+}
+
+/** Such as `scheme:adminKey`, `scheme:app+key` for both, and `scheme:cookie|token` for either. */
+function scopeOfSchemes(alternatives: Alternatives): string {
+	const names = alternatives.map((one) => Object.keys(one).toSorted().map(encodeURIComponent).join('+'));
+	return `scheme:${names.toSorted().join('|')}`;
 }
 
 /** The places of tokens, those that the routes use first. */
@@ -51,7 +82,10 @@ export function credentialsOf(
 		}
 		return source ?? [];
 	});
-	return [...new Map(sources.map((source) => [JSON.stringify(source), source])).values()];
+	const distinct = [...new Map(sources.map((source) => [JSON.stringify(source), source])).values()];
+	if (distinct.length > 1)
+		notes.add('`credentials`', 'Calls send their token only in the first place. Use `headers` for others');
+	return distinct;
 }
 
 function sourceOf({

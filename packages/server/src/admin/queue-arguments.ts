@@ -19,7 +19,7 @@ interface Shows {
  * Finds the service in which to change a job or saga. Several may have the same id, if it is a key or names a schedule.
  *
  * @returns Nothing if no service has it.
- * @throws {UsageError} Several services have it, and `service` chooses none.
+ * @throws {UsageError} Several services have it or may have it, and `service` chooses none.
  */
 export async function serviceWith(
 	client: Shows,
@@ -27,9 +27,10 @@ export async function serviceWith(
 	service: string | undefined,
 ): Promise<string | undefined> {
 	if (service !== undefined) return service;
-	const { items } = await client.show({ id }, {});
+	const { items, isComplete } = await client.show({ id }, {});
 	const names = [...new Set(items.map((item) => item.service))];
-	if (names.length <= 1) return names[0];
+	if (names.length === 0 || (names.length === 1 && isComplete)) return names[0];
+	const reason = names.length > 1 ? 'is ambiguous' : 'may also exist in an unavailable process';
 	const choices = names.map((name) => `--service ${name}`).join(', or ');
-	throw new UsageError(`The id '${id}' is ambiguous. Nothing was changed. Choose with ${choices}.`);
+	throw new UsageError(`The id '${id}' ${reason}. Nothing was changed. Choose with ${choices}.`);
 }

@@ -10,11 +10,12 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { postgres } from '@flotilla/postgres';
 import { backUp, type CopyProgress, move, restore } from '@flotilla/server/backup';
-import { run } from 'flotilla/run';
+import { app, contract, service } from 'flotilla';
+import { migrateApp, run } from 'flotilla/run';
 import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
 import { startPooler, withoutPooler } from '../../packages/engines/postgres/src/testing-pooler.ts';
 import first, { club, Letters, Members } from './testing-club.ts';
-import { dropDatabases, openPlaces, type Place, skip, url } from './testing-places.ts';
+import { administer, dropDatabases, openPlaces, type Place, skip, url } from './testing-places.ts';
 
 const places = openPlaces();
 after(() => places.disposeAsync());
@@ -127,6 +128,43 @@ for (const engine of ['embedded', 'onServer'] as const) {
 		await expectMembers(target, ['ada']);
 	});
 }
+
+test('a restore sees an app that runs under another role', { skip }, async () => {
+	const name = `test_owner_${process.pid}`;
+	await administer(`create role ${name} login`);
+	places.defer(async () => {
+		await dropDatabases(name);
+		await administer(`drop role ${name}`);
+	});
+	await administer(`create database ${name} owner ${name}`);
+	const placeOf = (username: string): Place => {
+		const { href } = Object.assign(new URL(`/${name}`, url), { username });
+		return { ...places.embedded(), databases: postgres({ url: href, layout: 'schema' }) };
+	};
+	await migrateApp(first, placeOf(name));
+	await using _running = await run(first, placeOf(new URL(url).username));
+	await assert.rejects(restore(first, file, { ...placeOf(name), overwrite: true }), /in use/);
+});
+
+test('no process starts on the source of a move, unless the move has failed', { skip }, async () => {
+	const source = await places.onServer();
+	await migrateApp(first, source);
+	const start = () => migrateApp(first, { ...source, dataDir: places.newPath() });
+	await assert.rejects(move(first, { ...source, to: 'embedded', ...interrupted('restoring') }));
+	await start();
+	let early: Promise<void> | undefined;
+	const onProgress = () => {
+		early ??= assert.rejects(start(), /was moved/);
+	};
+	await move(first, { ...source, to: 'embedded', onProgress });
+	await (early ?? assert.fail('no progress'));
+});
+
+test('a restore names a service that its snapshot lacks', async () => {
+	const added = service(contract('added', { version: 1 }), { migrations: [] }, () => ({}));
+	const { warnings } = await restore(app('club', [...first.services, added]), file, places.embedded());
+	assert.match(warnings.join(), /lacks the service 'added'/);
+});
 
 test('the data directory accepts a new server in place of a lost one', { skip }, async () => {
 	const [lost, { databases }, snapshot] = [

@@ -81,7 +81,7 @@ export async function dropDatabases(prefix: string): Promise<void> {
 	}
 }
 
-async function administer(statement: string) {
+export async function administer(statement: string) {
 	const client = new pg.Client(url);
 	await client.connect();
 	return (await client.query(statement).finally(() => client.end())).rows;

@@ -75,7 +75,8 @@ export async function writeSource(
 	return resultOf(head);
 }
 
-async function describe(service: string, reader: TableReader): Promise<ServiceHead> {
+/** @throws {FlotillaError} The database has never been migrated, or has a mark. */
+export async function migrationsOf(service: string, reader: TableReader): Promise<ServiceHead['migrations']> {
 	const migrations = (await recordsOf(reader, 'flotilla_migrations')).map((row) => ({
 		owner: String(row.owner),
 		name: String(row.name),
@@ -88,6 +89,11 @@ async function describe(service: string, reader: TableReader): Promise<ServiceHe
 		migrations.some((one) => one.name === name),
 	);
 	if (mark !== undefined) fail(`The database '${service}' ${mark.problem}.`);
+	return migrations;
+}
+
+async function describe(service: string, reader: TableReader): Promise<ServiceHead> {
+	const migrations = await migrationsOf(service, reader);
 	const generations = (await recordsOf(reader, 'flotilla_views')).map((row) => ({
 		projection: String(row.name),
 		version: Number(row.version),
@@ -113,9 +119,6 @@ async function omissionsOf(
 	{ readers, stored }: Source,
 	crdts: readonly string[],
 ): Promise<readonly string[]> {
-	const declared = app.services.map(({ database }) =>
-		database?.dialect === 'postgres' ? (database.schema ?? 'public') : undefined,
-	);
 	const omitted = [
 		...servicesWithCrdts(app)
 			.filter((name) => !crdts.includes(name))
@@ -127,15 +130,14 @@ async function omissionsOf(
 			.filter(({ service }) => !app.services.some(({ contract }) => contract.name === service))
 			.map(({ service }) => `the data of '${service}', which the app no longer has`),
 	];
-	for (const reader of readers.values()) {
-		if (!(reader instanceof PostgresReader)) continue;
+	const onPostgres = [...readers.values()].filter((reader) => reader instanceof PostgresReader);
+	const copied = new Set<string | undefined>();
+	for (const reader of onPostgres) for (const { id } of await reader.tables()) copied.add(id);
+	for (const reader of onPostgres) {
 		if (await reader.hasLargeObjects()) omitted.push('the large objects of PostgreSQL');
-		const others = await reader.otherSchemas();
-		omitted.push(
-			...others
-				.filter((name) => !declared.includes(name))
-				.map((name) => `the schema '${name}', which no service declares`),
-		);
+		// Another service may copy them, but only if it shares the database.
+		const others = (await reader.otherTables()).filter(({ id }) => !copied.has(id));
+		omitted.push(...others.map(({ schema }) => `the schema '${schema}', which no service of its database declares`));
 	}
 	return [...new Set(omitted)].map((one) => `The snapshot lacks ${one}.`);
 }

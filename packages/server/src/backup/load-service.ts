@@ -3,8 +3,8 @@ import { blockingMarks } from 'flotilla/engine';
 import { creationScripts, type Projection } from 'flotilla/projections';
 import { fail } from './options.ts';
 import { RowDigest } from './row-digest.ts';
-import type { Row, ServiceHead, Table } from './snapshot/format.ts';
-import { type Generation, isOfGeneration, replacedTables, targetFor } from './table-match.ts';
+import type { Row, Sequence, ServiceHead, Table } from './snapshot/format.ts';
+import { type Generation, isOfGeneration, namesake, replacedTables, targetFor } from './table-match.ts';
 import { literal, quoted, recordsOf, type TableWriter } from './tables.ts';
 
 export interface Load {
@@ -38,11 +38,20 @@ export async function loadService(writer: TableWriter, load: Load): Promise<void
 		);
 	}
 	await writer.advance(
-		head.sequences.filter(({ table }) => !skipped.includes(`${head.name}.${table}`)),
+		head.sequences.filter(({ table }) => !skipped.includes(`${head.name}.${table}`)).map((sequence) => respelled(sequence, targets)),
 		targets,
 	);
 	if (writer.dialect === 'sqlite') await numberPendingEvents(writer, targets);
 	await adoptIdentity(writer, head);
+}
+
+/** PostgreSQL folds the name of a table to lower case, and SQLite does not. */
+function respelled(sequence: Sequence, targets: readonly Table[]): Sequence {
+	const { name, table, value } = sequence;
+	const target = table === null ? undefined : namesake(targets, { name: table });
+	if (target === undefined) return sequence;
+	// SQLite names a sequence after its table.
+	return { name: name === table ? target.name : name, table: target.name, value };
 }
 
 /** A shared database may commit an event before it has a position. A process on its own SQLite file never looks for those. */

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { type App, sql } from 'flotilla';
 import type { Database, Databases } from 'flotilla/engine';
 import { findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
-import { backUp, writeSource } from './back-up.ts';
+import { migrationsOf, writeSource } from './back-up.ts';
 import { catchUp, openMember } from './group/group-source.ts';
 import { GroupTarget } from './group/group-target.ts';
 import {
@@ -17,6 +17,7 @@ import {
 	setMemberAside,
 } from './group/member-directories.ts';
 import { markOf, removeMarks } from './marks.ts';
+import { openSource } from './open-source.ts';
 import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { type RestoreOptions, restore } from './restore.ts';
@@ -38,9 +39,9 @@ interface Origin {
 const SWITCHING = 'move.switching';
 
 /**
- * Moves the databases of a stopped app to another engine, server or layout, through a snapshot in its data directory. The source is
- * unchanged until the copy is verified. Then its files go to a directory `moved.TIME`, or its databases get a mark, so that the app
- * starts only at the new location.
+ * Moves the databases of a stopped app to another engine, server or layout, through a snapshot in its data directory. The source keeps
+ * its data. Its files go to a directory `moved.TIME` once the copy is verified, or its databases get a mark before the copy, so that the
+ * app starts only at the new location. A copy that fails removes the mark.
  *
  * @throws {FlotillaError} Like `backUp` and `restore`.
  */
@@ -150,16 +151,26 @@ async function lockDatabases(
 			onServer.map(({ name }) => databases?.inspect?.(name, declarationOf(app, name))),
 		),
 	);
-	// An earlier move has ended between its marks and its files.
+	// An earlier move was killed, or has failed between its copy and its files.
 	if (existsSync(switching) && (await readFile(switching, 'utf8')) === origin) {
 		for (const database of onServer) await removeMarks(database, ['moved']);
 	}
 	if (server !== undefined) await rejectSameDatabase(app, onServer, server);
+	const undo = locked.use(new AsyncDisposableStack());
 	return {
-		backUp: (file) => backUp(app, file, options),
-		async retire() {
+		async backUp(file) {
+			await using opened = new AsyncDisposableStack();
+			const source = await openSource(app, options, opened);
+			for (const [name, reader] of source.readers) await migrationsOf(name, reader);
+			// The copy would lack what a process writes that starts meanwhile. The readers do not see the marks.
 			await writeFile(switching, origin, { flush: true });
+			undo.defer(() => unmark(onServer, switching));
 			for (const database of onServer) await markAsMoved(database);
+			await writeSource(app, file, { ...options, source });
+		},
+		async retire() {
+			// The marks stay from here on.
+			undo.move();
 			// Closing moves the log of SQLite into its file. The directory stays locked.
 			for (const { database } of source.plans) await database.close();
 			return (await findAppData(app, location)).filter(
@@ -205,6 +216,18 @@ async function markAsMoved(database: Database): Promise<void> {
 			insert into flotilla_migrations (owner, name, ordinal, checksum, applied_at_ms, compatible)
 			select 'flotilla', ${mark.name}, max(ordinal) + 1, ${hash('sha256', mark.sql)}, ${Date.now()}, 0 from flotilla_migrations`),
 	);
+}
+
+async function unmark(databases: readonly Database[], switching: string): Promise<void> {
+	for (const database of databases) {
+		await removeMarks(database, ['moved']).catch((cause) =>
+			fail(
+				`'${database.name}' keeps its mark, so the app does not start on it. Repeat the move with the same data directory.`,
+				cause,
+			),
+		);
+	}
+	await rm(switching);
 }
 
 /** CRDTs stay where they are, unless that is the directory of a member, which is no longer needed. */

@@ -133,7 +133,16 @@ async function restoreDatabases(
 		serve: head.services.map(({ name }) => name),
 	});
 	await restored.record();
-	return resultOf({ ...head, warnings: [...head.warnings, ...keptJournals(head, journals)] });
+	const warnings = [...head.warnings, ...absentServices(app, head), ...keptJournals(head, journals)];
+	return resultOf({ ...head, warnings });
+}
+
+function absentServices({ services }: App, head: Head): readonly string[] {
+	return services
+		.filter(({ migrations }) => migrations !== undefined)
+		.map(({ contract }) => contract.name)
+		.filter((name) => !head.services.some((one) => one.name === name))
+		.map((name) => `The snapshot lacks the service '${name}', so none of its data was restored.`);
 }
 
 function incomplete(cause: Error | undefined): never {

@@ -13,7 +13,7 @@ export interface Pairing {
 export type Generation = ServiceHead['generations'][number];
 
 /** PostgreSQL folds a name without quotes to lower case, and SQLite keeps its spelling. */
-function namesake<T extends { readonly name: string }>(
+export function namesake<T extends { readonly name: string }>(
 	all: readonly T[],
 	{ name }: { readonly name: string },
 ): T | undefined {

@@ -193,16 +193,20 @@ async function report<Result extends CopyResult>(
 		printRows([result], json, () => describe(result));
 		return exitCodes.ok;
 	} catch (error) {
-		const message =
-			error instanceof Error
-				? error.message
-				: `It was stopped by ${error}. The source of the copy is unchanged.`;
 		console.error(
-			`error: ${message
+			`error: ${messageOf(error)
 				.split('\n')
 				.map((line) => printable(line))
 				.join('\n')}`,
 		);
 		return interruption.exitCode ?? exitCodes.unusable;
 	}
+}
+
+function messageOf(error: unknown): string {
+	// The work has failed, and then its cleanup.
+	if (error instanceof SuppressedError) return `${messageOf(error.suppressed)}\n${messageOf(error.error)}`;
+	return error instanceof Error
+		? error.message
+		: `It was stopped by ${error}. The source of the copy is unchanged.`;
 }

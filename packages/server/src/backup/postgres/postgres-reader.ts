@@ -48,7 +48,7 @@ export class PostgresReader implements TableReader {
 
 	async tables(): Promise<readonly Table[]> {
 		const rows = await this.#run(`
-			select name, target, concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), r.oid) as id,
+			select name, target, ${idOf('r.oid')} as id,
 				(select coalesce(json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum), '[]')::text
 				from pg_attribute where attrelid = r.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns
 			from ${this.relations} r where relkind = 'r' order by name`);
@@ -70,13 +70,14 @@ export class PostgresReader implements TableReader {
 		return String(this.#targets.get(name));
 	}
 
-	/** The schemas of this database that have tables, but no service of any app. */
-	async otherSchemas(): Promise<readonly string[]> {
+	/** The tables of this database that belong to no service of any app. Their ids are like those of `tables`. */
+	async otherTables(): Promise<readonly { readonly id: string; readonly schema: string }[]> {
 		const rows = await this.#run(`
-			select nspname::text as name from pg_class c join pg_namespace n on n.oid = relnamespace
+			select ${idOf('c.oid')} as id, nspname::text as schema from pg_class c join pg_namespace n on n.oid = relnamespace
 			where relkind = 'r' and nspname !~ '^(pg_|information_schema$)' and ${NO_EXTENSION} and c.oid not in (select oid from ${this.relations} r)
-			group by nspname having not bool_or(relname ~ '^flotilla_') order by 1`);
-		return rows.map(({ name }) => String(name));
+				and relnamespace not in (select relnamespace from pg_class where relkind = 'r' and relname ~ '^flotilla_')
+			order by 2`);
+		return rows.map(({ id, schema }) => ({ id: String(id), schema: String(schema) }));
 	}
 
 	async hasLargeObjects(): Promise<boolean> {
@@ -157,4 +158,9 @@ function schemasCreatedBy(script: string): readonly string[] {
 		/--.*|\/\*[\s\S]*?\*\/|'[^']*'|\bcreate\s+schema\s+(?:if\s+not\s+exists\s+)?(?:"([^"]+)"|(\w+))/gi,
 	);
 	return [...found].flatMap(([, exact, plain]) => exact ?? plain?.toLowerCase() ?? []);
+}
+
+/** An expression that identifies a table among those of all servers. */
+function idOf(oid: string): string {
+	return `concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database(), ${oid})`;
 }

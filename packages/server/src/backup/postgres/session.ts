@@ -38,12 +38,13 @@ export function holdTransaction(database: Database, opened: AsyncDisposableStack
  * @param sinceMs When this process began to connect, by `performance.now()`.
  */
 export async function rejectIfInUse(database: Database, sinceMs: number): Promise<void> {
+	// The start of another role's session is null.
 	const find = () =>
 		database.exclusive((session) =>
 			runnerOf(session)(`
 			select pid from pg_stat_activity
 			where datname = current_database() and application_name = current_setting('application_name') and pid <> pg_backend_pid()
-				and backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds'`),
+				and coalesce(backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds', usename <> session_user)`),
 		);
 	if ((await find()).length === 0) return;
 	// The sessions of a process that has just stopped end a moment later.

@@ -162,6 +162,24 @@ paths:
 	assert.equal(operations.get('purge')?.auth, 'scheme:adminKey');
 });
 
+test('a list that is sent in another way than the document says is listed', async () => {
+	const text = `
+openapi: 3.0.3
+paths:
+  /a:
+    post:
+      parameters: [{ name: expand, in: query, style: deepObject, schema: &list { type: array, items: { type: string } } }]
+      requestBody:
+        content:
+          application/x-www-form-urlencoded:
+            schema: { properties: { scopes: *list } }
+            encoding: { scopes: { explode: false } }
+      responses: { 204: {} }`;
+	const { notes } = await project.import('lists.ts', project.write('lists.yaml', text));
+	assert.match(notes, /without brackets.*expand/);
+	assert.match(notes, /`encoding` of a form is ignored.*scopes/);
+});
+
 let documents = 0;
 /** Imports a document whose operation `post` has the schema A as its output, and whose operation `get` has a body. */
 function importSchema(A: object) {

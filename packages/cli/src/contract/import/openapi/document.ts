@@ -76,7 +76,10 @@ export interface ResponseObject {
 	readonly links?: ByName<unknown>;
 }
 
-export type Content = ByName<{ readonly schema?: JsonSchema } | null>;
+export type Content = ByName<{
+	readonly schema?: JsonSchema;
+	readonly encoding?: ByName<Pick<Parameter, 'style' | 'explode'> | null>;
+} | null>;
 
 /** An operation with the parameters of its path item, and their references resolved. */
 export interface Route extends OperationObject {

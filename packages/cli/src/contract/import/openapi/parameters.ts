@@ -61,6 +61,8 @@ function readSchema(parameter: Parameter, place: string, { schemas, notes }: Sou
 	const isExploded = parameter.in === 'query' && (explode || style === 'deepObject');
 	if (content === undefined && kind === undefined && isExploded)
 		throw new Inexpressible('a query parameter cannot be an object');
+	if (kind === 'list' && style === 'deepObject')
+		notes.add(place, 'A list is sent and accepted as `name=a&name=b`, without brackets');
 	const isPlain =
 		kind === 'scalar' || (kind === 'list' && (isExploded || parameter.in === 'header'));
 	if (isPlain && style !== 'matrix' && style !== 'label') return node;

@@ -97,6 +97,11 @@ function readBody(
 	if (type === FORM && !isFlat)
 		throw new Inexpressible('the request is a form with nested or arbitrary fields');
 	const form = type === FORM ? 'preferred' : isFlat && types.includes(FORM);
+	for (const [name, encoding] of Object.entries((form && content[FORM]?.encoding) || {})) {
+		const { style = 'form', explode } = encoding ?? {};
+		if (style !== 'form' || explode === false)
+			notes.add(`${place}.${name}`, 'The `encoding` of a form is ignored, so a list is `name=a&name=b`');
+	}
 	for (const one of types) {
 		if (!/^application\/json\s*(?:;|$)|^\*\/\*$/.test(one) && !(form && one === FORM))
 			notes.add(place, `Requests are not sent or accepted as ${one}`);

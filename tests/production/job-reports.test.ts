@@ -218,6 +218,29 @@ test('a schedule that is replaced with the same times keeps the runs that it owe
 	assert.ok(replay.clock.monotonicMs() < endMs && !started.includes('old'));
 });
 
+// https://github.com/graphile/worker/issues/580: a job was dropped for one with its key that would not see its changes.
+test('a job that is kept while it waits for a retry gets a new idempotency key', async () => {
+	await using replay = new Replay();
+	const keys: unknown[] = [];
+	const Index = contract('index', { version: 1, commands: { change: {}, rebuild: {} } });
+	const options = { jobKey: 'a', ifExists: 'keep', retry: { initialDelayMs: 60_000 } } as const;
+	const index = service(Index, { needs: { index: Index }, migrations: [] }, ({ tx }) => ({
+		commands: {
+			change: () => tx((t) => t.enqueue.index.rebuild(undefined, options)),
+			rebuild(_, { commandId }) {
+				if (keys.push(commandId) === 1) throw new Error('It may have committed.');
+				return tx(() => {});
+			},
+		},
+	}));
+	const client = (await replay.start(app('index', [index]))).client(Index);
+	await replay.settled(client.change());
+	await replay.until(() => replay.logged('a job failed and will be retried').length > 0);
+	await replay.settled(client.change());
+	await replay.until(() => keys.length === 2, 100);
+	assert.notEqual(keys[0], keys[1]);
+});
+
 test('jobs and sagas of a transaction that `atomic` rolls back never run', async () => {
 	await using replay = new Replay();
 	const ran: string[] = [];

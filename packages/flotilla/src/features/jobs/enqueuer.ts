@@ -148,7 +148,7 @@ class JobChanges {
 		this.#openings.push(this.#openingOf(placed));
 		// A concurrent transaction may insert the key after the cancellation.
 		while (!(await insertIfNew(this.#session, placed, sharedNow(database, host.clock)))) {
-			if (job.keepsExisting && (await keepJob(this.#session, jobKey))) return;
+			if (job.keepsExisting && (await keepJob(this.#session, jobKey, firstKeyOf(job)))) return;
 			await this.#cancel(jobKey);
 		}
 	}

@@ -27,10 +27,13 @@ export async function cancelJob(
 	return { found: 'cancelled', openings };
 }
 
-/** Whether a job with the key will start after this transaction, and so see its changes. */
-export async function keepJob(session: SqlSession, jobKey: string): Promise<boolean> {
+/**
+ * Whether a job with the key will start after this transaction, and so see its changes. It takes over the idempotency key of
+ * the dropped job: an earlier attempt may have committed, and a retry with its key would only repeat that response.
+ */
+export async function keepJob(session: SqlSession, jobKey: string, idempotencyKey: string): Promise<boolean> {
 	const { changes } = await session.query(sql`
-		update flotilla_jobs set job_key = job_key
+		update flotilla_jobs set idempotency_key = case when schedule is null then ${idempotencyKey} else idempotency_key end
 		where job_key = ${jobKey} and state not in ('parked', ${storedRejected})
 			and (started_ms is null or schedule is not null)`);
 	return changes > 0;

@@ -218,6 +218,24 @@ test('a schedule that is replaced with the same times keeps the runs that it owe
 	assert.ok(replay.clock.monotonicMs() < endMs && !started.includes('old'));
 });
 
+// https://github.com/taskforcesh/bullmq/issues/3262: a schedule that was enqueued again during a run lost runs.
+test('a schedule that is replaced during a run keeps the runs that it owes', async () => {
+	await using replay = new Replay();
+	const options = { jobKey: 'report', schedule: { everyMs: 60_000, missed: 'all' } };
+	const { fleet, started, enqueue } = await start(replay, (name) =>
+		name === 'old' ? enqueue('new', options) : undefined,
+	);
+	const [admin, lane] = [adminClient(LanesAdmin, fleet), { command: 'work.perform' }];
+	await enqueue('old', options);
+	await replay.settled(admin.pause(lane));
+	replay.clock.advance(4 * 60_000);
+	const endMs = replay.clock.monotonicMs() + 30_000;
+	await replay.settled(admin.resume(lane));
+	await replay.until(() => started.length >= 4, 10);
+	assert.deepEqual(started.slice(0, 4), ['old', 'new', 'new', 'new']);
+	assert.ok(replay.clock.monotonicMs() < endMs);
+});
+
 // https://github.com/graphile/worker/issues/580: a job was dropped for one with its key that would not see its changes.
 test('a job that is kept while it waits for a retry gets a new idempotency key', async () => {
 	await using replay = new Replay();

@@ -1,4 +1,5 @@
 import { CallContext } from '../../call/call-context.ts';
+import { scheduledAtMs } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
 import { reported } from '../../database/reported.ts';
@@ -19,6 +20,7 @@ import { cancelJob, keepJob } from './job-keys.ts';
 import type { Opening } from './job-rows.ts';
 import { firstKeyOf, insertIfNew, insertJobs, type PlacedJob } from './job-store.ts';
 import type { QueueClock } from './queue-clock.ts';
+import { nextMissed } from './schedule.ts';
 import type { StoredTimings } from './stored-timings.ts';
 
 export interface EnqueuerParts {
@@ -155,15 +157,20 @@ class JobChanges {
 
 	async #withFirstRun(job: NewJob): Promise<NewJob> {
 		if (job.schedule === undefined) return job;
-		const { database, host, timings } = this.#parts;
+		const { database, host, timings, limits } = this.#parts;
 		// A run that is due keeps its time if the schedule that it belongs to has the same times.
 		const { rows } = await this.#session.query(sql`
 			select ${sharedNow(database, host.clock)} as now, (
 				select due_ms from flotilla_jobs
 				where job_key = ${job.jobKey} and schedule = ${job.schedule} and started_ms is null and attempts = 0
-					and takeovers = 0 and due_ms > 0) as planned`);
-		const { now, planned = null } = rows[0] ?? {};
-		const nextMs = timings.compile(job.schedule).next(Number(now));
+					and takeovers = 0 and due_ms > 0) as planned, (
+				select idempotency_key from flotilla_jobs where job_key = ${job.jobKey} and schedule = ${job.schedule}) as run`);
+		const { now, planned = null, run } = rows[0] ?? {};
+		const { next, missed } = timings.compile(job.schedule);
+		// The runs after one that has begun are still owed.
+		const lastMs = missed === 'all' ? scheduledAtMs(String(run)) : undefined;
+		const nowMs = Number(now);
+		const nextMs = nextMissed(next, Math.min(nowMs, lastMs ?? nowMs), nowMs, limits.missedRuns);
 		return { ...job, due: { atMs: Math.min(nextMs, Number(planned ?? Infinity)) } };
 	}
 

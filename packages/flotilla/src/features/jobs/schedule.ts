@@ -90,7 +90,7 @@ export function nextRun(
 }
 
 /** The time after `lastMs`; or, if more than `most` times have passed since, the first of the latest `most`. */
-function nextMissed(next: NextTime, lastMs: number, nowMs: number, most: number): number {
+export function nextMissed(next: NextTime, lastMs: number, nowMs: number, most: number): number {
 	const hasTooMany = (afterMs: number): boolean => {
 		let atMs = afterMs;
 		for (let count = 0; count <= most && atMs <= nowMs; count++) atMs = next(atMs);

@@ -259,6 +259,17 @@ test('a job that is kept while it waits for a retry gets a new idempotency key',
 	assert.notEqual(keys[0], keys[1]);
 });
 
+test("an operator's filter by key selects no job whose key only ends with it", async () => {
+	await using replay = new Replay();
+	const { fleet, enqueue } = await start(replay);
+	const keys = ['42', 'invoice/42', 'old/invoice/42'];
+	for (const jobKey of keys) await enqueue(jobKey, { jobKey, delayMs: 3_600_000 });
+	for (const key of keys) {
+		const { items } = await replay.settled(adminClient(JobsAdmin, fleet).list({ key }));
+		assert.equal(items.length, 1, key);
+	}
+});
+
 test('jobs and sagas of a transaction that `atomic` rolls back never run', async () => {
 	await using replay = new Replay();
 	const ran: string[] = [];

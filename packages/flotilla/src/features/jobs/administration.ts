@@ -81,7 +81,7 @@ const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 function matches(filter: JobFilter, now: Sql): Sql {
 	return conditionOf(filter, {
 		id: (id) => sql`id = ${id}`,
-		key: (key) => sql`ordering_key = ${key} or ${endsWith(sql`job_key`, `/${key}`)}`,
+		key: (key) => sql`ordering_key = ${key} or ${hasJobKey(key)}`,
 		command: isCommand,
 		state: (state) => sql`${shownState(now)} = ${state}`,
 		error: (text) => contains(sql`error`, text),
@@ -89,6 +89,12 @@ function matches(filter: JobFilter, now: Sql): Sql {
 		untilMs: (ms) => sql`sent_at_ms < ${ms}`,
 		failing: whether(isFailing),
 	});
+}
+
+/** The stored key is `command/tenant/key`, and only its last part may have slashes. */
+function hasJobKey(key: string): Sql {
+	const slashes = sql`length(job_key) - length(replace(job_key, '/', ''))`;
+	return sql`(${endsWith(sql`job_key`, `/${key}`)} and ${slashes} = ${key.split('/').length + 1})`;
 }
 
 const jobTable: BulkTable<JobAction, JobFilter> = {

@@ -54,6 +54,14 @@ test('signals do not use up the attempts of a step before its delay is over', as
 	assert.deepEqual([runs, (await saga.show())?.state], [1, 'retrying']);
 });
 
+// https://github.com/inngest/inngest/issues/2016: a step whose result could not be stored ran again and again.
+test('a step whose result cannot be stored runs once, and fails its saga', async () => {
+	await using replay = new Replay();
+	let runs = 0;
+	const saga = await begin(replay, { main: (s) => s.step('pay', () => new Response(`${++runs}`)) });
+	assert.deepEqual([(await saga.resting()).state, runs], ['failed', 1]);
+});
+
 // https://github.com/Azure/durabletask/issues/509: an orchestration raced two events, worked, and continued as new. The
 // next execution did not get an event that had been raised before.
 test('the signal that a wait for several names has not taken survives continueAsNew', async () => {

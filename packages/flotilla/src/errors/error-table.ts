@@ -38,7 +38,7 @@ export const errorTable = {
 		remedy: 'Fix the fields listed in the message.',
 	},
 	FLOTILLA_OUTPUT_INVALID: {
-		when: 'A handler or an external API returned a value that does not match the output schema of its operation.',
+		when: 'A handler or an external API returned a value that does not match the output schema of its operation, or a step of a saga one that cannot be stored.',
 		effect: 'unknown',
 		status: 500,
 		remedy: 'Fix the contract, or the handler if it is yours.',

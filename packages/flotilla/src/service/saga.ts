@@ -20,7 +20,7 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * Only a declared error rejects the step. After any other one, and after its timeout, it runs again. A
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
-	 * @param run Its result is stored as JSON, at most 256 KiB.
+	 * @param run Its result is stored as JSON, at most 256 KiB. One that cannot be stored fails the saga without a retry.
 	 */
 	step<S extends Schema>(
 		name: string,

@@ -121,7 +121,7 @@ export function storablePolicy(policy: RetryPolicy): RetryPolicy {
 	return { ...policy, maxAttempts: Number.MAX_SAFE_INTEGER };
 }
 
-/** An external API has run a command that it does not deduplicate, and would run it again. */
+/** An external API or a step of a saga has had an effect that nothing deduplicates, and would have it again. */
 function mustNotRepeat(error: unknown): boolean {
 	return withCauses(error).some(
 		(one) => isFlotillaError(one) && one.details.mustNotRepeat === true,

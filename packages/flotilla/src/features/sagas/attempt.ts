@@ -1,6 +1,6 @@
 import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { errorText } from '../../errors/error-text.ts';
-import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { errorText, stringOf } from '../../errors/error-text.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Timer } from '../../host/clock.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
@@ -137,7 +137,8 @@ export class Attempt {
 				this.#journal.note({ step, state: 'begun', value: '', isCompensable: isCompensable(plan) });
 			}
 			await this.#writer.flush();
-			this.#learn(this.#done(step, await within(step, run, timeoutMs), plan));
+			const result = await within(step, run, timeoutMs);
+			this.#learn(afterEffect(() => this.#done(step, result, plan)));
 		});
 	}
 
@@ -252,7 +253,8 @@ export class Attempt {
 		// If an earlier attempt left a call in doubt, only a repetition of that call can show whether it took effect.
 		if (mayHaveEffect || (isBegun && entry.value === inDoubt && !hasCalled))
 			throw halfDone(step, error);
-		const { value } = storedResult(step, error, anyResult, limits);
+		const store = () => storedResult(step, error, anyResult, limits);
+		const { value } = isBegun ? afterEffect(store) : store();
 		this.#learn({ step, state: 'rejected', value, isCompensable: false });
 	}
 
@@ -377,4 +379,15 @@ function halfDone(step: string, { operation, code }: DeclaredError): Error {
 	return new Error(
 		`The step '${step}' failed with '${code}' of ${operation} after one of its calls had taken effect, in this attempt or an earlier one. Nothing would compensate that. Give each check and each call with an effect its own step, or return the error instead of throwing it, so that the step can be compensated.`,
 	);
+}
+
+/** A step that has taken effect and cannot be recorded fails its saga. Each retry would repeat the effect, and fail alike. */
+function afterEffect<T>(record: () => T): T {
+	try {
+		return record();
+	} catch (cause) {
+		const message = `A step has run, but its outcome cannot be recorded. A retry or a compensation of the saga runs it again. ${stringOf(cause)}`;
+		const details = { mustNotRepeat: true };
+		throw new FlotillaError('FLOTILLA_OUTPUT_INVALID', message, { details, cause });
+	}
 }

@@ -62,6 +62,18 @@ test('a step whose result cannot be stored runs once, and fails its saga', async
 	assert.deepEqual([(await saga.resting()).state, runs], ['failed', 1]);
 });
 
+// https://github.com/restatedev/sdk-typescript/pull/537: a sleep until a time that had passed crashed the service.
+test('a wait until a deadline that has passed ends at once', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s) {
+			await s.sleep('remind', -dayMs);
+			return (await s.wait('reply', z.string(), { timeoutMs: -1 })) ?? 'late';
+		},
+	});
+	assert.equal(await saga.result(), 'late');
+});
+
 // https://github.com/Azure/durabletask/issues/509: an orchestration raced two events, worked, and continued as new. The
 // next execution did not get an event that had been raised before.
 test('the signal that a wait for several names has not taken survives continueAsNew', async () => {

@@ -116,9 +116,9 @@ function handleOf(current: SagaAttempt, call: CallContext, parts: HandleParts): 
 	};
 }
 
-/** Rounds up, because the database holds whole milliseconds. */
+/** Rounds up, because the database holds whole milliseconds. A negative time is that until a deadline which has passed. */
 function checkedMs(ms: number): number {
-	const isInRange = ms >= 0 && (ms <= jobLimits.delayMaxMs || ms === Number.POSITIVE_INFINITY);
-	if (typeof ms === 'number' && isInRange) return Math.ceil(ms);
-	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for 0 to 10 years.`);
+	const isInRange = ms <= jobLimits.delayMaxMs || ms === Number.POSITIVE_INFINITY;
+	if (typeof ms === 'number' && isInRange) return Math.max(0, Math.ceil(ms));
+	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for at most 10 years.`);
 }

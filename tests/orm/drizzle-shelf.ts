@@ -59,6 +59,7 @@ function shelfOf(client: PgDatabase<NodePgQueryResultHKT, typeof schema>): Shelf
 }
 
 export const library: Library = {
+	hasClientForEachLevel: true,
 	shelf: (t) => shelfOf(db(t)),
 	isDuplicate: (error) =>
 		error instanceof DrizzleQueryError && (error.cause as { code?: string }).code === '23505',

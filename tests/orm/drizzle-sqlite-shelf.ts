@@ -63,6 +63,7 @@ function shelfOf(client: BaseSQLiteDatabase<'async', SqliteRunResult, typeof sch
 }
 
 export const library: Library = {
+	hasClientForEachLevel: true,
 	shelf: (t) => shelfOf(db(t)),
 	isDuplicate: (error) =>
 		error instanceof DrizzleQueryError &&

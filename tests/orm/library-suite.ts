@@ -177,6 +177,18 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
 		);
 	},
 
+	'nor beside one of the second level, if that has its own client': async (shop, library) => {
+		if (!library.hasClientForEachLevel) return;
+		const isRejected = (error: Error) => /transaction was open/.test(`${error} ${error.cause}`);
+		await shop.tx((t) =>
+			library.shelf(t).transaction((first) =>
+				first.transaction(() =>
+					assert.rejects(async () => await first.addAuthor('beside', 'Ada'), isRejected),
+				),
+			),
+		);
+	},
+
 	'a read cannot write': async (shop, { shelf }) => {
 		const writing = shop.read((t) => shelf(t).addAuthor('reader', 'Ada'));
 		await assert.rejects(writing, causedBy('FLOTILLA_DATABASE_STATEMENT'));

@@ -29,6 +29,8 @@ export interface Shelf {
 }
 
 export interface Library {
+	/** Whether each level of nested transactions passes a new client, instead of setting a savepoint on the same one. */
+	readonly hasClientForEachLevel?: true;
 	shelf(t: Handle): Shelf;
 	/** Recognizes the violation of a primary key, as users of the library do. */
 	isDuplicate(error: unknown): boolean;

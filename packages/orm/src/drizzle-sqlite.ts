@@ -8,6 +8,7 @@ import { is } from 'drizzle-orm';
 import { BaseSQLiteDatabase, SQLiteAsyncDialect, SQLiteTable } from 'drizzle-orm/sqlite-core';
 import { type Binding, binding, checkDialect } from './binding.ts';
 import { Connection } from './connection.ts';
+import { withReservations } from './drizzle/nesting.ts';
 import { type DrizzleOptions, sharedParts } from './drizzle/options.ts';
 import { type SqliteRunResult, SqliteSession } from './drizzle/sqlite-session.ts';
 
@@ -33,6 +34,6 @@ export function bindDrizzle<Schema extends Record<string, unknown> = Record<stri
 	return binding((t) => {
 		checkDialect(t, 'sqlite', 'drizzle-sqlite');
 		const session = new SqliteSession(new Connection(t), { dialect, relations, logger });
-		return new BaseSQLiteDatabase('async', dialect, session as never, relations as never);
+		return withReservations(new BaseSQLiteDatabase('async', dialect, session as never, relations as never));
 	});
 }

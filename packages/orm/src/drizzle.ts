@@ -9,6 +9,7 @@ import { NodePgDatabase, NodePgSession } from 'drizzle-orm/node-postgres';
 import { PgDialect, PgTable } from 'drizzle-orm/pg-core';
 import { type Binding, binding, checkDialect } from './binding.ts';
 import { Connection } from './connection.ts';
+import { withReservations } from './drizzle/nesting.ts';
 import { type DrizzleOptions, sharedParts } from './drizzle/options.ts';
 import { PgPool } from './pg/pool.ts';
 
@@ -38,6 +39,6 @@ export function bindDrizzle<Schema extends Record<string, unknown> = Record<stri
 		// Drizzle calls only `query`, `connect` and `release`.
 		const pool = new PgPool(new Connection(t)) as never;
 		const session = new NodePgSession(pool, dialect, relations, { logger });
-		return new NodePgDatabase<Schema>(dialect, session as never, relations as never);
+		return withReservations(new NodePgDatabase<Schema>(dialect, session as never, relations as never));
 	});
 }

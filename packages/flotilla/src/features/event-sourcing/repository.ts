@@ -80,8 +80,8 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			await log.append(events);
 			if (last !== head) moveHead(session, last);
 			else if (isShared && head.version === 0) dropEmptyHead(session, stream);
-			for (const { event } of emitted.filter(({ type }) => type.erases)) {
-				await log.erase(event.orderingKey);
+			for (const erasure of emitted.filter(({ type }) => type.erases)) {
+				await log.erase(erasure);
 				replay = await this.#load(log.access, last);
 				state = replay.state();
 			}

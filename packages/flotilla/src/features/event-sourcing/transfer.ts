@@ -73,7 +73,8 @@ export async function importEvent(
 	const { name } = readEvent(model, event);
 	await log.append([event]);
 	moveHead(session, event);
-	if (model.events.get(name)?.erases) await log.erase(event.orderingKey);
+	const type = model.events.get(name);
+	if (type?.erases) await log.erase({ type, event });
 	return true;
 }
 

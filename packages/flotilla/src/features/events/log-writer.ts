@@ -106,9 +106,12 @@ export class LogWriter implements LogHandle {
 		};
 	}
 
-	async erase(person: string): Promise<void> {
+	/** Erases the person of an event with `erases`. A schema may have changed the id that it stores, such as to lower case. */
+	async erase({ type, event }: EmittedEvent): Promise<void> {
 		this.hasErased = true;
-		await erasePerson(this.access.session, person);
+		const stored = type.key === undefined ? event.orderingKey : JSON.parse(event.data)[type.key];
+		for (const person of new Set([event.orderingKey, stored]))
+			await erasePerson(this.access.session, person);
 	}
 
 	/** Appends concealed events. */
@@ -121,7 +124,7 @@ export class LogWriter implements LogHandle {
 		const events: LogEvent[] = [];
 		for (const one of emitted) {
 			events.push(one.type.personal === undefined ? one.event : await this.conceal(one));
-			if (one.type.erases) await this.erase(one.event.orderingKey);
+			if (one.type.erases) await this.erase(one);
 		}
 		await this.append(events);
 	}

@@ -87,6 +87,39 @@ test('a projection gets personal fields, and after an erasure no file keeps a by
 	assert.deepEqual(filesWithStreet(), []);
 });
 
+test('an erasure reaches a person whose id the schema normalizes', async () => {
+	const Member = z.object({ id: z.string().toLowerCase(), street: z.string().optional() });
+	const { commands, events } = People.definition;
+	const Members = contract('people', {
+		version: 1,
+		commands,
+		queries: { street: { output: z.string().nullable() } },
+		events: {
+			moved: { ...events.moved, data: Member },
+			forgotten: { ...events.forgotten, data: Member },
+		},
+	});
+	const members = service(Members, { migrations: [] }, ({ tx, events: log }) => ({
+		commands: {
+			move: (home) => tx((t) => t.emit.moved(home)),
+			forget: ({ id }) => tx((t) => t.emit.forgotten({ id })),
+		},
+		queries: {
+			async street() {
+				for await (const { data } of log({ from: 'start' })) return data.street ?? null;
+				return assert.fail('the log is empty');
+			},
+		},
+	}));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	await using fleet = await run(app('town', [members]), { dataDir: directory.path, logLevel: 'error' });
+	const client = fleet.client(Members);
+	await client.move({ id: 'Ada', street: 'The Strand' });
+	assert.equal(await client.street(), 'The Strand');
+	await client.forget({ id: 'Ada' });
+	assert.equal(await client.street(), null);
+});
+
 test('a projection of personal fields must handle their erasure', () => {
 	assert.throws(
 		() => projection('careless', { ...homes, on: { people: { moved } } }),

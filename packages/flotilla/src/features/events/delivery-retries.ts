@@ -19,7 +19,7 @@ export interface DeliveryRetries {
 /** Whether an error says nothing about the event: any other one would fail, too. */
 export function isOutage(error: unknown): boolean {
 	if (!isFlotillaError(error) || error.code === 'FLOTILLA_NOT_LISTENING') return false;
-	return errorTable[error.code].status === 503;
+	return errorTable[error.code].status === 503 && error.details.isOfOneSaga !== true;
 }
 
 /** The delay until an event is delivered again; `undefined` if it has failed. */

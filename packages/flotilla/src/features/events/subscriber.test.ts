@@ -159,3 +159,18 @@ test('spans and log lines carry the trace of the event and say how it went', asy
 	assert.equal(line?.outcome, 'exception');
 	assert.equal(line?.trace_id, traceparent.slice(3, 35));
 });
+
+test('two handlers for one event are rejected, because only one would get it', () => {
+	const [news, host] = [newsWith(Reported), nodeHost()];
+	const handlers = { announced: () => {} };
+	const subscribe = () =>
+		subscriptionsOf({
+			service: service(Reader, { needs: { a: news, b: news }, migrations: [] }, () => ({})),
+			implementation: { on: { a: handlers, b: handlers } },
+			unit: undefined,
+			host,
+			telemetry: new Telemetry(host),
+			logger: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
+		});
+	assert.throws(subscribe, /two handlers for news@1\/announced/);
+});

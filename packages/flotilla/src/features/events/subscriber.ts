@@ -61,6 +61,12 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 		const emitter = service.needs[need];
 		for (const [name, given] of Object.entries(handlers ?? {})) {
 			const type = emitter?.events.get(name) as EventType;
+			if (subscribed.has(type.address)) {
+				throw new FlotillaError(
+					'FLOTILLA_SERVICE_INVALID',
+					`The service '${service.contract.name}' has two handlers for ${type.address}, under different names in \`needs\`. Merge them.`,
+				);
+			}
 			const { handler, retry } = checked(service, type, given);
 			const activity = telemetry.activity({
 				name: `${service.contract.name} on ${type.address}`,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { app, contract, service } from 'flotilla';
 import { adminClient, SagasAdmin } from 'flotilla/admin';
 import { z } from 'zod';
 import { Replay } from './testing-replay.ts';
@@ -72,6 +73,33 @@ test('a wait until a deadline that has passed ends at once', async () => {
 		},
 	});
 	assert.equal(await saga.result(), 'late');
+});
+
+// https://github.com/apache/incubator-kie/issues/6946: the failure of a subflow left its parent stuck.
+test('a saga compensates when the saga of another service that it called was compensated', async () => {
+	await using replay = new Replay();
+	const Bank = contract('bank', { version: 1, commands: { debit: { idempotent: true, errors: { declined: z.object({}) } } } });
+	const Payments = contract('payments', { version: 1, commands: { pay: { timeoutMs: 60_000 } } });
+	const Trips = contract('trips', { version: 1, commands: { book: { timeoutMs: 60_000 } } });
+	const seat: string[] = [];
+	const services = [
+		service(Bank, () => ({ commands: { debit: (_, { errors }) => Promise.reject(errors.declined({})) } })),
+		service(Payments, { needs: { bank: Bank }, migrations: [] }, ({ saga, call }) => ({
+			commands: { pay: () => saga((s) => s.step('debit', () => call.bank.debit())) },
+		})),
+		service(Trips, { needs: { payments: Payments }, migrations: [] }, ({ saga, call }) => ({
+			commands: {
+				book: () =>
+					saga(async (s) => {
+						await s.step('hold', () => void seat.push('held'), { compensate: () => void seat.push('released') });
+						await s.step('pay', () => call.payments.pay());
+					}),
+			},
+		})),
+	];
+	const fleet = await replay.settled(replay.start(app('travel', services)));
+	await assert.rejects(replay.settled(fleet.client(Trips).book()), { code: 'FLOTILLA_SAGA_COMPENSATED' });
+	assert.deepEqual(seat, ['held', 'released']);
 });
 
 // https://github.com/Azure/durabletask/issues/509: an orchestration raced two events, worked, and continued as new. The

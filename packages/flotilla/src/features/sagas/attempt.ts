@@ -1,4 +1,4 @@
-import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
+import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
 import { errorText, stringOf } from '../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Timer } from '../../host/clock.ts';
@@ -236,7 +236,7 @@ export class Attempt {
 	}
 
 	/** Notes a declared error as the outcome of a step, unless the step may have taken effect. Throws any other one. */
-	#fail(step: string, error: unknown): void {
+	#fail(step: string, thrown: unknown): void {
 		const { effectsOf, limits } = this.#parts;
 		const { hasCalled, mayHaveEffect } = effectsOf(step);
 		const entry = this.#journal.find(step);
@@ -244,11 +244,14 @@ export class Attempt {
 		if (isBegun && mayHaveEffect && entry.value === '')
 			this.#journal.note({ ...entry, value: inDoubt });
 		// The one error that is final without being declared: the saga that the step has called left no effect.
-		const isUndone = isFlotillaError(error, 'FLOTILLA_SAGA_COMPENSATED') && !mayHaveEffect;
+		const isUndone = isFlotillaError(thrown, 'FLOTILLA_SAGA_COMPENSATED') && !mayHaveEffect;
 		if (isUndone && this.#parts.isCompensating) {
 			this.#journal.note({ step, state: 'compensated', value: '', isCompensable: false });
 			return;
 		}
+		const error = isUndone
+			? new DeclaredError(`the saga of the step '${step}'`, thrown.code, { reason: thrown.message })
+			: thrown;
 		if (!isDeclaredError(error)) throw error;
 		// If an earlier attempt left a call in doubt, only a repetition of that call can show whether it took effect.
 		if (mayHaveEffect || (isBegun && entry.value === inDoubt && !hasCalled))

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, service } from 'flotilla';
+import { app, contract, FlotillaError, service } from 'flotilla';
 import { adminClient, JobsAdmin, LanesAdmin } from 'flotilla/admin';
 import { type RunOptions, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
@@ -257,6 +257,17 @@ test('a job that is kept while it waits for a retry gets a new idempotency key',
 	await replay.settled(client.change());
 	await replay.until(() => keys.length === 2, 100);
 	assert.notEqual(keys[0], keys[1]);
+});
+
+test('a failure that must not be repeated says so without its cause, which stays in its process', async () => {
+	await using replay = new Replay();
+	const details = { mustNotRepeat: true };
+	const { fleet } = await start(replay, () => {
+		throw new FlotillaError('FLOTILLA_OUTPUT_INVALID', 'The bank has charged.', { details });
+	});
+	await assert.rejects(replay.settled(fleet.client(Work).perform({ name: 'charge' })), {
+		details: { operation: 'work@1/perform', ...details },
+	});
 });
 
 test("an operator's filter by key selects no job whose key only ends with it", async () => {

@@ -6,6 +6,7 @@ import { wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
 import { stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { mustNotRepeat } from '../errors/must-not-repeat.ts';
 import type { CallContext } from './call-context.ts';
 
 /**
@@ -66,7 +67,8 @@ function handlerFailed(call: CallContext, thrown: unknown): FlotillaError {
 	const { address } = call.operation;
 	return new FlotillaError('FLOTILLA_HANDLER_FAILED', `${address} failed.`, {
 		effect: effectSoFar(call, thrown),
-		details: { operation: address },
+		// A caller in another process gets the details, but not the cause.
+		details: { operation: address, ...(mustNotRepeat(thrown) && { mustNotRepeat: true }) },
 		cause: thrown,
 	});
 }

@@ -1,6 +1,6 @@
 import { isTooLarge } from '../database/byte-batches.ts';
-import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { mustNotRepeat } from '../errors/must-not-repeat.ts';
 import { nearest } from '../errors/nearest.ts';
 import { backoffMs } from '../host/backoff.ts';
 
@@ -121,9 +121,3 @@ export function storablePolicy(policy: RetryPolicy): RetryPolicy {
 	return { ...policy, maxAttempts: Number.MAX_SAFE_INTEGER };
 }
 
-/** An external API or a step of a saga has had an effect that nothing deduplicates, and would have it again. */
-function mustNotRepeat(error: unknown): boolean {
-	return withCauses(error).some(
-		(one) => isFlotillaError(one) && one.details.mustNotRepeat === true,
-	);
-}

@@ -20,7 +20,7 @@ import { runNonTransactional } from './non-transactional.ts';
 import { withoutComments } from './portable-sql.ts';
 import { inSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
-import { rejectCascadingRebuild } from './table-rebuild.ts';
+import { runWithoutCascades } from './table-rebuild.ts';
 
 interface Target {
 	readonly database: Database;
@@ -271,10 +271,7 @@ async function runScript(
 	waits: MigrationWaits,
 ): Promise<void> {
 	const script = scriptOf(step, database);
-	if (database.dialect === 'sqlite') {
-		await rejectCascadingRebuild(session, step.sql);
-		return session.script(script);
-	}
+	if (database.dialect === 'sqlite') return runWithoutCascades(session, script);
 	const run = () =>
 		session.script(step.owner === 'flotilla' ? script : `${script}\n;${checkingDeferred}`);
 	const { rows } = await session.query(

@@ -33,6 +33,9 @@ test('a table is not rebuilt if that would delete the rows of another', async ()
 			code: 'FLOTILLA_MIGRATION_FAILED',
 			message: /dropping 'authors' would delete or change rows of 'books'/,
 		});
+		const reviews =
+			'create table reviews (book integer references books (id) on delete cascade); insert into reviews values (1);';
+		await assert.rejects(run(TABLES, reviews + rebuild('books')), /change rows of 'reviews'/);
 		await run(TABLES, rebuild('books'));
 		const { rows } = await database.snapshot((session) => session.query(sql`select id from books`));
 		assert.equal(rows.length, 1);

@@ -20,6 +20,7 @@ import { runNonTransactional } from './non-transactional.ts';
 import { withoutComments } from './portable-sql.ts';
 import { inSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
+import { withLocalSettings } from './local-settings.ts';
 import { runWithoutCascades } from './table-rebuild.ts';
 
 interface Target {
@@ -273,7 +274,7 @@ async function runScript(
 	const script = scriptOf(step, database);
 	if (database.dialect === 'sqlite') return runWithoutCascades(session, script);
 	const run = () =>
-		session.script(step.owner === 'flotilla' ? script : `${script}\n;${checkingDeferred}`);
+		session.script(step.owner === 'flotilla' ? script : `${withLocalSettings(script)}\n;${checkingDeferred}`);
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
 	);

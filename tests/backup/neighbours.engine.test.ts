@@ -43,8 +43,13 @@ test('services that share a schema keep their rows in each layout', { skip }, as
 	assert.deepEqual(await inDatabase(things, apart, 'select 1', 'select max(id) from cats'), [[2]]);
 });
 
-test('a schema is missed although a service declares its name in another database', { skip }, async () => {
-	const [a, b] = [sharing({ a: filled('cats') }, { schema: 'own' }), sharing({ b: filled('dogs') })];
+test('a schema is missed although a service declares its name in another database', {
+	skip,
+}, async () => {
+	const [a, b] = [
+		sharing({ a: filled('cats') }, { schema: 'own' }),
+		sharing({ b: filled('dogs') }),
+	];
 	const things = app('things', [...a.services, ...b.services]);
 	const place = await places.onServer('database');
 	await migrateApp(things, place);

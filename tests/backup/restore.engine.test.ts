@@ -146,7 +146,9 @@ test('a restore sees an app that runs under another role', { skip }, async () =>
 	await assert.rejects(restore(first, file, { ...placeOf(name), overwrite: true }), /in use/);
 });
 
-test('no process starts on the source of a move, unless the move has failed', { skip }, async () => {
+test('no process starts on the source of a move, unless the move has failed', {
+	skip,
+}, async () => {
 	const source = await places.onServer();
 	await migrateApp(first, source);
 	const start = () => migrateApp(first, { ...source, dataDir: places.newPath() });
@@ -162,7 +164,11 @@ test('no process starts on the source of a move, unless the move has failed', { 
 
 test('a restore names a service that its snapshot lacks', async () => {
 	const added = service(contract('added', { version: 1 }), { migrations: [] }, () => ({}));
-	const { warnings } = await restore(app('club', [...first.services, added]), file, places.embedded());
+	const { warnings } = await restore(
+		app('club', [...first.services, added]),
+		file,
+		places.embedded(),
+	);
 	assert.match(warnings.join(), /lacks the service 'added'/);
 });
 

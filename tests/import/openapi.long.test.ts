@@ -225,8 +225,16 @@ test('a field of one direction is optional behind a reference too, and discrimin
 	const value = { barks: true };
 	for (const schema of [
 		{ $defs, required: ['secret'], properties: { secret, barks: {} } },
-		{ $defs, required: ['secret'], properties: { secret: { allOf: [secret, { minLength: 8 }] }, barks: {} } },
-		{ $defs, required: ['secret'], properties: { secret: { allOf: [secret], nullable: true }, barks: {} } },
+		{
+			$defs,
+			required: ['secret'],
+			properties: { secret: { allOf: [secret, { minLength: 8 }] }, barks: {} },
+		},
+		{
+			$defs,
+			required: ['secret'],
+			properties: { secret: { allOf: [secret], nullable: true }, barks: {} },
+		},
 		{ oneOf: [animal('cat', 'lives'), animal('dog', 'barks')] },
 	]) {
 		const { contract } = await importSchema(schema);

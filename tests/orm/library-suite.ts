@@ -181,11 +181,13 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
 		if (!library.hasClientForEachLevel) return;
 		const isRejected = (error: Error) => /transaction was open/.test(`${error} ${error.cause}`);
 		await shop.tx((t) =>
-			library.shelf(t).transaction((first) =>
-				first.transaction(() =>
-					assert.rejects(async () => await first.addAuthor('beside', 'Ada'), isRejected),
+			library
+				.shelf(t)
+				.transaction((first) =>
+					first.transaction(() =>
+						assert.rejects(async () => await first.addAuthor('beside', 'Ada'), isRejected),
+					),
 				),
-			),
 		);
 	},
 

@@ -78,12 +78,17 @@ test('a wait until a deadline that has passed ends at once', async () => {
 // https://github.com/apache/incubator-kie/issues/6946: the failure of a subflow left its parent stuck.
 test('a saga compensates when the saga of another service that it called was compensated', async () => {
 	await using replay = new Replay();
-	const Bank = contract('bank', { version: 1, commands: { debit: { idempotent: true, errors: { declined: z.object({}) } } } });
+	const Bank = contract('bank', {
+		version: 1,
+		commands: { debit: { idempotent: true, errors: { declined: z.object({}) } } },
+	});
 	const Payments = contract('payments', { version: 1, commands: { pay: { timeoutMs: 60_000 } } });
 	const Trips = contract('trips', { version: 1, commands: { book: { timeoutMs: 60_000 } } });
 	const seat: string[] = [];
 	const services = [
-		service(Bank, () => ({ commands: { debit: (_, { errors }) => Promise.reject(errors.declined({})) } })),
+		service(Bank, () => ({
+			commands: { debit: (_, { errors }) => Promise.reject(errors.declined({})) },
+		})),
 		service(Payments, { needs: { bank: Bank }, migrations: [] }, ({ saga, call }) => ({
 			commands: { pay: () => saga((s) => s.step('debit', () => call.bank.debit())) },
 		})),
@@ -91,14 +96,18 @@ test('a saga compensates when the saga of another service that it called was com
 			commands: {
 				book: () =>
 					saga(async (s) => {
-						await s.step('hold', () => void seat.push('held'), { compensate: () => void seat.push('released') });
+						await s.step('hold', () => void seat.push('held'), {
+							compensate: () => void seat.push('released'),
+						});
 						await s.step('pay', () => call.payments.pay());
 					}),
 			},
 		})),
 	];
 	const fleet = await replay.settled(replay.start(app('travel', services)));
-	await assert.rejects(replay.settled(fleet.client(Trips).book()), { code: 'FLOTILLA_SAGA_COMPENSATED' });
+	await assert.rejects(replay.settled(fleet.client(Trips).book()), {
+		code: 'FLOTILLA_SAGA_COMPENSATED',
+	});
 	assert.deepEqual(seat, ['held', 'released']);
 });
 

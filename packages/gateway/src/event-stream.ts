@@ -1,6 +1,6 @@
-import { streamHeaders } from './responses/stream-headers.ts';
 import type { LastingParts } from './handler-parts.ts';
 import type { RequestContext } from './request-context.ts';
+import { streamHeaders } from './responses/stream-headers.ts';
 import { withTimeout } from './with-timeout.ts';
 
 /** How a protocol writes a streaming result. */

@@ -34,6 +34,8 @@ export function bindDrizzle<Schema extends Record<string, unknown> = Record<stri
 	return binding((t) => {
 		checkDialect(t, 'sqlite', 'drizzle-sqlite');
 		const session = new SqliteSession(new Connection(t), { dialect, relations, logger });
-		return withReservations(new BaseSQLiteDatabase('async', dialect, session as never, relations as never));
+		return withReservations(
+			new BaseSQLiteDatabase('async', dialect, session as never, relations as never),
+		);
 	});
 }

@@ -39,6 +39,8 @@ export function bindDrizzle<Schema extends Record<string, unknown> = Record<stri
 		// Drizzle calls only `query`, `connect` and `release`.
 		const pool = new PgPool(new Connection(t)) as never;
 		const session = new NodePgSession(pool, dialect, relations, { logger });
-		return withReservations(new NodePgDatabase<Schema>(dialect, session as never, relations as never));
+		return withReservations(
+			new NodePgDatabase<Schema>(dialect, session as never, relations as never),
+		);
 	});
 }

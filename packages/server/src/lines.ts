@@ -7,7 +7,7 @@
  */
 export async function* byteLinesOf(
 	chunks: AsyncIterable<Buffer>,
-	maxBytes = Infinity,
+	maxBytes: number = Infinity,
 ): AsyncIterable<Buffer> {
 	const parts: Buffer[] = [];
 	let bytes = 0;

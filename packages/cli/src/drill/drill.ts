@@ -92,7 +92,7 @@ export async function drill(
 	}
 }
 
-/** A fault would miss a process that has ended, or hit another program that has got its id. */
+/** A fault would miss a process that has ended, or hit another process that has got its id. */
 async function requireRunning({ processId, data }: FleetProcess, service: string): Promise<void> {
 	const running = await processesOf(service, data).catch(() => []);
 	if (running.some((one) => one.processId === processId)) return;

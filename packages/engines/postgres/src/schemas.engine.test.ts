@@ -152,10 +152,12 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 				SELECT pg_catalog.set_config('search_path', '', false);
 				CREATE SCHEMA "notes";
 				CREATE TABLE notes.notes (text text);`;
+			const isReset = `do $$ begin assert current_setting('app.bypass', true) is distinct from 'on'; end $$`;
 			const migrations = [
 				{ name: '1', sql: dump },
-				{ name: '2', sql: `do $$ begin assert current_setting('app.bypass', true) is distinct from 'on'; end $$; create table tags (name text)` },
+				{ name: '2', sql: 'create table tags (name text)' },
 				{ name: '3', sql: 'create table if not exists later (name text)', transaction: false },
+				{ name: '4', sql: isReset },
 			];
 			const own = notes('notes', migrations, { ...POSTGRES, schema: 'notes' });
 			const databases = postgres({ url, layout: 'schema' });

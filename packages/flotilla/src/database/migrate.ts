@@ -5,6 +5,7 @@ import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/databa
 import { defaultLimits } from '../limits.ts';
 import { blockingMarks } from './blocking-marks.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
+import { withLocalSettings } from './local-settings.ts';
 import { withColumnsMerged } from './merged-columns.ts';
 import {
 	examine,
@@ -20,7 +21,6 @@ import { runNonTransactional } from './non-transactional.ts';
 import { withoutComments } from './portable-sql.ts';
 import { inSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
-import { withLocalSettings } from './local-settings.ts';
 import { runWithoutCascades } from './table-rebuild.ts';
 
 interface Target {
@@ -274,7 +274,9 @@ async function runScript(
 	const script = scriptOf(step, database);
 	if (database.dialect === 'sqlite') return runWithoutCascades(session, script);
 	const run = () =>
-		session.script(step.owner === 'flotilla' ? script : `${withLocalSettings(script)}\n;${checkingDeferred}`);
+		session.script(
+			step.owner === 'flotilla' ? script : `${withLocalSettings(script)}\n;${checkingDeferred}`,
+		);
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
 	);

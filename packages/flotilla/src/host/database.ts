@@ -264,7 +264,15 @@ export interface BatchKind<Row = unknown> {
  * cannot store them: integers beyond 2^53 - 1 (pass those as text), numbers that are not finite, text with U+0000 or a
  * lone surrogate.
  */
-export type SqlValue = null | string | number | boolean | Uint8Array | SqlInteger | SqlJson | SqlArray;
+export type SqlValue =
+	| null
+	| string
+	| number
+	| boolean
+	| Uint8Array
+	| SqlInteger
+	| SqlJson
+	| SqlArray;
 
 /** A parameter for an integer of 64 bits, as its digits. SQLite would compare a plain string as text. */
 export interface SqlInteger {

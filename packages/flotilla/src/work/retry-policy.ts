@@ -120,4 +120,3 @@ export function storablePolicy(policy: RetryPolicy): RetryPolicy {
 	if (policy.maxAttempts !== Infinity) return policy;
 	return { ...policy, maxAttempts: Number.MAX_SAFE_INTEGER };
 }
-

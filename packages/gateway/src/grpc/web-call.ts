@@ -1,8 +1,8 @@
-import { streamHeaders } from '../responses/stream-headers.ts';
 import { unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, framed, type GrpcStatus, onlyFrame } from '@flotilla/http/grpc';
 import type { LastingParts } from '../handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from '../request-context.ts';
+import { streamHeaders } from '../responses/stream-headers.ts';
 import { connectErrorOf } from './problem-status.ts';
 import { decompressed } from './request-message.ts';
 import { fromBase64, type WebProtocol } from './web-protocols.ts';

@@ -81,7 +81,7 @@ function negotiateCoding(
 	if (json.length < SMALLEST_COMPRESSED_BYTES) return undefined;
 	headers.vary =
 		headers.vary === undefined ? 'accept-encoding' : `${headers.vary}, accept-encoding`;
-	// The size would tell whether a guess in the request matches a secret in the response (BREACH).
+	// The size would reveal whether a guess in the request matches a secret in the response (BREACH).
 	if (context.mayBeForged) return undefined;
 	return contentCodingFor(context.request.headers['accept-encoding']);
 }

@@ -57,7 +57,9 @@ function failureOf(thrown: unknown): Failure {
 	if (!isUpstreamFailure(error)) return error;
 	const code = error.effect === 'none' ? 'FLOTILLA_UNAVAILABLE' : 'FLOTILLA_CONNECTION_LOST';
 	const { remedy } = errorTable.FLOTILLA_UPSTREAM_FAILED;
-	const message = error.message.replace(error.code, code).replace(errorTable[error.code].remedy, remedy);
+	const message = error.message
+		.replace(error.code, code)
+		.replace(errorTable[error.code].remedy, remedy);
 	return { code, message, effect: error.effect };
 }
 

@@ -8,7 +8,7 @@ interface Client {
 
 /**
  * Makes each level of nested transactions reserve the connection, as the session does for the first. Drizzle would set a
- * savepoint on the same session, and its rollback would also undo what the outer client has written meanwhile.
+ * savepoint on the same session, and its rollback would also undo what the outer client has written in the meantime.
  */
 export function withReservations<Given extends object>(given: Given): Given {
 	const client = given as unknown as Client;

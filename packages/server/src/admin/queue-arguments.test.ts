@@ -5,7 +5,10 @@ import { serviceWith } from './queue-arguments.ts';
 
 test('an id chooses no service while another one may have it too', async () => {
 	const showing = (isComplete: boolean) => {
-		const page: Partial<AdminPage<{ service: string }>> = { items: [{ service: 'billing' }], isComplete };
+		const page: Partial<AdminPage<{ service: string }>> = {
+			items: [{ service: 'billing' }],
+			isComplete,
+		};
 		return { show: async () => page as AdminPage<{ service: string }> };
 	};
 	assert.equal(await serviceWith(showing(true), 'order-17', undefined), 'billing');

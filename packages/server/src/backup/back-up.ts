@@ -76,7 +76,10 @@ export async function writeSource(
 }
 
 /** @throws {FlotillaError} The database has never been migrated, or has a mark. */
-export async function migrationsOf(service: string, reader: TableReader): Promise<ServiceHead['migrations']> {
+export async function migrationsOf(
+	service: string,
+	reader: TableReader,
+): Promise<ServiceHead['migrations']> {
 	const migrations = (await recordsOf(reader, 'flotilla_migrations')).map((row) => ({
 		owner: String(row.owner),
 		name: String(row.name),
@@ -137,7 +140,11 @@ async function omissionsOf(
 		if (await reader.hasLargeObjects()) omitted.push('the large objects of PostgreSQL');
 		// Another service may copy them, but only if it shares the database.
 		const others = (await reader.otherTables()).filter(({ id }) => !copied.has(id));
-		omitted.push(...others.map(({ schema }) => `the schema '${schema}', which no service of its database declares`));
+		omitted.push(
+			...others.map(
+				({ schema }) => `the schema '${schema}', which no service of its database declares`,
+			),
+		);
 	}
 	return [...new Set(omitted)].map((one) => `The snapshot lacks ${one}.`);
 }

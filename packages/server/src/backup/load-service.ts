@@ -4,7 +4,13 @@ import { creationScripts, type Projection } from 'flotilla/projections';
 import { fail } from './options.ts';
 import { RowDigest } from './row-digest.ts';
 import type { Row, Sequence, ServiceHead, Table } from './snapshot/format.ts';
-import { type Generation, isOfGeneration, namesake, replacedTables, targetFor } from './table-match.ts';
+import {
+	type Generation,
+	isOfGeneration,
+	namesake,
+	replacedTables,
+	targetFor,
+} from './table-match.ts';
 import { literal, quoted, recordsOf, type TableWriter } from './tables.ts';
 
 export interface Load {
@@ -38,7 +44,9 @@ export async function loadService(writer: TableWriter, load: Load): Promise<void
 		);
 	}
 	await writer.advance(
-		head.sequences.filter(({ table }) => !skipped.includes(`${head.name}.${table}`)).map((sequence) => respelled(sequence, targets)),
+		head.sequences
+			.filter(({ table }) => !skipped.includes(`${head.name}.${table}`))
+			.map((sequence) => respelled(sequence, targets)),
 		targets,
 	);
 	if (writer.dialect === 'sqlite') await numberPendingEvents(writer, targets);

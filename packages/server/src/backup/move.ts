@@ -162,7 +162,7 @@ async function lockDatabases(
 			await using opened = new AsyncDisposableStack();
 			const source = await openSource(app, options, opened);
 			for (const [name, reader] of source.readers) await migrationsOf(name, reader);
-			// The copy would lack what a process writes that starts meanwhile. The readers do not see the marks.
+			// The copy would lack what a process writes that starts in the meantime. The readers do not see the marks.
 			await writeFile(switching, origin, { flush: true });
 			undo.defer(() => unmark(onServer, switching));
 			for (const database of onServer) await markAsMoved(database);

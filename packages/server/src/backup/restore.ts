@@ -133,7 +133,11 @@ async function restoreDatabases(
 		serve: head.services.map(({ name }) => name),
 	});
 	await restored.record();
-	const warnings = [...head.warnings, ...absentServices(app, head), ...keptJournals(head, journals)];
+	const warnings = [
+		...head.warnings,
+		...absentServices(app, head),
+		...keptJournals(head, journals),
+	];
 	return resultOf({ ...head, warnings });
 }
 

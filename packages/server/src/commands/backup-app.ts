@@ -205,7 +205,8 @@ async function report<Result extends CopyResult>(
 
 function messageOf(error: unknown): string {
 	// The work has failed, and then its cleanup.
-	if (error instanceof SuppressedError) return `${messageOf(error.suppressed)}\n${messageOf(error.error)}`;
+	if (error instanceof SuppressedError)
+		return `${messageOf(error.suppressed)}\n${messageOf(error.error)}`;
 	return error instanceof Error
 		? error.message
 		: `It was stopped by ${error}. The source of the copy is unchanged.`;

@@ -31,7 +31,11 @@ export async function cancelJob(
  * Whether a job with the key will start after this transaction, and so see its changes. It takes over the idempotency key of
  * the dropped job: an earlier attempt may have committed, and a retry with its key would only repeat that response.
  */
-export async function keepJob(session: SqlSession, jobKey: string, idempotencyKey: string): Promise<boolean> {
+export async function keepJob(
+	session: SqlSession,
+	jobKey: string,
+	idempotencyKey: string,
+): Promise<boolean> {
 	const { changes } = await session.query(sql`
 		update flotilla_jobs set idempotency_key = case when schedule is null then ${idempotencyKey} else idempotency_key end
 		where job_key = ${jobKey} and state not in ('parked', ${storedRejected})

@@ -112,7 +112,10 @@ test('an erasure reaches a person whose id the schema normalizes', async () => {
 		},
 	}));
 	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
-	await using fleet = await run(app('town', [members]), { dataDir: directory.path, logLevel: 'error' });
+	await using fleet = await run(app('town', [members]), {
+		dataDir: directory.path,
+		logLevel: 'error',
+	});
 	const client = fleet.client(Members);
 	await client.move({ id: 'Ada', street: 'The Strand' });
 	assert.equal(await client.street(), 'The Strand');

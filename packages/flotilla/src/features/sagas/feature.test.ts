@@ -406,7 +406,10 @@ test('a saga has a limited number of signals', async () => {
 	const next = world.trips().book({ id: 'bob' });
 	const first = id;
 	await world.during(until(() => id !== first));
-	await assert.rejects(notify([...others, 'end', 'one more']), { code: 'FLOTILLA_OVERLOADED', details: { isOfOneSaga: true } });
+	await assert.rejects(notify([...others, 'end', 'one more']), {
+		code: 'FLOTILLA_OVERLOADED',
+		details: { isOfOneSaga: true },
+	});
 	await notify(['end']);
 	await world.during(next);
 });

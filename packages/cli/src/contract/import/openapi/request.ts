@@ -100,7 +100,10 @@ function readBody(
 	for (const [name, encoding] of Object.entries((form && content[FORM]?.encoding) || {})) {
 		const { style = 'form', explode } = encoding ?? {};
 		if (style !== 'form' || explode === false)
-			notes.add(`${place}.${name}`, 'The `encoding` of a form is ignored, so a list is `name=a&name=b`');
+			notes.add(
+				`${place}.${name}`,
+				'The `encoding` of a form is ignored, so a list is `name=a&name=b`',
+			);
 	}
 	for (const one of types) {
 		if (!/^application\/json\s*(?:;|$)|^\*\/\*$/.test(one) && !(form && one === FORM))

@@ -1,6 +1,12 @@
 import type { TokenSource } from 'flotilla';
 import { capitalized } from 'flotilla/gateway';
-import { type OpenApi, type Route, resolved, type SecurityScheme, type Source } from './document.ts';
+import {
+	type OpenApi,
+	type Route,
+	resolved,
+	type SecurityScheme,
+	type Source,
+} from './document.ts';
 
 /** The scope for an operation that needs credentials, but names no scope. */
 const ANY_USER = 'user';
@@ -17,7 +23,8 @@ export function authOf(
 	if (scopes.length > 1 || alternatives.some((one) => Object.keys(one).length > 1))
 		notes.add(place, 'A service checks only one credential, and only the first of several scopes');
 	if (!lacksScope(alternatives)) {
-		if (hasKindsOfCallers) notes.add(place, 'Only the scope is checked, not the security scheme that grants it');
+		if (hasKindsOfCallers)
+			notes.add(place, 'Only the scope is checked, not the security scheme that grants it');
 		return scopes[0];
 	}
 	// The verifier gets a token without its scheme. With one scope for all, that of a user would open what needs an admin's key.
@@ -54,7 +61,9 @@ function lacksScope(alternatives: Alternatives): boolean {
 
 /** Such as `scheme:adminKey`, `scheme:app+key` for both, and `scheme:cookie|token` for either. */
 function scopeOfSchemes(alternatives: Alternatives): string {
-	const names = alternatives.map((one) => Object.keys(one).toSorted().map(encodeURIComponent).join('+'));
+	const names = alternatives.map((one) =>
+		Object.keys(one).toSorted().map(encodeURIComponent).join('+'),
+	);
 	return `scheme:${names.toSorted().join('|')}`;
 }
 
@@ -84,7 +93,10 @@ export function credentialsOf(
 	});
 	const distinct = [...new Map(sources.map((source) => [JSON.stringify(source), source])).values()];
 	if (distinct.length > 1)
-		notes.add('`credentials`', 'Calls send their token only in the first place. Use `headers` for others');
+		notes.add(
+			'`credentials`',
+			'Calls send their token only in the first place. Use `headers` for others',
+		);
 	return distinct;
 }
 

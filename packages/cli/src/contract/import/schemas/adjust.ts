@@ -54,7 +54,11 @@ export function adjustSchemas(
 }
 
 /** One schema may serve both directions, so a field of only one becomes optional. */
-function relaxOneWayFields(operations: readonly ImportedOperation[], definitions: Definitions, notes: Notes): void {
+function relaxOneWayFields(
+	operations: readonly ImportedOperation[],
+	definitions: Definitions,
+	notes: Notes,
+): void {
 	for (const [side, flag] of [
 		['input', 'readOnly'],
 		['output', 'writeOnly'],
@@ -63,8 +67,8 @@ function relaxOneWayFields(operations: readonly ImportedOperation[], definitions
 			operations.map((one) => one[side] ?? {}),
 			definitions,
 		)) {
-			const flagged = Object.keys(node.properties ?? {}).filter(
-				(name) => hasFlag(node.properties?.[name] ?? {}, flag, definitions),
+			const flagged = Object.keys(node.properties ?? {}).filter((name) =>
+				hasFlag(node.properties?.[name] ?? {}, flag, definitions),
 			);
 			for (const name of flagged)
 				notes.add(

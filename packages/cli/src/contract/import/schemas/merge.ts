@@ -47,9 +47,15 @@ function* partsOf(schema: JsonSchema, merging: Merging, seen: Set<unknown>): Ite
 	yield ((oneOf ?? anyOf ?? []) as readonly JsonSchema[]).some(isHeir) ? base : own;
 }
 
-function both(keyword: string, left: unknown, right: unknown, { note, intersect }: Merging): unknown {
+function both(
+	keyword: string,
+	left: unknown,
+	right: unknown,
+	{ note, intersect }: Merging,
+): unknown {
 	if (isDeepStrictEqual(left, right)) return left;
-	if (keyword === 'properties') return bothProperties(left as JsonSchema, right as JsonSchema, intersect);
+	if (keyword === 'properties')
+		return bothProperties(left as JsonSchema, right as JsonSchema, intersect);
 	if (keyword === 'required') return [left, right].flat();
 	if (keyword === 'items') return intersect(left, right);
 	if (keyword === 'oneOf' || keyword === 'anyOf') {
@@ -71,7 +77,11 @@ function both(keyword: string, left: unknown, right: unknown, { note, intersect 
 	return right;
 }
 
-function bothProperties(left: JsonSchema, right: JsonSchema, intersect: Merging['intersect']): JsonSchema {
+function bothProperties(
+	left: JsonSchema,
+	right: JsonSchema,
+	intersect: Merging['intersect'],
+): JsonSchema {
 	const shared = Object.keys(right).filter(
 		(name) => Object.hasOwn(left, name) && !isDeepStrictEqual(left[name], right[name]),
 	);

@@ -2,7 +2,14 @@ import { UsageError } from '@flotilla/server/cli';
 import { type JsonSchema, resolveReference } from 'flotilla/gateway';
 import { Names } from '../names.ts';
 import type { Notes } from '../notes.ts';
-import { boundsOf, hasRules, impliedType, listsAllFields, rulesOf, uncheckedKeywords } from './keywords.ts';
+import {
+	boundsOf,
+	hasRules,
+	impliedType,
+	listsAllFields,
+	rulesOf,
+	uncheckedKeywords,
+} from './keywords.ts';
 import { merged } from './merge.ts';
 import { boundRules, checkConstants, stringRules } from './scalar-rules.ts';
 import { alternativesOf, referenceTo, type SchemaNode, unionOf } from './schema-node.ts';

@@ -154,12 +154,21 @@ test('no process starts on the source of a move, unless the move has failed', {
 	const start = () => migrateApp(first, { ...source, dataDir: places.newPath() });
 	await assert.rejects(move(first, { ...source, to: 'embedded', ...interrupted('restoring') }));
 	await start();
-	let early: Promise<void> | undefined;
+	const { databases } = await places.onServer();
+	let state: 'preparing' | 'copying' | 'tried' = 'preparing';
 	const onProgress = () => {
-		early ??= assert.rejects(start(), /was moved/);
+		if (state === 'preparing') state = 'copying';
 	};
-	await move(first, { ...source, to: 'embedded', onProgress });
-	await (early ?? assert.fail('no progress'));
+	// The target is opened between the backup and the restore.
+	const open: typeof databases.open = async (...args) => {
+		if (state === 'copying') {
+			state = 'tried';
+			await assert.rejects(start(), /was moved/);
+		}
+		return databases.open(...args);
+	};
+	await move(first, { ...source, to: { ...databases, open }, onProgress });
+	assert.equal(state, 'tried');
 });
 
 test('a restore names a service that its snapshot lacks', async () => {

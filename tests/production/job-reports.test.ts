@@ -251,9 +251,11 @@ test('a job that is kept while it waits for a retry gets a new idempotency key',
 			},
 		},
 	}));
-	const client = (await replay.start(app('index', [index]))).client(Index);
+	const fleet = await replay.start(app('index', [index]));
+	const [client, admin] = [fleet.client(Index), adminClient(JobsAdmin, fleet)];
 	await replay.settled(client.change());
-	await replay.until(() => replay.logged('a job failed and will be retried').length > 0);
+	while ((await replay.settled(admin.list({ state: 'retrying' }))).items.length === 0)
+		replay.clock.advance(10);
 	await replay.settled(client.change());
 	await replay.until(() => keys.length === 2, 100);
 	assert.notEqual(keys[0], keys[1]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { app, contract, type Migration, type Service, service } from 'flotilla';
 import type { DatabaseDeclaration, Databases } from 'flotilla/engine';
-import { migrateApp, run } from 'flotilla/run';
+import { migrateApp, openAppDatabases, run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
@@ -138,6 +138,22 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 		assert.equal(await add(databases, third('other')), 1, 'a mere check binds no schema');
 	});
 
+	test('leaves no parameter of a migration in its connection', async () => {
+		await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-schemas-'));
+		const own = notes('notes', [{ name: '1', sql: "set app.bypass = 'on'" }], POSTGRES);
+		const databases = postgres({ url: await existingDatabase(), layout: 'schema' });
+		await using opened = await openAppDatabases(app('desk', [own.implementation]), {
+			dataDir: directory.path,
+			databases,
+		});
+		await opened.migrate(opened.plans);
+		const { database } = opened.plans[0] ?? assert.fail();
+		const strings = ["select current_setting('app.bypass', true) as bypass"];
+		const { rows } = await database.exclusive((session) => session.query({ strings, values: [] }));
+		// A connection that has never seen the parameter has null.
+		assert.equal(rows[0]?.bypass, '');
+	});
+
 	for (const isPooled of [false, true]) {
 		const title = `migrates its own schema with the output of pg_dump${isPooled ? ', behind a pooler' : ''}`;
 		test(title, { skip: isPooled && withoutPooler }, async () => {
@@ -148,16 +164,13 @@ describe('a service that declares PostgreSQL', { skip: server === '' }, () => {
 			const url = pooler?.url ?? direct;
 			const dump = `
 				SET row_security = off;
-				SET app.bypass = 'on';
 				SELECT pg_catalog.set_config('search_path', '', false);
 				CREATE SCHEMA "notes";
 				CREATE TABLE notes.notes (text text);`;
-			const isReset = `do $$ begin assert current_setting('app.bypass', true) is distinct from 'on'; end $$`;
 			const migrations = [
 				{ name: '1', sql: dump },
 				{ name: '2', sql: 'create table tags (name text)' },
 				{ name: '3', sql: 'create table if not exists later (name text)', transaction: false },
-				{ name: '4', sql: isReset },
 			];
 			const own = notes('notes', migrations, { ...POSTGRES, schema: 'notes' });
 			const databases = postgres({ url, layout: 'schema' });

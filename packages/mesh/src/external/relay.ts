@@ -2,7 +2,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { ambiguityOf, type HeaderFields, malformed, malformedHead } from '@flotilla/http';
 import { type ForwarderOptions, isUpstreamFailure } from '@flotilla/http/proxy';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
-import { type Clock, transportLimits } from 'flotilla/engine';
+import { bareMessage, type Clock, transportLimits } from 'flotilla/engine';
 import { meshLimits } from '../limits.ts';
 
 /** The header that identifies the calling service to an app. */
@@ -57,10 +57,7 @@ function failureOf(thrown: unknown): Failure {
 	if (!isUpstreamFailure(error)) return error;
 	const code = error.effect === 'none' ? 'FLOTILLA_UNAVAILABLE' : 'FLOTILLA_CONNECTION_LOST';
 	const { remedy } = errorTable.FLOTILLA_UPSTREAM_FAILED;
-	const message = error.message
-		.replace(error.code, code)
-		.replace(errorTable[error.code].remedy, remedy);
-	return { code, message, effect: error.effect };
+	return { code, message: `${code}: ${bareMessage(error)} ${remedy}`, effect: error.effect };
 }
 
 function sendProblem(response: ServerResponse, { code, message, effect }: Failure): void {

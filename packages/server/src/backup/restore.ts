@@ -1,7 +1,8 @@
 import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { type App, errorTable, FlotillaError } from 'flotilla';
+import { type App, FlotillaError, isFlotillaError } from 'flotilla';
+import { bareMessage } from 'flotilla/engine';
 import { type AppDatabases, findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
 import { journalPath } from './crdt-files.ts';
 import { GroupTarget } from './group/group-target.ts';
@@ -150,10 +151,9 @@ function absentServices({ services }: App, head: Head): readonly string[] {
 }
 
 function incomplete(cause: Error | undefined): never {
-	// The new error adds the code and the remedy again.
-	const reason = String(cause?.message ?? cause)
-		.replace(/^FLOTILLA_BACKUP_FAILED: /, '')
-		.replace(` ${errorTable.FLOTILLA_BACKUP_FAILED.remedy}`, '');
+	const reason = isFlotillaError(cause, 'FLOTILLA_BACKUP_FAILED')
+		? bareMessage(cause)
+		: String(cause?.message ?? cause);
 	const message = `The restore is incomplete. Earlier data of its target may be lost, and the app does not start there until a restore succeeds: ${reason}`;
 	throw new FlotillaError('FLOTILLA_BACKUP_FAILED', message, { effect: 'unknown', cause });
 }

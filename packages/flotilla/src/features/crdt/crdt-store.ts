@@ -149,6 +149,7 @@ export class CrdtStore implements CrdtReplica {
 		throw new FlotillaError(
 			'FLOTILLA_CRDT_FULL',
 			`${this.#subjectOf(path)} was not changed: ${reason}.`,
+			{ details: { isOfOneItem: isTooLarge } },
 		);
 	}
 

@@ -123,7 +123,10 @@ test('a write beyond the limit of its value, or of its service, changes nothing'
 	await using all = await boards();
 	const { notes } = await all.start('a');
 	const long = 'x'.repeat(crdtLimits.valueBytes - 200);
-	await assert.rejects(notes.at('a').set(`${long}${'é'.repeat(100)}`), full);
+	await assert.rejects(notes.at('a').set(`${long}${'é'.repeat(100)}`), {
+		...full,
+		details: { isOfOneItem: true },
+	});
 	assert.deepEqual(notes.keys(), []);
 	const keys = Array.from({ length: 5_000 }, (_, key) => `${key}`);
 	const [last = '', ...others] = keys

@@ -1,5 +1,6 @@
 import { errorTable } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { isOfOneItem } from '../../errors/one-item.ts';
 import type { Limits } from '../../limits.ts';
 import {
 	crashDelayMs,
@@ -19,7 +20,7 @@ export interface DeliveryRetries {
 /** Whether an error says nothing about the event: any other one would fail, too. */
 export function isOutage(error: unknown): boolean {
 	if (!isFlotillaError(error) || error.code === 'FLOTILLA_NOT_LISTENING') return false;
-	return errorTable[error.code].status === 503 && error.details.isOfOneSaga !== true;
+	return errorTable[error.code].status === 503 && !isOfOneItem(error);
 }
 
 /** The delay until an event is delivered again; `undefined` if it has failed. */

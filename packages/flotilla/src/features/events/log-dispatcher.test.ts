@@ -112,7 +112,7 @@ test('a subscriber that is unavailable for a long time gets its events in order,
 
 test('a saga that takes no more signals is no outage: its key is parked, and the cursor passes', async () => {
 	await using world = await openWorld({ isHasty: true });
-	const details = { isOfOneSaga: true };
+	const details = { isOfOneItem: true };
 	await world.start(() =>
 		Promise.reject(new FlotillaError('FLOTILLA_OVERLOADED', 'It is full.', { details })),
 	);

@@ -408,7 +408,7 @@ test('a saga has a limited number of signals', async () => {
 	await world.during(until(() => id !== first));
 	await assert.rejects(notify([...others, 'end', 'one more']), {
 		code: 'FLOTILLA_OVERLOADED',
-		details: { isOfOneSaga: true },
+		details: { isOfOneItem: true },
 	});
 	await notify(['end']);
 	await world.during(next);

@@ -1,6 +1,7 @@
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { errorTable, isErrorCode } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { isOfOneItem } from '../../errors/one-item.ts';
 
 /** Where something is unavailable or busy: in the app, or in whatever else a step has asked. */
 export type Outage = 'platform' | 'external';
@@ -17,6 +18,7 @@ const causesMax = 5;
 export function outageOf(error: unknown): Outage | undefined {
 	if (isDeclaredError(error)) return undefined;
 	if (isFlotillaError(error)) {
+		if (isOfOneItem(error)) return undefined;
 		if (error.details.isStepTimeout === true) return 'external';
 		if (error.code === 'FLOTILLA_EXTERNAL_FAILED') return 'external';
 		const isBusy = isErrorCode(error.code) && busyStatuses.includes(errorTable[error.code].status);

@@ -51,6 +51,20 @@ test('a bug fails a saga when its attempts are used up, and an unavailable servi
 	assert.equal(attempts, 1_000);
 });
 
+test('a limit of one saga or CRDT is no outage, so it counts against the attempts', () => {
+	const details = { isOfOneItem: true };
+	for (const code of ['FLOTILLA_OVERLOADED', 'FLOTILLA_CRDT_FULL'] as const) {
+		const error = new FlotillaError(code, 'It is full.', { details });
+		const retry = { maxAttempts: 3 };
+		assert.equal(decideOften(fresh, { type: 'failed', error, retry }).attempts, 3);
+	}
+});
+
+test('a step that has called a terminated saga fails at once', () => {
+	const error = new FlotillaError('FLOTILLA_SAGA_TERMINATED', 'An operator has decided so.');
+	assert.equal(decide(fresh, new Journal(), { type: 'failed', error }).next, 'fail');
+});
+
 test('a server outside that is unreachable or busy counts only against a given maxAttempts', () => {
 	const errors = [
 		new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } }),

@@ -38,7 +38,7 @@ export async function signalSaga(
 			select count(*) as waiting from flotilla_saga_signals where saga = ${id}`);
 		if (Number(rows[0]?.waiting) >= sagaLimits.queuedSignals) {
 			const message = `The signal '${name}' was rejected: the saga ${id} has ${sagaLimits.queuedSignals} signals that it has not taken.`;
-			throw new FlotillaError('FLOTILLA_OVERLOADED', message, { details: { isOfOneSaga: true } });
+			throw new FlotillaError('FLOTILLA_OVERLOADED', message, { details: { isOfOneItem: true } });
 		}
 	}
 	await insertSignal(session, signal, now);

@@ -48,6 +48,7 @@ export interface HttpCallOptions extends CallOptions {
 
 /** Sends the calls of a client to a gateway. */
 export class Gateway implements Invoker<HttpCallOptions> {
+	readonly #operations: readonly Operation[];
 	readonly #web: Web;
 	readonly #baseUrl: string;
 	readonly #token: HttpClientOptions['token'];
@@ -55,7 +56,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 	readonly #attemptsMax: number;
 
 	/** @throws {TypeError} `baseUrl` is missing or invalid, or `attemptsMax` is out of range. */
-	constructor(options: HttpClientOptions, web: Web) {
+	constructor(operations: readonly Operation[], options: HttpClientOptions, web: Web) {
 		const { baseUrl = web.origin, attemptsMax = 3, token, fetch = web.fetch } = options;
 		if (baseUrl === undefined) throw new TypeError('httpClient() needs a baseUrl outside a page.');
 		if (!/^https?:\/\/[^?#]+$/.test(baseUrl) || !URL.canParse(baseUrl)) {
@@ -64,6 +65,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		if (!(Number.isInteger(attemptsMax) && attemptsMax >= 1 && attemptsMax <= 10)) {
 			throw new TypeError(`attemptsMax is ${attemptsMax}, but must be 1 to 10.`);
 		}
+		this.#operations = operations;
 		this.#web = web;
 		this.#baseUrl = baseUrl.replace(/\/+$/, '');
 		this.#token = token;
@@ -118,7 +120,8 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		read: (response: Response) => T | Promise<T>,
 	): Promise<T> {
 		const { operation, signal } = call;
-		const request = httpRequestOf(operation, operation.http as HttpOperation, input);
+		const http = operation.http as HttpOperation;
+		const request = httpRequestOf(operation, http, input, this.#operations);
 		const headers = await this.#headersOf(call, request, options);
 		const { method, body } = request;
 		// Following a redirect could turn a command into a query, or return a login page.

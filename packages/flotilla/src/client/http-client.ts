@@ -46,7 +46,7 @@ export function httpClient<C extends Contract>(
 	options: HttpClientOptions = {},
 ): HttpClient<C> {
 	const reachable = [...contract.operations].filter(([, { http }]) => http !== undefined);
-	const gateway = new Gateway(options, web);
+	const gateway = new Gateway([...contract.operations.values()], options, web);
 	const calls = { ...contract, operations: new Map(reachable) };
 	// The gateway decides who calls, so no option needs to be dropped.
 	return createClientWith(calls, gateway, (given: HttpCallOptions) => ({

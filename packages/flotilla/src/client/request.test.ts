@@ -30,7 +30,7 @@ const Files = contract('files', {
 
 function request(name: string, input: unknown) {
 	const operation = Files.operations.get(name) as Operation;
-	return httpRequestOf(operation, operation.http as HttpOperation, input);
+	return httpRequestOf(operation, operation.http as HttpOperation, input, []);
 }
 
 test('fields go into the path, the query of GET, and the body of the other methods', () => {
@@ -80,7 +80,7 @@ test('a value that would arrive with another type is rejected', () => {
 	});
 	const operation = Odd.operations.get('find') as Operation;
 	const target = (input: object) =>
-		httpRequestOf(operation, operation.http as HttpOperation, input).target;
+		httpRequestOf(operation, operation.http as HttpOperation, input, []).target;
 	for (const input of [{ name: null }, { mixed: 5 }, { list: [] }, { list: ['a', null] }]) {
 		assert.throws(() => target(input), { code: 'FLOTILLA_INPUT_INVALID', effect: 'none' });
 	}

@@ -3,6 +3,7 @@ import { placeOf } from '../contract/http-places.ts';
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, itemSchemas, knownFields } from '../contract/unknown-fields.ts';
 import { failure } from './failure.ts';
+import { shadowOf } from './shadowed-routes.ts';
 
 /** A request to the gateway. */
 export interface HttpRequest {
@@ -18,18 +19,22 @@ export interface HttpRequest {
 /**
  * Creates the request of a call, with each field of the input in its place.
  *
- * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a field of the path is missing or empty, or a URL or header
- *   cannot represent a value, so the service would get another one.
+ * @param operations Those of its contract.
+ * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a field of the path is missing, empty or leads to another
+ *   operation, or a URL or header cannot represent a value, so the service would get another one.
  */
 export function httpRequestOf(
 	operation: Operation,
 	http: HttpOperation,
 	input: unknown,
+	operations: Iterable<Operation>,
 ): HttpRequest {
 	const fields = new Map(Object.entries((input ?? {}) as Record<string, unknown>));
 	const path = http.path.replaceAll(/\{([^}]+)\}/g, (_, name: string) =>
 		pathPart(operation, name, fields.get(name)),
 	);
+	const shadow = shadowOf(http, path, operations);
+	if (shadow) reject(operation, shadow.field, `${path} is the route of ${shadow.address}`);
 	const query = new URLSearchParams();
 	const headers = http.versionHeader ? [http.versionHeader] : [];
 	let body: unknown;

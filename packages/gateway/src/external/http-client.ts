@@ -69,7 +69,7 @@ export class HttpClient implements ExternalClient {
 			target,
 			headers: ofFields = [],
 			body: json = emptyBodyOf(operation, http),
-		} = httpRequestOf(operation, http, input);
+		} = httpRequestOf(operation, http, input, contract.operations.values());
 		const isForm = (definitionOf(contract, operation).http as HttpBinding).form === 'preferred';
 		const body =
 			json !== undefined && isForm ? formOf(operation, JSON.parse(json)) : (json ?? null);

@@ -36,7 +36,12 @@ test('a table is not rebuilt if that would delete the rows of another', async ()
 		const reviews =
 			'create table reviews (book integer references books (id) on delete cascade); insert into reviews values (1);';
 		await assert.rejects(run(TABLES, reviews + rebuild('books')), /change rows of 'reviews'/);
-		await run(TABLES, rebuild('books'));
+		// Prisma writes this for a new model whose parent changes, too.
+		const empty = 'create table "Review" (book integer references books (id) on delete cascade);';
+		await run(TABLES, empty + rebuild('books'));
+		// The result must not depend on the data, or only production would reject the migration.
+		const again = run(TABLES, empty + rebuild('books'), rebuild('books'));
+		await assert.rejects(again, /change rows of 'Review'/);
 		const { rows } = await database.snapshot((session) => session.query(sql`select id from books`));
 		assert.equal(rows.length, 1);
 	} finally {

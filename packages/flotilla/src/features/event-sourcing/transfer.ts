@@ -70,11 +70,11 @@ export async function importEvent(
 	if (version !== head.version + 1) reject(`cannot follow version ${head.version}`);
 	if (eventHash(crypto, head.hash, event) !== hash) reject('does not match its hash');
 	if (event.emittedAtMs < head.emittedAtMs) reject(`is older than version ${head.version}`);
-	const { name } = readEvent(model, event);
+	const { name, data } = readEvent(model, event);
 	await log.append([event]);
 	moveHead(session, event);
 	const type = model.events.get(name);
-	if (type?.erases) await log.erase({ type, event });
+	if (type?.erases) await log.erase({ type, event }, data);
 	return true;
 }
 

@@ -136,6 +136,28 @@ test('a renamed personal field is upcast, and still erased', async () => {
 	assert.equal((await read((t) => After.at(t, 'c'))).state, 'nobody');
 });
 
+test('an import erases the person of an event whose key has been renamed since', async () => {
+	const cardWith = (key: string, from: readonly Upcaster[]) =>
+		aggregate('card', {
+			state: z.string(),
+			initial: '',
+			events: { forgotten: { data: z.object({ [key]: z.string() }), key, erases: true, from } },
+			evolve: { forgotten: (state) => state },
+		});
+	const Before = cardWith('owner', []);
+	const After = cardWith('holder', [({ owner }) => ({ holder: owner })]);
+	await using opened = new AsyncDisposableStack();
+	const [source, target] = [await openBank(opened, Before), await openBank(opened, Before)];
+	await source.tx((t) => Before.change(t, 'o', () => [{ forgotten: { owner: 'o' } }]));
+	const [event] = await source.read((t) => exportEvents(logOf(t).access, 0, false));
+	// A running service takes the key from its contract.
+	const model = modelOf(After);
+	const type = { ...(model.events.get('forgotten') ?? assert.fail()), key: 'holder' };
+	const into = { service: 'bank', models: [{ ...model, events: new Map([['forgotten', type]]) }] };
+	await target.tx((t) => importEvent(logOf(t) as LogWriter, into, JSON.stringify(event)));
+	assert.deepEqual(target.rows('select person from flotilla_persons'), [['o']]);
+});
+
 test('malformed upcasters and versions are rejected', () => {
 	assert.throws(() => accountWith([7 as never]), /`from` must be a function or an array/);
 	assert.throws(() => accountWith([timesTen], { unversioned: 3 }), /from 1 to 2/);

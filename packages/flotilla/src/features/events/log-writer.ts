@@ -106,10 +106,18 @@ export class LogWriter implements LogHandle {
 		};
 	}
 
-	/** Erases the person of an event with `erases`. A schema may have changed the id that it stores, such as to lower case. */
-	async erase({ type, event }: EmittedEvent): Promise<void> {
+	/**
+	 * Erases the person of an event with `erases`. A schema may have changed the id that it stores, such as to lower case.
+	 *
+	 * @param data The data of the event in the current version of its type.
+	 */
+	async erase(
+		{ type, event }: EmittedEvent,
+		data: unknown = JSON.parse(event.data),
+	): Promise<void> {
 		this.hasErased = true;
-		const stored = type.key === undefined ? event.orderingKey : JSON.parse(event.data)[type.key];
+		const fields = data as Record<string, string>;
+		const stored = type.key === undefined ? event.orderingKey : (fields[type.key] as string);
 		for (const person of new Set([event.orderingKey, stored]))
 			await erasePerson(this.access.session, person);
 	}

@@ -85,7 +85,11 @@ test('a table that no migration creates is left out only on request', async () =
 	const [source, target] = [places.embedded(), places.embedded()];
 	await inDatabase(things, source, 'create table stray (id); insert into stray values (1)');
 	await assert.rejects(copy(things, source, target), /--skip things.stray/);
-	await copy(things, source, { ...target, skip: ['things.stray'] });
+	const file = places.newPath();
+	const { rows } = await backUp(things, file, source);
+	const restored = await restore(things, file, { ...target, skip: ['things.stray'] });
+	assert.equal(restored.rows, rows - 1);
+	assert.match(restored.warnings.join(), /things.stray was skipped/);
 });
 
 test('a mistyped name of a table to skip changes nothing', async () => {

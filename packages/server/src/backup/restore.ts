@@ -95,7 +95,7 @@ async function restoreDatabases(
 	{ file, head }: Verified,
 	options: RestoreOptions,
 ): Promise<CopyResult> {
-	const { dataDir, databases } = options;
+	const { dataDir, databases, skip = [] } = options;
 	const location = { dataDir, ...(databases && { databases }) };
 	const sinceMs = performance.now();
 	const stored = await findAppData(app, { dataDir, serve: [] });
@@ -117,9 +117,9 @@ async function restoreDatabases(
 			sinceMs: databases && sinceMs,
 		});
 		const present = await pairingsOf(targets, head);
-		checkSkipped(present, options.skip ?? []);
+		checkSkipped(present, skip);
 		// A database that is in use as it is must not get the mark of a restore that cannot succeed.
-		if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, options.skip ?? []);
+		if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, skip);
 		const plans = opened.plans.flatMap((planned) =>
 			head.services
 				.filter(({ name }) => name === planned.database.name)
@@ -138,8 +138,18 @@ async function restoreDatabases(
 		...head.warnings,
 		...absentServices(app, head),
 		...keptJournals(head, journals),
+		...skip.map(
+			(table) => `The table ${table} was skipped: the target keeps its own rows of it, if any.`,
+		),
 	];
-	return resultOf({ ...head, warnings });
+	return resultOf({ ...head, services: withoutTables(head, skip), warnings });
+}
+
+function withoutTables({ services }: Head, skip: readonly string[]): Head['services'] {
+	return services.map((service) => ({
+		...service,
+		tables: service.tables.filter(({ name }) => !skip.includes(`${service.name}.${name}`)),
+	}));
 }
 
 function absentServices({ services }: App, head: Head): readonly string[] {

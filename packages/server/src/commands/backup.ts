@@ -62,7 +62,7 @@ function withTarget(command: Command): Command {
 		.option('--overwrite', 'replace the data that the target has')
 		.option(
 			'--skip <TABLES>',
-			'leave out tables that no migration creates, as SERVICE.TABLE',
+			'leave out tables, as SERVICE.TABLE; the target keeps its own rows of them',
 			parseList,
 		);
 }

@@ -190,7 +190,9 @@ export function rejectUnknownFields(operation: Operation, input: unknown): void 
 }
 
 function throwInvalidInput({ address }: Operation, issues: readonly Issue[]): never {
-	const named = issues.slice(0, 3).map(({ path, message }) => `${shortened(path)}: ${message}`);
+	const named = issues
+		.slice(0, 3)
+		.map(({ path, message }) => (path === '' ? message : `${shortened(path)}: ${message}`));
 	throw new FlotillaError(
 		'FLOTILLA_INPUT_INVALID',
 		`The input of ${address} is invalid: ${named.join('; ')}.`,

@@ -104,7 +104,9 @@ async function checkedItem(
 	if (checked.issues === undefined) {
 		return { ...(origin !== undefined && { [field]: origin }), ...(checked.value as object) };
 	}
-	const problems = checked.issues.map(({ path, message }) => `${path}: ${message}`).join('; ');
+	const problems = checked.issues
+		.map(({ path, message }) => `${path || 'the item'}: ${message}`)
+		.join('; ');
 	const message = `An item of '${name}' does not match this version of its admin contract: ${problems}.`;
 	throw new FlotillaError('FLOTILLA_OUTPUT_INVALID', message);
 }

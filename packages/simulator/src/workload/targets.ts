@@ -85,6 +85,8 @@ function checkExamples({ operation, examples }: Target): void {
 		const issues = checked instanceof Promise ? [] : (checked?.issues ?? []);
 		const own = issues.find(({ path }) => fields.includes(path.split('/')[1] ?? ''));
 		if (own !== undefined)
-			throw new TypeError(`An example of '${name}' is invalid: ${own.path}: ${own.message}.`);
+			throw new TypeError(
+				`An example of '${name}' is invalid: ${own.path || 'the value'}: ${own.message}.`,
+			);
 	}
 }

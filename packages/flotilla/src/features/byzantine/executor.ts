@@ -115,7 +115,10 @@ export class Executor implements DeterministicMachine {
 			const handler = this.#parts.handlers[operation.name];
 			const output = atOnce(handler?.(state as never, input as never, call as never));
 			const [issue] = check(operation.output, output).issues ?? [];
-			if (issue) throw new TypeError(`The output is invalid: ${issue.path}: ${issue.message}.`);
+			if (issue)
+				throw new TypeError(
+					`The output is invalid: ${issue.path || 'the value'}: ${issue.message}.`,
+				);
 			return operation.output === undefined ? {} : { output };
 		} catch (error) {
 			if (isDeclaredError(error)) return { error: error.code, data: error.data };

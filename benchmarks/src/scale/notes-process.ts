@@ -1,10 +1,13 @@
 // One instance of the smallest app with events: `node notes-process.ts DATABASE_URL DATA_DIR`.
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
-import { app, contract, service } from 'flotilla';
+import { app, contract, isFlotillaError, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { serveParent } from '../harness/child-process.ts';
+
+const ATTEMPTS_MAX = 10;
 
 const Id = z.object({ id: z.string() });
 const Total = z.object({ total: z.int() });
@@ -65,6 +68,19 @@ export interface Load {
 
 export type NotesCalls = Awaited<ReturnType<typeof open>>;
 
+/** On a busy machine, admission control rejects some calls before they reach the database. A client retries those. */
+async function untilAdmitted(call: () => Promise<unknown>): Promise<unknown> {
+	for (let attempts = 1; ; attempts++) {
+		try {
+			return await call();
+		} catch (error) {
+			const isShed = isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
+			if (!isShed || attempts === ATTEMPTS_MAX) throw error;
+			await sleep(Number(error.details.retryAfterMs));
+		}
+	}
+}
+
 async function open() {
 	const [url = '', dataDir = ''] = process.argv.slice(2);
 	const databases = postgres({ url, layout: 'schema' });
@@ -75,7 +91,7 @@ async function open() {
 		send: async ({ command, commands, callers }: Load) => {
 			let left = commands;
 			const caller = async (): Promise<void> => {
-				while (left-- > 0) await client[command]({ id: randomUUID() });
+				while (left-- > 0) await untilAdmitted(() => client[command]({ id: randomUUID() }));
 			};
 			await Promise.all(Array.from({ length: callers }, caller));
 		},

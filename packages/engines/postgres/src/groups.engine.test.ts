@@ -505,31 +505,45 @@ function hasTurn({ database }: Opened): Promise<boolean> {
 	});
 }
 
-test('groups that have deadlocked take turns', { skip }, async () => {
+/** The first caller of `meet(true)` waits for the second. A rollback does not undo a sequence, so later ones pass. */
+const meeting = `
+	create sequence arrivals;
+	create function meet(waits boolean) returns void language plpgsql as $$ begin
+		if not waits or nextval('arrivals') > 1 then return; end if;
+		while (select last_value from arrivals) = 1 loop perform pg_sleep(0.001); end loop;
+	end $$;`;
+
+/** Makes two groups lock two rows in opposite order. Returns whether groups take turns afterwards. */
+async function takesTurnsAfterDeadlock(): Promise<boolean> {
 	await using opened = new AsyncDisposableStack();
-	const one = await open(opened, "insert into notes values ('a', 0), ('b', 0)");
-	const lock = await holdLock(opened);
-	const count = (id: string) =>
+	const one = await open(opened, `insert into notes values ('a', 0), ('b', 0); ${meeting}`);
+	const count = (id: string, { waits = false, onSent = () => {} } = {}) =>
 		one.database.transaction(async (t) => {
+			await write(t, sql`select meet(${waits})::text`);
 			await write(t, sql`update notes set turn = turn + 1 where id = ${id}`);
+			onSent();
 		});
-	const pause = () => {
-		let runs = 0;
-		return one.database.transaction(async (t) => {
-			await write(t, sql`select pg_sleep(${++runs === 1 ? 0.1 : 0.001})::text`);
-		});
-	};
 	// Opens connections. After the first run of a write, a group no longer waits for it.
+	const lock = await holdLock(opened);
 	const reads = times(3, () => one.rows(lock.waiting));
 	await lock.blocks(3);
-	await Promise.all([lock.release(), reads, count('none').then(pause)]);
+	await Promise.all([lock.release(), reads, times(2, () => count('none'))]);
 	assert.equal(await hasTurn(one), false);
 	// No transaction locks two rows, but each group does.
-	const first = [count('a'), times(4, pause), count('b')];
-	await setTimeout(20);
-	await Promise.all([...first, count('b'), times(4, pause), count('a')]);
-	assert.equal(await hasTurn(one), true);
+	const sent = Promise.withResolvers<void>();
+	const first = [count('a'), count('b', { waits: true, onSent: sent.resolve })];
+	await sent.promise;
+	await Promise.all([...first, count('b'), count('a', { waits: true })]);
+	const takesTurns = await hasTurn(one);
 	assert.deepEqual(await one.rows(sql`select turn from notes`), [{ turn: 2 }, { turn: 2 }]);
+	return takesTurns;
+}
+
+test('groups that have deadlocked take turns', { skip }, async () => {
+	// If the machine stalls for 150 ms, the statement timeout ends the first group before there is a deadlock.
+	for (let attempt = 1; !(await takesTurnsAfterDeadlock()); attempt++) {
+		assert.ok(attempt < 3, 'no group took a turn');
+	}
 });
 
 test('groups do not keep taking turns because of a lock that no group holds', {

@@ -58,26 +58,22 @@ test('a process continues when the drill that froze it is interrupted, and one t
 	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
-		await using drill = new RunningCommand(
-			{ directory },
-			'drill',
-			'freeze',
-			'who',
-			'asker.ask',
-			'--before',
-			'2s',
-		);
+		// The default rate overloads a busy machine, and a drill injects no fault into a process that does not respond.
+		const args = ['drill', 'freeze', 'who', 'asker.ask', '--before', '2s', '--rate', '2'];
+		await using drill = new RunningCommand({ directory }, ...args);
 		const victim = await drill.says('stderr', /freeze who \(process (\d+)\)/);
 		const isStopped = (): boolean =>
 			/^State:\tT/m.test(readFileSync(`/proc/${victim}/status`, 'utf8'));
-		while (!isStopped()) await setTimeout(10);
+		while (!isStopped()) {
+			assert.equal(drill.child.exitCode, null, drill.stderr);
+			await setTimeout(10);
+		}
 		assert.equal(await drill.stop('SIGINT'), 130);
 		const isLeftStopped = isStopped();
 		// A stopped process would outlive a failed test.
 		process.kill(Number(victim), 'SIGCONT');
 		assert.ok(!isLeftStopped);
 
-		const args = ['drill', 'freeze', 'who', 'asker.ask', '--before', '2s'];
 		await using late = new RunningCommand({ directory }, ...args);
 		process.kill(Number(await late.says('stderr', /freeze who \(process (\d+)\)/)), 'SIGKILL');
 		await late.says('stderr', /Process \d+ of who has ended .* before the fault/);

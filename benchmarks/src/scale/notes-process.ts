@@ -2,7 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
-import { app, contract, isFlotillaError, service } from 'flotilla';
+import { app, contract, type FlotillaError, service } from 'flotilla';
+import { isAdmissionRejection } from 'flotilla/gateway';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { serveParent } from '../harness/child-process.ts';
@@ -74,9 +75,8 @@ async function untilAdmitted(call: () => Promise<unknown>): Promise<unknown> {
 		try {
 			return await call();
 		} catch (error) {
-			const isShed = isFlotillaError(error, 'FLOTILLA_OVERLOADED') && 'resource' in error.details;
-			if (!isShed || attempts === ATTEMPTS_MAX) throw error;
-			await sleep(Number(error.details.retryAfterMs));
+			if (!isAdmissionRejection(error) || attempts === ATTEMPTS_MAX) throw error;
+			await sleep(Number((error as FlotillaError).details.retryAfterMs));
 		}
 	}
 }

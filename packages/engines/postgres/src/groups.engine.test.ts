@@ -505,7 +505,10 @@ function hasTurn({ database }: Opened): Promise<boolean> {
 	});
 }
 
-/** The first caller of `meet(true)` waits for the second. A rollback does not undo a sequence, so later ones pass. */
+/**
+ * The first caller of `meet(true)` waits for the second. A rollback does not undo a sequence, so later ones pass.
+ * It polls, because waiting for a lock would begin turns without a deadlock.
+ */
 const meeting = `
 	create sequence arrivals;
 	create function meet(waits boolean) returns void language plpgsql as $$ begin
@@ -513,8 +516,7 @@ const meeting = `
 		while (select last_value from arrivals) = 1 loop perform pg_sleep(0.001); end loop;
 	end $$;`;
 
-/** Makes two groups lock two rows in opposite order. Returns whether groups take turns afterwards. */
-async function takesTurnsAfterDeadlock(): Promise<boolean> {
+test('groups that have deadlocked take turns', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const one = await open(opened, `insert into notes values ('a', 0), ('b', 0); ${meeting}`);
 	const count = (id: string, { waits = false, onSent = () => {} } = {}) =>
@@ -534,16 +536,8 @@ async function takesTurnsAfterDeadlock(): Promise<boolean> {
 	const first = [count('a'), count('b', { waits: true, onSent: sent.resolve })];
 	await sent.promise;
 	await Promise.all([...first, count('b'), count('a', { waits: true })]);
-	const takesTurns = await hasTurn(one);
+	assert.equal(await hasTurn(one), true);
 	assert.deepEqual(await one.rows(sql`select turn from notes`), [{ turn: 2 }, { turn: 2 }]);
-	return takesTurns;
-}
-
-test('groups that have deadlocked take turns', { skip }, async () => {
-	// If the machine stalls for 150 ms, the statement timeout ends the first group before there is a deadlock.
-	for (let attempt = 1; !(await takesTurnsAfterDeadlock()); attempt++) {
-		assert.ok(attempt < 3, 'no group took a turn');
-	}
 });
 
 test('groups do not keep taking turns because of a lock that no group holds', {

@@ -27,6 +27,7 @@ const ENDED = `${EVENT}{"event":"ended"`;
 
 const reporter = new URL('reporter.mjs', import.meta.url).href;
 const fixedSeeds = new URL('fixed-seeds.mjs', import.meta.url).href;
+const reservedPorts = new URL('reserved-ports.mjs', import.meta.url).href;
 
 /** A function for each running job that stops it. */
 const stops = new Set();
@@ -44,7 +45,8 @@ process.once('exit', () => {
 export async function runJob({ files, isolation, timeoutMs }, options) {
 	const { root, flags = [], graceMs = GRACE_MS[isolation], limitMs = LIMIT_MS } = options;
 	const paths = files.map((file) => join(root, file));
-	const args = ['--import', fixedSeeds, '--test', `--test-reporter=${reporter}`];
+	const preloads = ['--import', fixedSeeds, '--import', reservedPorts];
+	const args = [...preloads, '--test', `--test-reporter=${reporter}`];
 	args.push(`--test-isolation=${isolation}`, `--test-timeout=${timeoutMs}`, ...flags, ...paths);
 	const startedMs = performance.now();
 	const { exit, output } = await runNode(args, root, { idleLimitMs: timeoutMs + graceMs, limitMs });

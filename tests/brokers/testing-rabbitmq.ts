@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { type RabbitmqOptions, rabbitmq } from '@flotilla/rabbitmq';
 import { type ConfirmChannel, connect, type Options } from 'amqplib';
 import type { Broker } from 'flotilla/engine';
+import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import { bodyOf, type Relayed, type TestServer, until } from './testing-site.ts';
 
 const prefix = process.env.FLOTILLA_RABBITMQ ?? '';
@@ -186,16 +186,4 @@ export class RabbitmqServer implements TestServer {
 		this.#portMapper?.kill('SIGKILL');
 		this.#directory.remove();
 	}
-}
-
-/** Below the range from which the system gives ports to others, which could take one while the server is down. */
-async function freePorts(count: number): Promise<readonly number[]> {
-	const ports: number[] = [];
-	for (let port = 10_000 + ((process.pid * count) % 9_000); ports.length < count; port++) {
-		const server = createServer().listen(port, '127.0.0.1');
-		if (!(await once(server, 'listening').catch(() => false))) continue;
-		ports.push((server.address() as AddressInfo).port);
-		await once(server.close(), 'close');
-	}
-	return ports;
 }

@@ -281,6 +281,8 @@ export const fixedLimits = {
 	proxyConnectMs: 2_000,
 	/** How long an external service may stall within a response before the response counts as aborted. */
 	proxyIdleMs: 300_000,
+	/** Proxy routes that one request may pass, in all gateways together. At the next one it counts as a loop, and gets 508. */
+	proxyHops: 5,
 	/** Copies of requests in flight to a mirror; further ones are dropped. */
 	mirroredRequests: 100,
 	/** Bytes of a body that a mirror gets; requests with a larger one are not copied. */

@@ -523,6 +523,12 @@ export const errorTable = {
 		remedy:
 			'If the request had no effect, retry later. Otherwise, check what it did before you retry.',
 	},
+	FLOTILLA_PROXY_LOOP: {
+		when: 'A request has passed so many proxy routes that it must be going in a loop.',
+		effect: 'none',
+		status: 508,
+		remedy: "Check that neither 'to' nor 'mirror' of a proxy route leads back to the gateway.",
+	},
 	FLOTILLA_QUERY_TOO_LARGE: {
 		when: 'A GraphQL request is too long, or costs more than the limit for a single request.',
 		effect: 'none',

@@ -10,6 +10,7 @@ import type { ProxyRoute } from '../proxy-route.ts';
 import type { RequestContext } from '../request-context.ts';
 import { responseHeaders } from '../response-headers.ts';
 import { otherCookies, requestHeaders } from './forwarded-headers.ts';
+import { nextCdnLoop } from './loops.ts';
 import { Mirror } from './mirror.ts';
 import { TargetTurns } from './target-turns.ts';
 
@@ -121,10 +122,13 @@ export class ProxyHandler {
 			requestId: id,
 			traceparent: trace.traceparent,
 		};
+		const forwarded = requestHeaders(headers, client, this.#route.headers);
+		// Set last, so that a route cannot drop or replace it.
+		forwarded['cdn-loop'] = nextCdnLoop(headers, this.#route.address);
 		return {
 			method,
 			path: this.#route.strip ? withoutSegments(url, this.#prefix) : url,
-			headers: requestHeaders(headers, client, this.#route.headers),
+			headers: forwarded,
 			upgrade: request.mayUpgrade && this.#route.webSockets ? 'websocket' : null,
 		};
 	}

@@ -60,6 +60,7 @@ test('a request passes to the service and its response back, without what belong
 		{
 			host: erp.origin.slice('http://'.length),
 			connection: 'keep-alive',
+			'cdn-loop': 'flotilla',
 			'content-length': '5',
 			'content-type': 'text/plain;charset=UTF-8',
 			accept: '*/*',

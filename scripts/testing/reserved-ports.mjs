@@ -1,6 +1,7 @@
 // Tests close a server, and then expect its port to reject connections or to be free for a restart. But Linux gives
 // that port to about one in 7,000 later calls of `listen(0)`, in any process. So a closed server leaves a socket behind
-// that is bound but does not listen: the kernel does not choose its port, and a server that names the port still gets it.
+// that is bound but does not listen: the kernel does not choose its port, and a server that names the port still gets it,
+// if it sets SO_REUSEADDR as Node does.
 import net from 'node:net';
 
 /** Beyond this number, the oldest reservation ends. */

@@ -84,6 +84,10 @@ export function proxy(path: string, options: ProxyOptions): ProxyRoute {
 			reject(`the header '${name}' or its value is invalid`);
 		}
 	}
+	const changed = [...Object.keys(headers?.add ?? {}), ...(headers?.drop ?? [])];
+	if (changed.some((name) => name.toLowerCase() === 'cdn-loop')) {
+		reject('CDN-Loop cannot be added or dropped, because gateways detect loops by it');
+	}
 	for (const name of headers?.keep ?? []) {
 		if (!/^(?!x-forwarded-)[a-z0-9-]+$/i.test(name)) {
 			reject(

@@ -525,7 +525,7 @@ export const errorTable = {
 	},
 	FLOTILLA_PROXY_LOOP: {
 		when: 'A request has passed so many proxy routes that it must be going in a loop.',
-		effect: 'none',
+		effect: 'unknown',
 		status: 508,
 		remedy: "Check that neither 'to' nor 'mirror' of a proxy route leads back to the gateway.",
 	},

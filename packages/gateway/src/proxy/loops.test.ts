@@ -15,20 +15,27 @@ async function gatewayWith(
 	return openTestGateway({ listener, routes: [route] });
 }
 
-/** The route of each warning about a loop. */
-function rejectedRoutes({ logs }: TestGateway): unknown[] {
+/** The text of each warning about a loop. */
+function loopWarnings({ logs }: TestGateway): unknown[] {
 	return logs
 		.filter(({ level, fields }) => level === 'warn' && fields.outcome === 'FLOTILLA_PROXY_LOOP')
-		.map(({ fields }) => fields.http_route);
+		.map(({ fields }) => fields.error);
 }
 
-test('a request that goes in a loop gets 508, whatever the route does to its headers', async () => {
-	for (const headers of [{}, { drop: ['CDN-Loop'] }, { add: { 'CDN-Loop': 'other' } }]) {
-		await using gateway = await gatewayWith((own) => ({ to: own, headers }));
-		const response = await gateway.fetch('/a', { method: 'POST', body: 'order' });
-		assert.equal(response.status, 508);
-		assert.match(await response.text(), /"FLOTILLA_PROXY_LOOP".*"effect":"none"/);
-		assert.deepEqual(rejectedRoutes(gateway), ['/*']);
+test('a request that goes in a loop gets 508, and the log has the cause', async () => {
+	await using gateway = await gatewayWith((own) => ({ to: own }));
+	const response = await gateway.fetch('/a', { method: 'POST', body: 'order' });
+	assert.equal(response.status, 508);
+	assert.match(await response.text(), /"FLOTILLA_PROXY_LOOP".*"effect":"unknown"/);
+	assert.match(String(loopWarnings(gateway)), /: The route \/\* .* passed 5 proxy routes\. Check/);
+});
+
+test('a route cannot drop or replace the header that counts the hops', () => {
+	for (const headers of [{ drop: ['CDN-Loop'] }, { add: { 'cdn-loop': 'other' } }]) {
+		assert.throws(() => proxy('/*', { to: 'http://127.0.0.1:1', auth: 'public', headers }), {
+			code: 'FLOTILLA_CONFIGURATION',
+			message: /CDN-Loop/,
+		});
 	}
 });
 
@@ -42,7 +49,7 @@ test('a mirror that leads back to the gateway does not repeat a request forever'
 	await gateway.fetch('/a', { method: 'POST', body: 'order' });
 	await ended.promise;
 	// Nobody gets the response to the last copy, so only the log shows its rejection.
-	while (rejectedRoutes(gateway).length === 0 && live.requests.length === fixedLimits.proxyHops) {
+	while (loopWarnings(gateway).length === 0 && live.requests.length === fixedLimits.proxyHops) {
 		await gateway.fetch('/health/live');
 	}
 	assert.equal(live.requests.length, fixedLimits.proxyHops);

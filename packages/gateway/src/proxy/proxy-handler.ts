@@ -112,7 +112,8 @@ export class ProxyHandler {
 		await holdResponse(context, pipeline);
 	}
 
-	#requestOf({ request, admission, id, trace }: RequestContext): ForwardedRequest {
+	#requestOf(context: RequestContext): ForwardedRequest {
+		const { request, admission, id, trace } = context;
 		const { method = '', url = '', headers } = request;
 		const client = {
 			from: this.#parts.addresses.clientOf(request),
@@ -123,8 +124,7 @@ export class ProxyHandler {
 			traceparent: trace.traceparent,
 		};
 		const forwarded = requestHeaders(headers, client, this.#route.headers);
-		// Set last, so that a route cannot drop or replace it.
-		forwarded['cdn-loop'] = nextCdnLoop(headers, this.#route.address);
+		forwarded['cdn-loop'] = nextCdnLoop(context, this.#route.address);
 		return {
 			method,
 			path: this.#route.strip ? withoutSegments(url, this.#prefix) : url,

@@ -1,5 +1,6 @@
 // An app that uses each feature across two services.
 import { randomUUID } from 'node:crypto';
+import { setTimeout } from 'node:timers/promises';
 import { mesh } from '@flotilla/mesh';
 import { app, contract, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
@@ -25,7 +26,13 @@ const Archive = contract('archive', {
 const Desk = contract('desk', {
 	version: 1,
 	queries: {
-		visits: { output: Count.extend({ instance: z.string() }), http: 'GET /visits', auth },
+		visits: {
+			/** `slow` has the instances that respond late, so that load balancing prefers the others. */
+			input: z.object({ slow: z.string() }),
+			output: Count.extend({ instance: z.string() }),
+			http: 'GET /visits',
+			auth,
+		},
 	},
 	commands: {
 		order: { output: Count, http: 'POST /orders', auth },
@@ -60,7 +67,12 @@ const desk = service(
 		const visits = crdt('visits', counter);
 		const instance = randomUUID();
 		return {
-			queries: { visits: () => ({ count: visits.get(), instance }) },
+			queries: {
+				visits: async ({ slow }) => {
+					if (slow.includes(instance)) await setTimeout(1_000);
+					return { count: visits.get(), instance };
+				},
+			},
 			commands: {
 				visit: () => visits.add(1),
 				order: () =>

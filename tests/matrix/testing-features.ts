@@ -73,8 +73,10 @@ export const features: Readonly<Record<string, (app: Running) => Promise<void>>>
 		await send(app, 'POST /v1/visits');
 		const countOf = new Map<string, number>();
 		await eventually(async () => {
+			// An instance that was slow in the earlier checks gets no calls for seconds, unless the others are slower.
+			const done = [...countOf.keys()].filter((instance) => countOf.get(instance) === 1);
 			for (const { count, instance } of await Promise.all(
-				CALLERS.map(() => send(app, 'GET /v1/visits')),
+				CALLERS.map(() => send(app, `GET /v1/visits?slow=${done}`)),
 			)) {
 				countOf.set(instance, count);
 			}

@@ -46,6 +46,13 @@ interface Caller<T> {
 	readonly place?: Place;
 }
 
+/** The decisions that wait for the same turn. */
+interface Decisions {
+	/** By the id of the transaction. */
+	readonly outcomes: Map<string, 'commit' | 'abort'>;
+	readonly ended: Promise<void>;
+}
+
 /**
  * The writing side of a SQLite database. Transactions run one after another, each in a savepoint of
  * one SQLite transaction, and share its COMMIT, because syncing the disk is the expensive part.
@@ -76,6 +83,7 @@ export class GroupCommit {
 	readonly #diskFailed: ((error: FlotillaError) => void) | undefined;
 	readonly #standstill: Standstill;
 	readonly #agreement: Agreement | undefined;
+	#decisions: Decisions | undefined;
 	#fatal: { readonly error: unknown } | undefined;
 	#schema: { readonly version: unknown; readonly hasDeferredConstraints: boolean } | undefined;
 
@@ -189,17 +197,36 @@ export class GroupCommit {
 		}
 	}
 
-	/** Ends a prepared transaction, and lets the others continue. */
-	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
-		await this.#alone(async () => {
+	/**
+	 * Ends a prepared transaction, and lets the others continue.
+	 *
+	 * All waiting decisions share one turn. Under overload, most abort transactions that were never prepared. With a
+	 * replicated turn each, they would delay the one decision for which all writers wait.
+	 */
+	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
+		this.#decisions ??= this.#planDecisions();
+		const { outcomes, ended } = this.#decisions;
+		if (!outcomes.has(id)) outcomes.set(id, outcome);
+		return ended;
+	}
+
+	#planDecisions(): Decisions {
+		const outcomes: Decisions['outcomes'] = new Map();
+		const stopCollecting = (): void => {
+			if (this.#decisions?.outcomes === outcomes) this.#decisions = undefined;
+		};
+		const applied = this.#alone(async () => {
+			stopCollecting();
 			const record = this.#mapping(() => findPrepared(this.#connection));
-			if (record?.id === id) {
-				for (const one of outcome === 'commit' ? record.statements : []) await this.#execute(one);
+			if (record !== undefined && outcomes.has(record.id)) {
+				const commits = outcomes.get(record.id) === 'commit';
+				for (const one of commits ? record.statements : []) await this.#execute(one);
 				this.#mapping(() => deletePrepared(this.#connection));
 			}
 			return { type: 'returned', value: undefined };
 		});
-		this.#changedHere();
+		// The turn may fail before it begins.
+		return { outcomes, ended: applied.finally(stopCollecting).then(() => this.#changedHere()) };
 	}
 
 	/** An agreement reports the commits of this process too. */

@@ -6,6 +6,7 @@ import { openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { replaceMember } from '../consensus/administration.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
 import { replicationLimits } from './limits.ts';
+import { Proposer } from './proposer.ts';
 import { TestMembers } from './testing-members.ts';
 
 const script = (database: Database, sql: string) => database.exclusive((t) => t.script(sql));
@@ -49,6 +50,26 @@ describe('a replicated database', () => {
 			}),
 		);
 		for (const one of all) assert.deepEqual(await read(one, 'select n from t'), [60]);
+	});
+
+	test('does not queue a decision behind aborts of transactions that were never prepared', async (t) => {
+		const [a, b] = await copies(
+			'create table t (id int primary key, n int); insert into t values (1, 0)',
+		);
+		const turns = t.mock.method(Proposer.prototype, 'begin');
+		for (const [id, outcome, contrary] of [
+			['first', 'commit', 'abort'],
+			['second', 'abort', 'commit'],
+		] as const) {
+			await a.prepare(id, (one) => one.query({ strings: ['update t set n = n + 1'], values: [] }));
+			turns.mock.resetCalls();
+			const aborts = Array.from({ length: 100 }, (_, at) => b.decide(`rejected-${at}`, 'abort'));
+			await Promise.all([...aborts, b.decide(id, outcome), b.decide(id, contrary)]);
+			// A turn is repeated if it expires, or if the leader changes.
+			assert.ok(turns.mock.callCount() <= replicationLimits.writeAttempts, 'they share a turn');
+			assert.deepEqual(await a.prepared(), []);
+			assert.deepEqual(await read(a, 'select n from t'), [1]);
+		}
 	});
 
 	test('has one result of chance, also in a migration that changes its tables in between', async () => {

@@ -156,6 +156,26 @@ test('a full disk at COMMIT rejects the whole group, and the next group is welco
 	assert.deepEqual(await world.ids(), [2]);
 });
 
+for (const statement of ['begin immediate', 'commit']) {
+	test(`all decisions of a turn that fails at \`${statement}\` are rejected, and can be repeated`, async () => {
+		await using world = openWorld();
+		const { database } = world;
+		await database.prepare('orders/1', (t) => insert(t, 1));
+		world.connection.failNext(statement, FULL);
+		const results = await Promise.allSettled([
+			database.decide('orders/2', 'abort'),
+			database.decide('orders/1', 'commit'),
+		]);
+		assert.deepEqual(summary(results), [
+			'FLOTILLA_DATABASE_FULL none',
+			'FLOTILLA_DATABASE_FULL none',
+		]);
+		assert.equal((await database.prepared()).length, 1);
+		await database.decide('orders/1', 'commit');
+		assert.deepEqual([await world.ids(), await database.prepared()], [[1], []]);
+	});
+}
+
 test('a failed sync leaves the outcome unknown, and nothing is written ever after', async () => {
 	await using world = openWorld();
 	world.connection.failNext('commit', IO_ERROR_FSYNC);

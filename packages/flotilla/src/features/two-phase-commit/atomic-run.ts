@@ -30,7 +30,7 @@ export class AtomicRun implements AtomicCalls {
 		const rejection = rejectionOf(this.#votes, operation, idempotencyKey);
 		const { service } = operation;
 		if (rejection !== undefined) {
-			this.#doom(service, rejection);
+			this.#doom(service, 'unknown', rejection);
 			throw rejection;
 		}
 		this.#vote(service, 'asked');
@@ -39,7 +39,7 @@ export class AtomicRun implements AtomicCalls {
 			() => this.#vote(service, 'prepared'),
 			(error: unknown) => {
 				if (isDeclaredError(error)) this.#vote(service, 'rejected');
-				else this.#doom(service, error);
+				else this.#doom(service, hadNoEffect(error) ? 'failed' : 'unknown', error);
 			},
 		);
 		this.#inFlight.add(voted);
@@ -69,10 +69,14 @@ export class AtomicRun implements AtomicCalls {
 		this.#votes = withVote(this.#votes, service, vote);
 	}
 
-	#doom(service: string, error: unknown): void {
+	#doom(service: string, vote: 'failed' | 'unknown', error: unknown): void {
 		this.#failure ??= error;
-		this.#vote(service, 'unknown');
+		this.#vote(service, vote);
 	}
+}
+
+function hadNoEffect(error: unknown): boolean {
+	return isFlotillaError(error) && error.effect === 'none';
 }
 
 /** A command that may have prepared its changes is not repeated. The caller repeats the whole transaction instead. */

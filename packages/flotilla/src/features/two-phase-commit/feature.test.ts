@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../../contract/contract.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
@@ -124,6 +125,29 @@ test('if one fails, none takes effect, even if the handler catches its error', a
 	);
 	assert.deepEqual({ code, balances }, { code: 'FLOTILLA_HANDLER_FAILED', balances: [0, 0] });
 });
+
+for (const [code, aborts] of [
+	['FLOTILLA_OVERLOADED', 0],
+	['FLOTILLA_COMMIT_UNKNOWN', 1],
+] as const) {
+	test(`a participant that fails with ${code} gets ${aborts ? 'an' : 'no'} abort`, async (t) => {
+		await using market = await openMarket(({ atomic, call }) =>
+			atomic(async () => {
+				await call.euros.change({ amount: -5 });
+				await call.dollars.change({ amount: 5 }).catch(() => {});
+				return { amount: 0 };
+			}),
+		);
+		const { fleet, opened } = market;
+		const dollars = opened.get('dollars') as Database;
+		t.mock.method(dollars, 'prepare', () => Promise.reject(new FlotillaError(code, 'Injected.')));
+		const decide = t.mock.method(dollars, 'decide');
+		await assert.rejects(fleet.client(Exchange).change());
+		assert.equal(decide.mock.callCount(), aborts);
+		assert.deepEqual(await opened.get('euros')?.prepared(), []);
+		assert.deepEqual(await fleet.client(Euros).balance(), { amount: 0 });
+	});
+}
 
 test('a declared error that the handler catches leaves out only its own command', async () => {
 	const { code, balances } = await outcomeOf(({ atomic, call }) =>

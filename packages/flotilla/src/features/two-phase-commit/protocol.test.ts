@@ -50,6 +50,7 @@ function stepsFrom(world: World): readonly World[] {
 		if (isInFlight && votes[name] === 'asked') {
 			next.push(vote('unknown'));
 			if (state === 'prepared' || state === 'rejected') next.push(vote(state));
+			if (state === 'rejected') next.push(vote('failed'));
 		}
 		if (state !== 'prepared') continue;
 		// The coordinator sends its decision: an abort as soon as it is certain, a commit from the row.
@@ -104,9 +105,14 @@ test('a participant whose vote is unknown dooms the transaction, whatever it res
 	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars', 'euros']]);
 });
 
+test('a participant that failed without an effect dooms the transaction, and needs no abort', () => {
+	const votes = withVote({ dollars: 'prepared' }, 'euros', 'failed');
+	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars']]);
+});
+
 test('a service takes part with one command, and again after it has rejected', () => {
 	assert.ok(mayJoin({}, 'euros'));
 	assert.ok(mayJoin({ euros: 'rejected' }, 'euros'));
-	for (const vote of ['asked', 'prepared', 'unknown'] as const)
+	for (const vote of ['asked', 'prepared', 'failed', 'unknown'] as const)
 		assert.ok(!mayJoin({ euros: vote }, 'euros'));
 });

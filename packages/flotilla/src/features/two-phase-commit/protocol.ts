@@ -18,6 +18,8 @@ export type Vote =
 	| 'prepared'
 	/** It has changed nothing and never will: it responded with a declared error. */
 	| 'rejected'
+	/** It has changed nothing and never will, but the transaction must abort: it failed with `effect: 'none'`. */
+	| 'failed'
 	/** It may have prepared its changes, or may still do so. */
 	| 'unknown';
 
@@ -38,12 +40,13 @@ export function withVote(votes: Votes, participant: string, vote: Vote): Votes {
 export function verdictOf(votes: Votes): Outcome | undefined {
 	const all = Object.values(votes);
 	if (all.includes('asked')) return undefined;
-	return all.includes('unknown') ? 'abort' : 'commit';
+	return all.includes('unknown') || all.includes('failed') ? 'abort' : 'commit';
 }
 
 /** The participants that may have prepared changes, so they must learn the outcome. */
 export function linesOf(votes: Votes): readonly string[] {
-	return Object.keys(votes).filter((participant) => votes[participant] !== 'rejected');
+	const mayHavePrepared = (vote: Vote | undefined) => vote !== 'rejected' && vote !== 'failed';
+	return Object.keys(votes).filter((participant) => mayHavePrepared(votes[participant]));
 }
 
 /**

@@ -41,7 +41,7 @@ export class FaultyDatabases implements Databases {
 					? database.transaction(work, isolation)
 					: this.#transaction(database, work),
 			snapshot: (work, isolation) => database.snapshot(work, isolation),
-			prepare: (id, work) => database.prepare(id, work),
+			prepare: (id, work, limit) => database.prepare(id, work, limit),
 			decide: (id, outcome) => database.decide(id, outcome),
 			prepared: () => database.prepared(),
 			exclusive: (work) => database.exclusive(work),

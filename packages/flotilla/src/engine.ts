@@ -68,6 +68,7 @@ export type {
 	Isolation,
 	OpenDatabaseOptions,
 	PreparedTransaction,
+	QueueLimit,
 	RawColumn,
 	RawRow,
 	ReadReplica,

@@ -53,8 +53,9 @@ export interface Database {
 	 * if its server must not prepare any.
 	 *
 	 * @param id Unique in this database: at most 120 printable ASCII characters, without quotes.
+	 * @param limit For an embedded engine, where prepared transactions wait for each other in one line.
 	 */
-	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T>;
+	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>, limit?: QueueLimit): Promise<T>;
 
 	/** Commits or aborts a prepared transaction, durably. Does nothing if there is none with that id. */
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void>;
@@ -389,4 +390,12 @@ export interface OpenDatabaseOptions {
 	readonly among?: number;
 	/** The limits of the process; `defaultLimits` by default. */
 	readonly limits?: Limits;
+}
+
+/** How long a transaction may wait behind others of its process. The first in the line keeps its place. */
+export interface QueueLimit {
+	/** On the monotonic clock of the host. */
+	readonly deadlineMs: number;
+	/** Reports that the transaction has lost its place, and returns the error that it rejects with. */
+	rejection(): Error;
 }

@@ -39,7 +39,7 @@ export interface UnitOfWorkParts {
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
 	/** Keeps the queue of the database short. */
-	readonly admission?: Pick<CallAdmission, 'enterDatabase'> | undefined;
+	readonly admission?: Pick<CallAdmission, 'enterDatabase' | 'queueLimitOf'> | undefined;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */
@@ -138,6 +138,7 @@ export class UnitOfWork {
 		const { database, host, admission } = this.#parts;
 		return this.#traced(context, this.#writes, async () => {
 			const entered = admission?.enterDatabase(context, 'transactions');
+			const limit = branch && admission?.queueLimitOf(context);
 			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
@@ -160,7 +161,7 @@ export class UnitOfWork {
 					committed(false);
 					return outcome;
 				}
-				const outcome = await database.prepare(branch.transaction, run);
+				const outcome = await database.prepare(branch.transaction, run, limit);
 				this.onPrepared(branch, () => committed(true));
 				return outcome;
 			} catch (error) {

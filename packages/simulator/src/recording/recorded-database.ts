@@ -49,11 +49,11 @@ function instrument(database: Database, recording: Recording, machine: string): 
 	};
 	database.snapshot = (work, isolation) =>
 		snapshot(recording.isOn ? observed(work, begin(true), recording) : work, isolation);
-	database.prepare = (id, work) => {
-		if (!recording.isOn) return prepare(id, work);
+	database.prepare = (id, work, limit) => {
+		if (!recording.isOn) return prepare(id, work, limit);
 		const recorded = begin(false);
 		recording.prepared.set(`${database.name} ${id}`, recorded);
-		return prepare(id, observed(work, recorded, recording));
+		return prepare(id, observed(work, recorded, recording), limit);
 	};
 	database.decide = (id, outcome) => {
 		const recorded = recording.prepared.get(`${database.name} ${id}`);

@@ -1,6 +1,7 @@
 import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { QueueLimit } from '../../host/database.ts';
 import { CallContext } from '../call-context.ts';
 import { DatabaseAdmission, type EndWait } from './database-admission.ts';
 import { type AdmissionControl, ProcessAdmission } from './process-admission.ts';
@@ -46,6 +47,13 @@ export class CallAdmission {
 		if (this.#parts.limits.admissionDelayMs === Infinity) return undefined;
 		const database = this.#queuesOf[use].get(operation.address) ?? this.#register(operation, use);
 		return database.tryEnter() ?? database.enter(this.#requestOf(context));
+	}
+
+	/** How long a transaction that has just called `enterDatabase` may wait; `undefined` if it needs no place. */
+	queueLimitOf(context: Context): QueueLimit | undefined {
+		if (!(context instanceof CallContext) || !takesTurns(context, 'transactions')) return undefined;
+		const database = this.#queuesOf.transactions.get(context.operation.address);
+		return database?.limitOf(this.#requestOf(context));
 	}
 
 	#register({ address, service, timeoutMs }: Operation, use: DatabaseUse): DatabaseAdmission {

@@ -1,5 +1,6 @@
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
+import type { QueueLimit } from '../../host/database.ts';
 import { DatabaseBacklog } from './database-backlog.ts';
 import { type AdmissionParts, type NewRequest, WaitingRoom } from './waiting-room.ts';
 
@@ -48,6 +49,11 @@ export class DatabaseAdmission {
 	async enter(request: NewRequest): Promise<EndWait> {
 		await this.#waiting.resume(request);
 		return this.#newEnd();
+	}
+
+	/** Bounds the waits for a place and in the queue of the database together. */
+	limitOf(request: NewRequest): QueueLimit {
+		return this.#waiting.limitOf(request);
 	}
 
 	#newEnd(): EndWait {

@@ -1,6 +1,7 @@
 import { identityOf, type Principal } from '../../context/principal.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
+import type { QueueLimit } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Histogram } from '../../telemetry/histogram.ts';
@@ -40,6 +41,7 @@ export class WaitingRoom {
 	#delays: Histogram | undefined;
 	#rejections: { value: number } | undefined;
 	#isChecking = false;
+	#rejectedMs = Number.NEGATIVE_INFINITY;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
 	/**
@@ -83,6 +85,17 @@ export class WaitingRoom {
 		return waiting.promise;
 	}
 
+	/**
+	 * The limit of a request that may also wait in the queue of the resource itself: half of its timeout in a burst, and a quarter
+	 * once requests are rejected. Under overload every request waits that long, and needs the rest to complete.
+	 */
+	limitOf({ name, timeoutMs }: NewRequest): QueueLimit {
+		const nowMs = this.#clock.monotonicMs();
+		const isOverloaded = nowMs - this.#rejectedMs < timeoutMs;
+		const deadlineMs = nowMs + timeoutMs / (isOverloaded ? 4 : 2);
+		return { deadlineMs, rejection: () => this.#rejection(name) };
+	}
+
 	/** Lets the next request start. Returns whether there was one. */
 	startNext(): boolean {
 		const nowMs = this.#clock.monotonicMs();
@@ -121,6 +134,7 @@ export class WaitingRoom {
 	#rejection(name: string): FlotillaError {
 		const { host, telemetry } = this.#parts;
 		const resource = this.#resource;
+		this.#rejectedMs = this.#clock.monotonicMs();
 		host.onState?.('admission.rejected');
 		this.#rejections ??= telemetry.metrics.counter(
 			'flotilla.admission.rejected',

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { ScriptSession, SqlSession, SqlStatement } from '../../host/database.ts';
+import type { QueueLimit, ScriptSession, SqlSession, SqlStatement } from '../../host/database.ts';
 import { isTooLarge, smallerBatches } from '../byte-batches.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
@@ -163,7 +163,11 @@ export class GroupCommit {
 	 * Runs `work`, rolls back its changes, and commits a record of its statements instead. SQLite cannot keep a
 	 * transaction open over a restart.
 	 */
-	async prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
+	async prepare<T>(
+		id: string,
+		work: (session: SqlSession) => Promise<T>,
+		limit?: QueueLimit,
+	): Promise<T> {
 		const statements: SqlStatement[] = [];
 		const execute: ExecuteStatement = (statement) => {
 			rejectImpure(statement);
@@ -187,7 +191,7 @@ export class GroupCommit {
 		};
 		const { promise, resolve, reject } = Promise.withResolvers<T>();
 		const begin = (place: Place): void => this.#takeTurn(run, { resolve, reject, place });
-		const place = this.#standstill.join({ prepares: true, begin, reject });
+		const place = this.#standstill.join({ prepares: true, begin, reject, limit });
 		try {
 			const result = await promise;
 			this.#changedHere();

@@ -8,6 +8,7 @@ import type {
 	Isolation,
 	OpenDatabaseOptions,
 	PreparedTransaction,
+	QueueLimit,
 	ScriptSession,
 	SqlSession,
 } from '../../host/database.ts';
@@ -116,10 +117,14 @@ export class SqliteDatabase implements Database {
 		return this.#commits.transaction(bindAsyncContext(work), isolation === 'read-committed');
 	}
 
-	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
+	prepare<T>(
+		id: string,
+		work: (session: SqlSession) => Promise<T>,
+		limit?: QueueLimit,
+	): Promise<T> {
 		const rejection = this.#rejection(this.#commits.waiting) ?? this.#options.lost?.();
 		if (rejection !== undefined) return Promise.reject(rejection);
-		return this.#commits.prepare(id, bindAsyncContext(work));
+		return this.#commits.prepare(id, bindAsyncContext(work), limit);
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {

@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
+import type { QueueLimit } from '../../host/database.ts';
 import { InFlight } from '../../host/in-flight.ts';
 import { hostLimits } from '../../host/limits.ts';
 import type { Contender, SharedLine } from './agreement.ts';
@@ -12,6 +13,7 @@ export interface Arrival {
 	readonly begin: (place: Place) => void;
 	/** Called instead if the line does not move. It has lost its place then. */
 	readonly reject: (error: unknown) => void;
+	readonly limit?: QueueLimit | undefined;
 }
 
 /** The place of a transaction in the line. */
@@ -26,6 +28,8 @@ export interface Place {
 
 interface Entry extends Arrival, Contender, Place {
 	isGranted: boolean;
+	/** Fires at the deadline of `limit`. */
+	expiry?: Timer;
 }
 
 interface StandstillParts {
@@ -94,7 +98,10 @@ export class Standstill {
 			// The other processes have probably nobody waiting either. Their response comes before the turn to write.
 			shared?.announce(entry);
 			entry.begin(entry);
-		} else entry.wait();
+		} else {
+			this.#expireAtLimit(entry);
+			entry.wait();
+		}
 		return entry;
 	}
 
@@ -132,6 +139,7 @@ export class Standstill {
 
 	#leave(entry: Entry): void {
 		this.#stopTimer(entry);
+		entry.expiry?.cancel();
 		if (this.#line.delete(entry)) this.#advance();
 	}
 
@@ -139,6 +147,19 @@ export class Standstill {
 		if (!this.#waiting.has(entry)) return;
 		this.#leave(entry);
 		entry.reject(error);
+	}
+
+	/**
+	 * Without a limit, an overloaded line gets to each transaction just when its caller gives up, so none completes. The first is
+	 * exempt: if it kept changing, it would never be granted its turn among the other processes.
+	 */
+	#expireAtLimit(entry: Entry): void {
+		const { limit } = entry;
+		if (limit === undefined) return;
+		const { clock } = this.#parts;
+		entry.expiry = clock.setTimer(Math.max(0, limit.deadlineMs - clock.monotonicMs()), () => {
+			if (entry !== this.#line.oldest) this.#reject(entry, limit.rejection());
+		});
 	}
 
 	#startTimer(entry: Entry): void {

@@ -6,6 +6,7 @@ import type {
 	Dialect,
 	Isolation,
 	PreparedTransaction,
+	QueueLimit,
 	ReadReplica,
 	ReplicaRead,
 	ScriptSession,
@@ -56,8 +57,12 @@ export class ReplicatedDatabase implements Database {
 		return this.#whenCurrent(() => this.#store.local.snapshot(work));
 	}
 
-	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-		return this.#writes.prepare(id, work);
+	prepare<T>(
+		id: string,
+		work: (session: SqlSession) => Promise<T>,
+		limit?: QueueLimit,
+	): Promise<T> {
+		return this.#writes.prepare(id, work, limit);
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {

@@ -189,10 +189,11 @@ export const errorTable = {
 		remedy: 'Do the other work before the transaction; inside it, await only methods of `t`.',
 	},
 	FLOTILLA_TX_CLOSED: {
-		when: 'A statement was issued after its transaction had ended.',
+		when: 'A statement was issued after its transaction had ended, or a transaction was opened after its command had ended.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Await every statement inside the transaction; a forgotten `await` is the usual cause.',
+		remedy:
+			'Await every statement inside the transaction, and the transaction inside its command; a forgotten `await` is the usual cause.',
 	},
 	FLOTILLA_TX_NESTED: {
 		when: '`tx` or `read` was called inside a transaction, or nested transactions overlap.',

@@ -24,6 +24,10 @@ export function checkMayBegin(call: CallContext): CommandLife {
 		const message = `${operation.address} was cancelled before its transaction began.`;
 		throw new FlotillaError(stopped.code, message, { effect: 'none', cause: stopped });
 	}
+	if (command.hasResponded) {
+		const message = `${operation.address} opened a transaction after its caller had a response.`;
+		throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
+	}
 	return command;
 }
 

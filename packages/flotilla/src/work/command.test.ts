@@ -169,3 +169,19 @@ test('an invalid output is blamed on the transaction only if it came from there'
 	const empty = await openBook(opened, async () => undefined as never);
 	await assert.rejects(empty.write({ id: 'a' }), /The output of book@1\/write is invalid/);
 });
+
+test('a handler cannot open its transaction once its caller has heard that nothing took effect', async () => {
+	await using opened = new AsyncDisposableStack();
+	const slowStep = Promise.withResolvers<void>();
+	let late: Promise<string> | undefined;
+	const book = await openBook(opened, async (input, environment, call) => {
+		const inserting = slowStep.promise.then(() => insert(input, environment, call));
+		late = codeOf(inserting);
+		const [result] = await Promise.all([inserting, Promise.reject(new Error('A check failed.'))]);
+		return result;
+	});
+	assert.equal(await codeOf(book.write({ id: 'a' })), 'FLOTILLA_HANDLER_FAILED none');
+	slowStep.resolve();
+	assert.equal(await late, 'FLOTILLA_TX_CLOSED none');
+	assert.deepEqual(await book.entries(), { count: 0 });
+});

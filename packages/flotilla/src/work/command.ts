@@ -1,4 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
+import type { CommandLife } from '../call/command-life.ts';
 import { digestOf } from '../call/input-digest.ts';
 import { keyPrefixes } from '../call/made-keys.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
@@ -89,21 +90,9 @@ export class CommandRunner {
 		work: (t: Writer) => Promise<T> | T,
 		options: TransactionOptions,
 	): Promise<T> {
-		const command = checkMayBegin(call);
-		command.on('begin');
-		const transaction = this.#unit.transaction(call, idempotency, work, options);
-		command.transaction = transaction;
-		let outcome: Awaited<typeof transaction>;
-		try {
-			outcome = await transaction;
-		} catch (error) {
-			// A connection that is lost during COMMIT leaves the command pending.
-			if (isFlotillaError(error) && error.effect === 'unknown') throw error;
-			command.on('rollBack');
-			command.checkedOutput = undefined;
-			throw error;
-		}
-		command.on('commit');
+		const outcome = await asTransactionOf(checkMayBegin(call), () =>
+			this.#unit.transaction(call, idempotency, work, options),
+		);
 		const run = this.#runs.get(call);
 		if ('result' in outcome) {
 			if (run !== undefined) run.result = outcome.result;
@@ -198,8 +187,10 @@ export class CommandRunner {
 	/** Records the result of a command without a transaction, in a new one. */
 	async #recordResult(call: CallContext, run: CommandRun, result: unknown): Promise<unknown> {
 		const idempotency = recordingResult<unknown>(call, run);
-		const { branch } = call;
-		const outcome = await this.#unit.transaction(call, idempotency, () => result, { branch });
+		const { branch, command } = call;
+		const record = () => this.#unit.transaction(call, idempotency, () => result, { branch });
+		// A record alone is no effect. A prepared one is: it blocks others until the coordinator ends it.
+		const outcome = await (branch && command ? asTransactionOf(command, record) : record());
 		if ('recorded' in outcome) return this.#replay(call, run, outcome.recorded);
 		return result;
 	}
@@ -229,6 +220,24 @@ export class CommandRunner {
 		const final = await this.deferredResults.wait(run.key, call);
 		checkSameInput(call, final, run.inputDigest);
 		return responseOf(call, final, source);
+	}
+}
+
+/** Runs a transaction, and keeps the state of its command in step with it. */
+async function asTransactionOf<T>(command: CommandLife, begin: () => Promise<T>): Promise<T> {
+	command.on('begin');
+	const transaction = begin();
+	command.transaction = transaction;
+	try {
+		const outcome = await transaction;
+		command.on('commit');
+		return outcome;
+	} catch (error) {
+		// A connection that is lost during COMMIT leaves the command pending.
+		if (isFlotillaError(error) && error.effect === 'unknown') throw error;
+		command.on('rollBack');
+		command.checkedOutput = undefined;
+		throw error;
 	}
 }
 

@@ -9,6 +9,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
+import type { RunOptions } from '../../run/run-options.ts';
 import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
 import { service } from '../../service/service.ts';
@@ -22,6 +23,8 @@ const account = {
 		/** Calls another service before its own change. */
 		forward: { input: Amount },
 		touch: { idempotent: true },
+		/** Has no transaction. */
+		check: {},
 		/** A saga. */
 		later: { input: Amount },
 	},
@@ -48,6 +51,7 @@ function accountOf(of: typeof Euros | typeof Dollars) {
 				await call.dollars.change(input);
 			},
 			touch: () => {},
+			check: () => {},
 			later: ({ amount }) =>
 				saga(async (s) => {
 					await s.tx('change', (t) => t.run`update entries set amount = amount + ${amount}`);
@@ -61,7 +65,7 @@ type Work = (
 ) => Promise<{ amount: number }>;
 
 /** Runs the app, with a command of a third service. */
-async function openMarket(work: Work) {
+async function openMarket(work: Work, options: Pick<RunOptions, 'middleware'> = {}) {
 	const directory = await mkdtemp(join(tmpdir(), 'atomic-'));
 	const exchange = service(Exchange, { needs, migrations: [] }, (environment) => ({
 		commands: { change: () => work(environment) },
@@ -69,6 +73,7 @@ async function openMarket(work: Work) {
 	const opened = new Map<string, Database>();
 	const host = nodeHost();
 	const fleet = await run(app('market', [accountOf(Euros), accountOf(Dollars), exchange]), {
+		...options,
 		dataDir: join(directory, 'data'),
 		databases: {
 			open: async (name, options) => {
@@ -148,6 +153,20 @@ for (const [code, aborts] of [
 		assert.deepEqual(await fleet.client(Euros).balance(), { amount: 0 });
 	});
 }
+
+test('a participant without a transaction gets an abort if it fails after its response was prepared', async () => {
+	await using market = await openMarket(
+		({ atomic, call }) => atomic(() => call.euros.check().then(() => ({ amount: 0 }))),
+		{
+			middleware: async (_call, next) => {
+				await next();
+				throw new Error('The audit log is full.');
+			},
+		},
+	);
+	await assert.rejects(market.fleet.client(Exchange).change());
+	assert.deepEqual(await market.opened.get('euros')?.prepared(), []);
+});
 
 test('a declared error that the handler catches leaves out only its own command', async () => {
 	const { code, balances } = await outcomeOf(({ atomic, call }) =>

@@ -20,6 +20,17 @@ test('a participant asks the coordinating instance after a while, and any other 
 	assert.ok(doubts.isEmpty);
 });
 
+test('it wakes when the oldest question is due, not a whole interval after its last poll', () => {
+	const doubts = new InDoubt();
+	doubts.prepared('wallets/1', 'a', 100);
+	doubts.prepared('wallets/2', 'a', 300);
+	assert.equal(doubts.nextDueInMs(second), 100);
+	doubts.due(second + 100);
+	assert.equal(doubts.nextDueInMs(second + 100), 200);
+	doubts.due(second + 300);
+	assert.equal(doubts.nextDueInMs(second + 300), second);
+});
+
 test('it also asks about transactions that a process left behind, and forgets those that have ended', () => {
 	const doubts = new InDoubt();
 	doubts.prepared('wallets/1', 'a', 0);

@@ -68,6 +68,13 @@ export class InDoubt {
 		return due.map(([transaction, { instance }]) => ({ transaction, instance }));
 	}
 
+	/** The time until the next question is due; at most one interval, because a response may bring another. */
+	nextDueInMs(nowMs: number): number {
+		let dueMs = nowMs + commitLimits.inDoubtPollIntervalMs;
+		for (const { askAtMs } of this.#doubts.values()) dueMs = Math.min(dueMs, askAtMs);
+		return Math.max(0, dueMs - nowMs);
+	}
+
 	/** Called when a question is still unresolved. If the instance is gone, any other one may respond next. */
 	unresolved(transaction: string, nowMs: number, isGone: boolean): void {
 		const doubt = this.#doubts.get(transaction);

@@ -106,7 +106,7 @@ export class Participant {
 	}
 
 	#schedule(): void {
-		if (!this.#doubts.isEmpty) this.#task.wakeIn(commitLimits.inDoubtPollIntervalMs);
+		if (!this.#doubts.isEmpty) this.#task.wakeIn(this.#doubts.nextDueInMs(this.#nowMs));
 		// In an embedded database, no other process can leave a transaction.
 		else if (this.#parts.unit.database.shared) this.#task.wakeIn(commitLimits.recoveryIntervalMs);
 	}

@@ -392,9 +392,9 @@ export interface OpenDatabaseOptions {
 	readonly limits?: Limits;
 }
 
-/** How long a transaction may wait behind others of its process. The first in the line keeps its place. */
+/** How long a transaction may wait behind others of its process. It is checked whenever the line moves, except for the first. */
 export interface QueueLimit {
-	/** On the monotonic clock of the host. */
+	/** On the monotonic clock of the host; `Infinity` for none. */
 	readonly deadlineMs: number;
 	/** Reports that the transaction has lost its place, and returns the error that it rejects with. */
 	rejection(): Error;

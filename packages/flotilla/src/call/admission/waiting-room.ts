@@ -41,7 +41,8 @@ export class WaitingRoom {
 	#delays: Histogram | undefined;
 	#rejections: { value: number } | undefined;
 	#isChecking = false;
-	#rejectedMs = Number.NEGATIVE_INFINITY;
+	/** One timeout after a request has exceeded the limit of `limitOf`. */
+	#overloadEndsMs = Number.NEGATIVE_INFINITY;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 
 	/**
@@ -91,9 +92,14 @@ export class WaitingRoom {
 	 */
 	limitOf({ name, timeoutMs }: NewRequest): QueueLimit {
 		const nowMs = this.#clock.monotonicMs();
-		const isOverloaded = nowMs - this.#rejectedMs < timeoutMs;
+		// The rejection of a request with a much shorter timeout says nothing about this one.
+		const isOverloaded = this.#overloadEndsMs - nowMs > timeoutMs / 2;
 		const deadlineMs = nowMs + timeoutMs / (isOverloaded ? 4 : 2);
-		return { deadlineMs, rejection: () => this.#rejection(name) };
+		const rejection = (): FlotillaError => {
+			this.#overloadEndsMs = Math.max(this.#overloadEndsMs, this.#clock.monotonicMs() + timeoutMs);
+			return this.#rejection(name);
+		};
+		return { deadlineMs, rejection };
 	}
 
 	/** Lets the next request start. Returns whether there was one. */
@@ -134,7 +140,6 @@ export class WaitingRoom {
 	#rejection(name: string): FlotillaError {
 		const { host, telemetry } = this.#parts;
 		const resource = this.#resource;
-		this.#rejectedMs = this.#clock.monotonicMs();
 		host.onState?.('admission.rejected');
 		this.#rejections ??= telemetry.metrics.counter(
 			'flotilla.admission.rejected',

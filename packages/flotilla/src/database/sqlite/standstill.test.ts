@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { hostLimits } from '../../host/limits.ts';
 import { type Place, Standstill } from './standstill.ts';
 
 /** A line behind a prepared transaction. `events` says which transactions have begun, and which were rejected. */
@@ -32,14 +33,12 @@ test('a transaction that is behind others at its limit is rejected, and the next
 	const { clock, events, join, decide } = stoppedLine();
 	const first = join('first', 1_000);
 	join('hasty', 100);
-	const patient = join('patient', 1_000);
-	clock.advance(99);
-	assert.deepEqual(events, []);
-	clock.advance(1);
+	const patient = join('patient', Infinity);
+	clock.advance(100);
 	decide();
 	first.leave();
 	patient.leave();
-	assert.deepEqual(events, ['hasty is rejected', 'first begins', 'patient begins']);
+	assert.deepEqual(events, ['first begins', 'hasty is rejected', 'patient begins']);
 	assert.equal(clock.timers, 0);
 });
 
@@ -49,4 +48,22 @@ test('the first transaction keeps its place after its limit', () => {
 	clock.advance(200);
 	decide();
 	assert.deepEqual(events, ['first begins']);
+});
+
+test('late transactions are also rejected while those before them fail without being prepared', () => {
+	const { clock, events, join, decide } = stoppedLine();
+	const first = join('first', 100);
+	join('second', 100);
+	join('third', 100);
+	decide();
+	clock.advance(100);
+	first.leave();
+	assert.deepEqual(events, ['first begins', 'second begins', 'third is rejected']);
+});
+
+test('in a line that stalls, all transactions fail with an error that names the coordinator', () => {
+	const { clock, events, join } = stoppedLine();
+	for (const name of ['first', 'second', 'third']) join(name, 100);
+	clock.advance(hostLimits.preparedWaitMs);
+	assert.equal(events.filter((one) => one.includes('waits for its coordinator')).length, 3);
 });

@@ -28,8 +28,6 @@ export interface Place {
 
 interface Entry extends Arrival, Contender, Place {
 	isGranted: boolean;
-	/** Fires at the deadline of `limit`. */
-	expiry?: Timer;
 }
 
 interface StandstillParts {
@@ -98,10 +96,7 @@ export class Standstill {
 			// The other processes have probably nobody waiting either. Their response comes before the turn to write.
 			shared?.announce(entry);
 			entry.begin(entry);
-		} else {
-			this.#expireAtLimit(entry);
-			entry.wait();
-		}
+		} else entry.wait();
 		return entry;
 	}
 
@@ -111,6 +106,7 @@ export class Standstill {
 		this.#read();
 		if (this.#prepared?.id !== before) {
 			for (const entry of this.#waiting.keys()) this.#startTimer(entry);
+			this.#rejectLate();
 		}
 		this.#advance();
 	}
@@ -135,11 +131,11 @@ export class Standstill {
 			this.#stopTimer(entry);
 			entry.begin(entry);
 		}
+		this.#rejectLate();
 	}
 
 	#leave(entry: Entry): void {
 		this.#stopTimer(entry);
-		entry.expiry?.cancel();
 		if (this.#line.delete(entry)) this.#advance();
 	}
 
@@ -150,16 +146,18 @@ export class Standstill {
 	}
 
 	/**
-	 * Without a limit, an overloaded line gets to each transaction just when its caller gives up, so none completes. The first is
-	 * exempt: if it kept changing, it would never be granted its turn among the other processes.
+	 * Rejects the transactions that are past their limit. Otherwise an overloaded line gets to each one just when its caller gives
+	 * up, and none completes. Call it when the line moves: one that stalls is not overloaded, it waits for a coordinator.
+	 *
+	 * The first is exempt. If it kept changing, it would never be granted its turn among the other processes.
 	 */
-	#expireAtLimit(entry: Entry): void {
-		const { limit } = entry;
-		if (limit === undefined) return;
-		const { clock } = this.#parts;
-		entry.expiry = clock.setTimer(Math.max(0, limit.deadlineMs - clock.monotonicMs()), () => {
-			if (entry !== this.#line.oldest) this.#reject(entry, limit.rejection());
-		});
+	#rejectLate(): void {
+		const nowMs = this.#parts.clock.monotonicMs();
+		for (const entry of this.#waiting.keys()) {
+			const { limit } = entry;
+			if (limit === undefined || nowMs < limit.deadlineMs || entry === this.#line.oldest) continue;
+			this.#reject(entry, limit.rejection());
+		}
 	}
 
 	#startTimer(entry: Entry): void {

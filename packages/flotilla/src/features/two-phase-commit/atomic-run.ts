@@ -3,7 +3,14 @@ import { isRetried } from '../../call/retry.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import { linesOf, mayJoin, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
+import {
+	mayJoin,
+	participantsToNotify,
+	type Vote,
+	type Votes,
+	verdictOf,
+	withVote,
+} from './protocol.ts';
 
 /** The commands of one run of `atomic`, and their votes. */
 export class AtomicRun implements AtomicCalls {
@@ -19,7 +26,7 @@ export class AtomicRun implements AtomicCalls {
 
 	/** The services that may have prepared changes. */
 	get participants(): readonly string[] {
-		return linesOf(this.#votes);
+		return participantsToNotify(this.#votes);
 	}
 
 	async ask(

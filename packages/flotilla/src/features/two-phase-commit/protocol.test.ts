@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-	linesOf,
 	mayJoin,
 	type Outcome,
 	outcomeFor,
+	participantsToNotify,
 	type Vote,
 	verdictOf,
 	withVote,
@@ -55,7 +55,7 @@ function stepsFrom(world: World): readonly World[] {
 		if (state !== 'prepared') continue;
 		// The coordinator sends its decision: an abort as soon as it is certain, a commit from the row.
 		const decided = row ?? (verdict === 'abort' ? 'abort' : undefined);
-		if (isInFlight && decided !== undefined && linesOf(votes).includes(name)) {
+		if (isInFlight && decided !== undefined && participantsToNotify(votes).includes(name)) {
 			next.push({ ...world, databases: become(decided) });
 		}
 		const outcome = outcomeFor({ stored: row, isInFlight });
@@ -102,12 +102,15 @@ test('a participant whose vote is unknown dooms the transaction, whatever it res
 		'euros',
 		'prepared',
 	);
-	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars', 'euros']]);
+	assert.deepEqual(
+		[verdictOf(votes), participantsToNotify(votes)],
+		['abort', ['dollars', 'euros']],
+	);
 });
 
 test('a participant that failed without an effect dooms the transaction, and needs no abort', () => {
 	const votes = withVote({ dollars: 'prepared' }, 'euros', 'failed');
-	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars']]);
+	assert.deepEqual([verdictOf(votes), participantsToNotify(votes)], ['abort', ['dollars']]);
 });
 
 test('a service takes part with one command, and again after it has rejected', () => {

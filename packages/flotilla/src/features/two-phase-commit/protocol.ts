@@ -44,7 +44,7 @@ export function verdictOf(votes: Votes): Outcome | undefined {
 }
 
 /** The participants that may have prepared changes, so they must learn the outcome. */
-export function linesOf(votes: Votes): readonly string[] {
+export function participantsToNotify(votes: Votes): readonly string[] {
 	const mayHavePrepared = (vote: Vote | undefined) => vote !== 'rejected' && vote !== 'failed';
 	return Object.keys(votes).filter((participant) => mayHavePrepared(votes[participant]));
 }

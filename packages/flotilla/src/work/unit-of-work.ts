@@ -138,6 +138,7 @@ export class UnitOfWork {
 		const { database, host, admission } = this.#parts;
 		return this.#traced(context, this.#writes, async () => {
 			const entered = admission?.enterDatabase(context, 'transactions');
+			// Before the wait for a place, which counts towards the limit.
 			const limit = branch && admission?.queueLimitOf(context);
 			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];

@@ -204,8 +204,8 @@ export class GroupCommit {
 	/**
 	 * Ends a prepared transaction, and lets the others continue.
 	 *
-	 * All waiting decisions share one turn. Under overload, most abort transactions that were never prepared. With a
-	 * replicated turn each, they would delay the one decision for which all writers wait.
+	 * All waiting decisions share one turn. Under overload, many abort calls that timed out before they were prepared.
+	 * With a replicated turn each, they would delay the one decision for which all writers wait.
 	 */
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
 		this.#decisions ??= this.#planDecisions();

@@ -7,6 +7,7 @@ import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.t
 import { stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { mustNotRepeat } from '../errors/must-not-repeat.ts';
+import { bareMessage } from '../transport/error-body.ts';
 import type { CallContext } from './call-context.ts';
 
 /**
@@ -25,7 +26,7 @@ export function failureOf(
 		return checkedDeclaredError(call, thrown, wire);
 	}
 	if (isFlotillaError(thrown) && isErrorCode(thrown.code)) {
-		if (thrown.details.operation === operation.address) return thrown;
+		if (thrown.details.operation === operation.address) return withExternalEffects(thrown, call);
 		if (passesOn(thrown.code)) return withEffect(thrown, call);
 	}
 	return handlerFailed(call, thrown);
@@ -122,7 +123,15 @@ function passesOn(code: ErrorCode): boolean {
 	return [401, 499, 503, 504].includes(errorTable[code].status);
 }
 
-function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
+/** An error about this call knows the outcome of its transaction, but not which commands its handler has called. */
+function withExternalEffects(error: FlotillaError, { command }: CallContext): FlotillaError {
+	const { code, effect, details, cause } = error;
+	if (effect !== 'none' || command === undefined || command.externalEffects === 0) return error;
+	return new FlotillaError(code, bareMessage(error), { effect: 'unknown', details, cause });
+}
+
+/** Gives an error from further down the effect of this call. */
+export function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
 	const effect = effectSoFar(call, error);
 	if (effect === error.effect) return error;
 	const message = `${call.operation.address} failed with ${error.code}.`;

@@ -141,7 +141,7 @@ export function stoppedSagaError(
 function missingResult(operation: Operation): FlotillaError {
 	const message =
 		`The transaction of ${operation.address} returned nothing, but the command has an output: ` +
-		'return the result from the function that `tx` gets, and write `return tx(…)`. Nothing was changed.';
+		'return the result from the function that `tx` gets, and write `return tx(…)`. The transaction was rolled back.';
 	return errorOf(operation, 'FLOTILLA_TX_RESULT_MISMATCH', message, 'none');
 }
 

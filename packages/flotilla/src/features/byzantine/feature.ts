@@ -98,7 +98,11 @@ async function respond(call: CallContext, requests: Requests): Promise<unknown> 
 		reject('FLOTILLA_OVERLOADED', 'has too many calls that wait for the other members');
 	}
 	const outcome = await order(text, { call, requests });
-	if ('failure' in outcome) return reject(...failures[outcome.failure]);
+	if ('failure' in outcome) {
+		// The machine has left its state as it was.
+		if (command !== undefined) command.externalEffects--;
+		return reject(...failures[outcome.failure]);
+	}
 	if ('error' in outcome) throw new DeclaredError(operation.address, outcome.error, outcome.data);
 	return outcome.output;
 }

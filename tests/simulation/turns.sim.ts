@@ -6,6 +6,11 @@ const app = import.meta.resolve('./turns/app.ts');
 const calm = { faults: 'none', forMs: 120_000 } as const;
 const patient = { timeoutMs: 60_000 };
 const callers = 6;
+/**
+ * The farthest machines are 40 ms apart. If transfers were much quicker than that, any number of them could end
+ * while a call is still on its way to the line.
+ */
+const holdMs = 40;
 
 /** Makes transfers, and counts how many others end while each call waits. */
 class Counter {
@@ -31,7 +36,7 @@ class Counter {
 	async transferWhile(isWanted: () => boolean): Promise<void> {
 		const teller = this.#world.client(Teller);
 		while (isWanted()) {
-			await this.watch(teller.transfer({ order: ['east', 'west'] }, patient));
+			await this.watch(teller.transfer({ order: ['east', 'west'], holdMs }, patient));
 			this.transfers++;
 		}
 	}

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { app, service } from 'flotilla';
 import { East, Teller, West } from './contracts.ts';
 
@@ -18,9 +19,10 @@ const teller = service(
 	{ needs: { east: East, west: West }, migrations: [] },
 	({ atomic, call }) => ({
 		commands: {
-			transfer: ({ order }) =>
+			transfer: ({ order, holdMs }) =>
 				atomic(async () => {
 					for (const ledger of order) await call[ledger].change();
+					if (holdMs !== undefined) await sleep(holdMs);
 				}),
 		},
 	}),

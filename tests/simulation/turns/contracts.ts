@@ -6,5 +6,9 @@ export const West = contract('west', { version: 1, commands: { change: {} } });
 
 export const Teller = contract('teller', {
 	version: 1,
-	commands: { transfer: { input: z.object({ order: z.array(z.enum(['east', 'west'])) }) } },
+	commands: {
+		transfer: {
+			input: z.object({ order: z.array(z.enum(['east', 'west'])), holdMs: z.int().optional() }),
+		},
+	},
 });

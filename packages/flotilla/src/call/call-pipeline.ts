@@ -260,13 +260,9 @@ export class CallPipeline {
 			const message = `${operation.address} did not run: the saga of ${parent.operation.address} called it outside of a step.`;
 			return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
 		}
-		if (
-			parent instanceof CallContext &&
-			parent.branch !== undefined &&
-			operation.kind !== 'query'
-		) {
-			const message = `${operation.address} did not run: ${parent.operation.address}, which calls it, takes part in a transaction of another service.`;
-			return new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
+		if (parent instanceof CallContext && operation.kind !== 'query') {
+			const rejection = innerCommandRejection(operation, parent);
+			if (rejection !== undefined) return rejection;
 		}
 		// During closing, calls in progress may still make the calls that they need.
 		if (target === undefined || (this.#closing !== undefined && parent === undefined)) {
@@ -403,7 +399,7 @@ export class CallPipeline {
 
 	#ended({ call, activity, release }: OpenedCall, startMs: number, error: unknown): void {
 		release?.();
-		if (call.command !== undefined) call.command.hasResponded = true;
+		call.command?.end(error === undefined ? 'succeeded' : 'failed');
 		if (error === undefined) activity.ended(call.trace, startMs, 'ok');
 		else this.#reportFailure(activity, call, startMs, error as DeclaredError | FlotillaError);
 		this.#signalIdle();
@@ -530,6 +526,23 @@ function logLevelOf(error: DeclaredError | FlotillaError): LogLevel {
 	if (isAdmissionRejection(error)) return 'debug';
 	if (isDeclaredError(error) || error.code === 'FLOTILLA_CANCELLED') return 'info';
 	return bugs.has(error.code) ? 'error' : 'warn';
+}
+
+/** The error for a command whose caller must not have any further effect. */
+function innerCommandRejection(
+	{ address }: Operation,
+	{ operation: caller, branch, command, cancellation }: CallContext,
+): FlotillaError | undefined {
+	if (branch !== undefined) {
+		const message = `${address} did not run: ${caller.address}, which calls it, takes part in a transaction of another service.`;
+		return new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
+	}
+	// A cancelled caller passes its own reason on.
+	if (command?.hasFailed === true && cancellation.reason === undefined) {
+		const message = `${address} did not run: ${caller.address}, which calls it, has already failed.`;
+		return new FlotillaError('FLOTILLA_CALLER_FAILED', message);
+	}
+	return undefined;
 }
 
 /** Derives the idempotency key of a command that another command's handler calls. `undefined` if the call has an explicit key. */

@@ -45,6 +45,8 @@ export class CommandLife {
 	checkedOutput: { readonly value: unknown } | undefined = undefined;
 	/** Whether the caller has a response or an error. Later failures reach nobody. */
 	hasResponded = false;
+	/** Whether that was an error. It has stated the effect, so the handler must not begin anything that adds to it. */
+	hasFailed = false;
 
 	constructor(initial: 'running' | 'inSaga') {
 		this.#state = initial;
@@ -74,6 +76,12 @@ export class CommandLife {
 	collect(atomic: AtomicCalls): void {
 		this.#atomic = atomic;
 		this.on('collect');
+	}
+
+	/** Notes that the caller has its response or its error. */
+	end(outcome: 'succeeded' | 'failed'): void {
+		this.hasResponded = true;
+		this.hasFailed = outcome === 'failed';
 	}
 
 	/** Adopts an outcome that was decided elsewhere: by an earlier attempt, a concurrent one, or another process. */

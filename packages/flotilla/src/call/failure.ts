@@ -125,13 +125,27 @@ function passesOn(code: ErrorCode): boolean {
 
 /** An error about this call knows the outcome of its transaction, but not which commands its handler has called. */
 function withExternalEffects(error: FlotillaError, { command }: CallContext): FlotillaError {
-	const { code, effect, details, cause } = error;
-	if (effect !== 'none' || command === undefined || command.externalEffects === 0) return error;
-	return new FlotillaError(code, bareMessage(error), { effect: 'unknown', details, cause });
+	const hasOthers = command !== undefined && command.externalEffects > 0;
+	return error.effect === 'none' && hasOthers ? restated(error, 'unknown') : error;
 }
 
-/** Gives an error from further down the effect of this call. */
-export function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
+/**
+ * Corrects the effect of an error that a handler or a middleware throws in the name of its own operation, such as that
+ * of a recursive call. `failureOf` trusts such an error, because it may be the recorded outcome of an earlier attempt.
+ */
+export function thrownByUser(call: CallContext, thrown: unknown): unknown {
+	if (!isFlotillaError(thrown) || !isErrorCode(thrown.code)) return thrown;
+	if (thrown.details.operation !== call.operation.address) return thrown;
+	return restated(thrown, effectSoFar(call, thrown));
+}
+
+function restated(error: FlotillaError, effect: Effect): FlotillaError {
+	if (effect === error.effect) return error;
+	const { code, details, cause } = error;
+	return new FlotillaError(code, bareMessage(error), { effect, details, cause });
+}
+
+function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
 	const effect = effectSoFar(call, error);
 	if (effect === error.effect) return error;
 	const message = `${call.operation.address} failed with ${error.code}.`;

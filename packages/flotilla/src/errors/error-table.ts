@@ -195,6 +195,13 @@ export const errorTable = {
 		remedy:
 			'Await every statement inside the transaction, and the transaction inside its command; a forgotten `await` is the usual cause.',
 	},
+	FLOTILLA_CALLER_FAILED: {
+		when: 'A handler or a saga step called a command, or changed a CRDT, after it had failed.',
+		effect: 'none',
+		status: 500,
+		remedy:
+			'Nothing needs to be undone. If this work must finish although another branch of `Promise.all` fails, use `Promise.allSettled`.',
+	},
 	FLOTILLA_TX_NESTED: {
 		when: '`tx` or `read` was called inside a transaction, or nested transactions overlap.',
 		effect: 'none',
@@ -214,11 +221,11 @@ export const errorTable = {
 		remedy: 'Return the result of `tx` unchanged: a retry gets the recorded result.',
 	},
 	FLOTILLA_ATOMIC_CALL: {
-		when: 'A command was called inside `atomic` in a way that prevents it from joining the transaction.',
+		when: 'A command was called inside `atomic` in a way that prevents it from joining the transaction, or a CRDT was changed there.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Call one command per service, directly from `atomic`, without an idempotency key. The command must use a transaction, so it cannot be `idempotent: true`.',
+			'Call one command per service, directly from `atomic`, without an idempotency key. The command must use a transaction, so it cannot be `idempotent: true`. Change CRDTs after `atomic`.',
 	},
 	FLOTILLA_ATOMIC_ABORTED: {
 		when: 'A distributed transaction lost a participant, or a participant or an operator aborted it before the commit decision.',

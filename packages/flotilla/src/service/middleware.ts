@@ -1,4 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
+import { thrownByUser } from '../call/failure.ts';
 import { bindIterable, captureAsyncContext } from '../context/async-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -24,20 +25,24 @@ function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 	const run = operation.streaming ? streamingInContext(inner) : inner;
 	return async (input, call: CallContext) => {
 		let result: Promise<unknown> | undefined;
+		let failure: unknown;
 		const next = (): Promise<unknown> => {
 			result ??= Promise.try(run, input, call as never);
 			// The feature may ignore a failure.
-			result.catch(() => {});
+			result.catch((error: unknown) => {
+				failure = error;
+			});
 			return result;
 		};
 		try {
 			// A separate scope, so that `enterWith` does not change the context of the caller.
 			const given = await captureAsyncContext()(() => feature.middleware?.(call, next));
 			if (operation.kind === 'query') return given;
-			if (result !== undefined) return await result;
 		} catch (error) {
-			throw result === undefined ? rejectionOf(operation, error) : error;
+			if (result === undefined) throw rejectionOf(operation, error);
+			throw error === failure ? error : thrownByUser(call, error);
 		}
+		if (result !== undefined) return await result;
 		const { address } = operation;
 		throw new TypeError(
 			`'middleware' of a feature neither called 'next' for ${address} nor threw an error.`,

@@ -10,6 +10,7 @@ import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { callingCommand, callingContext, requireDatabase } from '../work/calling-context.ts';
 import { CommandRunner } from '../work/command.ts';
+import { withoutRecords } from '../work/command-rules.ts';
 import { logLateFailure } from '../work/late-failure.ts';
 import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
@@ -64,7 +65,8 @@ export function startService(parts: StartServiceParts): void {
 		) {
 			reject(`the command ${operation.address} needs a database or \`idempotent: true\``);
 		}
-		const run = operation.kind === 'command' && commands ? commands.idempotent(handler) : handler;
+		const isCommand = operation.kind === 'command' && !service.isMachine;
+		const run = isCommand ? (commands?.idempotent(handler) ?? withoutRecords(handler)) : handler;
 		const counted = countedIfDeprecated(
 			operation,
 			applyMiddleware(features, operation, run),

@@ -1,9 +1,9 @@
 import type { CallContext } from '../call/call-context.ts';
 import type { CommandLife } from '../call/command-life.ts';
-import { withEffect } from '../call/failure.ts';
+import { thrownByUser } from '../call/failure.ts';
 import { sameJson } from '../call/input-digest.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
-import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
 
 /** The handler of a command. */
 export type Handler = (input: never, call: never) => unknown;
@@ -45,15 +45,16 @@ export async function runHandler(
 		if (command?.effect !== 'unknown') return result;
 		problem = 'returned a result, but the outcome of its transaction is unknown';
 	} catch (error) {
-		// A recursive call fails in the name of this operation, so the pipeline would keep its effect.
-		const hasOwnName = isFlotillaError(error) && error.details.operation === operation.address;
-		const mayHaveEffect = command?.effect !== 'none' || operation.idempotent;
-		if (hasOwnName && mayHaveEffect) throw withEffect(error, call);
 		const isResponse = isDeclaredError(error) && error.operation === operation.address;
-		if (!isResponse || command?.effect === 'none') throw error;
+		if (!isResponse || command?.effect === 'none') throw thrownByUser(call, error);
 		problem = `threw '${error.code}', but its transaction did not fail`;
 	}
 	throw mismatch(call, problem, command?.effect === 'done' ? 'done' : 'unknown');
+}
+
+/** Wraps the handler of an `idempotent` command of a service that has no database. */
+export function withoutRecords(handler: Handler): Handler {
+	return (input, call) => runHandler(handler, input, call);
 }
 
 /** Returns the result of a handler if it is the one that its transaction recorded. */

@@ -3,39 +3,62 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { counter } from '@flotilla/protocols/crdt';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import { crdts } from '../features/crdt/feature.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { run } from '../run/run.ts';
-import { app } from '../service/app.ts';
+import type { RunOptions } from '../run/run-options.ts';
+import { type App, app } from '../service/app.ts';
 import type { Environment } from '../service/environment.ts';
 import { service } from '../service/service.ts';
 
-const Bank = contract('bank', { version: 1, commands: { charge: {} } });
-const Shop = contract('shop', {
+const Bank = contract('bank', {
 	version: 1,
-	commands: { buy: { input: z.object({ item: z.string() }), output: z.string() } },
+	queries: { check: { errors: { declined: z.object({}) } } },
+	commands: { charge: {}, click: {} },
 });
+const buy = { input: z.object({ item: z.string() }), output: z.string() };
+const Shop = contract('shop', { version: 1, commands: { buy } });
 
 type ShopEnvironment = Environment<
 	typeof Shop,
 	{ readonly bank: typeof Bank; readonly shop: typeof Shop }
->;
+> & { readonly click: () => Promise<unknown> };
 type Buy = (environment: ShopEnvironment, item: string) => Promise<string>;
 
-async function openShop(opened: AsyncDisposableStack, buy: Buy) {
+const bank = service(Bank, { migrations: [], uses: [crdts] }, ({ tx, crdt }) => {
+	const clicks = crdt('clicks', counter);
+	return {
+		queries: {
+			check: (_, { errors }) => {
+				throw errors.declined({});
+			},
+		},
+		commands: { charge: () => tx(() => {}), click: async () => void (await clicks.add(1)) },
+	};
+});
+
+type Options = Pick<RunOptions, 'middleware'>;
+
+async function start(opened: AsyncDisposableStack, started: App, options: Options = {}) {
 	const dataDir = await mkdtemp(join(tmpdir(), 'failure-effect-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
-	const bank = service(Bank, { migrations: [] }, ({ tx }) => ({
-		commands: { charge: () => tx(() => {}) },
-	}));
+	return opened.use(await run(started, { ...options, dataDir, logLevel: 'error' }));
+}
+
+async function openShop(opened: AsyncDisposableStack, buy: Buy, options?: Options) {
 	const needs = { bank: Bank, shop: Shop };
-	const shop = service(Shop, { needs, migrations: [] }, (environment) => ({
-		commands: { buy: ({ item }) => buy(environment, item) },
-	}));
-	const fleet = opened.use(await run(app('mall', [bank, shop]), { dataDir, logLevel: 'silent' }));
-	return fleet.client(Shop);
+	const shop = service(Shop, { needs, migrations: [], uses: [crdts] }, (environment) => {
+		const clicks = environment.crdt('clicks', counter);
+		const click = () => clicks.add(1);
+		return { commands: { buy: ({ item }) => buy({ ...environment, click }, item) } };
+	});
+	const fleet = await start(opened, app('mall', [bank, shop]), options);
+	return (item = 'book') => fleet.client(Shop).buy({ item });
 }
 
 const notText = 7 as never;
@@ -52,7 +75,7 @@ const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
 		'FLOTILLA_OUTPUT_INVALID',
 		async () => 'x'.repeat(formatLimits.responseLength),
 	],
-	'a failed call of the same operation': [
+	'a failed recursive call': [
 		'FLOTILLA_INPUT_INVALID',
 		({ call }) => call.shop.buy({ item: notText }),
 	],
@@ -61,23 +84,117 @@ const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
 for (const [name, [code, fail]] of Object.entries(failures)) {
 	test(`${name} has the effect 'none' only if the handler has called no command`, async () => {
 		await using opened = new AsyncDisposableStack();
-		const shop = await openShop(opened, async (environment, item) => {
+		const buy = await openShop(opened, async (environment, item) => {
 			if (item === 'paid') await environment.call.bank.charge();
 			return fail(environment, item);
 		});
-		await assert.rejects(shop.buy({ item: 'free' }), { code, effect: 'none' });
-		await assert.rejects(shop.buy({ item: 'paid' }), { code, effect: 'unknown' });
+		await assert.rejects(buy('free'), { code, effect: 'none' });
+		await assert.rejects(buy('paid'), { code, effect: 'unknown' });
 	});
 }
 
-test("a failed call of the same operation after a commit has the effect 'done'", async () => {
+test("a failed recursive call after a commit has the effect 'done', and keeps its message", async () => {
 	await using opened = new AsyncDisposableStack();
-	const shop = await openShop(opened, async ({ tx, call }, item) => {
+	const buy = await openShop(opened, async ({ tx, call }, item) => {
 		await tx(() => item);
 		return call.shop.buy({ item: notText });
 	});
-	await assert.rejects(shop.buy({ item: 'book' }), {
-		code: 'FLOTILLA_INPUT_INVALID',
-		effect: 'done',
+	await assert.rejects(buy(), { effect: 'done', message: /item: .*expected string/ });
+});
+
+test("the commit of a recursive call does not make the outer one 'done'", async () => {
+	await using opened = new AsyncDisposableStack();
+	const buy = await openShop(opened, async ({ tx, call }, item) => {
+		if (item === 'outer') return call.shop.buy({ item: 'inner' });
+		await tx(() => item);
+		throw new Error('after the commit');
 	});
+	await assert.rejects(buy('inner'), { effect: 'done' });
+	await assert.rejects(buy('outer'), { effect: 'unknown' });
+});
+
+test("a failed recursive call in a service without a database has the effect 'unknown'", async () => {
+	const Kiosk = contract('kiosk', { version: 1, commands: { buy: { ...buy, idempotent: true } } });
+	const kiosk = service(Kiosk, { needs: { kiosk: Kiosk } }, ({ call }) => ({
+		commands: { buy: () => call.kiosk.buy({ item: notText }) },
+	}));
+	await using opened = new AsyncDisposableStack();
+	const fleet = await start(opened, app('street', [kiosk]));
+	const failure = { code: 'FLOTILLA_INPUT_INVALID', effect: 'unknown' };
+	await assert.rejects(fleet.client(Kiosk).buy({ item: 'book' }), failure);
+});
+
+test("an error of a middleware after the commit has the effect 'done'", async () => {
+	await using opened = new AsyncDisposableStack();
+	const buy = await openShop(opened, ({ tx }, item) => tx(() => item), {
+		middleware: async ({ operation }, next) => {
+			await next();
+			const details = { operation: operation.address };
+			throw new FlotillaError('FLOTILLA_FORBIDDEN', 'The result is hidden.', { details });
+		},
+	});
+	await assert.rejects(buy(), { code: 'FLOTILLA_FORBIDDEN', effect: 'done' });
+});
+
+const writes: Readonly<Record<string, (environment: ShopEnvironment) => Promise<unknown>>> = {
+	'a command': ({ call }) => call.bank.charge(),
+	'a change of a CRDT': ({ click }) => click(),
+};
+
+type Work = () => Promise<string>;
+const callers: Readonly<
+	Record<string, (environment: ShopEnvironment, work: Work) => ReturnType<Work>>
+> = {
+	'a handler': (_, work) => work(),
+	'a saga step': ({ saga }, work) => saga((s) => s.step('pay', work)),
+};
+
+for (const [what, write] of Object.entries(writes)) {
+	for (const [who, runIn] of Object.entries(callers)) {
+		test(`${what} cannot begin after ${who} has failed without an effect`, async () => {
+			await using opened = new AsyncDisposableStack();
+			const failed = Promise.withResolvers<void>();
+			let late: Promise<unknown> = Promise.resolve();
+			const buy = await openShop(opened, (environment, item) =>
+				runIn(environment, async () => {
+					late = failed.promise.then(() => write(environment));
+					await Promise.all([environment.call.bank.check(), late]);
+					return item;
+				}),
+			);
+			await assert.rejects(buy(), { effect: 'none' });
+			failed.resolve();
+			await assert.rejects(late, { code: 'FLOTILLA_CALLER_FAILED', effect: 'none' });
+		});
+	}
+
+	test(`${what} may begin after a handler has succeeded`, async () => {
+		await using opened = new AsyncDisposableStack();
+		const succeeded = Promise.withResolvers<void>();
+		let late: Promise<unknown> | undefined;
+		const buy = await openShop(opened, async (environment, item) => {
+			late = succeeded.promise.then(() => write(environment));
+			return item;
+		});
+		await buy();
+		succeeded.resolve();
+		await late;
+	});
+}
+
+test('neither `atomic` nor its participants may change a CRDT, which an abort would not undo', async () => {
+	await using opened = new AsyncDisposableStack();
+	const rejections: unknown[] = [];
+	const buy = await openShop(opened, ({ atomic, call, click }, item) =>
+		atomic(async () => {
+			await (item === 'here' ? click() : call.bank.click()).catch((error: FlotillaError) => {
+				rejections.push((error.cause as FlotillaError | undefined)?.code ?? error.code);
+				throw error;
+			});
+			return item;
+		}),
+	);
+	await assert.rejects(buy('here'), { effect: 'none' });
+	await assert.rejects(buy('there'), { effect: 'none' });
+	assert.deepEqual(rejections, ['FLOTILLA_ATOMIC_CALL', 'FLOTILLA_ATOMIC_CALL']);
 });

@@ -63,7 +63,10 @@ test('the state and the idempotency keys survive restarts, a lost directory and 
 	const [a, b, c] = await Promise.all([start('a'), start('b'), start('c'), start('d')]);
 	const once = { idempotencyKey: 'once' };
 	assert.equal(await b.add({ amount: 1 }, once), 1);
-	await assert.rejects(b.add({ amount: 2 }, once), { code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED' });
+	await assert.rejects(b.add({ amount: 2 }, once), {
+		code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
+		effect: 'none',
+	});
 	await assert.rejects(c.add({ amount: -5 }), { code: 'negative', data: { member: 'c' } });
 	const counts = await Promise.all(Array.from({ length: 99 }, () => a.add({ amount: 1 })));
 	assert.equal(new Set(counts).size, 99);

@@ -6,8 +6,10 @@ import {
 	dotStore,
 } from '@flotilla/protocols/crdt';
 import { CallContext } from '../../call/call-context.ts';
+import type { Context } from '../../context/context.ts';
 import { currentContext } from '../../context/current.ts';
 import { hex } from '../../context/hex.ts';
+import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { Journal, type JournalParts } from './journal.ts';
@@ -69,9 +71,10 @@ export class CrdtStore implements CrdtReplica {
 	async write(path: CrdtPath, json: string | undefined): Promise<void> {
 		this.#checkOpen();
 		const context = currentContext();
-		if (context?.inTransaction) {
-			const message = `${this.#subjectOf(path)} was not changed, because a transaction is open, which may run again.`;
-			throw new FlotillaError('FLOTILLA_CALL_IN_TX', message);
+		const obstacle = obstacleTo(context);
+		if (obstacle !== undefined) {
+			const message = `${this.#subjectOf(path)} was not changed, because ${obstacle.reason}.`;
+			throw new FlotillaError(obstacle.code, message);
 		}
 		const shard = shardOf(path);
 		const before = this.#stateOf(shard);
@@ -167,4 +170,20 @@ export class CrdtStore implements CrdtReplica {
 
 function bytesOf(value: unknown): number {
 	return new TextEncoder().encode(JSON.stringify(value)).length;
+}
+
+/** Why a context must not write: a change of a CRDT cannot be rolled back. */
+function obstacleTo(
+	context: Context | undefined,
+): { readonly code: ErrorCode; readonly reason: string } | undefined {
+	if (context?.inTransaction) {
+		return { code: 'FLOTILLA_CALL_IN_TX', reason: 'a transaction is open, which may run again' };
+	}
+	if (!(context instanceof CallContext)) return undefined;
+	const { branch, command, operation } = context;
+	if (branch !== undefined || command?.atomic !== undefined) {
+		return { code: 'FLOTILLA_ATOMIC_CALL', reason: 'a CRDT cannot take part in `atomic`' };
+	}
+	if (command?.hasFailed !== true) return undefined;
+	return { code: 'FLOTILLA_CALLER_FAILED', reason: `${operation.address} has already failed` };
 }

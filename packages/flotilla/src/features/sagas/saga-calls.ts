@@ -135,7 +135,7 @@ export class SagaCalls {
 		const { host, spans } = this.#parts;
 		const startMs = host.clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
-			if (call.command !== undefined) call.command.hasResponded = true;
+			call.command?.end(failure === undefined ? 'succeeded' : 'failed');
 			if (failure !== undefined && !isDeclaredError(failure.error)) {
 				host.onHandlerError?.(
 					`${this.#saga.operation} in step '${partNameOf(part)}'`,

@@ -9,6 +9,8 @@ const SHARED = /^packages\/(?:flotilla|checkers|protocols)\/src\/(?!node\/)/;
 const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/context/current.ts storage':
 		'follows a chain of calls, never crosses processes',
+	'packages/flotilla/src/features/two-phase-commit/atomic-run.ts runs':
+		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/database/row-decoding.ts decoders': 'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts leavesOfNode':
 		'a pure function of a schema, kept',

@@ -11,6 +11,8 @@ export interface Branch {
 /** The commands that a handler calls while `atomic` runs: each takes part in one transaction. */
 export interface AtomicCalls {
 	readonly branch: Branch;
+	/** Whether the running code was started by the function that `atomic` got, which may have ended since. */
+	readonly isInside: boolean;
 	/** Lets a command take part, and returns its result. Rejects without a call if it must not. */
 	ask(
 		operation: Operation,

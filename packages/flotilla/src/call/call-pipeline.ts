@@ -399,7 +399,7 @@ export class CallPipeline {
 
 	#ended({ call, activity, release }: OpenedCall, startMs: number, error: unknown): void {
 		release?.();
-		call.command?.end(error === undefined ? 'succeeded' : 'failed');
+		call.command?.end((error as DeclaredError | FlotillaError | undefined)?.effect);
 		if (error === undefined) activity.ended(call.trace, startMs, 'ok');
 		else this.#reportFailure(activity, call, startMs, error as DeclaredError | FlotillaError);
 		this.#signalIdle();
@@ -538,7 +538,7 @@ function innerCommandRejection(
 		return new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
 	}
 	// A cancelled caller passes its own reason on.
-	if (command?.hasFailed === true && cancellation.reason === undefined) {
+	if (command?.failedWith !== undefined && cancellation.reason === undefined) {
 		const message = `${address} did not run: ${caller.address}, which calls it, has already failed.`;
 		return new FlotillaError('FLOTILLA_CALLER_FAILED', message);
 	}

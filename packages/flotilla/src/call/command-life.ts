@@ -32,7 +32,8 @@ const stateWithEffect = { none: 'running', unknown: 'pending', done: 'committed'
 /** The state of one command. It decides what the handler may do next, and the effect of its errors. */
 export class CommandLife {
 	#state: CommandState;
-	#atomic: AtomicCalls | undefined = undefined;
+	/** Its runs of `atomic`. All but the last were aborted. */
+	#atomics: readonly AtomicCalls[] | undefined = undefined;
 	/** Where the response comes from: the handler, the record of an earlier attempt, or a saga that this call started. */
 	source: 'handler' | 'record' | 'saga' = 'handler';
 	/** The number of effects outside of its transaction that happened, may have, or are in flight. */
@@ -45,8 +46,10 @@ export class CommandLife {
 	checkedOutput: { readonly value: unknown } | undefined = undefined;
 	/** Whether the caller has a response or an error. Later failures reach nobody. */
 	hasResponded = false;
-	/** Whether that was an error. It has stated the effect, so the handler must not begin anything that adds to it. */
-	hasFailed = false;
+	/** The effect that its error has stated, once it has failed. Work that its handler left behind must not contradict it. */
+	failedWith: Effect | undefined = undefined;
+	/** Whether its handler is running, as opposed to the middleware around it. */
+	isInHandler = false;
 
 	constructor(initial: 'running' | 'inSaga') {
 		this.#state = initial;
@@ -61,9 +64,10 @@ export class CommandLife {
 		return states[this.#state].effect;
 	}
 
-	/** Takes the commands that the handler calls while the state is `collecting`. */
+	/** Takes the commands that the handler calls while the state is `collecting`, and rejects those that it left behind. */
 	get atomic(): AtomicCalls | undefined {
-		return this.#state === 'collecting' ? this.#atomic : undefined;
+		const enclosing = this.#atomics?.find((one) => one.isInside);
+		return enclosing ?? (this.#state === 'collecting' ? this.#atomics?.at(-1) : undefined);
 	}
 
 	/** Changes the state. An event that does not leave the current state is ignored: a handler may not have awaited its cause. */
@@ -74,14 +78,14 @@ export class CommandLife {
 
 	/** The event `collect`, with the receiver of the votes. */
 	collect(atomic: AtomicCalls): void {
-		this.#atomic = atomic;
+		this.#atomics = [...(this.#atomics ?? []), atomic];
 		this.on('collect');
 	}
 
-	/** Notes that the caller has its response or its error. */
-	end(outcome: 'succeeded' | 'failed'): void {
+	/** Notes that the caller has its response, or an error with this effect. */
+	end(failedWith: Effect | undefined): void {
 		this.hasResponded = true;
-		this.hasFailed = outcome === 'failed';
+		this.failedWith = failedWith;
 	}
 
 	/** Adopts an outcome that was decided elsewhere: by an earlier attempt, a concurrent one, or another process. */

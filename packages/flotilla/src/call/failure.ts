@@ -130,7 +130,7 @@ function withExternalEffects(error: FlotillaError, { command }: CallContext): Fl
 }
 
 /**
- * Corrects the effect of an error that a handler or a middleware throws in the name of its own operation, such as that
+ * Corrects the effect of an error that a handler or a middleware throws in the operation's name, such as that
  * of a recursive call. `failureOf` trusts such an error, because it may be the recorded outcome of an earlier attempt.
  */
 export function thrownByUser(call: CallContext, thrown: unknown): unknown {

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import type { Context } from './context.ts';
 
-// The only one: each further AsyncLocalStorage adds about 200 ns to every call.
+// The only one that every call enters: each further AsyncLocalStorage adds about 200 ns to every call.
 const storage = new AsyncLocalStorage<Context>();
 
 /** The context of the running code; `undefined` outside any call. */

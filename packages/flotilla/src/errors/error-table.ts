@@ -196,11 +196,11 @@ export const errorTable = {
 			'Await every statement inside the transaction, and the transaction inside its command; a forgotten `await` is the usual cause.',
 	},
 	FLOTILLA_CALLER_FAILED: {
-		when: 'A handler or a saga step called a command, or changed a CRDT, after it had failed.',
+		when: 'A handler or a saga step called a command, or changed a CRDT, after its failure had been reported.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Nothing needs to be undone. If this work must finish although another branch of `Promise.all` fails, use `Promise.allSettled`.',
+			'To finish this work although another branch of `Promise.all` fails, use `Promise.allSettled`. Start timers in `start`, not in a handler.',
 	},
 	FLOTILLA_TX_NESTED: {
 		when: '`tx` or `read` was called inside a transaction, or nested transactions overlap.',

@@ -40,7 +40,7 @@ function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 			if (operation.kind === 'query') return given;
 		} catch (error) {
 			if (result === undefined) throw rejectionOf(operation, error);
-			throw error === failure ? error : thrownByUser(call, error);
+			throw restates(error, failure) ? error : thrownByUser(call, error);
 		}
 		if (result !== undefined) return await result;
 		const { address } = operation;
@@ -48,6 +48,12 @@ function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 			`'middleware' of a feature neither called 'next' for ${address} nor threw an error.`,
 		);
 	};
+}
+
+/** Whether a middleware throws the error of `next`, perhaps with another message. */
+function restates(error: unknown, failure: unknown): boolean {
+	if (!isFlotillaError(failure) || !isFlotillaError(error, failure.code)) return false;
+	return error.effect === failure.effect;
 }
 
 /** The values of a stream are produced after `next` has returned, but belong to the context that `middleware` gave it. */

@@ -40,6 +40,7 @@ export async function runHandler(
 ): Promise<unknown> {
 	const { command, operation } = call;
 	let problem: string;
+	if (command !== undefined) command.isInHandler = true;
 	try {
 		const result = await handler(input, call as never);
 		if (command?.effect !== 'unknown') return result;
@@ -48,6 +49,8 @@ export async function runHandler(
 		const isResponse = isDeclaredError(error) && error.operation === operation.address;
 		if (!isResponse || command?.effect === 'none') throw thrownByUser(call, error);
 		problem = `threw '${error.code}', but its transaction did not fail`;
+	} finally {
+		if (command !== undefined) command.isInHandler = false;
 	}
 	throw mismatch(call, problem, command?.effect === 'done' ? 'done' : 'unknown');
 }

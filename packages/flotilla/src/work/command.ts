@@ -201,6 +201,8 @@ export class CommandRunner {
 	 */
 	async #recordError(call: CallContext, run: CommandRun, error: unknown): Promise<unknown> {
 		if (!isDeclaredError(error) || error.operation !== call.operation.address) throw error;
+		// Other branches of the handler may continue while the record is written.
+		if (call.command !== undefined) call.command.failedWith = error.effect;
 		const record = recordOfError(call, run.inputDigest, error);
 		const outcome = await this.#unit.transaction(call, recording(run, record), () => {});
 		if ('recorded' in outcome) return this.#replay(call, run, outcome.recorded);

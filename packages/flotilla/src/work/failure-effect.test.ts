@@ -3,11 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { counter } from '@flotilla/protocols/crdt';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
+import { DeclaredError } from '../contract/declared-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { crdts } from '../features/crdt/feature.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { run } from '../run/run.ts';
@@ -22,7 +24,8 @@ const Bank = contract('bank', {
 	commands: { charge: {}, click: {} },
 });
 const buy = { input: z.object({ item: z.string() }), output: z.string() };
-const Shop = contract('shop', { version: 1, commands: { buy } });
+const errors = { soldOut: z.object({}) };
+const Shop = contract('shop', { version: 1, commands: { buy: { ...buy, errors } } });
 
 type ShopEnvironment = Environment<
 	typeof Shop,
@@ -58,12 +61,13 @@ async function openShop(opened: AsyncDisposableStack, buy: Buy, options?: Option
 		return { commands: { buy: ({ item }) => buy({ ...environment, click }, item) } };
 	});
 	const fleet = await start(opened, app('mall', [bank, shop]), options);
-	return (item = 'book') => fleet.client(Shop).buy({ item });
+	return (item = 'book', signal?: AbortSignal) =>
+		fleet.client(Shop).buy({ item }, signal && { signal });
 }
 
 const notText = 7 as never;
 
-/** Ways to fail with an error that names the command itself, and that have no effect of their own. */
+/** Ways to fail with an error that names the command itself, and that change nothing. */
 const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
 	'an invalid output': ['FLOTILLA_OUTPUT_INVALID', async () => notText],
 	'an invalid result of tx': ['FLOTILLA_OUTPUT_INVALID', ({ tx }) => tx(() => notText)],
@@ -168,6 +172,37 @@ for (const [what, write] of Object.entries(writes)) {
 		});
 	}
 
+	test(`${what} cannot begin while a declared error is being recorded`, async () => {
+		await using opened = new AsyncDisposableStack();
+		let late: Promise<unknown> = Promise.resolve();
+		const buy = await openShop(opened, async (environment) => {
+			late = setImmediate().then(() => write(environment));
+			late.catch(() => {});
+			throw new DeclaredError('shop@1/buy', 'soldOut', {});
+		});
+		await assert.rejects(buy(), { code: 'soldOut' });
+		await assert.rejects(late, { code: 'FLOTILLA_CALLER_FAILED' });
+	});
+
+	test(`${what} that an aborted \`atomic\` has left behind does not run alone`, async () => {
+		await using opened = new AsyncDisposableStack();
+		const buy = await openShop(opened, async (environment, item) => {
+			const aborted = Promise.withResolvers<void>();
+			let late: Promise<unknown> = Promise.resolve();
+			const transfer = environment.atomic(() => {
+				late = aborted.promise.then(() => write(environment));
+				return Promise.all([environment.call.bank.check(), late]);
+			});
+			await assert.rejects(transfer, { code: 'declined' });
+			aborted.resolve();
+			await assert.rejects(late, { code: 'FLOTILLA_ATOMIC_CALL' });
+			// The handler itself may continue.
+			await write(environment);
+			return item;
+		});
+		assert.equal(await buy(), 'book');
+	});
+
 	test(`${what} may begin after a handler has succeeded`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const succeeded = Promise.withResolvers<void>();
@@ -197,4 +232,69 @@ test('neither `atomic` nor its participants may change a CRDT, which an abort wo
 	await assert.rejects(buy('here'), { effect: 'none' });
 	await assert.rejects(buy('there'), { effect: 'none' });
 	assert.deepEqual(rejections, ['FLOTILLA_ATOMIC_CALL', 'FLOTILLA_ATOMIC_CALL']);
+});
+
+test('a cancelled handler may still undo its change of a CRDT', async () => {
+	await using opened = new AsyncDisposableStack();
+	const caller = new AbortController();
+	const undone = Promise.withResolvers<unknown>();
+	const buy = await openShop(opened, async ({ click }, item) => {
+		await click();
+		caller.abort();
+		undone.resolve(click());
+		return item;
+	});
+	await assert.rejects(buy('book', caller.signal), { effect: 'unknown' });
+	await undone.promise;
+});
+
+test('a middleware may count the calls of a participant in a CRDT', async () => {
+	await using opened = new AsyncDisposableStack();
+	let count: (() => Promise<unknown>) | undefined;
+	const transfer: Buy = ({ atomic, call, click }, item) => {
+		count = click;
+		return atomic(() => call.bank.charge().then(() => item));
+	};
+	const buy = await openShop(opened, transfer, {
+		middleware: async (_, next) => {
+			await count?.();
+			return next();
+		},
+	});
+	assert.equal(await buy(), 'book');
+});
+
+test("a middleware that translates the error of a compensated saga keeps the effect 'none'", async () => {
+	await using opened = new AsyncDisposableStack();
+	const declined: Buy = ({ saga, call }, item) =>
+		saga((s) => s.step('pay', () => call.bank.check().then(() => item)));
+	const buy = await openShop(opened, declined, {
+		middleware: (_, next) =>
+			next().catch((error: unknown) => {
+				if (!isFlotillaError(error)) throw error;
+				const { code, effect, details } = error;
+				throw new FlotillaError(code, 'Abgelehnt.', { effect, details });
+			}),
+	});
+	await assert.rejects(buy(), { code: 'FLOTILLA_SAGA_COMPENSATED', effect: 'none' });
+});
+
+test('a command that an aborted `atomic` has left behind does not join its retry', async () => {
+	await using opened = new AsyncDisposableStack();
+	const buy = await openShop(opened, async ({ atomic, call }, item) => {
+		const retried = Promise.withResolvers<void>();
+		let late: Promise<unknown> = Promise.resolve();
+		const first = atomic(() => {
+			late = retried.promise.then(() => call.bank.charge());
+			return Promise.all([call.bank.check(), late]);
+		});
+		await assert.rejects(first, { code: 'declined' });
+		return atomic(async () => {
+			retried.resolve();
+			await assert.rejects(late, { code: 'FLOTILLA_ATOMIC_CALL' });
+			await call.bank.charge();
+			return item;
+		});
+	});
+	assert.equal(await buy(), 'book');
 });

@@ -181,9 +181,12 @@ function obstacleTo(
 	}
 	if (!(context instanceof CallContext)) return undefined;
 	const { branch, command, operation } = context;
-	if (branch !== undefined || command?.atomic !== undefined) {
+	// A middleware, which may count calls, cannot choose which of them take part.
+	const isParticipant = branch !== undefined && command?.isInHandler === true;
+	if (isParticipant || command?.atomic !== undefined) {
 		return { code: 'FLOTILLA_ATOMIC_CALL', reason: 'a CRDT cannot take part in `atomic`' };
 	}
-	if (command?.hasFailed !== true) return undefined;
+	// After a timeout, a handler may still undo its changes in a `finally` block.
+	if (command?.failedWith !== 'none') return undefined;
 	return { code: 'FLOTILLA_CALLER_FAILED', reason: `${operation.address} has already failed` };
 }

@@ -11,7 +11,7 @@ import { TraceContext } from '../../context/trace-context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { type Effect, FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
@@ -135,7 +135,7 @@ export class SagaCalls {
 		const { host, spans } = this.#parts;
 		const startMs = host.clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
-			call.command?.end(failure === undefined ? 'succeeded' : 'failed');
+			call.command?.end(failure && effectOfFailed(call));
 			if (failure !== undefined && !isDeclaredError(failure.error)) {
 				host.onHandlerError?.(
 					`${this.#saga.operation} in step '${partNameOf(part)}'`,
@@ -235,4 +235,9 @@ function timedOut(part: string, timeoutMs: number): FlotillaError {
 		effect: 'unknown',
 		details: { isStepTimeout: true },
 	});
+}
+
+/** The effect of a failed part on other services and CRDTs. One that was cancelled may still be running. */
+function effectOfFailed({ cancellation, command }: CallContext): Effect {
+	return cancellation.reason === undefined && command?.externalEffects === 0 ? 'none' : 'unknown';
 }

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { AtomicCalls, Branch } from '../../call/atomic-calls.ts';
 import { isRetried } from '../../call/retry.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
@@ -12,6 +13,8 @@ import {
 	withVote,
 } from './protocol.ts';
 
+const runs = new AsyncLocalStorage<AtomicRun>();
+
 /** The commands of one run of `atomic`, and their votes. */
 export class AtomicRun implements AtomicCalls {
 	readonly branch: Branch;
@@ -19,6 +22,7 @@ export class AtomicRun implements AtomicCalls {
 	readonly #inFlight = new Set<Promise<void>>();
 	/** The first error after which the transaction must abort. */
 	#failure: unknown;
+	#hasEnded = false;
 
 	constructor(branch: Branch) {
 		this.branch = branch;
@@ -29,11 +33,19 @@ export class AtomicRun implements AtomicCalls {
 		return participantsToNotify(this.#votes);
 	}
 
+	get isInside(): boolean {
+		return runs.getStore() === this;
+	}
+
 	async ask(
 		operation: Operation,
 		idempotencyKey: string | undefined,
 		call: () => Promise<unknown>,
 	): Promise<unknown> {
+		if (this.#hasEnded) {
+			const message = `${operation.address} was not called: the \`atomic\` that calls it has already ended.`;
+			throw new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
+		}
 		const rejection = rejectionOf(this.#votes, operation, idempotencyKey);
 		const { service } = operation;
 		if (rejection !== undefined) {
@@ -57,13 +69,14 @@ export class AtomicRun implements AtomicCalls {
 	/** Runs `work`, and waits for all commands that it has called. Rejects if the transaction must abort. */
 	async collect<T>(work: () => Promise<T> | T): Promise<T> {
 		try {
-			const result = await work();
+			const result = await runs.run(this, work);
 			await this.#allVoted();
 			if (verdictOf(this.#votes) === 'abort') throw this.#failure;
 			return result;
 		} catch (error) {
 			throw error === this.#failure ? abortedBy(error) : error;
 		} finally {
+			this.#hasEnded = true;
 			await this.#allVoted();
 		}
 	}

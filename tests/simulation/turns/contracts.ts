@@ -1,8 +1,11 @@
 import { contract } from 'flotilla';
 import { z } from 'zod';
 
-export const East = contract('east', { version: 1, commands: { change: {} } });
-export const West = contract('west', { version: 1, commands: { change: {} } });
+/** The caller of `transfer` decides how long to wait. */
+const change = { timeoutMs: 60_000 };
+
+export const East = contract('east', { version: 1, commands: { change } });
+export const West = contract('west', { version: 1, commands: { change } });
 
 export const Teller = contract('teller', {
 	version: 1,

@@ -45,26 +45,35 @@ export class SpanRing {
 	readonly #capacity: number;
 	readonly #shapes: SpanShape[] = [];
 	readonly #states: (string | undefined)[] = [];
-	readonly #ids: Int32Array;
-	readonly #times: Float64Array;
+	/** They grow up to the capacity, because the processes of tests and simulations record few spans. */
+	#ids = new Int32Array(0);
+	#times = new Float64Array(0);
 	/** The number of spans added so far. */
 	#added = 0;
 
 	/** @param capacity The number of spans to keep: 1 to 1_000_000. */
 	constructor(capacity: number) {
 		this.#capacity = capacity;
-		this.#ids = new Int32Array(capacity * TraceContext.words);
-		this.#times = new Float64Array(capacity * 2);
 	}
 
 	add(shape: SpanShape, trace: TraceContext, endMs: number, durationMs: number): void {
 		const place = this.#added % this.#capacity;
+		if (place * 2 === this.#times.length) this.#grow(place);
 		this.#shapes[place] = shape;
 		this.#states[place] = trace.state;
 		trace.write(this.#ids, place * TraceContext.words);
 		this.#times[place * 2] = endMs;
 		this.#times[place * 2 + 1] = durationMs;
 		this.#added++;
+	}
+
+	#grow(size: number): void {
+		const grown = Math.min(Math.max(size * 4, 64), this.#capacity);
+		const [ids, times] = [this.#ids, this.#times];
+		this.#ids = new Int32Array(grown * TraceContext.words);
+		this.#times = new Float64Array(grown * 2);
+		this.#ids.set(ids);
+		this.#times.set(times);
 	}
 
 	/** The spans that were added after a cursor; 0 is the first cursor. */
@@ -74,7 +83,7 @@ export class SpanRing {
 		const to = Math.min(from + count, this.#capacity);
 		const wrapped = count - (to - from);
 		const copy = <Column extends Int32Array | Float64Array>(all: Column, into: Column): Column => {
-			const width = all.length / this.#capacity;
+			const width = into.length / Math.max(count, 1);
 			into.set(all.subarray(from * width, to * width));
 			into.set(all.subarray(0, wrapped * width), (to - from) * width);
 			return into;

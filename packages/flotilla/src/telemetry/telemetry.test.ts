@@ -128,6 +128,18 @@ test('the newest spans are kept, oldest first', () => {
 	}
 });
 
+test('the ring keeps its spans while it grows to its capacity', () => {
+	const ring = new SpanRing(300);
+	const added: [string, number][] = [];
+	for (let endMs = 1; endMs <= 310; endMs++) {
+		const trace = TraceContext.root(random);
+		ring.add(shapeNamed('x'), trace, endMs, 0);
+		added.push([trace.traceparent, endMs]);
+		const kept = ring.list().map((span) => [span.trace.traceparent, span.endMs]);
+		assert.deepEqual(kept, added.slice(-300));
+	}
+});
+
 test('a span keeps its place in the trace', () => {
 	const ring = new SpanRing(4);
 	const root = TraceContext.root(random);

@@ -31,8 +31,7 @@ export class RowIds {
 	take<R>({ strings }: SqlStatement, insert: () => R): { result: R; ids: TakenIds | undefined } {
 		const table = this.#tableOf(strings);
 		if (table === undefined) return { result: insert(), ids: undefined };
-		const before = Math.max(this.#taken.get(table) ?? 0, this.#lastOf(table));
-		this.#continueFrom(table, before);
+		const before = this.#skipTo(table, this.#taken.get(table) ?? 0);
 		const result = insert();
 		const last = this.#lastOf(table);
 		this.#taken.set(table, last);
@@ -41,8 +40,7 @@ export class RowIds {
 
 	/** Repeats an insert with the same ids as before. */
 	takeAgain<R>({ table, before, last }: TakenIds, insert: () => R): R {
-		const from = Math.max(before, this.#lastOf(table));
-		this.#continueFrom(table, from);
+		const from = this.#skipTo(table, before);
 		const result = insert();
 		const by = this.#lastOf(table) - last;
 		if (by > 0) {
@@ -50,6 +48,13 @@ export class RowIds {
 			this.#prepare(sql).run([BigInt(by), BigInt(from)]);
 		}
 		return result;
+	}
+
+	/** Makes the next id of a table higher than `taken`, and returns the one before it. */
+	#skipTo(table: string, taken: number): number {
+		const last = this.#lastOf(table);
+		if (last < taken) this.#continueFrom(table, taken);
+		return Math.max(last, taken);
 	}
 
 	#lastOf(table: string): number {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runBatch, simulate } from '@flotilla/simulator';
+import { inspectApp } from '../../packages/simulator/src/machine/machine-app.ts';
 import { Tallies } from './tallies/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
@@ -52,26 +53,23 @@ test('an event makes one of three instances read the log, and the others once a 
 	assert.ok(reads > 0 && reads <= events + 3 * seconds, `${reads} reads`);
 });
 
-test('a process of the shop evaluates none of its contracts, and few other modules', async (t) => {
+test('a further run of the shop loads no module, and shares its contracts', async (t) => {
 	const start = () => simulate(shop, { seed: 1, instances: 1, faults: 'none' }, async () => {});
 	await start();
-	const loaded: URL[] = [];
+	const loaded: string[] = [];
 	const hooks = registerHooks({
 		load(url, context, next) {
-			loaded.push(new URL(url));
+			loaded.push(url);
 			return next(url, context);
 		},
 	});
 	t.after(() => hooks.deregister());
 	await start();
-	const paths = new Set(loaded.map(({ pathname }) => pathname));
-	const incarnations = new Set(loaded.map(({ search }) => search));
-	t.diagnostic(`${paths.size} modules in each of ${incarnations.size} incarnations`);
-	assert.deepEqual(
-		[...paths].filter((path) => path.includes('/shop/contracts/')),
-		[],
-	);
-	assert.ok(loaded.length > 0 && loaded.length <= 370, `${loaded.length} modules`);
+	assert.deepEqual(loaded, []);
+	const [one, other] = [await inspectApp(shop, {}), await inspectApp(shop, {})];
+	assert.notEqual(one, other);
+	for (const [index, { contract }] of one.services.entries())
+		assert.equal(contract, other.services[index]?.contract);
 });
 
 test('further seeds add nothing to the compile cache', async (t) => {

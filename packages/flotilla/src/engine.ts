@@ -25,6 +25,7 @@ export type { ReplicaServer } from './database/server/server-replica.ts';
 export { schemaOf } from './database/service-schema.ts';
 export { singleStatement } from './database/single-statement.ts';
 // SQLite, for hosts that provide their own connections.
+export { clearSqlTemplates } from './database/sql-templates.ts';
 export { makeDurable } from './database/sqlite/durability.ts';
 export type {
 	ChangesetConnection,

@@ -12,7 +12,15 @@ interface Template extends Place {
 	combinations: number;
 }
 
-const templates = new WeakMap<readonly string[], Template>();
+let templates = new WeakMap<readonly string[], Template>();
+
+/**
+ * Empties the cache of statements that were made of pieces. Policies recognize only cached ones, so the simulator calls it
+ * before each run: earlier runs must not have used up the room.
+ */
+export function clearSqlTemplates(): void {
+	templates = new WeakMap();
+}
 
 /**
  * Returns the strings of a template after inserting its pieces. Equal combinations return the same

@@ -4,7 +4,7 @@ import type { Broker, Databases, Host } from 'flotilla/engine';
 import type { Replicated, ReplicatedOptions } from 'flotilla/replication';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
-import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
+import { type LoadOptions, loadApp, loadIncarnation } from '../modules/incarnation.ts';
 import { withSimulatedApis } from './api-doubles.ts';
 
 /** The app of a process, and the options to run it. */
@@ -47,7 +47,8 @@ export async function start(app: MachineApp): Promise<Fleet> {
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
 	const engine = (await own(engineUrl)) as unknown as OwnEngine;
 	const host = hostWith(engine);
-	return run(watched(withSimulatedApis(appOf(appUrl, await own(appUrl))), engine), {
+	const loaded = appOf(appUrl, await loadApp(appUrl, incarnation, load));
+	return run(watched(withSimulatedApis(loaded), engine), {
 		dataDir: DATA_DIRECTORY,
 		host,
 		transport,
@@ -81,13 +82,20 @@ const engineUrl = import.meta.resolve('flotilla/engine');
 export async function inspectApp(appUrl: string, load: LoadOptions): Promise<App> {
 	let module: Readonly<Record<string, unknown>>;
 	try {
-		module = await loadIncarnation(appUrl, ++lastIncarnation, load);
+		module = await loadApp(appUrl, ++lastIncarnation, load);
 	} catch (error) {
 		throw new TypeError(`${appUrl} cannot be imported: ${explainLoadFailure(error)}`, {
 			cause: error,
 		});
 	}
 	return appOf(appUrl, module);
+}
+
+/** Empties the caches by which earlier runs of this thread could change the next one. */
+export async function clearPlatformCaches(load: LoadOptions): Promise<void> {
+	if (load.ownPlatform) return;
+	const engine = await loadIncarnation(engineUrl, ++lastIncarnation, load);
+	(engine as typeof import('flotilla/engine')).clearSqlTemplates();
 }
 
 function appOf(url: string, module: Readonly<Record<string, unknown>>): App {

@@ -1,8 +1,7 @@
-import { type AnyNode, parse } from 'acorn';
+import type { AnyNode } from 'acorn';
 import { findNodeAfter } from 'acorn-walk';
-import { analyze, type Reference, type Scope, type Variable } from 'eslint-scope';
-
-type Tree = ReturnType<typeof parse>;
+import type { Reference, Scope, Variable } from 'eslint-scope';
+import { type ParsedModule, parseModule } from './parse-module.ts';
 
 /** The globals that depend on neither the process nor the time. */
 const PURE_GLOBALS: ReadonlySet<string> = new Set(
@@ -26,9 +25,9 @@ const FALLBACK = /^(?:_?default|prefault|catch)$/;
  * @returns The specifiers that it imports; `undefined` if it may have state.
  */
 export function importsOfDeclarations(source: string): readonly string[] | undefined {
-	const tree = parsed(source);
-	if (tree === undefined || !tree.body.every(isDeclaration)) return undefined;
-	const { scopes } = analyze(tree as never, { ecmaVersion: 2025, sourceType: 'module' });
+	const module = parseModule(source);
+	if (!module?.tree.body.every(isDeclaration)) return undefined;
+	const { tree, scopes } = module;
 	const references = scopes.flatMap((scope) => scope.references);
 	const exported = exportedNames(tree);
 	const constants = new Set<unknown>(
@@ -42,15 +41,6 @@ export function importsOfDeclarations(source: string): readonly string[] | undef
 	return tree.body.flatMap((node) =>
 		'source' in node && node.source ? [String(node.source.value)] : [],
 	);
-}
-
-function parsed(source: string): Tree | undefined {
-	try {
-		return parse(source, { ecmaVersion: 'latest', sourceType: 'module', ranges: true });
-	} catch {
-		// The syntax is newer than the parser.
-		return undefined;
-	}
 }
 
 function isDeclaration(node: AnyNode): boolean {
@@ -71,7 +61,7 @@ function isDeclaration(node: AnyNode): boolean {
 }
 
 /** The names of `export const`. */
-function exportedNames({ body }: Tree): ReadonlySet<string> {
+function exportedNames({ body }: ParsedModule['tree']): ReadonlySet<string> {
 	const declarators = body.flatMap((node) =>
 		node.type === 'ExportNamedDeclaration' && node.declaration?.type === 'VariableDeclaration'
 			? node.declaration.declarations

@@ -10,6 +10,8 @@ import { installGlobals } from '../globals/install.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
+import { type CompiledApp, compileApp, type ModuleGraph } from './compiled-app.ts';
+import type { ImportKind, Namespace } from './factory-source.ts';
 import { rejectStatefulPrismaDefaults } from './prisma-defaults.ts';
 import { SharedModules } from './shared-modules.ts';
 
@@ -77,6 +79,19 @@ export async function loadIncarnation(
 }
 
 /**
+ * Like `loadIncarnation`, for the only entry by which an incarnation loads an app. After the first call outside of a
+ * process, most apps cost no compilation and leave nothing on the heap: see `compileApp`.
+ */
+export async function loadApp(
+	url: string,
+	incarnation: number,
+	options: LoadOptions = {},
+): Promise<Namespace> {
+	loader ??= runOutside(() => new IncarnationLoader());
+	return await loader.loadApp(url, incarnation, options);
+}
+
+/**
  * Removes the hooks from this thread. Loaded modules stay; their dynamic imports are shared from
  * then on.
  */
@@ -90,6 +105,9 @@ let loader: IncarnationLoader | undefined;
 
 /** The incarnation that evaluates apps once, for the packages that they share. */
 const WARM_UP = 0;
+
+/** The incarnation of the last compiled app. They count down, so that no process has their number. */
+let lastCompiled = Number.MAX_SAFE_INTEGER;
 
 const PATH_OR_PLATFORM = /^(?:[./]|file:|@?flotilla(?:\/|$))/;
 
@@ -110,11 +128,15 @@ class IncarnationLoader {
 	readonly #ownPackages = new Map<number, readonly string[]>();
 	readonly #warm = new Set<string>();
 	readonly #stateless = new SharedModules({
-		resolved: (specifier, importer) => this.#resolved.get(`${specifier}\0${importer}`)?.url,
+		resolved: (specifier, importer) => this.#resolved.get(importKey(specifier, importer))?.url,
 		importShared: (url) => import(tagged(url, WARM_UP)),
 	});
 	/** The modules that each incarnation takes from the warm-up. */
 	readonly #shared = new Map<number, ReadonlySet<string>>();
+	/** By URL and options; `undefined` for an app that cannot be compiled. */
+	readonly #compiled = new Map<string, CompiledApp | undefined>();
+	/** The sources of their modules, by tagged URL. */
+	readonly #factories = new Map<string, string>();
 	readonly #hooks: ReturnType<typeof registerHooks>;
 	#checkouts: readonly string[] = [];
 
@@ -132,6 +154,28 @@ class IncarnationLoader {
 		incarnation: number,
 		options: LoadOptions,
 	): Promise<Record<string, unknown>> {
+		this.#prepare(incarnation, options);
+		if (runningProcess() !== undefined) await this.#warmUp(url, incarnation);
+		const loaded = await import(this.#urlFor(url, incarnation));
+		this.#warm.add(url);
+		if (runningProcess() === undefined) await this.#stateless.examine();
+		return loaded;
+	}
+
+	async loadApp(url: string, incarnation: number, options: LoadOptions): Promise<Namespace> {
+		if (options.ownPlatform) return await this.load(url, incarnation, options);
+		const { replacements = [], ownPackages, checkouts } = options;
+		const key = JSON.stringify([url, [...replacements], ownPackages, checkouts]);
+		const compiled = this.#compiled.get(key);
+		if (compiled !== undefined) return compiled();
+		// Node loads every app first, so it resolves the imports and reports the errors.
+		const loaded = await this.load(url, incarnation, options);
+		if (runningProcess() === undefined && !this.#compiled.has(key))
+			this.#compiled.set(key, await compileApp(url, this.#graphOf(--lastCompiled, options)));
+		return loaded;
+	}
+
+	#prepare(incarnation: number, options: LoadOptions): void {
 		const { replacements, ownPackages, checkouts = [] } = options;
 		// One may be inside the other, so the inner one comes first.
 		this.#checkouts = checkouts.toSorted((a, b) => b.length - a.length);
@@ -141,11 +185,37 @@ class IncarnationLoader {
 		if (ownPackages !== undefined) this.#ownPackages.set(incarnation, ownPackages);
 		this.#choosePlatform(incarnation, options);
 		getOrAdd(this.#shared, incarnation, () => this.#chooseShared(incarnation, options));
-		if (runningProcess() !== undefined) await this.#warmUp(url, incarnation);
-		const loaded = await import(this.#urlFor(url, incarnation));
-		this.#warm.add(url);
-		if (runningProcess() === undefined) await this.#stateless.examine();
-		return loaded;
+	}
+
+	#graphOf(incarnation: number, options: LoadOptions): ModuleGraph {
+		this.#prepare(incarnation, options);
+		const replaced = options.replacements && this.#replaced.get(options.replacements);
+		return {
+			sourceOf: (url) => {
+				const found = replaced?.get(url) ?? this.#sources.get(url);
+				if (found === undefined || this.#kindOf(url, incarnation) !== 'own') return undefined;
+				return { format: found.format, text: textOf(found.source) };
+			},
+			resolve: (specifier, importer) => {
+				if (specifier === 'flotilla/migrations') return { url: MIGRATIONS_URL, kind: 'constant' };
+				const resolved =
+					this.#resolved.get(importKey(specifier, importer)) ??
+					this.#resolved.get(importKey(specifier, importer, 'json'));
+				// Another hook has resolved it. Without its source, the app is not compiled.
+				if (resolved === undefined) return { url: '', kind: 'own' };
+				const url = this.#inCheckoutOf(importer, specifier, resolved.url);
+				return { url, kind: this.#kindOf(url, incarnation) };
+			},
+			importAs: (url, source) => {
+				this.#factories.set(tagged(url, incarnation), source);
+				return import(tagged(url, incarnation));
+			},
+		};
+	}
+
+	#kindOf(url: string, incarnation: number): ImportKind {
+		if (this.#urlFor(url, incarnation) === tagged(url, incarnation)) return 'own';
+		return isPlatform(url) || this.#shared.get(incarnation)?.has(url) ? 'constant' : 'live';
 	}
 
 	/** The warm-up has the original platform, zod and workspaces, so others cannot use its modules. */
@@ -211,7 +281,7 @@ class IncarnationLoader {
 			return found;
 		}
 		if (specifier === 'flotilla/migrations') return next(MIGRATIONS_URL, context);
-		const key = `${specifier}\0${tag.url}`;
+		const key = importKey(specifier, tag.url, context.importAttributes?.type);
 		const { url, format, importAttributes } = getOrAdd(this.#resolved, key, () => {
 			const { url, format, importAttributes } = next(specifier, context);
 			return { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
@@ -237,6 +307,8 @@ class IncarnationLoader {
 	#load: LoadHookSync = (url, context, next) => {
 		const tag = readTag(url);
 		if (tag === undefined) return next(url, context);
+		const factory = this.#factories.get(url);
+		if (factory !== undefined) return { format: 'module', source: factory, shortCircuit: true };
 		const replacements = this.#replacements.get(tag.incarnation);
 		const text = replacements?.get(tag.url);
 		const { format, source } =
@@ -264,6 +336,11 @@ class IncarnationLoader {
 	}
 }
 
+/** @param type The import attribute. Without it, a JSON file resolves to a module that also exports its keys. */
+function importKey(specifier: string, importer: string, type = ''): string {
+	return `${specifier}\0${importer}\0${type}`;
+}
+
 function sharedByRequire(url: string): TypeError {
 	return new TypeError(
 		`${url} is required, and so would be shared by all processes of a simulation. Import it.`,
@@ -279,6 +356,10 @@ function isPlatform(url: string): boolean {
 	return platform.some((directory) => url.startsWith(directory));
 }
 
+function textOf(source: Source['source']): string {
+	return typeof source === 'string' ? source : new TextDecoder().decode(source);
+}
+
 /** Turns TypeScript into JavaScript, once for all incarnations. */
 function compilable(url: string, format: string, content: unknown): Source {
 	if (format.startsWith('commonjs')) {
@@ -290,7 +371,7 @@ function compilable(url: string, format: string, content: unknown): Source {
 	}
 	const bytes = content as string | Uint8Array;
 	if (format === 'module' || format === 'module-typescript') {
-		const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
+		const text = textOf(bytes);
 		rejectStatefulPrismaDefaults(url, text);
 		return { format: 'module', source: format === 'module' ? text : toJavaScript(url, text) };
 	}

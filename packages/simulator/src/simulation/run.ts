@@ -3,6 +3,7 @@ import { type DriveEnd, type DriveOptions, drive } from '../drive/drive.ts';
 import { framesOf, messageOf, nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
 import { Kernel } from '../kernel/kernel.ts';
+import { clearPlatformCaches } from '../machine/machine-app.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
@@ -40,6 +41,7 @@ export async function runOnce(
 	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
 	using loans = new DisposableStack();
 	const postgres = await borrowServers([inspected, ...newer], options, loans);
+	await clearPlatformCaches(load);
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);
 	const weights = drawSwarm(new Chance(seed), faults, options.focus);

@@ -73,6 +73,21 @@ const compiled: Readonly<Record<string, Files>> = {
 		export const probe = (): unknown => [Color, where(), top, ${place}, import.meta.filename];`,
 		{ 'a.ts': `export enum Color { Red }\n\n\nexport const where = () => ${place};` },
 	],
+	'several lines that the transform joins into the first': [
+		`export const probe = () =>\n${place}\n.trim()\n.trim()\n.trim();\nenum Color { Red }`,
+	],
+	'JavaScript that has a source map': [
+		`export { probe } from './a.js';`,
+		{
+			'a.js': `\nexport const probe = () => ${place};\n//# sourceMappingURL=data:application/json;base64,e30=`,
+		},
+	],
+	'a proxy around a namespace': [
+		`import * as all from './a.ts';
+		const traced = new Proxy(all, { get: (target, name) => () => target[name]() });
+		export const probe = () => [Reflect.set(all, 'next', 1), traced.next()];`,
+		{ 'a.ts': counter },
+	],
 };
 
 const leftToNode: Readonly<Record<string, Files>> = {
@@ -99,6 +114,12 @@ const leftToNode: Readonly<Record<string, Files>> = {
 		{ 'a.ts': counter },
 	],
 	'state in import.meta': ['export const probe = () => (import.meta.list ??= []).push(1);'],
+	'an assignment to import.meta': [`export const probe = () => (import.meta.filename += 'x');`],
+	'a package that imports it by its URL': [
+		`import { load } from 'live'; ${counter}
+		export const probe = async () => (await load(import.meta.url)).next();`,
+		{ ...livePackage, 'node_modules/live/index.js': 'export const load = (url) => import(url);' },
+	],
 	'a name that the conversion uses': ['const $µ = 1; export const probe = () => $µ;'],
 };
 
@@ -114,7 +135,7 @@ function write([app, others]: Files): string {
 	const directory = mkdtempSync(join(root, 'app-'));
 	const files = {
 		'package.json': '{ "type": "module" }',
-		'app.ts': `${app}\nexport const url = import.meta.url;`,
+		'app.ts': `${app}\nexport const url = new URL('', import.meta.url).href;`,
 		...others,
 	};
 	for (const [name, text] of Object.entries(files)) {

@@ -70,7 +70,10 @@ function convert(url: string, graph: ModuleGraph): Converted | undefined {
 		return { dependencies: new Map(), load: async () => factory };
 	}
 	if (format !== 'module') return undefined;
-	const made = factorySource(text, (specifier) => graph.resolve(specifier, url).kind);
+	const made = factorySource(
+		{ url, source: text },
+		(specifier) => graph.resolve(specifier, url).kind,
+	);
 	if (made === undefined) return undefined;
 	return {
 		dependencies: new Map(made.dependencies.map((one) => [one, graph.resolve(one, url).url])),
@@ -88,8 +91,10 @@ function evaluate(factory: Factory, imported: (specifier: string) => Namespace):
 	);
 	const exports = new Map([...starExports(forwarded), ...own]);
 	const namespace = Object.create(null, { [Symbol.toStringTag]: { value: 'Module' } });
-	for (const name of [...exports.keys()].sort()) namespace[name] = exports.get(name);
-	return Object.freeze(namespace);
+	// Getters, because a proxy could not replace the value of a frozen property.
+	for (const name of [...exports.keys()].sort())
+		Object.defineProperty(namespace, name, { enumerable: true, get: () => exports.get(name) });
+	return Object.preventExtensions(namespace);
 }
 
 /** `export *` leaves out `default`, and the names that are ambiguous. */

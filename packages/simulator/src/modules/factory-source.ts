@@ -34,19 +34,20 @@ export interface FactorySource {
 }
 
 /**
- * Wraps the body of a module in a function. Imports of shared modules stay real imports. Every line keeps its number,
- * so stacks and source maps stay valid. Columns move only in the first line, and after a default export in its last line.
+ * Wraps the body of a module in a function. Imports of shared modules stay real imports. Stacks keep their lines.
+ * Their columns move only in the first line, and behind a default export in its last line.
  *
- * @param source JavaScript that Node has linked without an error.
+ * The source must be JavaScript that Node has linked without an error.
+ *
  * @returns `undefined` if a function would behave differently from the module.
  */
 export function factorySource(
-	source: string,
+	{ url, source }: { readonly url: string; readonly source: string },
 	kindOf: (specifier: string) => ImportKind,
 ): FactorySource | undefined {
 	const module = source.includes(DEFINE) ? undefined : parseModule(source);
 	if (module === undefined || needsLoader(module)) return undefined;
-	return new Conversion(source, module, kindOf).run();
+	return new Conversion(source, module, kindOf).run(url);
 }
 
 /** The prefix of all generated names. It is short, because its call must fit in the place of `export default`. */
@@ -72,15 +73,21 @@ function needsLoader({ tree }: ParsedModule): boolean {
 			found ||= name === 'eval' || name === 'Function';
 		},
 		MetaProperty: ({ meta }, _state, ancestors) => {
-			found ||= meta.name === 'import' && !isLocation(ancestors.at(-2));
+			found ||= meta.name === 'import' && !readsLocation(ancestors.at(-2), ancestors.at(-3));
 		},
 	});
 	return found;
 }
 
-function isLocation(member: AnyNode | undefined): boolean {
-	if (member?.type !== 'MemberExpression' || member.computed) return false;
-	return /^(?:url|dirname|filename|main)$/.test((member.property as Identifier).name);
+/** Whether a member of `import.meta` only locates files. The URL itself names the factory, which all processes share. */
+function readsLocation(member: AnyNode | undefined, use: AnyNode | undefined): boolean {
+	if (member?.type !== 'MemberExpression' || member.computed || use === undefined) return false;
+	if (use.type === 'AssignmentExpression' && use.left === member) return false;
+	const { name } = member.property as Identifier;
+	if (name !== 'url') return /^(?:dirname|filename|main)$/.test(name);
+	if (!('callee' in use)) return false;
+	const callee = use.callee.type === 'MemberExpression' ? use.callee.property : use.callee;
+	return callee.type === 'Identifier' && /^(?:URL|fileURLToPath|createRequire)$/.test(callee.name);
 }
 
 class Conversion {
@@ -106,7 +113,7 @@ class Conversion {
 		this.#kindOf = kindOf;
 	}
 
-	run(): FactorySource | undefined {
+	run(url: string): FactorySource | undefined {
 		for (const node of this.#module.tree.body) {
 			if (node.type === 'ImportDeclaration') this.#import(node);
 			if (node.type === 'ExportNamedDeclaration') this.#exportNamed(node);
@@ -117,7 +124,9 @@ class Conversion {
 		// The parentheses keep the function anonymous, like the top level of a module in a stack.
 		const head = `export default (0, (${IMPORTED}, ${DEFINE}, ${FORWARD}) => {${this.#prologue.join('')}`;
 		const body = this.#body + this.#source.slice(this.#copied);
-		const source = [head + body, ';', ...this.#epilogue, '});', ...this.#imports].join('\n');
+		// Stacks apply only the source maps of TypeScript.
+		const start = /\.m?ts$/.test(url) ? withHead(head, body) : head + body;
+		const source = [start, ';', ...this.#epilogue, '});', ...this.#imports].join('\n');
 		return { source, dependencies: [...this.#dependencies] };
 	}
 
@@ -208,6 +217,19 @@ class Conversion {
 		this.#body += this.#source.slice(this.#copied, start) + filled;
 		this.#copied = end;
 	}
+}
+
+/** The source map that ends a transformed module. */
+const INLINE_MAP = /(\n\/\/# sourceMappingURL=data:application\/json;base64,)(\S+)\s*$/;
+
+/** Puts code before a body. A source map finds lines by columns, so there the code gets a new line in both. */
+function withHead(head: string, body: string): string {
+	const found = INLINE_MAP.exec(body);
+	if (found === null) return head + body;
+	const [, comment, encoded = ''] = found;
+	const map = Buffer.from(encoded, 'base64').toString();
+	const shifted = Buffer.from(map.replace(/"mappings":\s*"/, '$&;')).toString('base64');
+	return `${head}\n${body.slice(0, found.index)}${comment}${shifted}`;
 }
 
 const EXPORT_DEFAULT = /^export(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)+default/;

@@ -121,7 +121,7 @@ class Conversion {
 			if (node.type === 'ExportAllDeclaration') this.#exportAll(node);
 		}
 		if (this.#hasLiveExport) return undefined;
-		// The parentheses keep the function anonymous, like the top level of a module in a stack.
+		// The comma operator keeps the function anonymous, like the top level of a module in a stack.
 		const head = `export default (0, (${IMPORTED}, ${DEFINE}, ${FORWARD}) => {${this.#prologue.join('')}`;
 		const body = this.#body + this.#source.slice(this.#copied);
 		// Stacks apply only the source maps of TypeScript.

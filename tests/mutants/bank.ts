@@ -381,7 +381,7 @@ export const bank: readonly Mutant[] = [
 		name: 'new event lost in a rollout',
 		story: 'A subscription begins when the subscriber announces it.',
 		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
-		changes: [['events.filter((event) => !settled.includes(event))', '[]']],
+		changes: [['undecided.filter((event) => !kept.includes(event))', '[]']],
 		simulations: [newEvent],
 	},
 	{
@@ -389,7 +389,7 @@ export const bank: readonly Mutant[] = [
 		story:
 			'The subscriber gets a new event after its update, so the key can continue in the meantime.',
 		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
-		changes: [['expected.length > 0', 'false']],
+		changes: [['expected.length === 0', 'true']],
 		simulations: [newEventInOrder],
 	},
 	{

@@ -46,19 +46,21 @@ export async function alignCursor(
 	if (row === undefined) return undefined;
 	const { position, cursorEvents } = row;
 	const events = Object.keys(row.renewals).sort();
-	const backfills: Backfill[] = [];
-	for (const event of events.filter((one) => !cursorEvents.includes(one))) {
-		const cursor = { position, events: cursorEvents };
-		backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
-	}
 	const { rows } = await session.query(sql`
 		update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}
 		returning ${newestPosition} as head`);
+	const head = Number(rows[0]?.head);
+	const backfills: Backfill[] = [];
+	for (const event of events.filter((one) => !cursorEvents.includes(one))) {
+		const cursor = { position, events: cursorEvents };
+		if (head === 0) await removeStartPoints(session, { reader, event });
+		else backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
+	}
 	const hasChanged = events.join() !== cursorEvents.join();
 	const start = claim
 		? await claimShare(session, reader, claim, { position, hasChanged })
 		: position;
-	return { position: start, events, backfills, head: Number(rows[0]?.head) };
+	return { position: start, events, backfills, head };
 }
 
 async function backfill(

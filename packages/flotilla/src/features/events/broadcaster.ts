@@ -8,7 +8,7 @@ import { ofEvents } from '../../transport/mesh.ts';
 import { encodeEvent } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import type { LogEvent } from './log.ts';
-import { listReaders, type Reader } from './readers.ts';
+import { listReaders, type Reader, readersMessage } from './readers.ts';
 
 export interface BroadcasterParts {
 	/** The database of the emitting service. */
@@ -39,7 +39,7 @@ export class Broadcaster {
 		});
 		this.#task.start(Infinity);
 		parts.database.onNotify((message) => {
-			if (message === '') this.#task.wake();
+			if (message === '' || message === readersMessage) this.#task.wake();
 		});
 	}
 

@@ -12,6 +12,7 @@ import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
 import { Mentions } from './mentions.ts';
+import { readersMessage } from './readers.ts';
 import { latest, tokenText } from './token.ts';
 
 export interface EmitterParts {
@@ -83,6 +84,16 @@ export class Emitter implements TransactionPart {
 		return { [logMember]: log };
 	}
 
+	/**
+	 * Makes every instance list the readers again. It does so without a change too, because an earlier attempt may have
+	 * crashed after its commit. But only a change justifies the empty message, which wakes all features and live queries.
+	 */
+	announceReaders(hasChanged: boolean): void {
+		this.dispatcher?.readersChanged();
+		if (hasChanged) this.dispatcher?.retryParked();
+		this.#parts.unit.database.notify(hasChanged ? '' : readersMessage);
+	}
+
 	#committed(log: LogWriter, wasPrepared: boolean): void {
 		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
@@ -94,11 +105,12 @@ export class Emitter implements TransactionPart {
 
 	/** Called when another process has committed events in the same database. */
 	#notified(message: string): void {
+		if (message === '' || message === readersMessage) this.dispatcher?.readersChanged();
 		// Other features send their own messages.
 		if (message !== '' && !message.startsWith('[')) return;
 		const keys = message === '' ? undefined : (JSON.parse(message) as string[]);
 		this.changes.changed(keys);
-		if (message === '') this.dispatcher?.readersChanged();
+		if (message === '') this.dispatcher?.retryParked();
 		this.dispatcher?.wake([], keys);
 	}
 }

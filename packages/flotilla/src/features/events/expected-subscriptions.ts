@@ -1,8 +1,15 @@
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { newestPosition } from './log.ts';
-import { declareReaders, listReaders, lockReader, saveSubscriptions } from './readers.ts';
-import { addStartPoint, eventsWithStartPoint, markStart } from './start-points.ts';
+import {
+	declareReaders,
+	listReaders,
+	lockReader,
+	type Reader,
+	type ReaderRow,
+	saveSubscriptions,
+} from './readers.ts';
+import { addStartPoints, eventsWithStartPoint, markStart } from './start-points.ts';
 
 /** A service of the emitter's app that needs the emitter. */
 export interface DeclaredReader {
@@ -13,6 +20,13 @@ export interface DeclaredReader {
 	readonly isRemote: boolean;
 }
 
+/** A reader that the transaction has locked, and the addresses of some events. */
+interface EventsOfReader {
+	readonly reader: string;
+	readonly row: ReaderRow;
+	readonly events: readonly string[];
+}
+
 /** How many of the newest events show whether an event is in use. */
 const recentEvents = 10_000;
 
@@ -20,23 +34,43 @@ const recentEvents = 10_000;
  * Prepares the log for the subscriptions that a rollout may bring. Runs before the emitter's first transaction.
  *
  * @param events The addresses of the emitter's durable events.
+ * @returns Whether the subscriptions of a reader may have changed.
  */
 export async function expectSubscriptions(
 	session: SqlSession,
 	{ events, declared }: { events: readonly string[]; declared: readonly DeclaredReader[] },
 	nowMs: number,
-): Promise<void> {
-	const names = declared.map(({ reader }) => reader);
-	await declareReaders(session, names, nowMs);
+): Promise<boolean> {
 	const remote: string[] = [];
-	for (const { reader, events: subscribed } of await listReaders(session)) {
+	let hasChanged = false;
+	for (const { reader, events: subscribed } of await listWithDeclared(session, declared, nowMs)) {
 		const own = declared.find((one) => one.reader === reader);
 		if (own?.isRemote && subscribed !== undefined) remote.push(reader);
-		const unknown = await keepUnknown(session, { reader, events }, nowMs);
+		const row = await lockReader(session, reader);
+		if (row === undefined) continue;
+		const unknown = await keepUnknown(session, { reader, row, events }, nowMs);
 		const expected = unknown.filter((event) => own?.known.includes(event));
-		if (expected.length > 0) await subscribeInAdvance(session, reader, expected, nowMs);
+		if (expected.length === 0 || Object.keys(row.renewals).length === 0) continue;
+		await subscribeInAdvance(session, { reader, row, events: expected }, nowMs);
+		hasChanged = true;
 	}
 	await markStart(session, remote, nowMs);
+	return hasChanged;
+}
+
+/** Lists the readers, after adding the declared ones that are missing. */
+async function listWithDeclared(
+	session: SqlSession,
+	declared: readonly DeclaredReader[],
+	nowMs: number,
+): Promise<readonly Reader[]> {
+	const readers = await listReaders(session);
+	const missing = declared
+		.map(({ reader }) => reader)
+		.filter((name) => !readers.some(({ reader }) => reader === name));
+	if (missing.length === 0) return readers;
+	await declareReaders(session, missing, nowMs);
+	return listReaders(session);
 }
 
 /**
@@ -46,17 +80,19 @@ export async function expectSubscriptions(
  */
 export async function keepUnknown(
 	session: SqlSession,
-	{ reader, events }: { reader: string; events: readonly string[] },
+	{ reader, row, events }: EventsOfReader,
 	nowMs: number,
 ): Promise<readonly string[]> {
-	const row = await lockReader(session, reader);
-	if (row === undefined) return [];
 	const subscribed = Object.keys(row.renewals);
-	const settled = [...row.known, ...subscribed, ...(await eventsWithStartPoint(session, reader))];
-	const unknown = events.filter((event) => !settled.includes(event));
+	const undecided = events.filter(
+		(event) => !row.known.includes(event) && !subscribed.includes(event),
+	);
+	if (undecided.length === 0) return [];
+	const kept = await eventsWithStartPoint(session, reader);
+	const unknown = undecided.filter((event) => !kept.includes(event));
 	// Without subscriptions the cursor does not advance, and would keep the whole log.
 	const position = subscribed.length === 0 ? newestPosition : sql`${row.position}`;
-	for (const event of unknown) await addStartPoint(session, { reader, event, position }, nowMs);
+	await addStartPoints(session, { reader, events: unknown, position }, nowMs);
 	return unknown;
 }
 
@@ -66,16 +102,13 @@ export async function keepUnknown(
  */
 async function subscribeInAdvance(
 	session: SqlSession,
-	reader: string,
-	events: readonly string[],
+	{ reader, row, events }: EventsOfReader,
 	nowMs: number,
 ): Promise<void> {
-	const row = await lockReader(session, reader);
-	if (row === undefined || Object.keys(row.renewals).length === 0) return;
 	// A reader of an earlier release does not say which events it knows. It has done without those in use.
 	const { rows } = await session.query(sql`
 		select distinct event from flotilla_log where position > ${newestPosition} - ${recentEvents}`);
 	const added = events.filter((event) => !rows.some((used) => used.event === event));
 	const renewals = { ...row.renewals, ...Object.fromEntries(added.map((event) => [event, nowMs])) };
-	await saveSubscriptions(session, reader, { renewals, known: row.known });
+	await saveSubscriptions(session, reader, { ...row, renewals });
 }

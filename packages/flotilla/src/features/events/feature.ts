@@ -204,12 +204,11 @@ class Messaging implements FeatureInstance {
 		});
 		const events = durableEvents(contract);
 		const database = this.#databaseOf(contract.name);
-		await database.transaction(
+		const hasChanged = await database.transaction(
 			(session) => expectSubscriptions(session, { events, declared }, host.clock.wallMs()),
 			'read-committed',
 		);
-		// Another instance may hold the lease to deliver.
-		database.notify('');
+		this.#emitters.get(contract.name)?.announceReaders(hasChanged);
 	}
 
 	/** The subscriptions of local services to each emitter that they need; may contain no events. */
@@ -253,18 +252,16 @@ class Messaging implements FeatureInstance {
 		) as Service;
 		const events = durableEvents(contract);
 		// A start must not wait for a prepared transaction, whose coordinator may wait for this process.
-		const expired = await unit.database.transaction(async (session) => {
-			const ended = await renewReader(session, subscription, nowMs);
-			await keepUnknown(session, { reader: subscriber, events }, nowMs);
-			return ended;
+		const { expired, hasChanged } = await unit.database.transaction(async (session) => {
+			const renewal = await renewReader(session, subscription, nowMs);
+			await keepUnknown(session, { reader: subscriber, row: renewal.row, events }, nowMs);
+			return renewal;
 		}, 'read-committed');
 		for (const event of expired) {
 			const fields = { service: unit.database.name, subscriber, event };
 			telemetry.log('warn', 'no instance of a subscriber wants an event, so it is skipped', fields);
 		}
-		this.#emitters.get(serviceName(emitter))?.dispatcher?.readersChanged();
-		// Another instance may hold the lease to deliver.
-		unit.database.notify('');
+		this.#emitters.get(serviceName(emitter))?.announceReaders(hasChanged);
 		await this.#emitters.get(serviceName(emitter))?.broadcaster?.readSubscribers();
 	}
 

@@ -42,6 +42,8 @@ export class LogDispatcher {
 	readonly #queues = new Map<string, ReaderQueue>();
 	/** The readers whose queues are being opened or replaced. */
 	readonly #replacing = new Map<string, Promise<void>>();
+	/** Those of them whose subscriptions or shares may have changed in the meantime. */
+	readonly #unchecked = new Set<string>();
 	readonly #retention: Retention;
 	/** Keeps a queue for each reader. It is active while this instance delivers. */
 	readonly #readers: BackgroundTask;
@@ -135,7 +137,6 @@ export class LogDispatcher {
 	/** Called when a service may have subscribed. */
 	readersChanged(): void {
 		this.#readers.wake();
-		this.retryParked();
 	}
 
 	/** Waits for the deliveries in progress, and saves the cursors. */
@@ -213,8 +214,8 @@ export class LogDispatcher {
 			const isCurrent =
 				(queue?.events ?? []).join() === events.join() &&
 				(queue === undefined || isSameShare(queue.claim, this.#lastPoll?.share));
-			if (isCurrent || this.#replacing.has(reader)) continue;
-			this.#replacing.set(reader, this.#replaceQueue(reader));
+			if (this.#replacing.has(reader)) this.#unchecked.add(reader);
+			else if (!isCurrent) this.#replacing.set(reader, this.#replaceQueue(reader));
 		}
 	}
 
@@ -260,11 +261,11 @@ export class LogDispatcher {
 			queue.start();
 		} catch (error) {
 			this.#log('the readers of the log could not be read', { error: String(error) });
+			this.#unchecked.add(reader);
 			delayMs = databaseLimits.pollIntervalMs;
 		} finally {
 			this.#replacing.delete(reader);
-			// The subscriptions may have changed again in the meantime.
-			this.#readers.wakeIn(delayMs);
+			if (this.#unchecked.delete(reader)) this.#readers.wakeIn(delayMs);
 		}
 	}
 

@@ -5,7 +5,10 @@ import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
-import { addStartPoint, firstCursor, removeStartPoints } from './start-points.ts';
+import { addStartPoints, firstCursor, removeStartPoints } from './start-points.ts';
+
+/** Notifies the other instances that the readers may have changed. */
+export const readersMessage = 'readers';
 
 /** A service that reads the log of another one. */
 export interface Reader {
@@ -35,13 +38,24 @@ export interface Subscription {
 type Renewals = Readonly<Record<string, number>>;
 
 /** The row of a reader. */
-interface ReaderRow {
+export interface ReaderRow {
 	readonly position: number;
 	readonly renewals: Renewals;
 	/** The events that some version of the reader has had in its contract. */
 	readonly known: readonly string[];
 	/** The subscriptions with which the cursor has moved last. */
 	readonly cursorEvents: readonly string[];
+	/** The retry policies as JSON. */
+	readonly retry: string | undefined;
+}
+
+/** The result of `renewReader`. */
+export interface Renewal {
+	readonly row: ReaderRow;
+	/** The events whose subscriptions have expired. */
+	readonly expired: readonly string[];
+	/** Whether more has changed than the times of the renewals. */
+	readonly hasChanged: boolean;
 }
 
 /**
@@ -75,7 +89,7 @@ export async function lockReader(
 ): Promise<ReaderRow | undefined> {
 	const { rows } = await session.query(sql`
 		update flotilla_readers set position = position where reader = ${reader}
-		returning position, events, known_events, cursor_events`);
+		returning position, events, known_events, cursor_events, retry`);
 	const [row] = rows;
 	if (row === undefined) return undefined;
 	const renewals: Renewals = JSON.parse(String(row.events ?? '{}'));
@@ -84,33 +98,45 @@ export async function lockReader(
 		renewals,
 		known: row.known_events === null ? Object.keys(renewals) : JSON.parse(String(row.known_events)),
 		cursorEvents: JSON.parse(String(row.cursor_events ?? '[]')),
+		retry: row.retry === null ? undefined : String(row.retry),
 	};
 }
 
+async function lockOrAddReader(
+	session: SqlSession,
+	reader: string,
+	nowMs: number,
+): Promise<ReaderRow> {
+	const row = await lockReader(session, reader);
+	if (row !== undefined) return row;
+	await addReader(session, { reader, position: firstCursor(nowMs) }, nowMs);
+	return (await lockReader(session, reader)) as ReaderRow;
+}
+
+/** @param renewedAtMs The time, if the reader has renewed them itself. */
 export async function saveSubscriptions(
 	session: SqlSession,
 	reader: string,
-	{ renewals, known }: Pick<ReaderRow, 'renewals' | 'known'>,
+	{ renewals, known, retry }: ReaderRow,
+	renewedAtMs?: number,
 ): Promise<void> {
 	await session.query(sql`
 		update flotilla_readers
-		set events = ${JSON.stringify(renewals)}, known_events = ${JSON.stringify(known)}
+		set events = ${JSON.stringify(renewals)}, known_events = ${JSON.stringify(known)}, retry = ${retry},
+			renewed_at_ms = coalesce(${renewedAtMs}, renewed_at_ms)
 		where reader = ${reader}`);
 }
 
 /**
  * Records the subscriptions of a service. During a rolling update, older processes may know other events
  * than newer ones, so an event stays for an hour after its last renewal.
- *
- * @returns The events whose subscriptions have expired.
  */
 export async function renewReader(
 	session: SqlSession,
 	{ subscriber: reader, events, known = [], retry }: Subscription,
 	nowMs: number,
-): Promise<readonly string[]> {
-	await addReader(session, { reader, position: firstCursor(nowMs) }, nowMs);
-	const row = (await lockReader(session, reader)) as ReaderRow;
+): Promise<Renewal> {
+	const row = await lockOrAddReader(session, reader, nowMs);
 	const learned = [...new Set([...known, ...events])].filter((event) => !row.known.includes(event));
 	const declined = learned.filter((event) => !events.includes(event));
 	const others = Object.entries(row.renewals).filter(
@@ -118,29 +144,36 @@ export async function renewReader(
 	);
 	const kept = others.filter(([, atMs]) => atMs >= nowMs - eventLimits.subscriptionTtlMs);
 	const expired = others.filter((one) => !kept.includes(one)).map(([event]) => event);
+	const added = events.filter((event) => !(event in row.renewals));
 	// The cursor may move on before the dispatcher hears of a new subscription.
-	for (const event of events.filter((one) => !(one in row.renewals))) {
-		await addStartPoint(session, { reader, event, position: newestPosition }, nowMs);
-	}
-	for (const event of declined) {
-		await removeStartPoints(session, { reader, event });
-		await session.query(
-			setBased(sql`delete from flotilla_missed where reader = ${reader} and event = ${event}`),
-		);
-	}
+	await addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs);
+	await Promise.all(declined.map((event) => decline(session, reader, event)));
 	// The version that subscribes may come back, or may not have come yet.
-	for (const event of expired) {
-		await addStartPoint(session, { reader, event, position: sql`${row.position}` }, nowMs);
-		await setParkedAside(session, reader, event);
-	}
+	await addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs);
+	for (const event of expired) await setParkedAside(session, reader, event);
 	// Keys may have waited for this version.
 	if (learned.length > 0) await retryParked(session, reader);
 	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
-	await saveSubscriptions(session, reader, { renewals, known: [...row.known, ...learned] });
-	await session.query(sql`
-		update flotilla_readers set renewed_at_ms = ${nowMs}, retry = ${retry && JSON.stringify(retry)}
-		where reader = ${reader}`);
-	return expired;
+	const renewed = {
+		...row,
+		renewals,
+		known: [...row.known, ...learned],
+		retry: retry && JSON.stringify(retry),
+	};
+	await saveSubscriptions(session, reader, renewed, nowMs);
+	const hasChanged =
+		added.length + expired.length + learned.length > 0 || renewed.retry !== row.retry;
+	return { row: renewed, expired, hasChanged };
+}
+
+/** Stops keeping an event for a reader that knows it and does not subscribe to it. */
+async function decline(session: SqlSession, reader: string, event: string): Promise<void> {
+	await Promise.all([
+		removeStartPoints(session, { reader, event }),
+		session.query(
+			setBased(sql`delete from flotilla_missed where reader = ${reader} and event = ${event}`),
+		),
+	]);
 }
 
 /** Adds or renews a reader that gets no deliveries and stays at the start, so that the log keeps all events. */

@@ -7,6 +7,7 @@
 // key, or move a cursor.
 
 import { fnv1a } from '../../contract/fnv1a.ts';
+import { issue } from '../../database/issue.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 
@@ -63,7 +64,7 @@ export async function claimShare(
 	cursor: { readonly position: number; readonly hasChanged: boolean },
 ): Promise<number> {
 	const outdated = cursor.hasChanged ? always : sql`share_count <> ${count}`;
-	await session.query(sql`delete from flotilla_shares where reader = ${reader} and ${outdated}`);
+	issue(session, sql`delete from flotilla_shares where reader = ${reader} and ${outdated}`);
 	const { rows } = await session.query(sql`
 		insert into flotilla_shares (reader, share_count, share_index, holder, position)
 		values (${reader}, ${count}, ${index}, ${holder}, ${cursor.position})

@@ -12,7 +12,7 @@ const wildcard = '';
 /** The `until_ms` of an expired start point. Its row stays, so that it is not created again. */
 const expired = 0;
 
-export interface StartPoint {
+interface StartPoint {
 	readonly reader: string;
 	/** The address of the event. */
 	readonly event: string;
@@ -20,13 +20,14 @@ export interface StartPoint {
 	readonly position: Sql;
 }
 
-/** Keeps the log from a position on for a subscription that may come within `eventLimits.backfillRetentionMs`. */
-export function addStartPoint(
+/** Keeps the log from a position on for subscriptions that may come within `eventLimits.backfillRetentionMs`. */
+export async function addStartPoints(
 	session: SqlSession,
-	point: StartPoint,
+	{ events, ...point }: Omit<StartPoint, 'event'> & { readonly events: readonly string[] },
 	nowMs: number,
 ): Promise<void> {
-	return insert(session, point, nowMs + eventLimits.backfillRetentionMs);
+	const untilMs = nowMs + eventLimits.backfillRetentionMs;
+	await Promise.all(events.map((event) => insert(session, { ...point, event }, untilMs)));
 }
 
 /**
@@ -38,10 +39,12 @@ export async function markStart(
 	readers: readonly string[],
 	nowMs: number,
 ): Promise<void> {
-	for (const reader of [wildcard, ...readers]) {
-		const point = { reader, event: wildcard, position: newestPosition };
-		await insert(session, point, nowMs + eventLimits.subscriptionTtlMs);
-	}
+	const untilMs = nowMs + eventLimits.subscriptionTtlMs;
+	await Promise.all(
+		[wildcard, ...readers].map((reader) =>
+			insert(session, { reader, event: wildcard, position: newestPosition }, untilMs),
+		),
+	);
 	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
 	await session.query(sql`
 		update flotilla_start_points set until_ms = ${nowMs + eventLimits.backfillRetentionMs}

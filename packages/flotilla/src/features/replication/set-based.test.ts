@@ -10,7 +10,7 @@ import { alignCursor } from '../events/backfill.ts';
 import { erasePerson } from '../events/mentions.ts';
 import { messagingMigrations } from '../events/migrations.ts';
 import { dropReader, renewReader } from '../events/readers.ts';
-import { addStartPoint, expireStartPoints } from '../events/start-points.ts';
+import { addStartPoints, expireStartPoints } from '../events/start-points.ts';
 import { decisionsMigration, recover } from '../two-phase-commit/decisions.ts';
 import { TestMembers } from './testing-members.ts';
 
@@ -55,7 +55,9 @@ test('a subscription to many earlier events begins, ends and expires, and its re
 	const renew = (events: string[], nowMs: number, known = events) =>
 		a.transaction((session) => renewReader(session, { subscriber: reader, events, known }, nowMs));
 	const subscribe = async (nowMs: number): Promise<void> => {
-		await a.transaction((t) => addStartPoint(t, { reader, event, position: sql`0` }, nowMs));
+		await a.transaction((t) =>
+			addStartPoints(t, { reader, events: [event], position: sql`0` }, nowMs),
+		);
 		await renew([event], nowMs);
 		await a.transaction((session) => alignCursor(session, reader, nowMs));
 		assert.equal(await count(b, 'flotilla_missed'), many);

@@ -30,6 +30,8 @@ export interface LeaseParts {
 	readonly leaseMs: number;
 	/** Makes it a lease on demand, and says whether the work of the last `claim` is still in progress. */
 	readonly isBusy?: (() => boolean) | undefined;
+	/** Whether the name of a lease on demand is unique to this process. Then it is not polled while it is free. */
+	readonly isPrivate?: boolean;
 }
 
 /** The process that competes for a lease. */
@@ -49,7 +51,7 @@ export interface TaskLeaseParts {
  * @returns `undefined` for an embedded database, which has only one process.
  */
 export function taskLease(name: string, parts: TaskLeaseParts): TaskLease | undefined {
-	return leaseOf(name, parts, undefined);
+	return leaseOf(name, parts, {});
 }
 
 /** Like `taskLease`, for a lease that is held only while there is work. See `Lease.claim`. */
@@ -58,18 +60,27 @@ export function onDemandLease(
 	parts: TaskLeaseParts,
 	isBusy: () => boolean,
 ): Lease | undefined {
-	return leaseOf(name, parts, isBusy);
+	return leaseOf(name, parts, { isBusy });
+}
+
+/** Like `onDemandLease`, for a name that no other process has. It shows the others that this one is alive. */
+export function privateLease(
+	name: string,
+	parts: TaskLeaseParts,
+	isBusy: () => boolean,
+): Lease | undefined {
+	return leaseOf(name, parts, { isBusy, isPrivate: true });
 }
 
 function leaseOf(
 	name: string,
 	{ database, host, instance, limits: { leaseMs } }: TaskLeaseParts,
-	isBusy: LeaseParts['isBusy'],
+	kind: Pick<LeaseParts, 'isBusy' | 'isPrivate'>,
 ): Lease | undefined {
 	if (!database.shared) return undefined;
 	// A restarted process is another holder, even if it keeps its name.
 	const holder = `${instance}/${uuidV7(host.clock, host.random)}`;
-	return new Lease({ database, clock: host.clock, name, holder, leaseMs, isBusy });
+	return new Lease({ database, clock: host.clock, name, holder, leaseMs, ...kind });
 }
 
 /**
@@ -161,6 +172,7 @@ export class Lease implements TaskLease {
 	async #tryFor(): Promise<void> {
 		const isWanted = this.#isWanted || this.#parts.isBusy?.() !== false;
 		this.#isWanted = false;
+		if (this.#parts.isPrivate && this.#state === 'free' && !isWanted) return;
 		const isTaken = isWanted && this.#state === 'free' && (await this.#take(undefined));
 		this.#state = isTaken ? 'held' : await this.#poll(isWanted);
 	}

@@ -1,6 +1,6 @@
 import { sleep } from '../../call/sleep.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
-import { type Lease, onDemandLease } from '../../database/lease.ts';
+import { type Lease, privateLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { sql } from '../../database/sql.ts';
@@ -71,7 +71,7 @@ export class JobDispatcher {
 			schedules,
 			leaseMs: limits.leaseMs,
 		});
-		this.#lease = onDemandLease(worker, parts, () => this.#isClaiming || this.#claimed.isBusy);
+		this.#lease = privateLease(worker, parts, () => this.#isClaiming || this.#claimed.isBusy);
 		this.#task = new BackgroundTask({
 			clock,
 			run: () => this.#dispatch(),

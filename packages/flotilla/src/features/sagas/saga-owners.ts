@@ -36,7 +36,12 @@ export class SagaOwners {
 	async enter(): Promise<void> {
 		if (this.#lease === undefined) {
 			const { name } = this.#parts;
-			this.#lease = new Lease({ ...this.#parts, name: `${prefix}${name}`, holder: name });
+			this.#lease = new Lease({
+				...this.#parts,
+				name: `${prefix}${name}`,
+				holder: name,
+				isPrivate: true,
+			});
 			this.#lease.start(() => {});
 		}
 		await this.#lease.claim();

@@ -3,6 +3,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
 import { defaultLimits } from '../limits.ts';
+import { rowSource } from './batched-rows.ts';
 import { blockingMarks } from './blocking-marks.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
 import { withLocalSettings } from './local-settings.ts';
@@ -196,18 +197,17 @@ async function applyPending(
 	}
 	const pending = (await missing(session, target)) ?? steps;
 	const baselined = await baselinedSteps(session, target, pending);
-	for (const step of baselined) await record(session, step, clock.wallMs());
 	const { now, next } = schedule(target, {
 		pending: pending.filter((step) => !baselined.includes(step)),
 		isNew: pending.length === steps.length,
 	});
 	const merged = database.dialect === 'sqlite' ? mergedScripts(now) : [];
 	for (const [index, step] of now.entries()) {
-		const nowMs = clock.wallMs();
 		const toRun = { ...step, sql: merged[index] ?? step.sql };
+		if (toRun.sql.trim() === '') continue;
 		await rejecting(database, step, runScript(session, { database, step: toRun }, waits));
-		await record(session, step, nowMs);
 	}
+	await record(session, database, [...baselined, ...now], clock.wallMs());
 	return next;
 }
 
@@ -294,7 +294,8 @@ function applyOutside(outside: Outside, waits: MigrationWaits, clock: Clock): Pr
 		sql: step.sql,
 		schema: step.schema,
 		isPending: async () => (await pendingSteps(outside)).includes(step),
-		record: () => database.exclusive((session) => record(session, step, clock.wallMs())),
+		record: () =>
+			database.exclusive((session) => record(session, database, [step], clock.wallMs())),
 	};
 	return rejecting(database, step, runNonTransactional(migration, waits));
 }
@@ -419,13 +420,36 @@ function remedyFor({ message }: FlotillaError, { owner }: Step): string {
 	return ' For PGlite, list it in `database.extensions` of the service.';
 }
 
-async function record(session: SqlSession, step: Step, nowMs: number): Promise<void> {
+const recordRows = rowSource({
+	owner: 'text',
+	name: 'text',
+	place: 'bigint',
+	checksum: 'text',
+	compatible: 'bigint',
+});
+
+async function record(
+	session: SqlSession,
+	{ dialect }: Database,
+	steps: readonly Step[],
+	nowMs: number,
+): Promise<void> {
+	if (steps.length === 0) return;
+	const rows = [...Map.groupBy(steps, ({ owner }) => owner)].flatMap(([owner, own]) =>
+		own.map((step, place) => ({
+			owner,
+			name: step.name,
+			place,
+			checksum: step.checksum,
+			compatible: Number(isCompatibleStep(step)),
+		})),
+	);
 	// The place in the plan would not do: it moves back when the service stops using a feature.
-	const ordinal = sql`select coalesce(max(ordinal) + 1, 0) from flotilla_migrations where owner = ${step.owner}`;
+	const next = sql`select coalesce(max(ordinal) + 1, 0) from flotilla_migrations where owner = batch.owner`;
 	await session.query(sql`
 		insert into flotilla_migrations (owner, name, ordinal, checksum, applied_at_ms, compatible)
-		values (${step.owner}, ${step.name}, (${ordinal}), ${step.checksum}, ${nowMs},
-			${isCompatibleStep(step) ? 1 : 0})`);
+		select owner, name, (${next}) + place, checksum, cast(${nowMs} as bigint), compatible
+		from ${recordRows(rows, dialect)}`);
 }
 
 /** Whether the SQL is wrong. A full disk or a lost connection is not the fault of the migration. */

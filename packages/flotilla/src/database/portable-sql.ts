@@ -189,6 +189,7 @@ export function replaceInCode(
 	{ source }: RegExp,
 	replace: (found: string) => string,
 ): string {
+	if (!new RegExp(source, 'i').test(sql)) return sql;
 	return sql.replaceAll(
 		new RegExp(`${NO_CODE.source}|(${source})`, 'gi'),
 		(found, _tag, code: string | undefined) => (code === undefined ? found : replace(code)),

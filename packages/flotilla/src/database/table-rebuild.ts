@@ -10,8 +10,7 @@ import { sql } from './sql.ts';
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: the script would do that. Its transaction must roll back.
  */
 export async function runWithoutCascades(session: ScriptSession, script: string): Promise<void> {
-	if (!/\bpragma\s+foreign_keys\s*=\s*(?:off|false|no|0)\b/i.test(codeOf(script)))
-		return session.script(script);
+	if (!turnsOffForeignKeys(script)) return session.script(script);
 	const earlier = await cascadesOf(session);
 	let part = '';
 	for (const statement of withSemicolons(script)) {
@@ -25,6 +24,12 @@ export async function runWithoutCascades(session: ScriptSession, script: string)
 		part += statement;
 	}
 	await session.script(part);
+}
+
+function turnsOffForeignKeys(script: string): boolean {
+	// Most scripts need not be parsed.
+	if (!/foreign_keys/i.test(script)) return false;
+	return /\bpragma\s+foreign_keys\s*=\s*(?:off|false|no|0)\b/i.test(codeOf(script));
 }
 
 function codeOf(text: string): string {

@@ -17,10 +17,14 @@ export async function migrateAtStart(
 	plans: readonly { readonly database: Database; readonly plan: MigrationPlan }[],
 	{ host, limits, telemetry }: MigrationParts,
 ): Promise<void> {
-	for (const { database, plan } of plans)
-		logBaseline(await checkMigrations(database, plan, host.crypto), telemetry);
+	const outdated = [];
+	for (const { database, plan } of plans) {
+		const pending = await checkMigrations(database, plan, host.crypto);
+		logBaseline(pending, telemetry);
+		if (pending.length > 0) outdated.push({ database, plan });
+	}
 	const waits = waitOptionsOf(limits, telemetry);
-	for (const { database, plan } of plans) await migrate(database, plan, host, waits);
+	for (const { database, plan } of outdated) await migrate(database, plan, host, waits);
 }
 
 function logBaseline(pending: readonly PendingMigration[], telemetry: Telemetry): void {

@@ -1,4 +1,4 @@
-import { type Sql, sql } from '../database/sql.ts';
+import { list, type Sql, sql } from '../database/sql.ts';
 import type { Database, SqlSession } from '../host/database.ts';
 import type { App } from '../service/app.ts';
 import { howToUse, optionalFeatures } from '../service/optional-features.ts';
@@ -103,10 +103,12 @@ async function leftoverRows(
 	used: ReadonlySet<string>,
 ): Promise<readonly Leftover[]> {
 	const unused = probes.filter(({ feature }) => !used.has(feature));
+	const names = list(unused.map(({ table }) => table));
 	const { rows: tables } = await session.query(
 		dialect === 'sqlite'
-			? sql`select name from sqlite_schema where type = 'table'`
-			: sql`select relname::text as name from pg_class where relkind = 'r' and pg_table_is_visible(oid)`,
+			? sql`select name from sqlite_schema where type = 'table' and name in (${names})`
+			: sql`select relname::text as name from pg_class
+				where relkind = 'r' and relname::text in (${names}) and pg_table_is_visible(oid)`,
 	);
 	const found: Leftover[] = [];
 	for (const { table, rows, ...leftover } of unused) {

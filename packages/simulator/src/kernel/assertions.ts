@@ -1,5 +1,6 @@
 import { inspect, stripVTControlCharacters } from 'node:util';
 import type { Sql } from 'flotilla';
+import { fullStackOf } from './full-stack.ts';
 
 /** A failure of a run. */
 export interface Failure {
@@ -145,8 +146,7 @@ function inspected(value: unknown): string {
 /** Returns the lines of an error's stack below its message; empty if there are none. */
 export function framesOf(error: unknown): string {
 	try {
-		const { stack } = (error ?? {}) as { readonly stack?: unknown };
-		if (typeof stack !== 'string') return '';
+		const stack = fullStackOf(error);
 		const first = stack.indexOf('\n    at ');
 		return first < 0 ? '' : stack.slice(first);
 	} catch {

@@ -1,3 +1,5 @@
+import { fullStackOf } from '../kernel/full-stack.ts';
+
 /** The stack of a moment. V8 formats it on first use, and most are never used. */
 export interface CallSite {
 	readonly stack?: string;
@@ -30,7 +32,7 @@ export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
 	const { stackTraceLimit } = Error;
 	Error.stackTraceLimit = FRAMES_MAX;
 	try {
-		return [...String(site?.stack).matchAll(FRAME)]
+		return [...fullStackOf(site).matchAll(FRAME)]
 			.map(([, file = '', line]) => ({ url: new URL(file, 'file:').href, line: Number(line) }))
 			.filter(({ url }) => isOfApp(url));
 	} finally {

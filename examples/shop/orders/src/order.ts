@@ -1,8 +1,8 @@
-import { Order, type OrderStatus, Orders } from '@shop/contracts';
+import { type Order, type OrderStatus, Orders } from '@shop/contracts';
 import type { Reader, Writer } from 'flotilla';
 import { aggregate, type NewEvent } from 'flotilla/event-sourcing';
-import { z } from 'zod';
 import { findOldOrder } from './order-rows.ts';
+import { OrderState } from './order-state.ts';
 import { type CheckoutResult, isFinal, statusAfter } from './status.ts';
 
 const { opened, confirmed, rejected, cancelled } = Orders.definition.events;
@@ -11,7 +11,7 @@ const events = { opened, confirmed, rejected, cancelled };
 
 /** An order is the sum of its events. No table has its state, apart from projections. */
 export const OrderStream = aggregate('order', {
-	state: Order.extend({ userId: z.string() }).nullable(),
+	state: OrderState,
 	initial: null,
 	events,
 	evolve: {

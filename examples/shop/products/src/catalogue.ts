@@ -260,7 +260,7 @@ PET Pets
 8490 | 190 | Travel crate, medium | Aired on four sides, and cleared for cabin and car.
 `;
 
-export const catalogue: readonly CatalogueItem[] = assortment
+const items = assortment
 	.trim()
 	.split(/\n(?=[A-Z]{3} )/)
 	.flatMap((shelf) => {
@@ -277,3 +277,8 @@ export const catalogue: readonly CatalogueItem[] = assortment
 			};
 		});
 	});
+
+/** Frozen, so that the processes of a simulation share it. */
+export const catalogue: readonly CatalogueItem[] = Object.freeze(
+	items.map((item) => Object.freeze(item)),
+);

@@ -1,7 +1,7 @@
 import type { Migration } from 'flotilla';
 import { catalogue } from './catalogue.ts';
 
-export const migrations: readonly Migration[] = [
+const steps: readonly Migration[] = [
 	{
 		name: '0001-products',
 		sql: `
@@ -52,6 +52,11 @@ export const migrations: readonly Migration[] = [
 		`,
 	},
 ];
+
+/** Frozen, so that the processes of a simulation share them. */
+export const migrations: readonly Migration[] = Object.freeze(
+	steps.map((step) => Object.freeze(step)),
+);
 
 function rows(row: (item: (typeof catalogue)[number]) => string): string {
 	return catalogue.map(row).join(',\n');

@@ -1,6 +1,6 @@
 import type { AnyNode } from 'acorn';
 import { findNodeAfter } from 'acorn-walk';
-import type { Reference, Scope, Variable } from 'eslint-scope';
+import type { Reference, Variable } from 'eslint-scope';
 import { type ParsedModule, parseModule } from './parse-module.ts';
 
 /** The globals that depend on neither the process nor the time. */
@@ -16,15 +16,21 @@ const IMPURE_PROPERTY =
 /** The methods of zod whose argument becomes part of every value that the schema returns. */
 const FALLBACK = /^(?:_?default|prefault|catch)$/;
 
+/** A module that evaluates alike in every process. */
+export interface Declarations {
+	/** The specifiers that it imports. */
+	readonly imports: readonly string[];
+	/** Whether one of its functions reaches something that can change, other than the values of its imports and exports. */
+	readonly hasClosures: boolean;
+}
+
 /**
- * Checks that a module only declares things: it evaluates alike in every process, and its functions
- * reach nothing that can change, provided that the values of its imports and exports cannot.
- * Whatever the check does not understand counts as state.
+ * Checks that a module only declares things. Whatever the check does not understand counts as state.
  *
  * @param source JavaScript.
- * @returns The specifiers that it imports; `undefined` if it may have state.
+ * @returns `undefined` if it may have state.
  */
-export function importsOfDeclarations(source: string): readonly string[] | undefined {
+export function declarationsOf(source: string): Declarations | undefined {
 	const module = parseModule(source);
 	if (!module?.tree.body.every(isDeclaration)) return undefined;
 	const { tree, scopes } = module;
@@ -33,14 +39,15 @@ export function importsOfDeclarations(source: string): readonly string[] | undef
 	const constants = new Set<unknown>(
 		references.filter((one) => isConstant(one, exported)).map(({ identifier }) => identifier),
 	);
-	const mayReach = (scope: Scope, { identifier, resolved }: Reference): boolean =>
-		constants.has(identifier) || (resolved !== null && scope.type !== 'function');
-	if (!scopes.every((scope) => scope.through.every((one) => mayReach(scope, one))))
-		return undefined;
+	const mayChange = ({ identifier }: Reference): boolean => !constants.has(identifier);
+	if (references.some((one) => one.resolved === null && mayChange(one))) return undefined;
 	if (findNodeAfter(tree, 0, (_, node) => isImpure(node as AnyNode, constants))) return undefined;
-	return tree.body.flatMap((node) =>
-		'source' in node && node.source ? [String(node.source.value)] : [],
-	);
+	return {
+		imports: tree.body.flatMap((node) =>
+			'source' in node && node.source ? [String(node.source.value)] : [],
+		),
+		hasClosures: scopes.some(({ type, through }) => type === 'function' && through.some(mayChange)),
+	};
 }
 
 function isDeclaration(node: AnyNode): boolean {

@@ -16,6 +16,8 @@ const stateless = {
 	});`,
 	'frozen fields': 'export const fields = Object.freeze({ id: z.string() });',
 	'a list that only its declarations use': `const all = ['a']; export const A = z.enum(all);`,
+	'frozen data that closures have computed':
+		'export const all = Object.freeze([1].flatMap((row) => [2].map((seat) => Object.freeze({ row, seat }))));',
 	'an import of declarations': `import { Id } from './id.ts'; export const A = z.object({ Id });`,
 };
 
@@ -28,6 +30,12 @@ const stateful = {
 	'a list behind a schema':
 		'const seen = []; export const A = z.int().refine((n) => seen.push(n));',
 	'a closure': 'const counter = (last) => () => ++last; export const next = counter(0);',
+	'a closure in frozen data':
+		'const seen = []; export default Object.freeze([() => seen.push(1)]);',
+	'a closure as a getter':
+		'const seen = []; export default Object.freeze({ get next() { return seen.push(1); } });',
+	'a random number in frozen data':
+		'export default Object.freeze([1].map((a) => [2].map(() => a * Math.random()).join()));',
 	'a bound list': 'export const add = [].push.bind([]);',
 	'a generator':
 		'function* all() { yield 1; } const ids = all(); export const next = () => ids.next();',

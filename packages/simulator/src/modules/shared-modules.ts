@@ -1,4 +1,4 @@
-import { importsOfDeclarations } from './declarations.ts';
+import { declarationsOf } from './declarations.ts';
 
 /** The packages that a shared module may import. They keep no state of their callers. */
 const LIBRARY = /^(?:flotilla|zod(?:\/v4)?)$/;
@@ -14,8 +14,9 @@ export interface SharedModulesParts {
  * Finds the modules of an app that have no state, such as contracts and schemas. Incarnations share
  * them, because deriving their JSON Schemas is the most expensive part of a start.
  *
- * A module has no state if its source has only declarations (see `importsOfDeclarations`), its
- * exports cannot change, and it imports only zod, `flotilla` and other such modules.
+ * A module has no state if its source has only declarations (see `declarationsOf`), its
+ * exports cannot change, and it imports only zod, `flotilla` and other such modules. If it has closures, it must export
+ * only data, so that nothing can call them later.
  */
 export class SharedModules {
 	readonly #parts: SharedModulesParts;
@@ -50,10 +51,10 @@ export class SharedModules {
 		if (source === undefined) return;
 		// From here on, an import that leads back to this module finds it not shared.
 		this.#sources.delete(url);
-		const specifiers = importsOfDeclarations(source);
-		if (specifiers === undefined) return;
+		const declarations = declarationsOf(source);
+		if (declarations === undefined) return;
 		const all = new Set([url]);
-		for (const specifier of specifiers.filter((one) => !LIBRARY.test(one))) {
+		for (const specifier of declarations.imports.filter((one) => !LIBRARY.test(one))) {
 			const imported = this.#parts.resolved(specifier, url) ?? '';
 			await this.#examine(imported);
 			const indirect = this.#shared.get(imported);
@@ -62,7 +63,9 @@ export class SharedModules {
 		}
 		// The incarnation that imports a broken module reports its error.
 		const exports = await this.#parts.importShared(url).catch(() => undefined);
-		if (exports && Object.values(exports).every(isImmutable)) this.#shared.set(url, all);
+		const mayShare = declarations.hasClosures ? isFrozenData : isImmutable;
+		if (exports && Object.values(exports).every((value) => mayShare(value)))
+			this.#shared.set(url, all);
 	}
 }
 
@@ -74,6 +77,24 @@ function isImmutable(value: unknown): boolean {
 	if (typeof value !== 'object' || value === null) return true;
 	if ('~standard' in value || DEFINITIONS.includes(Reflect.get(value, '~flotilla'))) return true;
 	if (value instanceof RegExp) return !value.global && !value.sticky;
+	return isFrozenPlain(value) && Object.values(value).every(isImmutable);
+}
+
+/** @param seen Data may have cycles. */
+function isFrozenData(value: unknown, seen = new Set<object>()): boolean {
+	if (typeof value !== 'object' || value === null) return typeof value !== 'function';
+	if (seen.has(value)) return true;
+	seen.add(value);
+	const properties = Reflect.ownKeys(value).map(
+		(key) => Object.getOwnPropertyDescriptor(value, key) ?? {},
+	);
+	return (
+		isFrozenPlain(value) &&
+		properties.every((one) => 'value' in one && isFrozenData(one.value, seen))
+	);
+}
+
+function isFrozenPlain(value: object): boolean {
 	const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
-	return isPlain && Object.isFrozen(value) && Object.values(value).every(isImmutable);
+	return isPlain && Object.isFrozen(value);
 }

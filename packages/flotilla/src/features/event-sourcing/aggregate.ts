@@ -1,6 +1,6 @@
 import type { LoggedType } from '../../contract/compile-events.ts';
 import { isMemberName, memberNameRule } from '../../contract/naming.ts';
-import { type OutputOf, type Schema, type WireSchema, wireSchema } from '../../contract/schema.ts';
+import { type OutputOf, type Schema, wireSchema } from '../../contract/schema.ts';
 import { problemOfUpcasters, upcastersOf } from '../../contract/upcast.ts';
 import type { AnyAggregate } from '../../service/service.ts';
 import type {
@@ -84,7 +84,7 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 	const upcasters = upcastersOf(options);
 	const problem = problemOfUpcasters({ upcasters, unversioned });
 	if (problem !== undefined) throwInvalidAggregate(aggregateName, `in '${name}', ${problem}`);
-	const data = compiled(aggregateName, `the data of '${name}'`, () => eventSchema(options.data));
+	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
 	const erases = 'erases' in options && options.erases === true;
 	return {
 		name,
@@ -95,15 +95,6 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 		personal,
 		erases,
 	};
-}
-
-/** Cached, because each process of a simulation defines its aggregates again, with the events of shared contracts. */
-const eventSchemas = new WeakMap<Schema, WireSchema>();
-
-function eventSchema(schema: Schema): WireSchema {
-	const wire = eventSchemas.get(schema) ?? wireSchema(schema);
-	eventSchemas.set(schema, wire);
-	return wire;
 }
 
 function compiled<T>(name: string, part: string, make: () => T): T {

@@ -64,6 +64,16 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
 			.min(3)
 			.max(8),
 	}),
+	'several patterns': z.object({
+		password: z.string().min(8).regex(/[A-Z]/).regex(/\d/).regex(/[!?]/),
+		key: z.string().startsWith('sk_').endsWith('_x'),
+	}),
+	'an intersection of strings': z.intersection(z.string().min(2), z.string().max(9)),
+	'a narrow range': z.number().gt(0).lt(0.005),
+	'a slash in an id': z.object({ a: z.int() }).meta({ id: 'a/b' }),
+	'a date of birth': z.object({
+		birthDate: z.iso.date().refine((date) => new Date(date) < new Date()),
+	}),
 	unicode: z.string().regex(/^[\u{1F600}-\u{1F64F}]$/u),
 	lengths: z.object({
 		a: z.string().length(3),

@@ -86,6 +86,8 @@ export class Inputs {
 			return this.#value(choices.pick(ends.length > 0 ? ends : anyOf), field, draft, depth + 1);
 		}
 		if (allOf !== undefined && schema.type === undefined) {
+			if (allOf.every(({ type }) => type !== undefined && type !== 'object'))
+				return this.#value(Object.assign({ allOf }, ...allOf), field, draft, depth + 1);
 			return Object.assign({}, ...allOf.map((one) => this.#value(one, field, draft, depth + 1)));
 		}
 		const chosen = typeof type === 'string' ? type : choices.pick(type);
@@ -221,7 +223,10 @@ function hasReference(schema: Schema): boolean {
 
 function resolved(schema: Schema, operation: Operation): Schema {
 	if (schema.$ref === undefined) return schema;
-	const path = schema.$ref.split('/').slice(1).map(decodeURIComponent);
+	const path = schema.$ref
+		.split('/')
+		.slice(1)
+		.map((name) => decodeURIComponent(name).replaceAll('~1', '/').replaceAll('~0', '~'));
 	const target = path.reduce<unknown>(
 		(outer, name) => (outer as Readonly<Record<string, unknown>> | undefined)?.[name],
 		operation.input?.json,

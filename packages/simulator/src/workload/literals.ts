@@ -41,6 +41,8 @@ const SMALL = [1, 1, 2, 2, 3, 5];
 const MONEY = /amount|price|minor|cent|total|balance|limit|budget|fee|cost|credit|point/i;
 /** The names of moments, in milliseconds since 1970. */
 const TIME = /At(?:Ms)?$|^(?:at|from|to|until|since|start|end|due|time)Ms$|timestamp/;
+const BIRTH = /birth|born|^dob$/i;
+const ADULT_HOURS = 30 * 365 * 24;
 const LIMIT = /limit|budget|balance|credit/i;
 /** Handlers may loop over other numbers. */
 const LARGE_COUNT = 1_000;
@@ -53,9 +55,9 @@ export function fits(value: Scalar, schema: Schema, type: string): boolean {
 		const isOfType = type === 'number' || (type === 'integer' && Number.isInteger(value));
 		return isOfType && value >= least && value <= most;
 	}
-	const { minLength = 0, maxLength = Infinity, pattern } = schema;
+	const { minLength = 0, maxLength = Infinity } = schema;
 	if (type !== 'string' || value.length < minLength || value.length > maxLength) return false;
-	return pattern === undefined || patternOf(pattern).test(value);
+	return patternsOf(schema).every((pattern) => patternOf(pattern).test(value));
 }
 
 /** Makes new strings and numbers: readable ones, and few of them. */
@@ -96,16 +98,16 @@ export class Literals {
 			? (this.#counts.get(word) ?? FEW) + 1
 			: 1 + Math.floor(this.#choices.below(FEW));
 		if (isNew) this.#counts.set(word, number);
-		const { minLength = 0, pattern } = schema;
+		const { minLength = 0 } = schema;
 		const plain = `${word}-${number}`.padEnd(minLength, 'x');
 		const candidates = [
-			...formatted(schema, word, number),
+			...formatted(schema, field, word, number),
 			plain,
 			plain.toUpperCase(),
 			`${word}${number}`,
 		];
 		const fitting = candidates.find((candidate) => fits(candidate, schema, 'string'));
-		const others = fitting === undefined && pattern !== undefined ? matching(pattern) : [];
+		const others = fitting === undefined ? matchingAll(schema) : [];
 		const usable = others.filter((other) => fits(other, schema, 'string'));
 		return fitting ?? usable[number % usable.length] ?? String(number).padStart(minLength, 'x');
 	}
@@ -115,8 +117,14 @@ function hoursAhead(hours: number): number {
 	return (Math.floor(Date.now() / HOUR_MS) + hours) * HOUR_MS;
 }
 
-function formatted({ format }: Schema, word: string, number: number): readonly string[] {
-	const inHours = (hours: number): string => new Date(hoursAhead(hours)).toISOString();
+function formatted(
+	{ format }: Schema,
+	field: Field,
+	word: string,
+	number: number,
+): readonly string[] {
+	const agoHours = BIRTH.test(field.name) ? ADULT_HOURS : 0;
+	const inHours = (hours: number): string => new Date(hoursAhead(hours - agoHours)).toISOString();
 	const steps = 1 + (number % 4);
 	const byFormat: Readonly<Record<string, () => string>> = {
 		email: () => `user-${number}@example.com`,
@@ -137,7 +145,8 @@ function formatted({ format }: Schema, word: string, number: number): readonly s
 function rangeOf(schema: Schema): readonly [least: number, most: number] {
 	const { minimum = -Infinity, maximum = Infinity, exclusiveMinimum, exclusiveMaximum } = schema;
 	const { multipleOf: step } = schema;
-	const gap = schema.type === 'integer' ? 1 : 0.01;
+	const width = (exclusiveMaximum ?? maximum) - (exclusiveMinimum ?? minimum);
+	const gap = schema.type === 'integer' ? 1 : Math.min(0.01, width / 4);
 	const least = exclusiveMinimum === undefined ? minimum : exclusiveMinimum + gap;
 	const most = exclusiveMaximum === undefined ? maximum : exclusiveMaximum - gap;
 	if (step === undefined) return [least, most];
@@ -162,6 +171,20 @@ function patternOf(pattern: string): RegExp {
 		pattern,
 		() => compiled(UNICODE.test(pattern) ? 'u' : '') ?? compiled('v') ?? /(?:)/,
 	);
+}
+
+function patternsOf({ pattern, allOf = [] }: Schema): readonly string[] {
+	return [...(pattern === undefined ? [] : [pattern]), ...allOf.flatMap(patternsOf)];
+}
+
+/** Strings that may match all patterns. Several patterns usually ask for one part each, as those of a password do. */
+function matchingAll(schema: Schema): readonly string[] {
+	const each = patternsOf(schema).map(matching);
+	if (each.length < 2) return each.flat();
+	const joined = each
+		.flat()
+		.map((_, index) => each.map((some) => some[index % some.length]).join(''));
+	return [...each.flat(), ...joined];
 }
 
 /** The samples depend only on the pattern, so that all runs of a thread can share them. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { flotilla, inDirectory } from './testing-command.ts';
+import { flotilla, inDirectory, simulationOf } from './testing-command.ts';
 
 const racing = `
 import { app, contract, service } from 'flotilla';
@@ -37,10 +37,20 @@ test('a project without a scenario gets generated calls; its finding is saved an
 		);
 		assert.match(stdout, /app\.ts:11 +insert into added/);
 		assert.ok(existsSync(join(directory, /Page: +(.+)/.exec(stdout)?.[1] ?? 'none')));
-		const [, saved = ''] = /Shrunk: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
+		const [, saved = ''] = /Replay: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
 		const replayed = await flotilla(directory, 'sim', saved);
 		assert.match(replayed.stdout, /An earlier finding|1 finding/);
 		assert.equal(replayed.code, 1);
+
+		// It is still replayed after the project has got its first scenario.
+		writeFileSync(join(directory, 'quiet.sim.ts'), simulationOf('quiet', ''));
+		const later = await flotilla(directory, 'sim', '--seeds', '1');
+		assert.match(later.stdout, /generated workload: crash[\s\S]*which has come back/);
+
+		writeFileSync(join(directory, 'app.ts'), racing);
+		const other = await flotilla(directory, 'sim', 'app.ts', '--seeds', '1', '--jobs', '1');
+		assert.match(other.stdout, /FLOTILLA_CONFIGURATION/);
+		assert.doesNotMatch(other.stdout, /come back/);
 	});
 });
 

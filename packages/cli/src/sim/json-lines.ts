@@ -65,7 +65,7 @@ export class JsonLines implements View {
 			...placeOf(simulation),
 			seed,
 			otherSeeds,
-			hasComeBack: regression !== undefined,
+			hasComeBack: finding.hasComeBack ?? false,
 			failure: investigated?.failure ?? failure,
 			faults: investigated?.faults ?? [],
 			story: investigated?.report.stories[`${failure.kind}: ${failure.name}`] ?? [],

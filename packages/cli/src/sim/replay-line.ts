@@ -17,9 +17,7 @@ export function replayLine(
 ): string {
 	const { simulation, regression, focus, investigated } = finding;
 	const { faults, for: forMs, rollout } = typed;
-	if (regression !== undefined) {
-		return `npx flotilla sim ${shellWord(shownPath(regression))} --trace`;
-	}
+	if (regression !== undefined) return regressionLine(shownPath(regression));
 	const isShort = investigated?.only !== undefined && investigated.only.length <= IDS_MAX;
 	const { seed, only } =
 		isShort && saved?.regression === undefined ? investigated : { ...typed, seed: finding.seed };
@@ -31,4 +29,9 @@ export function replayLine(
 	if (forMs !== undefined) words.push('--for', `${forMs}ms`);
 	if (rollout !== undefined) words.push('--rollout', ...rollout);
 	return [...words, '--trace'].map(shellWord).join(' ');
+}
+
+/** Returns the command that replays a saved finding. */
+export function regressionLine(path: string): string {
+	return `npx flotilla sim ${shellWord(path)} --trace`;
 }

@@ -69,7 +69,7 @@ export function requestOf(
 	typed: SimArguments,
 	{ limits = {}, settings, app }: Configured = {},
 ): SimRequest {
-	const { files, regression, isApp } = findSimulations(path, app);
+	const { files, regression, isApp, app: beside } = findSimulations(path, app);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
 	if (regression !== undefined) rejectBesideRegression(typed);
@@ -94,6 +94,8 @@ export function requestOf(
 			steer: true,
 			// With an explicit seed, or for a trace, only that seed runs.
 			regressions: typed.seed === undefined && !trace && regression === undefined,
+			...(beside !== undefined &&
+				simulations === undefined && { regressionsOfApp: { file: beside, settings } }),
 			...(simulations !== undefined && { simulations }),
 			...(jobs !== undefined && { jobs }),
 			...(trace

@@ -142,7 +142,7 @@ test('a saved finding keeps the faults that --faults has added to its simulation
 		const few = ['--seeds', '3', '--jobs', '1', '--shrink-attempts', '1'];
 		const { stdout } = await flotilla(directory, 'sim', ...few, '--faults', 'process.*');
 		assert.match(stdout, /⚡ process\./);
-		const [, saved = ''] = /Shrunk: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
+		const [, saved = ''] = /Replay: +npx flotilla sim (\S+)/.exec(stdout) ?? [];
 		const replayed = await flotilla(directory, 'sim', saved, '--shrink-attempts', '0');
 		assert.match(replayed.stdout, /scenario: reconnected/);
 	});

@@ -1,5 +1,5 @@
 import { readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { shownPath, UsageError } from '@flotilla/server/cli';
 import { generatedName, type Regression, readRegression } from '@flotilla/simulator';
@@ -13,6 +13,8 @@ export interface FoundSimulations {
 	readonly files: readonly string[];
 	/** Whether the file may be the module of an app, which gets a generated workload. */
 	readonly isApp?: boolean;
+	/** The URL of an app beside the simulations. It may have findings from before they were written. */
+	readonly app?: string;
 	/** The saved finding to replay, if the path names one. */
 	readonly regression?: Regression;
 }
@@ -28,7 +30,8 @@ export function findSimulations(path: string, app?: string): FoundSimulations {
 	const whole = resolve(path);
 	if (isDirectory(whole, path)) {
 		const files = [...simulationsBelow(whole)];
-		if (files.length > 0) return { files: files.map(urlOf) };
+		if (files.length > 0)
+			return { files: files.map(urlOf), ...(app?.startsWith(whole + sep) && { app: urlOf(app) }) };
 		if (app !== undefined) return { files: [urlOf(app)], isApp: true };
 		throw new UsageError(
 			`There is no *.sim.ts below ${path}, and no module with an app. Name the module that exports your app by default, or write a simulation.\n\n${EXAMPLE}`,

@@ -16,7 +16,7 @@ import {
 	type SimulationName,
 } from '@flotilla/simulator';
 import { coverageLines } from './coverage-lines.ts';
-import { replayLine } from './replay-line.ts';
+import { regressionLine, replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
 import type { View } from './view.ts';
@@ -110,11 +110,12 @@ export class TextView implements View {
 			'',
 		];
 		if (finding.remark !== undefined) lines.push(`  ${paint('yellow', finding.remark)}`);
-		if (finding.regression !== undefined) lines.push('  An earlier finding, which has come back.');
-		lines.push(`  Replay:  ${replayLine(finding, this.#typed, saved)}`);
+		if (finding.hasComeBack) lines.push('  An earlier finding, which has come back.');
+		const line = replayLine(finding, this.#typed, saved);
+		if (saved?.regression === undefined) lines.push(`  Replay:  ${line}`);
+		else lines.push(`  Replay:  ${regressionLine(saved.regression)}`, `  Seed:    ${line}`);
 		if (saved === undefined) return lines.join('\n');
-		const { regression, page, diagrams } = saved;
-		if (regression !== undefined) lines.push(`  Shrunk:  npx flotilla sim ${regression} --trace`);
+		const { page, diagrams } = saved;
 		lines.push(`  Page:    ${page}`);
 		lines.push(...diagrams.map((diagram) => `  Diagram: ${diagram}`));
 		return lines.join('\n');

@@ -2,11 +2,12 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
 import { investigate } from '../findings/investigate.ts';
-import { readRegressions, replayOptionsOf } from '../findings/regression.ts';
+import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
 import type { SeedOptions } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import { limits } from '../limits.ts';
 import type { Report } from '../simulation/report.ts';
+import { generatedName } from '../simulation/simulation.ts';
 import { Findings, type OpenFinding } from './findings.ts';
 import type { BatchOptions, BatchResult, SeedRun, SimulationName } from './results.ts';
 import type { Lost } from './seed-worker.ts';
@@ -17,8 +18,8 @@ import { WorkerPool } from './worker-pool.ts';
 interface Task {
 	readonly simulation: SimulationName;
 	readonly options: SeedOptions;
-	/** The path of the saved finding that it replays. */
-	readonly regression?: string;
+	/** The saved finding that it replays. */
+	readonly regression?: SavedRegression;
 }
 
 /** See `runBatch`. */
@@ -86,7 +87,9 @@ export class Batch {
 			if (result.kind === 'listed') this.#add(file, result.names);
 			else if (result.kind === 'rejected') throw invalid(file, result.message);
 			else if (result.kind === 'lost' && result.how !== 'closed') {
-				throw invalid(file, result.message);
+				const hint =
+					result.how === 'hung' ? '. Look for a top-level `await` or a loop that never ends' : '';
+				throw invalid(file, `while importing it, ${result.message}${hint}`);
 			}
 		}
 		if (wanted === undefined || this.#isStopped) return;
@@ -101,30 +104,22 @@ export class Batch {
 	}
 
 	#add(file: string, names: readonly string[]): void {
-		if (names.length === 0) throw invalid(file, 'it exports no simulation');
+		if (names.length === 0) throw invalid(file, 'it exports no simulation, and no app by default');
 		const twice = names.find((name, index) => names.indexOf(name) !== index);
 		if (twice !== undefined) throw invalid(file, `it exports two simulations named '${twice}'`);
 		this.#simulations.push(...names.map((name) => ({ file, name })));
 	}
 
 	#regressions(): readonly Task[] {
-		const { regressions = false, options = {} } = this.#options;
+		const { regressions = false, regressionsOfApp: app, options = {} } = this.#options;
 		if (!regressions) return [];
-		const { replacements, settings } = options;
-		const replacing = { ...(replacements && { replacements }), ...(settings && { settings }) };
-		return this.#simulations.flatMap((simulation) => {
-			const directory = fileURLToPath(new URL('regressions/', simulation.file));
-			try {
-				return readRegressions(directory, simulation.name).map((regression) => ({
-					simulation,
-					// The options for ordinary seeds do not apply: the regression defines its own faults.
-					options: { ...replacing, ...replayOptionsOf(regression) },
-					regression: regression.path,
-				}));
-			} catch (error) {
-				throw new FlotillaError('FLOTILLA_SIM_INVALID', (error as Error).message);
-			}
-		});
+		const tasks = this.#simulations.flatMap((simulation) => replaysOf(simulation, options));
+		if (app === undefined) return tasks;
+		const { file, settings } = app;
+		return [
+			...tasks,
+			...replaysOf({ file, name: generatedName }, { ...options, ...(settings && { settings }) }),
+		];
 	}
 
 	/** The seeds of one round. Its goals depend only on the earlier rounds, never on the order of the threads. */
@@ -169,21 +164,22 @@ export class Batch {
 		await Promise.all(Array.from({ length: this.#jobs }, lane));
 	}
 
-	async #run({ simulation, options, regression }: Task): Promise<void> {
+	async #run(task: Task): Promise<void> {
+		const { simulation, options, regression } = task;
 		const { file, name } = simulation;
 		const { seed, focus } = options;
 		const run = {
 			simulation,
 			seed,
-			...(regression !== undefined && { regression }),
+			...(regression !== undefined && { regression: regression.path }),
 			...(focus !== undefined && { focus }),
 		};
 		const result = await this.#pool.ask({ kind: 'run', file, name, options });
 		if (result.kind === 'ran') {
 			const { report } = result;
-			this.#ended({ ...run, failures: report.failures, report }, options);
+			this.#ended({ ...run, failures: report.failures, report }, task);
 		} else if (result.kind === 'lost' && result.how !== 'closed') {
-			this.#ended({ ...run, failures: [failureOf(result)] }, options);
+			this.#ended({ ...run, failures: [failureOf(result)] }, task);
 		} else if (result.kind === 'rejected') {
 			// A run that cannot start ends the batch and all loops.
 			this.#error ??= invalid(file, `'${name}' with seed ${seed}: ${result.message}`);
@@ -191,7 +187,7 @@ export class Batch {
 		}
 	}
 
-	#ended(run: SeedRun, options: SeedOptions): void {
+	#ended(run: SeedRun, { options, regression }: Task): void {
 		this.#tally.add(run);
 		this.#options.on?.ran?.(run);
 		for (const failure of [...run.failures.slice(0, 1), ...(run.report?.warnings ?? [])]) {
@@ -199,6 +195,7 @@ export class Batch {
 				run,
 				failure,
 			);
+			if (regression?.found?.name === failure.name) finding.hasComeBack = true;
 			if (isNew) this.#investigations.push(this.#conclude(finding, run.report, options));
 		}
 	}
@@ -254,6 +251,24 @@ export class Batch {
 	get #isOver(): boolean {
 		const { findingsMax = Number.POSITIVE_INFINITY } = this.#options;
 		return this.#isStopped || this.#error !== undefined || this.#findings.count >= findingsMax;
+	}
+}
+
+/** Other options of ordinary seeds do not apply: a regression defines its own faults. */
+function replaysOf(
+	simulation: SimulationName,
+	{ replacements, settings }: NonNullable<BatchOptions['options']>,
+): readonly Task[] {
+	const replacing = { ...(replacements && { replacements }), ...(settings && { settings }) };
+	const directory = fileURLToPath(new URL('regressions/', simulation.file));
+	try {
+		return readRegressions(directory, simulation.name).map((regression) => ({
+			simulation,
+			options: { ...replacing, ...replayOptionsOf(regression) },
+			regression,
+		}));
+	} catch (error) {
+		throw new FlotillaError('FLOTILLA_SIM_INVALID', (error as Error).message);
 	}
 }
 

@@ -7,6 +7,7 @@ import type { BatchFinding, SeedRun, SimulationName } from './results.ts';
 export interface OpenFinding extends BatchFinding {
 	readonly otherSeeds: number[];
 	investigated?: Finding;
+	hasComeBack?: boolean;
 	remark?: string;
 }
 

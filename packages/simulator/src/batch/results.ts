@@ -36,8 +36,10 @@ export interface BatchFinding {
 	readonly failure: Failure;
 	/** The goal towards which the first seed was steered. Its replay needs it too. */
 	readonly focus?: string;
-	/** The path of the saved finding whose replay failed again. */
+	/** The path of the saved finding whose replay has failed. */
 	readonly regression?: string;
+	/** Whether that replay has failed in the same way as when it was saved. */
+	readonly hasComeBack?: boolean;
 	/** The shrunk finding, with the necessary faults. */
 	readonly investigated?: Finding;
 	/** Why the finding was not shrunk, or another peculiarity; a sentence. */
@@ -63,6 +65,11 @@ export interface BatchOptions {
 	 * Whether to replay the findings in `regressions/` beside each file first. Default: `false`.
 	 */
 	readonly regressions?: boolean;
+	/** An app that gets no seeds. With `regressions`, the saved findings of its generated workload are replayed too. */
+	readonly regressionsOfApp?: {
+		readonly file: string;
+		readonly settings?: SeedOptions['settings'];
+	};
 	/**
 	 * Whether every second seed after the tenth gets a `focus` that the earlier seeds of its simulation have not reached.
 	 * Default: `false`.

@@ -111,6 +111,6 @@ function problemOf(finding: BatchFinding): string {
 		'',
 		regression === undefined
 			? `  Save and draw it:  npx flotilla sim ${path} --seed ${seed} --simulation '${simulation.name}'`
-			: `  An earlier finding has come back:  npx flotilla sim ${path} --trace`,
+			: `  ${finding.hasComeBack ? 'An earlier finding has come back' : 'Replay'}:  npx flotilla sim ${path} --trace`,
 	].join('\n');
 }

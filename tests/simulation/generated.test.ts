@@ -67,6 +67,17 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 			'const checked = await balanceOf',
 			{ instances: 'one process' },
 		],
+		[
+			['withdrawFromStaleBalance'],
+			'warning: suspected race in bank@1/withdrawFromStaleBalance',
+			'const left = ',
+		],
+		[
+			['depositUnlessSeen'],
+			'warning: a transaction of bank@1/depositUnlessSeen depends on its earlier run',
+			'balance + $',
+			{ rerunTransactions: 0.5 },
+		],
 		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
 		[
 			['withdrawAfterCall'],
@@ -136,6 +147,21 @@ test('correct and dismissed code is clean, and recording changes no trace', asyn
 	}
 	const [plain, described] = [await run(commands, 3), await run(commands, 3, { entries: 100 })];
 	assert.equal(plain.traceHash, described.traceHash);
+});
+
+test('comparing with the old value, keeping a maximum, and writing by chance are no problems', async () => {
+	const commands: Command[] = ['withdrawIfUnchanged', 'raiseBalance', 'depositByChance'];
+	const setup = { rerunTransactions: 0.5, workload: { calls: 120 } };
+	for (const seed of [1, 2]) assert.deepEqual(problemsOf(await run(commands, seed, setup)), []);
+});
+
+test('a check that returns neither a boolean nor a list fails, because it would always hold', async () => {
+	for (const result of [{ id: 'a' }, 0, 1, 'overdrawn', null, new Set(['a'])]) {
+		// @ts-expect-error The types reject it too.
+		const before = (world: World) => world.always('no overdraft', 'bank', () => result);
+		const { failures } = await run([], 1, { before });
+		assert.match(failures[0]?.message ?? '', /Return a boolean or a list/);
+	}
 });
 
 test('a story shows the time that was skipped before a job', async () => {
@@ -221,13 +247,14 @@ test('the story of a check that compares many rows finds the one that it objects
 
 test('work that never drains fails the run, and its story starts where it stalled', async () => {
 	const setup = { expectedErrors: ['not yet'], settleMs: 5_000, forMs: 0, workload: { calls: 9 } };
-	const { key, message, story } = await find(['enqueueFailing'], setup);
+	const { key, message, story } = await find(['enqueueFailing', 'deposit'], setup);
 	assert.equal(key, 'eventually: all events, jobs and sagas drain');
 	assert.match(message, /the job audit@1\/fail is /);
 	const stalled = story.find(({ kind }) => kind === 'stalled');
 	assert.match(stalled?.text ?? '', /audit@1\/fail has never completed/);
 	assert.ok((stalled?.atMs ?? Infinity) < 3_000);
 	assert.ok(story.some(({ text }) => text.includes('flotilla_jobs')));
+	assert.ok(!story.some(({ text }) => text.includes('accounts')), 'the job has read no account');
 	assert.ok(!story.some(({ text }) => /^select.*flotilla_|flotilla_leases/.test(text)));
 });
 

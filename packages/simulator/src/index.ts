@@ -33,7 +33,7 @@ export { sequenceOf } from './findings/sequence-of.ts';
 export { toSvg } from './findings/sequence-picture.ts';
 export { type SimTestOptions, type SimTestRuns, simTest } from './findings/sim-test.ts';
 export { findingText } from './findings/text.ts';
-export type { Failure, FailureKind, ReadRows } from './kernel/assertions.ts';
+export type { CheckResult, Failure, FailureKind, ReadRows } from './kernel/assertions.ts';
 export type { FaultRecord } from './kernel/fault-decisions.ts';
 export type { TraceEntry } from './kernel/trace.ts';
 export type { ApiHandlers } from './machine/api-doubles.ts';

@@ -36,6 +36,7 @@ async function take(t: Writer, id: string, amount: number, declined: Error): Pro
 }
 
 const bank = service(Bank, options, ({ call, read, tx, saga }) => {
+	const seen = new Set<string>();
 	const balanceOf = async (id: string): Promise<number> =>
 		(await read((t) => t.first(Account)`select * from accounts where id = ${id}`))?.balance ?? 0;
 	return {
@@ -62,6 +63,29 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				const checked = await balanceOf(accountId);
 				if (checked < amount) throw errors.declined({ accountId });
 				await tx((t) => add(t, accountId, -amount));
+			},
+			withdrawFromStaleBalance: async ({ accountId, amount }) => {
+				const left = (await balanceOf(accountId)) - amount;
+				if (left < 0) return;
+				await tx(
+					(t) =>
+						t.run`update accounts set balance = ${left} where id = ${accountId} and balance >= ${amount}`,
+				);
+			},
+			withdrawIfUnchanged: async ({ accountId, amount }) => {
+				const old = await balanceOf(accountId);
+				await tx(
+					(t) =>
+						t.run`update accounts set balance = ${old - amount} where id = ${accountId} and balance = ${old}`,
+				);
+			},
+			raiseBalance: async ({ accountId, amount }) => {
+				const least = 10 * amount;
+				if ((await balanceOf(accountId)) >= least) return;
+				await tx(
+					(t) =>
+						t.run`update accounts set balance = ${least} where id = ${accountId} and balance < ${least}`,
+				);
 			},
 			withdrawDismissed: async ({ accountId, amount }, { errors }) => {
 				// flotilla-ignore lost-update: the bank allows an overdraft.
@@ -101,6 +125,16 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					await t.run`update accounts set balance = balance + ${total} where id = ${accountId}`;
 				});
 			},
+			depositUnlessSeen: ({ accountId, amount }, { commandId }) =>
+				tx(async (t) => {
+					if (seen.has(commandId)) return;
+					seen.add(commandId);
+					await add(t, accountId, amount);
+				}),
+			depositByChance: ({ accountId, amount }) =>
+				tx(async (t) => {
+					if (Math.random() < 0.5) await add(t, accountId, amount);
+				}),
 			freeze: ({ accountId }) =>
 				tx(async (t) => {
 					await t.run`update accounts set state = 'frozen' where id = ${accountId} and state = 'open'`;

@@ -1,9 +1,7 @@
+import { isQuantity } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
-
-/** Larger numbers are times. Like strings, which may be new ids, they may differ from run to run. */
-const NUMBER_MAX = 1e9;
 
 /** Finds functions of transactions that write other numbers when they run again on the same rows. */
 export function impureTransactions({ transactions }: Recording): Suspicion[] {
@@ -48,8 +46,7 @@ function firstDifference(
 	return undefined;
 }
 
+/** Times, and strings, which may be new ids, may differ from run to run. */
 function numbersOf({ statement }: RecordedStatement): string {
-	return statement.values
-		.filter((value) => Number.isInteger(value) && Math.abs(value as number) < NUMBER_MAX)
-		.join();
+	return statement.values.filter((value) => Number.isInteger(value) && isQuantity(value)).join();
 }

@@ -1,7 +1,7 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
-import { concernSameRows } from '../recording/identifiers.ts';
+import { concernSameRows, isQuantity } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -109,13 +109,41 @@ function isGuarded(
 		if (verb !== 'select') {
 			const checksRows =
 				/\bselect\b/.test(text) || (changeVerb === 'insert' && text.includes('do nothing'));
-			return checksRows || isChecked(condition);
+			return checksRows || (isChecked(condition) && !overwritesNumber(statement, read, change));
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;
 		if (text === read.shape.text) return true;
 		const hasColumns = changeVerb !== 'update' || text.includes('*') || isChecked(text);
 		return hasColumns && concernSameRows(statement, change) && concernSameRows(statement, read);
 	});
+}
+
+/**
+ * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
+ * condition holds for many values, so it does not protect the change.
+ */
+function overwritesNumber(
+	{ shape, statement, changes }: RecordedStatement,
+	read: RecordedStatement,
+	change: RecordedStatement,
+): boolean {
+	const numbers = statement.values.filter(isQuantity);
+	// The same number twice keeps an extreme: `set bid = ? where bid < ?`.
+	if (changes === 0 || numbers.length === 0 || new Set(numbers).size < numbers.length) return false;
+	const changed = change.shape.assigned.filter((column) => hasReadNumber(read, column));
+	const isPinned = (column: string) => new RegExp(`\\b${column} ?=`).test(shape.condition);
+	const isReplaced = (column: string) =>
+		shape.assigned.includes(column) && !shape.incremented.includes(column);
+	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
+}
+
+function hasReadNumber({ shape, rows = [] }: RecordedStatement, column: string): boolean {
+	// A query library gets its rows as lists, or with other names.
+	return rows.some((row) =>
+		column in row
+			? isQuantity(row[column])
+			: mentions(shape.text, column) && Object.values(row).some(isQuantity),
+	);
 }
 
 function suspicionOf(
@@ -127,16 +155,19 @@ function suspicionOf(
 	const write: RecordedStatement | Action | undefined =
 		writes.find(({ shape }) => shape.target === change.shape.target) ?? writes[0] ?? own.actions[0];
 	const other = change.transaction.run;
+	const reader = read.transaction.run === own.run ? (own.run as HandlerRun) : command;
 	return {
 		check: 'lost-update',
-		name: `suspected race in ${command.name}`,
-		summary: `${command.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
+		name: `suspected race in ${reader.name}`,
+		summary: `${reader.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
 		lines: [
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
 			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
 		],
-		remedy: 'Read in the transaction that writes, or repeat the condition in its `where`.',
+		remedy: writes.some((one) => overwritesNumber(one, read, change))
+			? 'Read in the transaction that writes, or compute the new value in SQL.'
+			: 'Read in the transaction that writes, or repeat the condition in its `where`.',
 		runs: [read.transaction.run, other, own.run].filter((run) => run !== undefined),
 		atMs: own.committedMs as number,
 	};

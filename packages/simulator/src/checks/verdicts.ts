@@ -2,6 +2,7 @@ import type { Failure } from '../kernel/assertions.ts';
 import { linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
+import { droppedWrites } from './dropped-writes.ts';
 import { eventOrder } from './event-order.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
@@ -33,6 +34,7 @@ export function suspicionsOf(
 		...lateWrites(recording),
 		...unknownOutcomes(recording),
 		...impureTransactions(recording),
+		...droppedWrites(recording),
 	].filter((suspicion) => !isDismissed(suspicion, sources));
 }
 

@@ -46,6 +46,10 @@ export type ReadRows = (
 	...values: readonly (string | number | null | Sql)[]
 ) => readonly Readonly<Record<string, unknown>>[];
 
+/** Whether a condition holds, or the rows that violate it. A check that asserts returns nothing. */
+// biome-ignore lint/suspicious/noConfusingVoidType: the functions of `node:assert` return `void`.
+export type CheckResult = boolean | readonly unknown[] | void;
+
 /** Evaluates a synchronous check. Returns a description of the violation, if there is one. */
 export function violationOf(check: () => unknown): string | undefined {
 	try {
@@ -62,10 +66,15 @@ export function violationOf(check: () => unknown): string | undefined {
 
 const OFFENDERS_SHOWN = 3;
 
-/** A check fails by returning `false`, or the rows that violate it. */
+/** A check fails by returning `false`, or the rows that violate it. So does one whose result has no meaning. */
 export function violationIn(result: unknown): string | undefined {
 	if (result === false) return 'it was false';
-	const offenders = Array.isArray(result) ? result.filter((one) => one !== undefined) : [];
+	if (result === true || result === undefined) return undefined;
+	if (!Array.isArray(result)) {
+		const shown = inspect(result, { depth: 0, breakLength: Infinity }).replace(NO_PROTOTYPE, '');
+		return `The check returned ${shown}. Return a boolean or a list of offending rows: use \`some\` or \`filter\` instead of \`find\`.`;
+	}
+	const offenders = result.filter((one) => one !== undefined);
 	if (offenders.length === 0) return undefined;
 	const lines = offenders
 		.slice(0, OFFENDERS_SHOWN)

@@ -2,6 +2,14 @@ import type { RecordedStatement } from './records.ts';
 
 const LENGTH_MAX = 200;
 
+/** Larger numbers are times. */
+const QUANTITY_MAX = 1e9;
+
+/** Whether a value is a number that counts or measures something. */
+export function isQuantity(value: unknown): value is number {
+	return typeof value === 'number' && Math.abs(value) < QUANTITY_MAX;
+}
+
 /** Returns the strings in a value, which may name rows. Numbers are too often equal by chance, unless they are ids. */
 export function identifiersIn(value: unknown, name = ''): readonly string[] {
 	if (typeof value === 'number') return /(?:^id|_id|Id)$/.test(name) ? [`#${value}`] : [];

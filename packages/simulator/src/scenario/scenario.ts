@@ -1,7 +1,7 @@
 import type { Client, Contract, Principal } from 'flotilla';
 import type { AdminConnection } from 'flotilla/admin';
 import type { RandomSource } from 'flotilla/engine';
-import type { ReadRows } from '../kernel/assertions.ts';
+import type { CheckResult, ReadRows } from '../kernel/assertions.ts';
 import type { ApiHandlers } from '../machine/api-doubles.ts';
 import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
 import type { WebHandler } from '../machine/web-doubles.ts';
@@ -97,13 +97,13 @@ export interface World extends AdminConnection {
 	 * @param check A query for the rows that violate the invariant. Or a function that throws, or returns `false` or
 	 * such rows.
 	 */
-	always(name: string, service: string, check: string | ((rows: ReadRows) => unknown)): void;
+	always(name: string, service: string, check: string | ((rows: ReadRows) => CheckResult)): void;
 
 	/**
 	 * Checks a condition after all faults and the scenario have ended. Retries until `check` neither
 	 * throws nor returns `false` or offending rows. If that takes too long, the run fails.
 	 */
-	eventually(name: string, check: () => unknown): void;
+	eventually(name: string, check: () => CheckResult | Promise<CheckResult>): void;
 
 	/**
 	 * Records a condition that should occur in at least some runs. If it never occurs in a batch of

@@ -240,6 +240,7 @@ test('a check that never succeeds is named, with the last error', async () => {
 
 test('what must always hold cannot be asynchronous', async () => {
 	const { failures } = await run(async (world) => {
+		// @ts-expect-error The types reject it too.
 		world.always('later', 'rows', async () => true);
 		await world.client(Rows).add({ id: 'a' });
 	});

@@ -51,16 +51,25 @@ export function causesOf(
 	recording: Recording,
 	suspicions: readonly Suspicion[],
 ): Causes {
-	const { runs = [], transactions = [], isLate = false } = clues;
+	const { reads = [], transactions = [], runs = [], isLate = false } = clues;
 	const history = new History(recording);
-	const subject = subjectOf(clues, history);
+	const named = subjectOf(clues, history);
+	const isAbout = ({ traceId }: HandlerRun): boolean =>
+		named.ids.length === 0 || history.traceMentions(traceId, named.ids);
+	const stalled = isLate ? stalledWork(recording).find(({ run }) => isAbout(run)) : undefined;
+	// Unless a check has read rows, those of the last attempt are the ones that may block the work.
+	const attempt =
+		stalled && reads.length + runs.length === 0
+			? history.lastRunOf(stalled.run.traceId)
+			: undefined;
+	const subject = attempt ? subjectOf({ message: '', runs: [attempt] }, history) : named;
 	// A handler that has failed without a statement owes nothing to earlier writes.
-	const isAlone = runs.length > 0 && subject.tables.size === 0 && subject.ids.length === 0;
+	const isAlone =
+		(runs.length > 0 || attempt !== undefined) &&
+		subject.tables.size === 0 &&
+		subject.ids.length === 0;
 	const count = transactions.length > 0 ? WRITERS_AT_COMMIT : WRITERS_MAX;
 	const writers = isAlone ? [] : history.lastWriters(subject, count);
-	const isAbout = ({ traceId }: HandlerRun): boolean =>
-		subject.ids.length === 0 || history.traceMentions(traceId, subject.ids);
-	const stalled = isLate ? stalledWork(recording).find(({ run }) => isAbout(run)) : undefined;
 	const suspect = suspicions.findLast((one) =>
 		one.runs.some((run) => history.concerns(run, subject)),
 	);
@@ -172,6 +181,10 @@ class History {
 		);
 	}
 
+	lastRunOf(traceId: string): HandlerRun | undefined {
+		return this.#recording.runs.findLast((run) => run.traceId === traceId);
+	}
+
 	traceMentions(traceId: string, ids: readonly string[]): boolean {
 		return this.#recording.runs.some(
 			({ traceId: own, input, transactions }) =>
@@ -190,7 +203,13 @@ class History {
 		);
 		const isOfTrace = ({ statement }: RecordedStatement): boolean =>
 			statement.values.some((value) => typeof value === 'string' && value.includes(traceId));
-		const ids = new Set(writes.filter(isOfTrace).flatMap(parametersOf).filter(isUuid));
+		// Other work shares the ids in an input, which is JSON.
+		const ids = new Set(
+			writes
+				.filter(isOfTrace)
+				.flatMap(({ statement }) => statement.values)
+				.flatMap(ownIdsIn),
+		);
 		const about = writes.filter((write) => parametersOf(write).some((id) => ids.has(id)));
 		// A loop of retries says nothing new.
 		const different = new Map(about.map((write) => [write.shape.text, write]));
@@ -212,6 +231,11 @@ class History {
 	#countOf(id: string): number {
 		return this.#counts.get(id) ?? 0;
 	}
+}
+
+function ownIdsIn(value: unknown): readonly string[] {
+	const isInput = typeof value === 'string' && !isUuid(value);
+	return isInput ? [] : identifiersIn(value).filter(isUuid);
 }
 
 function isUuid(text: string): boolean {

@@ -53,5 +53,6 @@ function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
 	const steps = attempts.flatMap(({ actions }) => actions.flatMap(({ effects }) => effects));
 	const done = steps.findLast(hasResponded);
 	const text = `${last.isSaga ? 'the saga ' : ''}${last.name} has made no progress since`;
-	return [{ run: done ?? first, atMs: done?.end?.atMs ?? first.startMs, text }];
+	const atMs = done?.transactions.at(-1)?.committedMs ?? done?.end?.atMs ?? first.startMs;
+	return [{ run: done ?? first, atMs, text }];
 }

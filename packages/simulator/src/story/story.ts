@@ -1,4 +1,5 @@
 import { isDeclaredError } from 'flotilla';
+import { droppedWriteOf } from '../checks/dropped-writes.ts';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import type { CallSite } from '../recording/call-site.ts';
@@ -218,9 +219,11 @@ class StepWriter {
 		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
 		const some = shown.length > STATEMENTS_MAX ? [...shown.slice(0, 5), ...shown.slice(-5)] : shown;
-		const steps = some.map((recorded): Step => {
+		const dropped = committedMs === undefined ? undefined : droppedWriteOf(transaction);
+		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { statement, site, atMs, order } = recorded;
-			const [text, result] = [statementInWords(statement), resultOf(recorded)];
+			const text = statementInWords(statement);
+			const result = recorded === dropped ? 'rolled back, and not repeated' : resultOf(recorded);
 			const source = this.#source(site, transaction.site);
 			return {
 				...common,

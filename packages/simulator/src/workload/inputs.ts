@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import { type Operation, resolveReference } from 'flotilla/gateway';
 import type { Choices, Weighted } from './choices.ts';
 import { fits, Literals, type Schema } from './literals.ts';
 import type { Entity, Scalar } from './memory.ts';
@@ -223,13 +223,5 @@ function hasReference(schema: Schema): boolean {
 
 function resolved(schema: Schema, operation: Operation): Schema {
 	if (schema.$ref === undefined) return schema;
-	const path = schema.$ref
-		.split('/')
-		.slice(1)
-		.map((name) => decodeURIComponent(name).replaceAll('~1', '/').replaceAll('~0', '~'));
-	const target = path.reduce<unknown>(
-		(outer, name) => (outer as Readonly<Record<string, unknown>> | undefined)?.[name],
-		operation.input?.json,
-	);
-	return resolved((target ?? {}) as Schema, operation);
+	return resolved(resolveReference(schema.$ref, operation.input?.json ?? {}) as Schema, operation);
 }

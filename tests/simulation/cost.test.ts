@@ -16,8 +16,8 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	const { failures, entries } = await simulate(shop, options, (world) => world.sleep(70_000));
 	assert.deepEqual(failures, []);
 	const phases = [
-		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 7_300, statementsMax: 2_050 },
-		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 16_400, statementsMax: 5_150 },
+		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 5_400, statementsMax: 1_375 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 14_000, statementsMax: 4_325 },
 	];
 	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
 		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
@@ -53,7 +53,7 @@ test('an event makes one of three instances read the log, and the others once a 
 	assert.ok(reads > 0 && reads <= events + 3 * seconds, `${reads} reads`);
 });
 
-test('a further run of the shop loads no module, and shares its contracts', async (t) => {
+test('a further run of the shop loads no module, and shares its contracts and its catalogue', async (t) => {
 	const start = () => simulate(shop, { seed: 1, instances: 1, faults: 'none' }, async () => {});
 	await start();
 	const loaded: string[] = [];
@@ -70,6 +70,12 @@ test('a further run of the shop loads no module, and shares its contracts', asyn
 	assert.notEqual(one, other);
 	for (const [index, { contract }] of one.services.entries())
 		assert.equal(contract, other.services[index]?.contract);
+	const [first, second] = [one, other].map(({ services }) =>
+		services
+			.flatMap(({ migrations = [] }) => migrations)
+			.find(({ name }) => name === '0002-catalogue'),
+	);
+	assert.ok(first !== undefined && first === second);
 });
 
 test('further seeds add nothing to the compile cache', async (t) => {

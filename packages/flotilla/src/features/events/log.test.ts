@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { migrate } from '../../database/migrate.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database } from '../../host/database.ts';
@@ -12,7 +12,13 @@ import { eventLimits } from './limits.ts';
 import { deleteOldEvents, readEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
 import { parkKey } from './parked.ts';
-import { declareReaders, listReaders, moveReader, renewReader } from './readers.ts';
+import {
+	declareReaders,
+	listReaders,
+	moveReader,
+	renewReader,
+	type Subscription,
+} from './readers.ts';
 
 const address = 'sender@1/sent';
 
@@ -93,6 +99,33 @@ test('a reader that an app declares keeps its place, and renewals gather what it
 	const laterMs = 3 + eventLimits.subscriptionTtlMs;
 	await renew(['new'], laterMs);
 	assert.deepEqual(await readers(), [{ ...declared, events: ['new'], renewedAtMs: laterMs }]);
+});
+
+test('a renewal reports each kind of change once, and takes two statements without one', async () => {
+	await using opened = new AsyncDisposableStack();
+	const database = await openLog(opened);
+	const renew = (subscription: Omit<Subscription, 'subscriber'>, nowMs: number) =>
+		database.transaction(async (session) => {
+			const query = mock.fn(session.query.bind(session));
+			const { hasChanged } = await renewReader(
+				{ query },
+				{ subscriber: 'mail', ...subscription },
+				nowMs,
+			);
+			return { hasChanged, statements: query.mock.callCount() };
+		});
+	const changes = [
+		['the first', { events: ['a'] }, 1],
+		['a declined event', { events: ['a'], known: ['a', 'b'] }, 2],
+		['a subscription to a known event', { events: ['a', 'b'] }, 3],
+		['a policy', { events: ['a'], retry: { a: { attempts: 3 } } }, 4],
+		['no policy', { events: ['a'] }, 5],
+		['an expiry', { events: ['a'] }, 5 + eventLimits.subscriptionTtlMs],
+	] as const;
+	for (const [name, subscription, nowMs] of changes) {
+		assert.equal((await renew(subscription, nowMs)).hasChanged, true, name);
+		assert.deepEqual(await renew(subscription, nowMs), { hasChanged: false, statements: 2 }, name);
+	}
 });
 
 test('an event goes when it is old and every reader has passed it', async () => {

@@ -137,6 +137,8 @@ export class LogDispatcher {
 	/** Called when a service may have subscribed. */
 	readersChanged(): void {
 		this.#readers.wake();
+		// Keys may have waited for its version.
+		for (const queue of this.#queues.values()) if (queue.mayHaveParked) queue.retryParked();
 	}
 
 	/** Waits for the deliveries in progress, and saves the cursors. */

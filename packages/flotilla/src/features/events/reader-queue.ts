@@ -193,6 +193,10 @@ export class ReaderQueue {
 		return this.#parts.claim;
 	}
 
+	get mayHaveParked(): boolean {
+		return this.#mayHaveParked;
+	}
+
 	#roundFailed(error: unknown): void {
 		if (error instanceof ClaimLost) {
 			this.#task.stop();

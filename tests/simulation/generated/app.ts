@@ -69,7 +69,7 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				if (left < 0) return;
 				await tx(
 					(t) =>
-						t.run`update accounts set balance = ${left} where id = ${accountId} and balance >= ${amount}`,
+						t.run`update accounts set balance = ${left} where id = ${accountId} and balance >= ${amount} and ${amount} > 0`,
 				);
 			},
 			withdrawIfUnchanged: async ({ accountId, amount }) => {
@@ -84,7 +84,8 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				if ((await balanceOf(accountId)) >= least) return;
 				await tx(
 					(t) =>
-						t.run`update accounts set balance = ${least} where id = ${accountId} and balance < ${least}`,
+						t.run`insert into accounts values (${accountId}, ${least}, 'open')
+							on conflict (id) do update set balance = excluded.balance where accounts.balance < excluded.balance`,
 				);
 			},
 			withdrawDismissed: async ({ accountId, amount }, { errors }) => {
@@ -133,7 +134,8 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				}),
 			depositByChance: ({ accountId, amount }) =>
 				tx(async (t) => {
-					if (Math.random() < 0.5) await add(t, accountId, amount);
+					if (amount > 1 ? crypto.randomUUID() < '8' : Math.random() < 0.5)
+						await add(t, accountId, amount);
 				}),
 			freeze: ({ accountId }) =>
 				tx(async (t) => {

@@ -8,7 +8,7 @@ const RERUN_MAX_MS = 100;
 /** Finds functions of transactions that write nothing when they run again on the same rows, such as after a mark in a `Set`. */
 export function droppedWrites({ transactions, skips }: Recording): Suspicion[] {
 	return transactions.flatMap((transaction) => {
-		const { run, site, statements, committedMs } = transaction;
+		const { run, site, statements, before = [], committedMs } = transaction;
 		const write = droppedWriteOf(transaction);
 		const last = statements.at(-1);
 		// The platform's record of the outcome shows the time and the random numbers after the function.
@@ -16,7 +16,7 @@ export function droppedWrites({ transactions, skips }: Recording): Suspicion[] {
 		const hasTimePassed =
 			last.atMs - write.atMs > RERUN_MAX_MS ||
 			skips.items.some(({ atMs }) => atMs >= write.atMs && atMs <= last.atMs);
-		if (hasTimePassed || last.randomNumbers !== write.randomNumbers) return [];
+		if (hasTimePassed || last.randomDraws !== before.at(-1)?.randomDraws) return [];
 		return {
 			check: 'impure-transaction',
 			name: `a transaction of ${run.name} depends on its earlier run`,

@@ -1,7 +1,7 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
-import { concernSameRows, isQuantity } from '../recording/identifiers.ts';
+import { concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -13,6 +13,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A query of a command that has yet to write. */
@@ -116,34 +117,6 @@ function isGuarded(
 		const hasColumns = changeVerb !== 'update' || text.includes('*') || isChecked(text);
 		return hasColumns && concernSameRows(statement, change) && concernSameRows(statement, read);
 	});
-}
-
-/**
- * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
- * condition holds for many values, so it does not protect the change.
- */
-function overwritesNumber(
-	{ shape, statement, changes }: RecordedStatement,
-	read: RecordedStatement,
-	change: RecordedStatement,
-): boolean {
-	const numbers = statement.values.filter(isQuantity);
-	// The same number twice keeps an extreme: `set bid = ? where bid < ?`.
-	if (changes === 0 || numbers.length === 0 || new Set(numbers).size < numbers.length) return false;
-	const changed = change.shape.assigned.filter((column) => hasReadNumber(read, column));
-	const isPinned = (column: string) => new RegExp(`\\b${column} ?=`).test(shape.condition);
-	const isReplaced = (column: string) =>
-		shape.assigned.includes(column) && !shape.incremented.includes(column);
-	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
-}
-
-function hasReadNumber({ shape, rows = [] }: RecordedStatement, column: string): boolean {
-	// A query library gets its rows as lists, or with other names.
-	return rows.some((row) =>
-		column in row
-			? isQuantity(row[column])
-			: mentions(shape.text, column) && Object.values(row).some(isQuantity),
-	);
 }
 
 function suspicionOf(

@@ -4,12 +4,15 @@ import type { SqlStatement } from 'flotilla/engine';
 const WORDS_LENGTH = 400;
 
 /** Formats a statement with its values. */
-export function statementInWords({ strings, values, isRaw }: SqlStatement): string {
+export function statementInWords(
+	{ strings, values, isRaw }: SqlStatement,
+	lengthMax = WORDS_LENGTH,
+): string {
 	const words = values.map((value) => (typeof value === 'bigint' ? value : JSON.stringify(value)));
 	const text = isRaw
 		? withValues(strings.join(''), words)
 		: strings.reduce((left, right, index) => `${left}${words[index - 1]}${right}`);
-	return text.replaceAll(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH);
+	return text.replaceAll(/\s+/g, ' ').trim().slice(0, lengthMax);
 }
 
 /** Replaces the placeholders of a query library: `$1`, or else `?`, which is an operator in PostgreSQL. */

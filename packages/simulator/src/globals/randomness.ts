@@ -45,6 +45,7 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		virtual: (random: Random, ...args: unknown[]) => unknown,
 	) =>
 		patches.virtual(target, name, ({ random, kernel }, args) => {
+			kernel.randomDraws++;
 			if (name === 'random' || name === 'randomInt') kernel.randomNumbers++;
 			return virtual(random, ...args);
 		});

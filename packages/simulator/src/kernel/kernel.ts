@@ -94,6 +94,8 @@ export class Kernel {
 	skipsMonotonic = false;
 	/** How often code has called `Math.random` or `randomInt`. */
 	randomNumbers = 0;
+	/** How often it has drawn anything, also ids and bytes. */
+	randomDraws = 0;
 	readonly #scheduler: Scheduler;
 	#eventMachine = 'world';
 	#endings: Ending[] = [];

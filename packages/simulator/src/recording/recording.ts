@@ -164,7 +164,7 @@ export class Recording {
 		if (!isOfApp && (shape.target === undefined || UPKEEP.test(shape.target))) return issue();
 		const site = shape.isPlatform && this.scope.run === undefined ? undefined : captureCallSite();
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
-		const { randomNumbers } = this.#kernel;
+		const { randomNumbers, randomDraws } = this.#kernel;
 		const recorded: RecordedStatement = {
 			statement,
 			shape,
@@ -173,6 +173,7 @@ export class Recording {
 			atMs,
 			order,
 			randomNumbers,
+			randomDraws,
 		};
 		this.#list(transaction);
 		transaction.statements.push(recorded);

@@ -85,6 +85,8 @@ export interface RecordedStatement {
 	readonly order: number;
 	/** See `Kernel.randomNumbers`. */
 	readonly randomNumbers: number;
+	/** See `Kernel.randomDraws`. */
+	readonly randomDraws: number;
 	rows?: readonly SqlRow[];
 	/** Absent if its function has not waited for it, until it commits. */
 	changes?: number;

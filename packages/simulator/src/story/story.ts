@@ -223,12 +223,14 @@ class StepWriter {
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { statement, site, atMs, order } = recorded;
 			const text = statementInWords(statement);
-			const result = recorded === dropped ? 'rolled back, and not repeated' : resultOf(recorded);
+			const result =
+				recorded === dropped ? 'only in an earlier run, rolled back' : resultOf(recorded);
 			const source = this.#source(site, transaction.site);
 			return {
 				...common,
 				kind: 'statement',
-				atMs,
+				// The story has only the last run of a subscriber or a step.
+				atMs: recorded === dropped ? Math.max(atMs, run?.startMs ?? 0) : atMs,
 				order,
 				text,
 				...(result && { result }),

@@ -1,0 +1,47 @@
+import type { SqlStatement } from 'flotilla/engine';
+import { statementInWords } from '../database/statement-text.ts';
+import { isQuantity } from '../recording/identifiers.ts';
+import type { RecordedStatement } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+
+/**
+ * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
+ * condition holds for many values, so it does not protect the change.
+ */
+export function overwritesNumber(
+	{ shape, statement, changes }: RecordedStatement,
+	read: RecordedStatement,
+	change: RecordedStatement,
+): boolean {
+	if (changes === 0 || !statement.values.some(isQuantity)) return false;
+	const changed = change.shape.assigned.filter((column) => hasReadNumber(read, column));
+	const isPinned = (column: string) => new RegExp(`\\b${column} ?=`).test(shape.condition);
+	const isReplaced = (column: string) =>
+		shape.assigned.includes(column) &&
+		!shape.incremented.includes(column) &&
+		!keepsExtreme(statement, column);
+	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
+}
+
+function hasReadNumber({ shape, rows = [] }: RecordedStatement, column: string): boolean {
+	// A query library gets its rows as lists, or with other names.
+	return rows.some((row) =>
+		column in row
+			? isQuantity(row[column])
+			: mentions(shape.text, column) && Object.values(row).some(isQuantity),
+	);
+}
+
+/** Whether a statement sets a column to the bound in its condition or beyond, as in `set bid = 5 where bid < 5`. */
+export function keepsExtreme(statement: SqlStatement, column: string): boolean {
+	const text = statementInWords(statement, Infinity).replaceAll('"', '').toLowerCase();
+	const find = (pattern: string) => new RegExp(pattern).exec(text)?.groups;
+	const assigned = find(` set .*?\\b${column} ?= ?(?<value>[\\w.-]+)`)?.value;
+	const direct = find(` where .*?\\b${column} ?(?<sign>[<>])=? ?(?<bound>[\\w.-]+)`);
+	const reversed = find(` where .*?(?<bound>[\\w.-]+) ?(?<sign>[<>])=? ?(?:\\w+\\.)?${column}\\b`);
+	if (assigned === undefined) return false;
+	if (assigned === direct?.bound || assigned === reversed?.bound) return true;
+	const isMaximum = direct ? direct.sign === '<' : reversed?.sign === '>';
+	const beyond = Number(assigned) - Number((direct ?? reversed)?.bound);
+	return isMaximum ? beyond > 0 : beyond < 0;
+}

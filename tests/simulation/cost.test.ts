@@ -78,6 +78,20 @@ test('a further run of the shop loads no module, and shares its contracts and it
 	assert.ok(first !== undefined && first === second);
 });
 
+test('a thread explains its finding before it runs further seeds', async () => {
+	const order: string[] = [];
+	await runBatch({
+		files: [import.meta.resolve('./generated/app.ts')],
+		seeds: [1, 2],
+		jobs: 1,
+		shrinkAttemptsMax: 1,
+		// Too short for a start.
+		options: { settleMs: 1 },
+		on: { ran: ({ seed }) => order.push(`ran ${seed}`), found: () => order.push('found') },
+	});
+	assert.deepEqual(order, ['ran 1', 'found', 'ran 2']);
+});
+
 test('further seeds add nothing to the compile cache', async (t) => {
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-compile-'));
 	const { env } = process;

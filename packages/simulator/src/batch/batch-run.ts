@@ -29,7 +29,6 @@ export class Batch {
 	readonly #findings = new Findings();
 	readonly #warnings = new Findings();
 	readonly #tally = new Tally();
-	readonly #investigations: Promise<void>[] = [];
 	readonly #simulations: SimulationName[] = [];
 	#error: unknown;
 
@@ -58,7 +57,6 @@ export class Batch {
 		try {
 			await this.#list();
 			await this.#runAll(this.#regressions());
-			await Promise.all(this.#investigations);
 		} finally {
 			signal?.removeEventListener('abort', stop);
 			await this.#pool.close();
@@ -177,9 +175,9 @@ export class Batch {
 		const result = await this.#pool.ask({ kind: 'run', file, name, options });
 		if (result.kind === 'ran') {
 			const { report } = result;
-			this.#ended({ ...run, failures: report.failures, report }, task);
+			await this.#ended({ ...run, failures: report.failures, report }, task);
 		} else if (result.kind === 'lost' && result.how !== 'closed') {
-			this.#ended({ ...run, failures: [failureOf(result)] }, task);
+			await this.#ended({ ...run, failures: [failureOf(result)] }, task);
 		} else if (result.kind === 'rejected') {
 			// A run that cannot start ends the batch and all loops.
 			this.#error ??= invalid(file, `'${name}' with seed ${seed}: ${result.message}`);
@@ -187,17 +185,20 @@ export class Batch {
 		}
 	}
 
-	#ended(run: SeedRun, { options, regression }: Task): void {
+	/** Further seeds of its loop wait: taking turns with them would double the time until a story is printed. */
+	async #ended(run: SeedRun, { options, regression }: Task): Promise<void> {
 		this.#tally.add(run);
 		this.#options.on?.ran?.(run);
+		const fresh: OpenFinding[] = [];
 		for (const failure of [...run.failures.slice(0, 1), ...(run.report?.warnings ?? [])]) {
 			const { finding, isNew } = (failure.kind === 'warning' ? this.#warnings : this.#findings).add(
 				run,
 				failure,
 			);
 			if (regression?.found?.name === failure.name) finding.hasComeBack = true;
-			if (isNew) this.#investigations.push(this.#conclude(finding, run.report, options));
+			if (isNew) fresh.push(finding);
 		}
+		for (const finding of fresh) await this.#conclude(finding, run.report, options);
 	}
 
 	/** Shrinks a finding if possible, and reports it. */

@@ -1,6 +1,6 @@
 // The cost of a seed, in counts: times depend on the machine. Each bound is about a tenth above the count.
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,14 +79,15 @@ test('a further run of the shop loads no module, and shares its contracts and it
 });
 
 test('a thread explains its finding before it runs further seeds', async () => {
+	const app = import.meta.resolve('./generated/app.ts');
+	const broken = readFileSync(new URL(app), 'utf8').replace('create table', 'create tabel');
 	const order: string[] = [];
 	await runBatch({
-		files: [import.meta.resolve('./generated/app.ts')],
+		files: [app],
 		seeds: [1, 2],
 		jobs: 1,
 		shrinkAttemptsMax: 1,
-		// Too short for a start.
-		options: { settleMs: 1 },
+		options: { replacements: new Map([[app, broken]]) },
 		on: { ran: ({ seed }) => order.push(`ran ${seed}`), found: () => order.push('found') },
 	});
 	assert.deepEqual(order, ['ran 1', 'found', 'ran 2']);

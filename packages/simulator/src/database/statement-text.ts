@@ -6,7 +6,7 @@ const WORDS_LENGTH = 400;
 /** Formats a statement with its values. */
 export function statementInWords(
 	{ strings, values, isRaw }: SqlStatement,
-	lengthMax = WORDS_LENGTH,
+	lengthMax: number = WORDS_LENGTH,
 ): string {
 	const words = values.map((value) => (typeof value === 'bigint' ? value : JSON.stringify(value)));
 	const text = isRaw

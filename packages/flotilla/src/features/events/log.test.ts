@@ -118,7 +118,7 @@ test('a renewal reports each kind of change once, and takes two statements witho
 		['the first', { events: ['a'] }, 1],
 		['a declined event', { events: ['a'], known: ['a', 'b'] }, 2],
 		['a subscription to a known event', { events: ['a', 'b'] }, 3],
-		['a policy', { events: ['a'], retry: { a: { attempts: 3 } } }, 4],
+		['a policy', { events: ['a'], retry: { a: { maxAttempts: 3 } } }, 4],
 		['no policy', { events: ['a'] }, 5],
 		['an expiry', { events: ['a'] }, 5 + eventLimits.subscriptionTtlMs],
 	] as const;

@@ -12,7 +12,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/features/two-phase-commit/atomic-run.ts runs':
 		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/database/row-decoding.ts decoders': 'a pure function of a schema, kept',
-	'packages/flotilla/src/contract/schema.ts wireSchemas': 'a pure function of a schema, kept',
+	'packages/flotilla/src/features/event-sourcing/aggregate.ts wireSchemas':
+		'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts leavesOfNode':
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts planOfRoot':

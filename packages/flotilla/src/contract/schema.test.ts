@@ -251,9 +251,3 @@ test('references are followed by the names that are written, encoded or not', ()
 	assert.equal(resolveReference('#/$defs/%C3%BC%20c', root), true);
 	assert.deepEqual(resolveReference('#/$defs/missing/further', root), {});
 });
-
-test('a schema is compiled once, however many operations use it', () => {
-	const Id = z.string();
-	assert.equal(wireSchema(Id), wireSchema(Id));
-	assert.equal(wireSchema(Id.describe('An order.')).json.description, 'An order.');
-});

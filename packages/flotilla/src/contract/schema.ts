@@ -49,15 +49,6 @@ export interface WireSchema {
  * @throws {TypeError} It is not a Standard Schema, or has no JSON form; the message says what to do.
  */
 export function wireSchema(schema: Schema): WireSchema {
-	const wire = wireSchemas.get(schema) ?? compile(schema);
-	wireSchemas.set(schema, wire);
-	return wire;
-}
-
-/** Cached, because operations, older versions and aggregates share schemas, and so do the processes of a simulation. */
-const wireSchemas = new WeakMap<Schema, WireSchema>();
-
-function compile(schema: Schema): WireSchema {
 	const json = jsonSchemaOf(schema);
 	const { validate, vendor } = schema['~standard'];
 	// Validators of other libraries may return their argument.

@@ -1,6 +1,6 @@
 import type { LoggedType } from '../../contract/compile-events.ts';
 import { isMemberName, memberNameRule } from '../../contract/naming.ts';
-import { type OutputOf, type Schema, wireSchema } from '../../contract/schema.ts';
+import { type OutputOf, type Schema, type WireSchema, wireSchema } from '../../contract/schema.ts';
 import { problemOfUpcasters, upcastersOf } from '../../contract/upcast.ts';
 import type { AnyAggregate } from '../../service/service.ts';
 import type {
@@ -66,7 +66,7 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 	const used = retired.find((event) => event in evolve);
 	if (used !== undefined)
 		throwInvalidAggregate(name, `'${used}' is retired, but still in \`evolve\``);
-	const state = compiled(name, 'its state', () => wireSchema(definition.state));
+	const state = compiled(name, 'its state', () => cachedWireSchema(definition.state));
 	const initial = compiled(name, '`initial`', () =>
 		stateJson(state, definition.initial, 'a new stream'),
 	);
@@ -84,7 +84,9 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 	const upcasters = upcastersOf(options);
 	const problem = problemOfUpcasters({ upcasters, unversioned });
 	if (problem !== undefined) throwInvalidAggregate(aggregateName, `in '${name}', ${problem}`);
-	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
+	const data = compiled(aggregateName, `the data of '${name}'`, () =>
+		cachedWireSchema(options.data),
+	);
 	const erases = 'erases' in options && options.erases === true;
 	return {
 		name,
@@ -95,6 +97,15 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 		personal,
 		erases,
 	};
+}
+
+/** Cached, because each process of a simulation defines its aggregates again, with the schemas of shared modules. */
+const wireSchemas = new WeakMap<Schema, WireSchema>();
+
+function cachedWireSchema(schema: Schema): WireSchema {
+	const wire = wireSchemas.get(schema) ?? wireSchema(schema);
+	wireSchemas.set(schema, wire);
+	return wire;
 }
 
 function compiled<T>(name: string, part: string, make: () => T): T {

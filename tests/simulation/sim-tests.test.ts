@@ -49,7 +49,7 @@ simTest(sound, { seeds: [7], regressions: import.meta.resolve('./regressions/') 
 
 /** Makes a saved finding without faults. */
 const regressionOf = (simulation: string): string =>
-	JSON.stringify({ version: 1, simulation, seed: 99, only: [], found: {} });
+	JSON.stringify({ version: 1, simulation, seed: 99, only: [], found: { name: 'few are added' } });
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 

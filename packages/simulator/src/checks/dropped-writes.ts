@@ -1,5 +1,9 @@
 import { type Recording, textOf } from '../recording/recording.ts';
-import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
+import {
+	isWriteOfApp,
+	type RecordedStatement,
+	type RecordedTransaction,
+} from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** After a longer time between two runs, something may have expired. */
@@ -42,10 +46,6 @@ export function droppedWriteOf({
 	if (actions.length > 0 || statements.some(isWriteOfApp)) return undefined;
 	const write = before.find(isWriteOfApp);
 	return write && statements.every((one) => showsNothingNew(one, before)) ? write : undefined;
-}
-
-function isWriteOfApp({ shape }: RecordedStatement): boolean {
-	return shape.target !== undefined && !shape.isPlatform;
 }
 
 /** A statement of the platform may show that another attempt has committed, or has taken over. */

@@ -93,12 +93,15 @@ export interface RecordedStatement {
 	error?: unknown;
 }
 
+export function isWriteOfApp({ shape }: RecordedStatement): boolean {
+	return shape.target !== undefined && !shape.isPlatform;
+}
+
 /** The statements of the app that have changed rows in a transaction. None unless it has committed. */
 export function writesOf({ committedMs, statements }: RecordedTransaction): RecordedStatement[] {
 	if (committedMs === undefined) return [];
 	return statements.filter(
-		({ shape, changes, error }) =>
-			shape.target !== undefined && !shape.isPlatform && changes !== 0 && error === undefined,
+		(one) => isWriteOfApp(one) && one.changes !== 0 && one.error === undefined,
 	);
 }
 

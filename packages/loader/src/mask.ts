@@ -2,7 +2,7 @@ import jsTokens from 'js-tokens';
 
 /** Replaces all but line breaks by spaces, so that positions stay. */
 export function blank(text: string): string {
-	return text.replaceAll(/./g, ' ');
+	return text.replaceAll(/.+/g, ({ length }) => ' '.repeat(length));
 }
 
 /** Blanks comments and the text of literals, so that a search finds only code. Strings keep their quotes. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runInNewContext } from 'node:vm';
 import { outlineOf } from './outline.ts';
 
 const outline = (code: string) => outlineOf(code, code);
@@ -29,4 +30,19 @@ test('only a module without imports and exports counts as CommonJS', () => {
 		isCommonJs: false,
 		commonJsNames: ['__dirname'],
 	});
+});
+
+test('a long comment or literal takes linear time, wherever it is', () => {
+	const tokens = `import a , { b as c } from './a.ts' ; export * as d from './d.ts' ; export { c } ;
+		export default async function ( ) { const { e } = a . f ( ... c ) } export type { G }`.split(
+		/\s+/,
+	);
+	// A quadratic search takes minutes for this length, and a linear one milliseconds.
+	const text = 'x'.repeat(400_000);
+	const modules = [
+		...tokens.map((_, index) => tokens.toSpliced(index, 0, `/*${text}*/`).join(' ')),
+		...['"', '`', '/'].map((quote) => `export const a = ${quote}${text}${quote};`),
+	];
+	for (const code of modules)
+		runInNewContext('outline(code)', { outline, code }, { timeout: 10_000 });
 });

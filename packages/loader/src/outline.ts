@@ -48,15 +48,15 @@ const IMPORT = pattern(String.raw`\bimport\b([\p{ID_Continue}$\s{},*]+?)\bfrom\s
 const EXPORT_LIST = pattern(String.raw`\bexport\s*(\{[^}]*\})(?:\s*from\s*"( *)")?`);
 const EXPORT_STAR = pattern(String.raw`\bexport\s*\*\s*from\s*"( *)"`);
 const ENTRY = pattern(String.raw`(NAME|\*)(?:\s*\bas\s+(NAME))?\s*,?`);
-const DECLARATION = String.raw`(?:async\s+)?(?:function\b\s*\*?|(?:class|const|let|var)\b)\s*(NAME|[{\[][^=]*)`;
+const DECLARATION = String.raw`(?:async\s+)?(?:function\b(?:\s*\*)?|(?:class|const|let|var)\b)\s*(NAME|[{\[][^=]*)`;
 const DECLARED = pattern(String.raw`\b${DECLARATION}`);
 const EXPORTED = pattern(String.raw`\bexport\s*(?:(default)\b|\*\s*as\s+(NAME)|${DECLARATION})`);
 const EXPORTED_BY_DEFAULT = pattern(String.raw`\bexport\s+default\s+(NAME)`);
 const TYPE = pattern(
 	String.raw`\b(?:(default)\s+interface|(?:interface|type|namespace)\s+(NAME)(?:\s+as\s+(NAME))?|export\s+type\s*(\{[^}]*))`,
 );
-/** A name that is no property, as in `a.name`. */
-const VARIABLE = pattern(String.raw`(?<![\p{ID_Continue}$#]|[^.]\.\s*)(NAME)`);
+/** A name that is no property, as in `a.name`. The lookahead keeps it from looking back at each of many spaces. */
+const VARIABLE = pattern(String.raw`(?=\S)(?<![\p{ID_Continue}$#]|[^.]\.\s*)(NAME)`);
 
 /**
  * @param code The JavaScript of a module.

@@ -6,7 +6,7 @@ import { lineAt, placed } from './placed-error.ts';
 import { consultedPaths, isSource } from './sources.ts';
 
 const NOT_FOUND = ['ERR_MODULE_NOT_FOUND', 'ERR_UNSUPPORTED_DIR_IMPORT', 'MODULE_NOT_FOUND'];
-const IMPORTED = /\b(?:from|import|require)\s*\(?\s*['"`]([^'"`\n]+)/g;
+const IMPORTED = /\b(?:from|import|require)\s*(?:\(\s*)?['"`]([^'"`\n]+)/g;
 
 /**
  * Resolves an import of the user as TypeScript does: by the aliases of tsconfig.json, then by Node's rules, then by

@@ -43,6 +43,7 @@ export function eventName(address: string): string {
 	return address.slice(address.indexOf('/') + 1);
 }
 
+/** Keep it a scalar subquery: in `from`, SQLite moves outer conditions into it, and then scans the whole log for the maximum. */
 export const newestPosition: Sql = sql`(select coalesce(max(position), 0) from flotilla_log)`;
 
 /** A row of an earlier release has version 1 if its event had no upcaster at the upgrade. */
@@ -88,7 +89,7 @@ export async function readEvents(
 ): Promise<ReadEvents> {
 	const { rows } = await session.query(sql`
 		select newest.position as newest, next.* from
-			(select coalesce(max(position), 0) as position from flotilla_log) as newest
+			(select ${newestPosition} as position) as newest
 			left join (
 				select ${columns} from flotilla_log
 				where position > ${after} and event in (${list(events)}) and ${mayBeInShare(claim)} and not exists (

@@ -134,10 +134,12 @@ export async function countBacklog(
 		position,
 	}: { readonly reader: string; readonly events: readonly string[]; readonly position: number },
 ): Promise<Backlog> {
+	// The cursor of a reader without subscriptions stays behind, so the range would be the whole log.
+	const after = events.length === 0 ? Number.MAX_SAFE_INTEGER : position;
 	const { rows } = await session.query(sql`
 		select * from (
 			select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
-			where position > ${position} and event in (${list(events)})
+			where position > ${after} and event in (${list(events)})
 		) as logged, (
 			select count(case when attempts > 0 and next_at_ms <> ${neverMs} then 1 end) as retrying,
 				count(case when attempts > 0 and next_at_ms = ${neverMs} then 1 end) as failed,

@@ -4,7 +4,8 @@ import type { Broker, Databases, Host } from 'flotilla/engine';
 import type { Replicated, ReplicatedOptions } from 'flotilla/replication';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
-import { type LoadOptions, loadApp, loadIncarnation } from '../modules/incarnation.ts';
+import { loadApp, loadIncarnation } from '../modules/incarnation.ts';
+import type { LoadOptions } from '../modules/load-options.ts';
 import { withSimulatedApis } from './api-doubles.ts';
 
 /** The app of a process, and the options to run it. */

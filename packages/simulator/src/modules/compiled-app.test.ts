@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { type LoadOptions, loadApp, uninstallIncarnations } from './incarnation.ts';
+import { loadApp, uninstallIncarnations } from './incarnation.ts';
+import type { LoadOptions } from './load-options.ts';
 
 /** The source of `app.ts`, which exports `probe`, and the other files. */
 type Files = readonly [app: string, others?: Readonly<Record<string, string>>];

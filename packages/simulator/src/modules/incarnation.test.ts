@@ -6,7 +6,8 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { driveWork, virtually } from '../drive/testing-drive.ts';
 import { installGlobals } from '../globals/install.ts';
-import { type LoadOptions, loadIncarnation, uninstallIncarnations } from './incarnation.ts';
+import { loadIncarnation, uninstallIncarnations } from './incarnation.ts';
+import type { LoadOptions } from './load-options.ts';
 
 const files = {
 	'app.ts': `

@@ -5,45 +5,17 @@ import {
 	type ResolveHookSync,
 	registerHooks,
 } from 'node:module';
-import { installLoader, toJavaScript } from '@flotilla/loader';
+import { installLoader } from '@flotilla/loader';
 import { installGlobals } from '../globals/install.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
 import { type CompiledApp, compileApp, type ModuleGraph } from './compiled-app.ts';
-import type { ImportKind, Namespace } from './factory-source.ts';
-import { rejectStatefulPrismaDefaults } from './prisma-defaults.ts';
+import type { Namespace } from './factory-source.ts';
+import type { LoadOptions } from './load-options.ts';
+import { isPlatform, ModuleCopies, WARM_UP } from './module-copies.ts';
+import { compilable, type Source, textOf } from './module-source.ts';
 import { SharedModules } from './shared-modules.ts';
-
-export interface LoadOptions {
-	/** Source texts that replace files on disk, by file URL. For planted bugs. */
-	readonly replacements?: ReadonlyMap<string, string>;
-	/**
-	 * Whether each incarnation also gets its own copies of the platform's modules. They have no state
-	 * between processes, so the result is the same, only slower. Default: `false`, so incarnations
-	 * share the platform, or one copy of it for each set of replacements that changes it.
-	 */
-	readonly ownPlatform?: boolean;
-	/**
-	 * Installed packages of which each incarnation gets its own copy, besides those that are known to
-	 * keep random state between calls. Default: none.
-	 */
-	readonly ownPackages?: readonly string[] | undefined;
-	/** The URLs of directories with versions of one project. Each uses its own workspaces. */
-	readonly checkouts?: readonly string[];
-}
-
-/**
- * These packages draw random bytes in advance. If they were shared, one process would get the bytes
- * of another, and the trace would depend on earlier runs of the thread.
- */
-const drawingAhead: readonly string[] = ['nanoid', 'uuid', 'ulid', 'uid', '@paralleldrive/cuid2'];
-
-/** The source of a module, the same for every incarnation. */
-interface Source {
-	readonly format: string;
-	readonly source: string | Uint8Array;
-}
 
 interface Resolved {
 	/** The URL without the incarnation. */
@@ -103,9 +75,6 @@ export function uninstallIncarnations(): void {
 /** One loader per thread, because Node's hooks belong to the thread. */
 let loader: IncarnationLoader | undefined;
 
-/** The incarnation that evaluates apps once, for the packages that they share. */
-const WARM_UP = 0;
-
 /** The incarnation of the last compiled app. They count down, so that no process has their number. */
 let lastCompiled = Number.MAX_SAFE_INTEGER;
 
@@ -121,18 +90,12 @@ class IncarnationLoader {
 	readonly #sources = new Map<string, Source>();
 	readonly #replaced = new WeakMap<ReadonlyMap<string, string>, Map<string, Source>>();
 	readonly #replacements = new Map<number, ReadonlyMap<string, string>>();
-	/** The incarnation whose copy of the platform an incarnation uses; absent for the original. */
-	readonly #platforms = new Map<number, number>();
-	/** The first incarnation of each set of replacements that changes the platform. */
-	readonly #changedPlatforms = new Map<string, number>();
-	readonly #ownPackages = new Map<number, readonly string[]>();
 	readonly #warm = new Set<string>();
 	readonly #stateless = new SharedModules({
 		resolved: (specifier, importer) => this.#resolved.get(importKey(specifier, importer))?.url,
 		importShared: (url) => import(tagged(url, WARM_UP)),
 	});
-	/** The modules that each incarnation takes from the warm-up. */
-	readonly #shared = new Map<number, ReadonlySet<string>>();
+	readonly #copies = new ModuleCopies(this.#stateless);
 	/** By URL and options; `undefined` for an app that cannot be compiled. */
 	readonly #compiled = new Map<string, CompiledApp | undefined>();
 	/** The sources of their modules, by tagged URL. */
@@ -156,7 +119,7 @@ class IncarnationLoader {
 	): Promise<Record<string, unknown>> {
 		this.#prepare(incarnation, options);
 		if (runningProcess() !== undefined) await this.#warmUp(url, incarnation);
-		const loaded = await import(this.#urlFor(url, incarnation));
+		const loaded = await import(this.#copies.urlFor(url, incarnation));
 		this.#warm.add(url);
 		if (runningProcess() === undefined) await this.#stateless.examine();
 		return loaded;
@@ -176,15 +139,13 @@ class IncarnationLoader {
 	}
 
 	#prepare(incarnation: number, options: LoadOptions): void {
-		const { replacements, ownPackages, checkouts = [] } = options;
+		const { replacements, checkouts = [] } = options;
 		// One may be inside the other, so the inner one comes first.
 		this.#checkouts = checkouts.toSorted((a, b) => b.length - a.length);
 		// Before anything else, because shared packages may copy globals when they are evaluated.
 		installGlobals();
 		if (replacements !== undefined) this.#replacements.set(incarnation, replacements);
-		if (ownPackages !== undefined) this.#ownPackages.set(incarnation, ownPackages);
-		this.#choosePlatform(incarnation, options);
-		getOrAdd(this.#shared, incarnation, () => this.#chooseShared(incarnation, options));
+		this.#copies.add(incarnation, options);
 	}
 
 	#graphOf(incarnation: number, options: LoadOptions): ModuleGraph {
@@ -193,7 +154,8 @@ class IncarnationLoader {
 		return {
 			sourceOf: (url) => {
 				const found = replaced?.get(url) ?? this.#sources.get(url);
-				if (found === undefined || this.#kindOf(url, incarnation) !== 'own') return undefined;
+				if (found === undefined || this.#copies.kindOf(url, incarnation) !== 'own')
+					return undefined;
 				return { format: found.format, text: textOf(found.source) };
 			},
 			resolve: (specifier, importer) => {
@@ -204,38 +166,13 @@ class IncarnationLoader {
 				// Another hook has resolved it. Without its source, the app is not compiled.
 				if (resolved === undefined) return { url: '', kind: 'own' };
 				const url = this.#inCheckoutOf(importer, specifier, resolved.url);
-				return { url, kind: this.#kindOf(url, incarnation) };
+				return { url, kind: this.#copies.kindOf(url, incarnation) };
 			},
 			importAs: (url, source) => {
 				this.#factories.set(tagged(url, incarnation), source);
 				return import(tagged(url, incarnation));
 			},
 		};
-	}
-
-	#kindOf(url: string, incarnation: number): ImportKind {
-		if (this.#urlFor(url, incarnation) === tagged(url, incarnation)) return 'own';
-		return isPlatform(url) || this.#shared.get(incarnation)?.has(url) ? 'constant' : 'live';
-	}
-
-	/** The warm-up has the original platform, zod and workspaces, so others cannot use its modules. */
-	#chooseShared(incarnation: number, options: LoadOptions): ReadonlySet<string> {
-		const { replacements, ownPackages = [], checkouts = [] } = options;
-		const differs =
-			this.#platforms.has(incarnation) || ownPackages.includes('zod') || checkouts.length > 0;
-		return differs ? new Set() : this.#stateless.list(replacements?.keys() ?? []);
-	}
-
-	#choosePlatform(incarnation: number, { replacements, ownPlatform }: LoadOptions): void {
-		const changes = [...(replacements ?? [])].filter(([url]) => isPlatform(url));
-		if (ownPlatform) this.#platforms.set(incarnation, incarnation);
-		if (ownPlatform || changes.length === 0) return;
-		// Compares the sources, because a worker thread gets a new map for each run.
-		const key = JSON.stringify(changes);
-		this.#platforms.set(
-			incarnation,
-			getOrAdd(this.#changedPlatforms, key, () => incarnation),
-		);
 	}
 
 	uninstall(): void {
@@ -247,26 +184,11 @@ class IncarnationLoader {
 	 * evaluate them with its own time and randomness, and later runs would differ.
 	 */
 	async #warmUp(url: string, incarnation: number): Promise<void> {
-		const platform = this.#platforms.get(incarnation) ?? incarnation;
+		const platform = this.#copies.platformOf(incarnation) ?? incarnation;
 		const isChangedPlatform = isPlatform(url) && platform !== incarnation;
 		if (!isChangedPlatform && this.#warm.has(url)) return;
-		await runOutside(() => import(this.#urlFor(url, isChangedPlatform ? platform : WARM_UP)));
-	}
-
-	/** Returns the URL of the incarnation's copy of a module. */
-	#urlFor(url: string, incarnation: number): string {
-		if (!this.#isOwn(url, incarnation)) return url;
-		if (this.#shared.get(incarnation)?.has(url)) return tagged(url, WARM_UP);
-		const platform = isPlatform(url) ? this.#platforms.get(incarnation) : undefined;
-		return tagged(url, platform ?? incarnation);
-	}
-
-	#isOwn(url: string, incarnation: number): boolean {
-		if (!url.startsWith('file:')) return false;
-		const name = packageOf(url);
-		if (name === undefined) return !isPlatform(url) || this.#platforms.has(incarnation);
-		return (
-			drawingAhead.includes(name) || this.#ownPackages.get(incarnation)?.includes(name) === true
+		await runOutside(
+			() => import(this.#copies.urlFor(url, isChangedPlatform ? platform : WARM_UP)),
 		);
 	}
 
@@ -276,7 +198,7 @@ class IncarnationLoader {
 		if (tag === undefined) return next(specifier, context);
 		if (context.conditions.includes('require')) {
 			const found = next(specifier, context);
-			const isOfApp = this.#isOwn(found.url, tag.incarnation) && !isPlatform(found.url);
+			const isOfApp = this.#copies.isOwn(found.url, tag.incarnation) && !isPlatform(found.url);
 			if (isOfApp) throw sharedByRequire(found.url);
 			return found;
 		}
@@ -287,7 +209,7 @@ class IncarnationLoader {
 			return { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
 		});
 		return {
-			url: this.#urlFor(this.#inCheckoutOf(tag.url, specifier, url), tag.incarnation),
+			url: this.#copies.urlFor(this.#inCheckoutOf(tag.url, specifier, url), tag.incarnation),
 			shortCircuit: true,
 			...(format !== undefined && { format }),
 			...(importAttributes !== undefined && { importAttributes }),
@@ -345,35 +267,4 @@ function sharedByRequire(url: string): TypeError {
 	return new TypeError(
 		`${url} is required, and so would be shared by all processes of a simulation. Import it.`,
 	);
-}
-
-/** The packages of the platform, if they are not in node_modules anyway. */
-const platform: readonly string[] = ['flotilla', '@flotilla/checkers', '@flotilla/protocols'].map(
-	(name) => new URL('../', import.meta.resolve(name)).href,
-);
-
-function isPlatform(url: string): boolean {
-	return platform.some((directory) => url.startsWith(directory));
-}
-
-function textOf(source: Source['source']): string {
-	return typeof source === 'string' ? source : new TextDecoder().decode(source);
-}
-
-/** Turns TypeScript into JavaScript, once for all incarnations. */
-function compilable(url: string, format: string, content: unknown): Source {
-	if (format.startsWith('commonjs')) {
-		throw new TypeError(
-			`${url} is a CommonJS module, which Node shares between all processes of a simulation. ` +
-				'Make it an ES module, or a package in node_modules if it keeps nothing; for names there is ' +
-				'crypto.randomUUID().',
-		);
-	}
-	const bytes = content as string | Uint8Array;
-	if (format === 'module' || format === 'module-typescript') {
-		const text = textOf(bytes);
-		rejectStatefulPrismaDefaults(url, text);
-		return { format: 'module', source: format === 'module' ? text : toJavaScript(url, text) };
-	}
-	return { format, source: bytes };
 }

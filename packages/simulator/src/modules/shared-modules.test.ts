@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { type LoadOptions, loadIncarnation, uninstallIncarnations } from './incarnation.ts';
+import { loadIncarnation, uninstallIncarnations } from './incarnation.ts';
+import type { LoadOptions } from './load-options.ts';
 
 const stateless = {
 	'a contract': `export const A = contract('a', { version: 1, queries: { get: { output: z.int() } } });`,

@@ -4,7 +4,7 @@ import { uninterrupted } from '../drive/interruption.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { inspectApp } from '../machine/machine-app.ts';
-import type { LoadOptions } from '../modules/incarnation.ts';
+import type { LoadOptions } from '../modules/load-options.ts';
 
 /**
  * Loads the app to read its definition. Stops an endless loop at the top of a module.

@@ -15,7 +15,7 @@ import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
-import type { LoadOptions } from '../modules/incarnation.ts';
+import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';

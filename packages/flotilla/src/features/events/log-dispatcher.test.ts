@@ -20,7 +20,7 @@ import { eventLimits } from './limits.ts';
 import type { StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from './migrations.ts';
-import { listParked } from './parked.ts';
+import { listParked, parkKey } from './parked.ts';
 import { listReaders, renewReader } from './readers.ts';
 
 const address = 'sender@1/sent';
@@ -88,6 +88,22 @@ test('a key that was parked while the clock was a year ahead resumes when the cl
 	await world.start(async ({ id }) => void seen.push(id));
 	while ((await world.parked()).length > 0) await world.turn();
 	assert.deepEqual(seen, ['a 0']);
+});
+
+test('a renewal resumes the parked keys that an earlier attempt has made due', {
+	timeout: eventLimits.parkedPollIntervalMs / 2,
+}, async () => {
+	await using world = await openWorld();
+	await world.subscribe();
+	await world.emit(['a', 'b']);
+	await world.park('a', Date.now() + eventLimits.parkedPollIntervalMs);
+	const seen: string[] = [];
+	await world.start(async ({ id }) => void seen.push(id));
+	while (seen.length < 1) await world.turn();
+	await world.park('a', 0);
+	world.readersChanged();
+	while (seen.length < 2) await world.turn();
+	assert.deepEqual(seen, ['b 1', 'a 0']);
 });
 
 test('a subscriber that is unavailable for a long time gets its events in order, and no key is parked', async () => {
@@ -337,6 +353,16 @@ class World {
 			appendEvents(session, events, false).then(positioned),
 		);
 		this.#dispatcher?.wake(stored);
+	}
+
+	/** Parks a key at the first event, without notifying the dispatcher. */
+	async park(key: string, nextAtMs: number): Promise<void> {
+		const parked = { key, position: 1, attempts: 1, nextAtMs, error: '' };
+		await this.#database.transaction((session) => parkKey(session, 'receiver', parked));
+	}
+
+	readersChanged(): void {
+		this.#dispatcher?.readersChanged();
 	}
 
 	parked() {

@@ -11,10 +11,14 @@ export function jsonModuleUrl(jsonUrl: string): string {
 export function jsonModuleSource(url: string): string | undefined {
 	if (!url.endsWith(`.json${QUERY}`)) return undefined;
 	const jsonUrl = url.slice(0, -QUERY.length);
-	const named = keysOf(jsonUrl)
+	const keys = keysOf(jsonUrl)
 		.filter((key) => key !== 'default' && key.isWellFormed())
-		.map((key) => JSON.stringify(key))
-		.map((key, index) => `const _${index} = json[${key}]; export { _${index} as ${key} };`);
+		.map((key) => JSON.stringify(key));
+	// The simulator's parser compares each `const` and each export with all earlier declarations, which this order avoids.
+	const named = [
+		...keys.map((key, index) => `export { _${index} as ${key} };`),
+		...keys.map((key, index) => `var _${index} = json[${key}];`),
+	];
 	const head = `import json from ${JSON.stringify(jsonUrl)} with { type: 'json' };`;
 	return [head, 'export default json;', ...named].join('\n');
 }

@@ -28,13 +28,15 @@ export function withoutTypeExports(url: string, { code, outline }: Translation):
 
 type Kind = 'value' | 'type' | 'unknown';
 
-/** Follows names through modules, and reads each module once. */
+/** Follows names through modules, and finds and reads each module once. */
 class Exports {
 	readonly #outlines = new Map<string, Outline>();
+	/** By importer and specifier. */
+	readonly #urls = new Map<string, Map<string, string | undefined>>();
 
 	/** @param visited The names and modules on the way here, because modules may export each other. */
 	kindOf(name: string, specifier: string, importer: string, visited: readonly string[] = []): Kind {
-		const url = typeScriptOf(specifier, importer);
+		const url = this.#urlOf(specifier, importer);
 		if (url === undefined || visited.includes(`${name} ${url}`)) return 'unknown';
 		const { values, reexports, stars, types } = this.#outlineOf(url);
 		if (values.includes(name)) return 'value';
@@ -45,8 +47,15 @@ class Exports {
 		const kinds = stars.map((from) => follow(name, from));
 		if (kinds.includes('value')) return 'value';
 		// A package behind `export *` may have a value of that name.
-		const isClosed = stars.every((from) => typeScriptOf(from, url) !== undefined);
+		const isClosed = stars.every((from) => this.#urlOf(from, url) !== undefined);
 		return kinds.includes('type') || (isClosed && types.includes(name)) ? 'type' : 'unknown';
+	}
+
+	#urlOf(specifier: string, importer: string): string | undefined {
+		const urls = this.#urls.get(importer) ?? new Map<string, string | undefined>();
+		this.#urls.set(importer, urls);
+		if (!urls.has(specifier)) urls.set(specifier, typeScriptOf(specifier, importer));
+		return urls.get(specifier);
 	}
 
 	#outlineOf(url: string): Outline {

@@ -93,7 +93,7 @@ function readsLocation(member: AnyNode | undefined, use: AnyNode | undefined): b
 class Conversion {
 	readonly #source: string;
 	readonly #module: ParsedModule;
-	readonly #variables: readonly Variable[];
+	readonly #variables: ReadonlyMap<string, Variable>;
 	readonly #kindOf: (specifier: string) => ImportKind;
 	readonly #dependencies = new Set<string>();
 	/** The statements before the body, those after it, and the real imports outside of the function. */
@@ -109,7 +109,7 @@ class Conversion {
 	constructor(source: string, module: ParsedModule, kindOf: (specifier: string) => ImportKind) {
 		this.#source = source.replace(/^#!/, '//');
 		this.#module = module;
-		this.#variables = module.scopes.find(({ type }) => type === 'module')?.variables ?? [];
+		this.#variables = module.scopes.find(({ type }) => type === 'module')?.set ?? new Map();
 		this.#kindOf = kindOf;
 	}
 
@@ -148,9 +148,9 @@ class Conversion {
 	#exportNamed({ declaration, source, specifiers, start, end }: ExportNamedDeclaration): void {
 		this.#replace(start, declaration?.start ?? end);
 		if (declaration) {
-			const declared = this.#variables.filter(({ defs }) =>
-				defs.some(({ node, parent }) => [node, parent].includes(declaration as never)),
-			);
+			const declared = this.#module
+				.declaredBy(declaration)
+				.filter(({ scope }) => scope.type === 'module');
 			for (const { name } of declared) this.#exportVariable(name, name);
 		} else if (source) {
 			const namespace = this.#namespace(source, end);
@@ -182,7 +182,7 @@ class Conversion {
 	}
 
 	#exportVariable(name: string, local: string): void {
-		const { references, defs } = this.#variables.find((one) => one.name === local) as Variable;
+		const { references, defs } = this.#variables.get(local) as Variable;
 		const [definition] = defs;
 		// An assignment at the top level, such as that of an enum, is over before an importer runs.
 		this.#hasLiveExport ||=

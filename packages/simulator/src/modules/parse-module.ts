@@ -1,17 +1,23 @@
-import { parse } from 'acorn';
-import { analyze, type Scope } from 'eslint-scope';
+import { type AnyNode, parse } from 'acorn';
+import { analyze, type Scope, type Variable } from 'eslint-scope';
 
 export interface ParsedModule {
 	readonly tree: ReturnType<typeof parse>;
 	readonly scopes: readonly Scope[];
+	/** Returns the variables of a declaration, including the parameters of a function. */
+	declaredBy(node: AnyNode): readonly Variable[];
 }
 
 /** Parses JavaScript; `undefined` if its syntax is newer than the parser. */
 export function parseModule(source: string): ParsedModule | undefined {
 	try {
 		const tree = parse(source, { ecmaVersion: 'latest', sourceType: 'module', ranges: true });
-		const { scopes } = analyze(tree as never, { ecmaVersion: 2025, sourceType: 'module' });
-		return { tree, scopes };
+		const manager = analyze(tree as never, { ecmaVersion: 2025, sourceType: 'module' });
+		return {
+			tree,
+			scopes: manager.scopes,
+			declaredBy: (node) => manager.getDeclaredVariables(node as never),
+		};
 	} catch {
 		return undefined;
 	}

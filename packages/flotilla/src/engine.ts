@@ -114,7 +114,7 @@ export type { RandomSource } from './host/random.ts';
 export { eitherRegistry, serviceName } from './host/registry.ts';
 export { checkTokens, namesFile, type Tokens, tokensOf } from './host/secrets.ts';
 export { type PlatformState, type PlatformStateEntry, platformStates } from './host/states.ts';
-export { type TextKind, type TypedText, typedText } from './host/typed-text.ts';
+export { isTypedText, type TextKind, type TypedText, typedText } from './host/typed-text.ts';
 export { defaultLimits, type Limits } from './limits.ts';
 export { bindError } from './node/bind.ts';
 export { NodeCryptography } from './node/cryptography.ts';

@@ -40,6 +40,7 @@ export function typedText(
 	return { [brand]: true, kind, text, elements };
 }
 
+/** Whether the value of a column is a `TypedText`. */
 export function isTypedText(value: unknown): value is TypedText {
 	return typeof value === 'object' && value !== null && brand in value;
 }

@@ -1,3 +1,4 @@
+import { assignSameValue } from '../recording/bindings.ts';
 import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -9,7 +10,7 @@ import {
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
+import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The committed transaction of an event or a job. */
@@ -90,7 +91,9 @@ function overwritten(early: Delivery, late: Delivery): Suspicion[] {
 		const newer = writesOf(early.transaction).find((one) => concernSameRows(older, one));
 		if (newer === undefined || parametersOf(older).length === 0 || isSame(older, newer)) return [];
 		const columns = newer.shape.assigned;
-		const column = assigned.find((one) => columns.includes(one) && !incremented.includes(one));
+		const column = assigned
+			.filter((one) => columns.includes(one) && !incremented.includes(one) && !isTimeOfChange(one))
+			.find((one) => !assignSameValue(older.statement, newer.statement, one));
 		if (column === undefined || columns.some((one) => mentions(condition, one))) return [];
 		const outcome = `The older one has overwritten '${older.shape.target}.${column}'.`;
 		return [suspicionOf([early, newer], [late, older], outcome)];

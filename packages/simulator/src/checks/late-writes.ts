@@ -1,7 +1,8 @@
+import { assignSameValue, bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
+import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -41,12 +42,30 @@ function isBlind(write: RecordedStatement): boolean {
 
 function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {
 	const [change, shape] = [other.shape, write.shape];
-	if (other.statement.strings.join() === write.statement.strings.join()) return false;
+	if (isRepetition(other, write)) return false;
 	if (change.assigned.some((column) => mentions(shape.condition, column))) return false;
 	const replaced = shape.assigned.filter((column) => !shape.incremented.includes(column));
-	// Every write sets the time of the last change.
 	return replaced.some(
-		(column) => change.assigned.includes(column) && !/updated|changed|modified/.test(column),
+		(column) =>
+			change.assigned.includes(column) &&
+			!isTimeOfChange(column) &&
+			!assignSameValue(other.statement, write.statement, column),
+	);
+}
+
+/** An equal text is not enough: a query library passes even a constant state as a parameter. */
+function isRepetition(other: RecordedStatement, write: RecordedStatement): boolean {
+	if (other.statement.strings.join() !== write.statement.strings.join()) return false;
+	const setsState = bindingsOf(write.statement).some(
+		({ role, value }) => role === 'assigned' && isState(value),
+	);
+	return !setsState || other.transaction.run?.name === write.transaction.run?.name;
+}
+
+/** Times, amounts and ids have digits. */
+function isState(value: unknown): boolean {
+	return (
+		value === null || typeof value === 'boolean' || (typeof value === 'string' && !/\d/.test(value))
 	);
 }
 

@@ -84,9 +84,9 @@ export class LostUpdates implements RecordingListener {
 		return true;
 	}
 
-	#resultOf({ transaction, statement }: RecordedStatement): string | undefined {
+	#resultOf({ transaction, original }: RecordedStatement): string | undefined {
 		try {
-			return textOf(this.#rows(transaction.service, statement));
+			return textOf(this.#rows(transaction.service, original));
 		} catch {
 			// It depends on its transaction, as a cursor does.
 			return undefined;
@@ -138,10 +138,21 @@ function suspicionOf(
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
 			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
 		],
-		remedy: writes.some((one) => overwritesNumber(one, read, change))
-			? 'Read in the transaction that writes, or compute the new value in SQL.'
-			: 'Read in the transaction that writes, or repeat the condition in its `where`.',
+		remedy: remedyOf(writes, read, change),
 		runs: [read.transaction.run, other, own.run].filter((run) => run !== undefined),
 		atMs: own.committedMs as number,
 	};
+}
+
+function remedyOf(
+	writes: readonly RecordedStatement[],
+	read: RecordedStatement,
+	change: RecordedStatement,
+): string {
+	if (writes.some((one) => overwritesNumber(one, read, change)))
+		return 'Read in the transaction that writes, or compute the new value in SQL.';
+	const usual = 'Read in the transaction that writes, or repeat the condition in its `where`.';
+	// A query library selects all columns by default, and nothing shows which of them a handler uses.
+	if (!read.original.isRaw || change.shape.verb !== 'update') return usual;
+	return `${usual} If it does not depend on '${change.shape.assigned.join("' or '")}', select only the columns that it needs.`;
 }

@@ -1,5 +1,6 @@
 import type { SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
+import { numberOr } from '../recording/common-form.ts';
 import { isQuantity } from '../recording/identifiers.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -13,7 +14,7 @@ export function overwritesNumber(
 	read: RecordedStatement,
 	change: RecordedStatement,
 ): boolean {
-	if (changes === 0 || !statement.values.some(isQuantity)) return false;
+	if (changes === 0 || !statement.values.some(spellsQuantity)) return false;
 	const changed = change.shape.assigned.filter((column) => hasReadNumber(read, column));
 	const isPinned = (column: string) => new RegExp(`\\b${column} ?=`).test(shape.condition);
 	const isReplaced = (column: string) =>
@@ -23,13 +24,18 @@ export function overwritesNumber(
 	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
 }
 
+/** A template may pass a whole `numeric` or a `bigint` as text. */
+function spellsQuantity(value: unknown): boolean {
+	return isQuantity(typeof value === 'string' ? numberOr(value) : value);
+}
+
 function hasReadNumber({ shape, rows = [] }: RecordedStatement, column: string): boolean {
-	// A query library gets its rows as lists, or with other names.
-	return rows.some((row) =>
-		column in row
-			? isQuantity(row[column])
-			: mentions(shape.text, column) && Object.values(row).some(isQuantity),
-	);
+	return rows.some((row) => {
+		const name = Object.keys(row).find((one) => one.toLowerCase() === column);
+		if (name !== undefined) return isQuantity(row[name]);
+		// The query may have given it another name.
+		return mentions(shape.text, column) && Object.values(row).some(isQuantity);
+	});
 }
 
 /** Whether a statement sets a column to the bound in its condition or beyond, as in `set bid = 5 where bid < 5`. */

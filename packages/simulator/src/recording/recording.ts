@@ -5,6 +5,7 @@ import { getOrAdd, Latest } from '../kernel/collections.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
+import { commonRows, commonStatement } from './common-form.ts';
 import type {
 	Action,
 	Ending,
@@ -166,7 +167,8 @@ export class Recording {
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
 		const recorded: RecordedStatement = {
-			statement,
+			statement: shape.isPlatform ? statement : commonStatement(statement),
+			original: statement,
 			shape,
 			transaction,
 			site,
@@ -222,7 +224,7 @@ export class Recording {
 	}
 
 	#returned(recorded: RecordedStatement, result: SqlResult): void {
-		recorded.rows = result.rows;
+		recorded.rows = commonRows(result);
 		// Reading a lazy result would make its function run again.
 		if (result.isLazy !== true) recorded.changes ??= result.changes;
 		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);

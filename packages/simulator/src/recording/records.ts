@@ -76,7 +76,10 @@ export interface RecordedTransaction {
 }
 
 export interface RecordedStatement {
+	/** For checks and stories: see `commonStatement`. */
 	readonly statement: SqlStatement;
+	/** As the engine got it. */
+	readonly original: SqlStatement;
 	readonly shape: SqlShape;
 	readonly transaction: RecordedTransaction;
 	/** Absent for a statement of the platform. */

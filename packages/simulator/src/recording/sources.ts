@@ -18,6 +18,18 @@ export interface ContractOption {
 	readonly name: string;
 }
 
+/** How many lines of a chain of calls a location quotes. */
+const CHAIN_LINES_MAX = 3;
+
+/** A line may only open a statement. Returns as much of the following lines as shows what it does. */
+function continuationOf(line: string, following: readonly string[]): string {
+	const [next = ''] = following;
+	if (/[`(]$/.test(line)) return next;
+	if (line.endsWith('=>')) return ` ${next}`;
+	const end = following.findIndex((text) => !/^\.\w/.test(text));
+	return following.slice(0, end < 0 ? undefined : end).join('');
+}
+
 /** Reads the source files of an app. It uses the real disk, so call it after a run. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
@@ -35,14 +47,10 @@ export class Sources {
 
 	locationOf({ url, line }: SourceLine): SourceLocation {
 		const place = `${relative(process.cwd(), fileURLToPath(url))}:${line}`;
-		const [own = '', next = ''] = this.#linesOf(url)
-			.slice(line - 1, line + 1)
+		const [own = '', ...rest] = this.#linesOf(url)
+			.slice(line - 1, line - 1 + CHAIN_LINES_MAX)
 			.map((text) => text.trim());
-		// The line may only open a statement.
-		return {
-			place,
-			code: /[`(]$/.test(own) ? own + next : own.endsWith('=>') ? `${own} ${next}` : own,
-		};
+		return { place, code: own + continuationOf(own, rest) };
 	}
 
 	/** Searches the files that the given code imports by path for an option of an operation or an event. */

@@ -29,6 +29,11 @@ export function mentions(text: string, name: string): boolean {
 	return text.split(/\W+/).includes(name);
 }
 
+/** Whether a column has the time of the last change of its row. Every write sets it, so no two writes conflict in it. */
+export function isTimeOfChange(column: string): boolean {
+	return /updated|changed|modified/.test(column);
+}
+
 function normalized(sql: string): string {
 	return sql
 		.replaceAll(/--.*|'(?:[^']|'')*'/g, (found) => (found.startsWith('--') ? '' : '?'))

@@ -1,5 +1,10 @@
 import type { Suspicion } from '../checks/suspicion.ts';
-import { identifiersIn, identifiersOf, parametersOf } from '../recording/identifiers.ts';
+import {
+	identifiersIn,
+	identifiersOf,
+	isKeyColumn,
+	parametersOf,
+} from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -147,9 +152,14 @@ class History {
 		const words = new Set(message.split(/[^\w@.-]+/).map((word) => word.replace(/\.$/, '')));
 		const isQuoted = (id: string): boolean =>
 			message.includes(`'${id}'`) || message.includes(`"${id}"`);
-		// Plain words of a sentence may be values by chance.
-		return [...this.#counts.keys()].filter(
-			(id) => isQuoted(id) || (words.has(id) && /[\d-]/.test(id)),
+		const keys = [...message.matchAll(/\b(\w+)"?: ?['"]?(\d+)\b/g)].flatMap(
+			([, name = '', digits]) => (isKeyColumn(name) ? [digits] : []),
+		);
+		// Plain words and numbers of a sentence may be values by chance.
+		return [...this.#counts.keys()].filter((id) =>
+			/^\d{1,4}$/.test(id)
+				? keys.includes(id)
+				: isQuoted(id) || (words.has(id) && /[\d-]/.test(id)),
 		);
 	}
 

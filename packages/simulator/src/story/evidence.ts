@@ -1,6 +1,6 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { isPromise } from '../kernel/assertions.ts';
-import { identifiersIn } from '../recording/identifiers.ts';
+import { identifiersIn, isKeyColumn } from '../recording/identifiers.ts';
 
 /** A query of a check on the committed data. */
 export interface CheckRead {
@@ -11,7 +11,6 @@ export interface CheckRead {
 
 const READS_MAX = 50;
 const CANDIDATES_MAX = 300;
-const KEY_COLUMN = /(?:^|_)(?:id|key|code|number|name|sku|ref)$|Id$/;
 
 /** Remembers the rows that the checks of a scenario have read. */
 export class Evidence {
@@ -67,6 +66,6 @@ export class Evidence {
 
 function keysOf(row: SqlRow): readonly string[] {
 	return Object.entries(row).flatMap(([column, value], index) =>
-		index === 0 || KEY_COLUMN.test(column) ? identifiersIn(value, column) : [],
+		index === 0 || isKeyColumn(column) ? identifiersIn(value, column) : [],
 	);
 }

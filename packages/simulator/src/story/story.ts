@@ -4,15 +4,18 @@ import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
-import type {
-	Action,
-	Ending,
-	HandlerRun,
-	RecordedStatement,
-	RecordedTransaction,
+import {
+	type Action,
+	type Ending,
+	type HandlerRun,
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
 } from '../recording/records.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
+import { isTimeOfChange } from '../recording/sql-shape.ts';
 import type { Causes } from './causes.ts';
+import { abridged, withColumnsFirst } from './library-sql.ts';
 
 /** One line of the story of a finding. */
 export interface StoryStep {
@@ -43,7 +46,7 @@ type Step = Omit<StoryStep, 'trace'> & { readonly traceId: string; readonly orde
 
 /** Turns causes into steps: first the handlers themselves with their callers, then the rest of their traces. */
 export function storyOf(causes: Causes, recording: Recording, sources: Sources): StoryStep[] {
-	const writer = new StepWriter(causes.platformWrites, sources);
+	const writer = new StepWriter(causes.platformWrites, updatedColumns(recording), sources);
 	const byTrace = Map.groupBy(recording.runs, ({ traceId }) => traceId);
 	const traceOf = (part: Part): readonly Part[] =>
 		isRun(part)
@@ -83,6 +86,12 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 	const ordered = steps.sort((left, right) => left.atMs - right.atMs || left.order - right.order);
 	const callOf = (traceId: string): string => byTrace.get(traceId)?.[0]?.key ?? traceId;
 	return lettered(withSkips(ordered, recording), callOf);
+}
+
+/** The columns that the app has updated. They are the part of a row that explains a race. */
+function updatedColumns({ transactions }: Recording): ReadonlySet<string> {
+	const columns = transactions.flatMap(writesOf).flatMap(({ shape }) => shape.assigned);
+	return new Set(columns.filter((column) => !isTimeOfChange(column)));
 }
 
 /** Virtual time does not include skips, so without them a job that was delayed by an hour would seem to run at once. */
@@ -147,9 +156,15 @@ const VERBS: Readonly<Record<Action['kind'], string>> = {
 
 class StepWriter {
 	readonly #platformWrites: ReadonlySet<RecordedStatement>;
+	readonly #updated: ReadonlySet<string>;
 	readonly #sources: Sources;
 
-	constructor(platformWrites: ReadonlySet<RecordedStatement>, sources: Sources) {
+	constructor(
+		platformWrites: ReadonlySet<RecordedStatement>,
+		updated: ReadonlySet<string>,
+		sources: Sources,
+	) {
+		this.#updated = updated;
 		this.#platformWrites = platformWrites;
 		this.#sources = sources;
 	}
@@ -221,10 +236,12 @@ class StepWriter {
 		const some = shown.length > STATEMENTS_MAX ? [...shown.slice(0, 5), ...shown.slice(-5)] : shown;
 		const dropped = committedMs === undefined ? undefined : droppedWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
-			const { statement, site, atMs, order } = recorded;
-			const text = statementInWords(statement);
+			const { original, site, atMs, order } = recorded;
+			const text = statementInWords(original.isRaw ? abridged(recorded) : original);
 			const result =
-				recorded === dropped ? 'only in an earlier run, rolled back' : resultOf(recorded);
+				recorded === dropped
+					? 'only in an earlier run, rolled back'
+					: resultOf(recorded, this.#updated);
 			const source = this.#source(site, transaction.site);
 			return {
 				...common,
@@ -270,7 +287,9 @@ function isSilent({ kind }: HandlerRun, end: Ending): boolean {
 	return (kind === 'subscriber' || kind === 'step') && 'result' in end;
 }
 
-function resultOf({ shape, rows = [], changes, error }: RecordedStatement): string | undefined {
+function resultOf(recorded: RecordedStatement, updated: ReadonlySet<string>): string | undefined {
+	const { original, shape, rows: all = [], changes, error } = recorded;
+	const rows = original.isRaw ? all.map((row) => withColumnsFirst(row, updated)) : all;
 	if (error !== undefined) return cut(messageOf(error));
 	if (rows.length > 0) return cut(textOf(rows.length === 1 ? rows[0] : rows));
 	if (shape.target === undefined) return 'no rows';

@@ -1,0 +1,83 @@
+import type { SqlStatement, SqlValue } from 'flotilla/engine';
+import { getOrAdd } from '../kernel/collections.ts';
+
+/** The use of a parameter, as far as patterns find it. */
+interface Use {
+	/**
+	 * - `inserted`: in the list after `values`.
+	 * - `assigned`: elsewhere before the first `where`.
+	 * - `bound`: in a condition that many values meet, such as `>=`.
+	 * - `selecting`: in any other condition.
+	 */
+	readonly role: 'inserted' | 'assigned' | 'bound' | 'selecting';
+	/** The column that it is inserted into, or that stands before its `=` or `in`. Empty if that is unknown. */
+	readonly column: string;
+}
+
+export interface Binding extends Use {
+	readonly value: SqlValue;
+}
+
+const uses = new WeakMap<readonly string[], readonly Use[]>();
+
+/** Returns the parameters of a template with their uses. */
+export function bindingsOf({ strings, values }: SqlStatement): readonly Binding[] {
+	return getOrAdd(uses, strings, () => usesOf(strings)).map((use, index) => ({
+		...use,
+		value: values[index] as SqlValue,
+	}));
+}
+
+/** Whether two statements set a column to equal parameters. @param column In lower case. */
+export function assignSameValue(left: SqlStatement, right: SqlStatement, column: string): boolean {
+	const [one, other] = [left, right].map((statement) =>
+		bindingsOf(statement).findLast(
+			(use) =>
+				(use.role === 'assigned' || use.role === 'inserted') && use.column.toLowerCase() === column,
+		),
+	);
+	return one !== undefined && one.value === other?.value;
+}
+
+/** Stands for a parameter. No SQL contains it. */
+const MARK = '\0';
+
+function usesOf(strings: readonly string[]): readonly Use[] {
+	const parts = strings.map((text) =>
+		text.replaceAll(/--.*|'[^']*'|"/g, '').replaceAll(/\s+/g, ' '),
+	);
+	const inserted = insertedColumns(parts.join(MARK));
+	const firstCondition = parts.findIndex((text) => /\bwhere\b/i.test(text));
+	const found: Use[] = [];
+	for (const [index, before] of parts.slice(0, -1).entries()) {
+		const [column, last] = [inserted[index], found.at(-1)];
+		const isCondition = firstCondition >= 0 && index >= firstCondition;
+		if (column !== undefined) found.push({ role: 'inserted', column });
+		else if (last !== undefined && before.trim() === ',') found.push(last);
+		else found.push(useAfter(before.replace(/cast\($/i, ''), isCondition));
+	}
+	return found;
+}
+
+function useAfter(text: string, isCondition: boolean): Use {
+	const [, column = ''] = /\b(\w+)(?: ?= ?| in ?\( ?)$/i.exec(text) ?? [];
+	if (!isCondition) return { role: 'assigned', column };
+	const isBound = /(?:[<>]=?|!=|\bnot in ?\() ?$/i.test(text);
+	return isBound ? { role: 'bound', column: '' } : { role: 'selecting', column };
+}
+
+/** Returns the column of each parameter after `values`, if an insert names its columns. */
+function insertedColumns(text: string): readonly string[] {
+	const [, names, rows = ''] =
+		/^ ?insert [^(]*\(([\w, ]+)\) ?values(.*?)(?: on conflict| returning |$)/i.exec(text) ?? [];
+	const columns = names?.split(',').map((name) => name.trim()) ?? [];
+	const found: string[] = [];
+	let [depth, place] = [0, 0];
+	for (const character of rows) {
+		if ('(['.includes(character)) depth++;
+		else if (')]'.includes(character)) depth--;
+		else if (character === ',' && depth <= 1) place = depth === 0 ? 0 : place + 1;
+		else if (character === MARK) found.push(columns[place] ?? '');
+	}
+	return found;
+}

@@ -1,0 +1,27 @@
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import type { RecordedStatement } from '../recording/records.ts';
+
+/**
+ * Shortens the statement of a query library to what a person would write. Its quotes, prefixes and lists of all columns
+ * would leave a line no room for the values.
+ */
+export function abridged({
+	statement,
+	shape,
+}: Pick<RecordedStatement, 'statement' | 'shape'>): SqlStatement {
+	const prefix = shape.tables.length === 1 ? /"(?!excluded")\w+"\.(?=")/g : /"public"\./g;
+	const strings = statement.strings.map((text) =>
+		text
+			.replaceAll(prefix, '')
+			.replaceAll(/'[^']*'|"(\w+)"/g, (found, name) => name ?? found)
+			.replace(/^(select) (?:[\w.:]+, ){3,}[\w.:]+(?= from )/i, '$1 …')
+			.replace(/ returning [\w.:, *]+$/i, ''),
+	);
+	return { strings, values: statement.values };
+}
+
+/** Moves some columns to the front of a row, where a short line keeps them. @param columns In lower case. */
+export function withColumnsFirst(row: SqlRow, columns: ReadonlySet<string>): SqlRow {
+	const first = Object.entries(row).filter(([name]) => columns.has(name.toLowerCase()));
+	return { ...Object.fromEntries(first), ...row };
+}

@@ -1,0 +1,69 @@
+// The warnings recognise SQL by patterns, so they must be tried with the SQL of each query library.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Report, simulate } from '@flotilla/simulator';
+
+const SEEDS_MAX = 8;
+
+const apps = {
+	templates: import.meta.resolve('./lockers/templates.ts'),
+	drizzle: import.meta.resolve('./lockers/drizzle.ts'),
+	kysely: import.meta.resolve('./lockers/kysely.ts'),
+};
+
+const staleCredit = 'suspected race in lockers@1/payFromStaleCredit';
+
+const groups = [
+	{
+		exclude: ['rent', 'release', 'block', 'label'],
+		expected: [
+			'a transaction of lockers@1/tipFromVariable depends on its earlier run',
+			staleCredit,
+		],
+	},
+	{
+		exclude: ['payFromStaleCredit', 'tipFromVariable', 'release'],
+		expected: [
+			'lockers on lockers@1/labelled seems to rely on the order',
+			'suspected race in lockers@1/release',
+		],
+	},
+] as const;
+
+/** Runs seeds until they have given the expected warnings, and rejects any other. */
+async function find(
+	app: string,
+	{ exclude, expected }: (typeof groups)[number],
+): Promise<Report['stories']> {
+	const workload = { calls: 60, exclude: exclude.map((name) => `lockers.${name}`) };
+	const names = new Set<string>();
+	const stories = {};
+	for (let seed = 1; seed <= SEEDS_MAX && !expected.every((name) => names.has(name)); seed++) {
+		const options = { seed, faults: ['point.delivery-late'], rerunTransactions: 0.25, entries: 1 };
+		const report = await simulate(app, options, (world) => world.runWorkload(workload));
+		assert.deepEqual(report.failures, []);
+		for (const { name } of report.warnings) names.add(name);
+		Object.assign(stories, report.stories);
+	}
+	assert.deepEqual([...names].sort(), expected);
+	return stories;
+}
+
+for (const [library, app] of Object.entries(apps)) {
+	test(`${library} on PostgreSQL: stale numbers are found, and a story shows them`, async () => {
+		const story = (await find(app, groups[0]))[`warning: ${staleCredit}`] ?? [];
+		const [read, write] = ['select', 'update'].map((verb) =>
+			story.find(({ text }) => text.startsWith(verb)),
+		);
+		assert.match(read?.result ?? '', /"credit":\d/);
+		assert.match(
+			write?.text ?? '',
+			/^update lockers set credit = \S+ where \(?id = \d+ and credit >= \S+$/,
+		);
+		assert.match(write?.source?.code ?? '', /update/);
+	});
+
+	test(`${library} on PostgreSQL: late writes are found, and correct upserts are not reported`, async () => {
+		await find(app, groups[1]);
+	});
+}

@@ -1,0 +1,69 @@
+import { type App, app, type Reader, service, type Writer } from 'flotilla';
+import { Lockers } from './contracts.ts';
+
+/** The statements of the app, which each query library writes in its own way. */
+export interface Store {
+	add(t: Writer): Promise<number>;
+	find(t: Reader, id: number): Promise<{ readonly credit: string } | undefined>;
+	setCredit(t: Writer, id: number, credit: string, least: string): Promise<unknown>;
+	set(t: Writer, id: number, values: { state: string } | { label: string }): Promise<unknown>;
+	addTip(t: Writer, amount: number): Promise<unknown>;
+	/** An upsert whose key is neither its first column nor named like one. */
+	noteVisit(t: Writer, door: number, label: string): Promise<unknown>;
+}
+
+const sql = `
+	create table lockers (
+		id serial primary key, credit numeric(8, 2) not null default 500, state text not null default 'free', label text);
+	create table tips (jar text primary key, total integer not null, updated_at timestamptz not null default now());
+	create table visits (site text not null, door integer primary key, label text not null)`;
+
+const options = {
+	needs: { lockers: Lockers },
+	migrations: [{ name: '0001-lockers', sql }],
+	database: { dialect: 'postgres' },
+} as const;
+
+/** An app with four bugs. The subscriber of `visited` is correct. */
+export function lockersApp(store: Store): App {
+	const lockers = service(Lockers, options, ({ read, tx }) => ({
+		commands: {
+			add: () => tx(async (t) => ({ id: await store.add(t) })),
+			payFromStaleCredit: async ({ id, amount }) => {
+				const locker = await read((t) => store.find(t, id));
+				if (locker === undefined) return;
+				const left = Number(locker.credit) - amount;
+				await tx((t) => store.setCredit(t, id, left.toFixed(2), amount.toFixed(2)).then(() => {}));
+			},
+			tipFromVariable: ({ amount }) => {
+				let total = 0;
+				return tx(async (t) => {
+					total += amount;
+					await store.addTip(t, total);
+				});
+			},
+			rent: ({ id }) =>
+				tx(async (t) => {
+					await store.set(t, id, { state: 'rented' });
+					t.enqueue.lockers.release({ id }, { delayMs: 3_600_000 });
+				}),
+			release: ({ id }) => tx(async (t) => void (await store.set(t, id, { state: 'free' }))),
+			block: ({ id }) => tx(async (t) => void (await store.set(t, id, { state: 'blocked' }))),
+			label: (input) =>
+				tx((t) => {
+					t.emit.labelled(input);
+					t.emit.visited({ ...input, locker: String(input.id) });
+				}),
+		},
+		on: {
+			lockers: {
+				labelled: ({ id, label }, { t }) => store.set(t, id, { label }),
+				visited: async ({ id, label }, { t }) => {
+					await store.noteVisit(t, id, label);
+					await store.addTip(t, id);
+				},
+			},
+		},
+	}));
+	return app('lockers', [lockers]);
+}

@@ -58,7 +58,7 @@ for (const [library, app] of Object.entries(apps)) {
 		assert.match(read?.result ?? '', /"credit":\d/);
 		assert.match(
 			write?.text ?? '',
-			/^update lockers set credit = \S+ where \(?id = \d+ and credit >= \S+$/,
+			/^update lockers set credit = \S+ where \(?id = \S+ and credit >= \S+$/,
 		);
 		assert.match(write?.source?.code ?? '', /update/);
 	});

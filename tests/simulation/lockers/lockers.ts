@@ -28,7 +28,13 @@ const options = {
 export function lockersApp(store: Store): App {
 	const lockers = service(Lockers, options, ({ read, tx }) => ({
 		commands: {
-			add: () => tx(async (t) => ({ id: await store.add(t) })),
+			add: () =>
+				tx(async (t) => {
+					const id = await store.add(t);
+					// A random code may differ between two runs, although it looks like a number.
+					await store.set(t, id, { label: String(crypto.getRandomValues(new Uint16Array(1))[0]) });
+					return { id };
+				}),
 			payFromStaleCredit: async ({ id, amount }) => {
 				const locker = await read((t) => store.find(t, id));
 				if (locker === undefined) return;

@@ -1,5 +1,5 @@
 import { assignSameValue } from '../recording/bindings.ts';
-import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
+import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -68,7 +68,7 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 
 function foundNothing(statement: RecordedStatement, { transaction }: Delivery): boolean {
 	const { shape, rows, changes } = statement;
-	if (shape.isPlatform || parametersOf(statement).length === 0) return false;
+	if (shape.isPlatform || !namesRows(statement)) return false;
 	if (shape.verb === 'select') return rows?.length === 0 && !hasEffect(transaction);
 	const isWrittenOtherwise = writesOf(transaction).some((one) => one.shape.target === shape.target);
 	return shape.verb !== 'insert' && changes === 0 && !isWrittenOtherwise;
@@ -89,7 +89,7 @@ function overwritten(early: Delivery, late: Delivery): Suspicion[] {
 	return writesOf(late.transaction).flatMap((older) => {
 		const { assigned, incremented, condition } = older.shape;
 		const newer = writesOf(early.transaction).find((one) => concernSameRows(older, one));
-		if (newer === undefined || parametersOf(older).length === 0 || isSame(older, newer)) return [];
+		if (newer === undefined || !namesRows(older) || isSame(older, newer)) return [];
 		const columns = newer.shape.assigned;
 		const column = assigned
 			.filter((one) => columns.includes(one) && !incremented.includes(one) && !isTimeOfChange(one))

@@ -36,7 +36,7 @@ function firstDifference(
 	for (const [index, earlier] of first.entries()) {
 		const later = second[index];
 		if (later?.shape.text !== earlier.shape.text) return undefined;
-		if (later.shape.target !== undefined && numbersOf(earlier) !== numbersOf(later))
+		if (later.shape.target !== undefined && differInNumbers(earlier, later))
 			return [earlier, later];
 		const isSame =
 			textOf(earlier.rows ?? []) === textOf(later.rows ?? []) && earlier.changes === later.changes;
@@ -47,6 +47,16 @@ function firstDifference(
 }
 
 /** Times, and strings, which may be new ids, may differ from run to run. */
-function numbersOf({ statement }: RecordedStatement): string {
-	return statement.values.filter((value) => Number.isInteger(value) && isQuantity(value)).join();
+function differInNumbers(earlier: RecordedStatement, later: RecordedStatement): boolean {
+	const [first, second] = [earlier.statement.values, later.statement.values];
+	// A query library sends numbers as text, so only arithmetic distinguishes them from a random code of digits.
+	const mayBeCode = (value: unknown, index: number): boolean =>
+		earlier.randomDraws !== later.randomDraws &&
+		later.original.values.includes(String(value)) &&
+		!/[-+]\s*$/.test(later.statement.strings[index] ?? '');
+	return second.some((value, index) => {
+		const both = [first[index], value];
+		if (first[index] === value || both.some((one) => typeof one === 'string')) return false;
+		return both.some((one) => Number.isInteger(one) && isQuantity(one)) && !mayBeCode(value, index);
+	});
 }

@@ -1,5 +1,5 @@
 import { assignSameValue, bindingsOf } from '../recording/bindings.ts';
-import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
+import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
@@ -37,7 +37,7 @@ function isBlind(write: RecordedStatement): boolean {
 	const hasRead = statements.some(
 		(one) => one.order < write.order && one.shape.verb === 'select' && !one.shape.isPlatform,
 	);
-	return isLater && shape.verb === 'update' && !hasRead && parametersOf(write).length > 0;
+	return isLater && shape.verb === 'update' && !hasRead && namesRows(write);
 }
 
 function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {
@@ -48,7 +48,8 @@ function isOverwritten(other: RecordedStatement, write: RecordedStatement): bool
 	return replaced.some(
 		(column) =>
 			change.assigned.includes(column) &&
-			!isTimeOfChange(column) &&
+			// Every write sets the time and the author of the last change.
+			!isTimeOfChange(column.replace(/_?by.*/, '')) &&
 			!assignSameValue(other.statement, write.statement, column),
 	);
 }

@@ -4,13 +4,14 @@ import { bindingsOf } from './bindings.ts';
 
 const statements = {
 	'update t set a = ?, n = n + ? where id in (?, ?) and n >= ?':
-		'assigned a, assigned, selecting id, selecting id, bound',
+		'assigned a, assigned, selecting id, selecting id, selecting',
 	'UPDATE "public"."T" SET "state" = CAST(?::text AS "public"."State") WHERE ("public"."T"."userId" = ? AND 1=1)':
 		'assigned state, selecting userId',
 	'insert into "t" ("id", "a", "b") values (default, coalesce(?, 0), ?), (?, \'x, y\', ?)':
 		'inserted a, inserted b, inserted id, inserted b',
 	'insert into t (id) values (?) on conflict (id) do update set a = ? where t.a <> ?':
-		'inserted id, assigned a, bound',
+		'inserted id, assigned a, selecting',
+	'update t set n = ? * ? where id not in (?)': 'assigned, assigned, selecting',
 	'insert into t values (?, ?)': 'assigned, assigned',
 };
 

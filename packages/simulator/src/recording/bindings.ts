@@ -6,10 +6,9 @@ interface Use {
 	/**
 	 * - `inserted`: in the list after `values`.
 	 * - `assigned`: elsewhere before the first `where`.
-	 * - `bound`: in a condition that many values meet, such as `>=`.
-	 * - `selecting`: in any other condition.
+	 * - `selecting`: behind it.
 	 */
-	readonly role: 'inserted' | 'assigned' | 'bound' | 'selecting';
+	readonly role: 'inserted' | 'assigned' | 'selecting';
 	/** The column that it is inserted into, or that stands before its `=` or `in`. Empty if that is unknown. */
 	readonly column: string;
 }
@@ -51,19 +50,18 @@ function usesOf(strings: readonly string[]): readonly Use[] {
 	const found: Use[] = [];
 	for (const [index, before] of parts.slice(0, -1).entries()) {
 		const [column, last] = [inserted[index], found.at(-1)];
-		const isCondition = firstCondition >= 0 && index >= firstCondition;
+		const role = firstCondition >= 0 && index >= firstCondition ? 'selecting' : 'assigned';
 		if (column !== undefined) found.push({ role: 'inserted', column });
 		else if (last !== undefined && before.trim() === ',') found.push(last);
-		else found.push(useAfter(before.replace(/cast\($/i, ''), isCondition));
+		else found.push({ role, column: columnBetween(before, parts[index + 1] ?? '') });
 	}
 	return found;
 }
 
-function useAfter(text: string, isCondition: boolean): Use {
-	const [, column = ''] = /\b(\w+)(?: ?= ?| in ?\( ?)$/i.exec(text) ?? [];
-	if (!isCondition) return { role: 'assigned', column };
-	const isBound = /(?:[<>]=?|!=|\bnot in ?\() ?$/i.test(text);
-	return isBound ? { role: 'bound', column: '' } : { role: 'selecting', column };
+/** Returns the column that equals a parameter. A parameter that is only an operand has none. */
+function columnBetween(before: string, after: string): string {
+	if (/^ ?[-+*/%|]/.test(after)) return '';
+	return /\b(?!not )(\w+)(?: ?= ?| in ?\( ?)(?:cast\()?$/i.exec(before)?.[1] ?? '';
 }
 
 /** Returns the column of each parameter after `values`, if an insert names its columns. */

@@ -9,6 +9,7 @@ import {
 	type SqlStatement,
 } from 'flotilla/engine';
 import { asTemplate } from '../database/statement-text.ts';
+import { isQuantity } from './identifiers.ts';
 
 /** The object ids of PostgreSQL's integers, floats and `numeric`. */
 const NUMERIC_TYPES: readonly unknown[] = [20, 21, 23, 700, 701, 1700];
@@ -19,8 +20,9 @@ const DIGITS_MAX = 15;
 /** The result describes the statement. Do not run it: a string that consists of digits may have become a number. */
 export function commonStatement(statement: SqlStatement): SqlStatement {
 	const { strings, values } = asTemplate(statement);
-	// A template passes only decimals as text.
-	const mayBeNumber = (text: string): boolean => statement.isRaw === true || text.includes('.');
+	// A template passes only decimals as text. Many digits are rather a key, such as a phone number.
+	const mayBeNumber = (text: string): boolean =>
+		(statement.isRaw === true || text.includes('.')) && isQuantity(Number(text));
 	return {
 		strings,
 		values: values.map((value) =>

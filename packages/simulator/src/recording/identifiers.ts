@@ -1,5 +1,6 @@
 import { type Binding, bindingsOf } from './bindings.ts';
 import type { RecordedStatement } from './records.ts';
+import { mentions } from './sql-shape.ts';
 
 const LENGTH_MAX = 200;
 
@@ -43,36 +44,63 @@ export function identifiersOf(recorded: RecordedStatement): readonly string[] {
 export function concernSameRows(narrower: RecordedStatement, other: RecordedStatement): boolean {
 	if (!other.shape.tables.some((table) => narrower.shape.tables.includes(table))) return false;
 	const [keys, known] = [keysOf(narrower).flatMap(identifiersOfBinding), identifiersOf(other)];
-	return keys.every((key) => known.includes(key)) && !differInNumber(narrower, other);
+	return keys.every((key) => known.includes(key)) && agreeInColumns(narrower, other);
 }
 
-/** Whether two statements select by different numbers, such as those of seats, in a column that neither changes. */
-function differInNumber(left: RecordedStatement, right: RecordedStatement): boolean {
-	const changed = [...left.shape.assigned, ...right.shape.assigned];
-	const numbersOf = (recorded: RecordedStatement) =>
-		Map.groupBy(
-			keysOf(recorded).filter(({ value, column }) => typeof value === 'number' && column !== ''),
-			({ column }) => column.toLowerCase(),
-		);
-	const others = numbersOf(right);
-	return [...numbersOf(left)].some(
-		([column, own]) =>
-			!changed.includes(column) &&
-			others.get(column)?.every((other) => own.every(({ value }) => value !== other.value)),
+/** Whether the parameters of a statement say anything about its rows. */
+export function namesRows(recorded: RecordedStatement): boolean {
+	return (
+		parametersOf(recorded).length > 0 ||
+		columnKeysOf(recorded).some(({ value }) => typeof value === 'number')
+	);
+}
+
+/** Whether the other statement has the keys of the narrower one in the same columns. A value may be in another by chance. */
+function agreeInColumns(narrower: RecordedStatement, other: RecordedStatement): boolean {
+	const cells = [
+		...bindingsOf(other.statement),
+		...(other.rows ?? []).flatMap(Object.entries).map(([column, value]) => ({ column, value })),
+	];
+	const known = Map.groupBy(cells, ({ column }) => column);
+	const keys = Map.groupBy(columnKeysOf(narrower), ({ column }) => column);
+	return [...keys].every(([column, own]) => {
+		if (other.shape.assigned.includes(column.toLowerCase())) return true;
+		// An insert may not name its columns.
+		const others = known.get(column) ?? (other.shape.verb === 'insert' ? known.get('') : undefined);
+		// Unlike a number, a string says enough without its column.
+		if (others === undefined) return own.every(({ value }) => typeof value !== 'number');
+		const values = new Set(others.map(({ value }) => String(value)));
+		return own.some(({ value }) => values.has(String(value)));
+	});
+}
+
+/** The keys that all rows of a statement have in a known column. One that it changes, such as a version, names no row. */
+function columnKeysOf(recorded: RecordedStatement): readonly Binding[] {
+	const { assigned, condition, tables } = recorded.shape;
+	const isPlainInsert = assigned.length === 0 && condition === '';
+	if (isPlainInsert || tables.length > 1 || mentions(condition, 'or')) return [];
+	return keysOf(recorded).filter(
+		({ value, column }) =>
+			['number', 'string'].includes(typeof value) &&
+			column !== '' &&
+			!assigned.includes(column.toLowerCase()),
 	);
 }
 
 /** The parameters by which a statement selects rows. For a plain insert, all of them. */
 function keysOf({ statement, shape }: RecordedStatement): readonly Binding[] {
 	const bindings = bindingsOf(statement);
-	const conflict = / on conflict ?\((.*?)\) do update/.exec(shape.text)?.[1]?.split(/, ?/);
+	const [, conflict] = / on conflict ?\((.*?)\) do update/.exec(shape.text) ?? [];
 	if (conflict === undefined)
 		return shape.condition === '' ? bindings : bindings.filter(({ role }) => role === 'selecting');
-	const inserted = bindings.filter(({ role }) => role === 'inserted');
+	const keys = bindings.filter(
+		({ role, column }) => role === 'inserted' && mentions(conflict, column.toLowerCase()),
+	);
+	if (keys.length > 0) return keys;
 	// An upsert that does not name its columns usually begins with its key.
-	return inserted.length === 0
-		? bindings.filter((one) => identifiersOfBinding(one).length > 0).slice(0, conflict.length)
-		: inserted.filter(({ column }) => conflict.includes(column.toLowerCase()));
+	return bindings
+		.filter((one) => identifiersOfBinding(one).length > 0)
+		.slice(0, conflict.split(',').length);
 }
 
 function identifiersOfBinding({ value, column }: Binding): readonly string[] {

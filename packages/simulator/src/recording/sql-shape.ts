@@ -31,7 +31,7 @@ export function mentions(text: string, name: string): boolean {
 
 /** Whether a column has the time of the last change of its row. Every write sets it, so no two writes conflict in it. */
 export function isTimeOfChange(column: string): boolean {
-	return /updated|changed|modified/.test(column);
+	return /(?:updated|changed|modified)_?(?:at|on|ms|time|date|$)/.test(column);
 }
 
 function normalized(sql: string): string {

@@ -1,4 +1,5 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import { asTemplate } from '../database/statement-text.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 
 /**
@@ -6,10 +7,13 @@ import type { RecordedStatement } from '../recording/records.ts';
  * would leave a line no room for the values.
  */
 export function abridged({
-	statement,
+	original,
 	shape,
-}: Pick<RecordedStatement, 'statement' | 'shape'>): SqlStatement {
-	const prefix = shape.tables.length === 1 ? /"(?!excluded")\w+"\.(?=")/g : /"public"\./g;
+}: Pick<RecordedStatement, 'original' | 'shape'>): SqlStatement {
+	const statement = asTemplate(original);
+	const hasOneSource =
+		shape.tables.length === 1 && !/ join |.\bselect | from [\w. ]+,/.test(shape.text);
+	const prefix = hasOneSource ? /"(?!excluded")\w+"\.(?=")/g : /"public"\./g;
 	const strings = statement.strings.map((text) =>
 		text
 			.replaceAll(prefix, '')

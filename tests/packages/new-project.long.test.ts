@@ -151,3 +151,11 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 	assert.equal(order.status, 'confirmed');
 	assert.equal(await shop.stop('SIGTERM'), 0);
 });
+
+test("a new project's tests and compiler accept the TypeScript that its commands load", async (t) => {
+	const file = join(directory, 'src/enum.test.ts');
+	writeFileSync(file, "import './contracts.js';\nexport enum Size { Small }\n");
+	t.after(() => rmSync(file));
+	assert.match(await must('npm test', directory), /pass 4/);
+	await must('npm run check', directory);
+});

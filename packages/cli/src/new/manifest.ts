@@ -14,6 +14,7 @@ export interface ManifestParts {
 export const PLATFORM: readonly string[] = [
 	'flotilla',
 	'@flotilla/server',
+	'@flotilla/loader',
 	'@flotilla/cli',
 	'@flotilla/simulator',
 ];
@@ -56,7 +57,7 @@ export const dependencyNames: readonly string[] = [
 const SCRIPTS = {
 	dev: 'flotilla dev',
 	start: 'flotilla run',
-	test: 'node --test "src/**/*.test.ts"',
+	test: 'node --import @flotilla/loader/register --test "src/**/*.test.ts"',
 	sim: 'flotilla sim',
 	check: 'tsc',
 };

@@ -126,7 +126,12 @@ test('a Node is brought only where there is none', () => {
 test('production installs the server, and neither the command line nor the simulator', () => {
 	const platform = Object.fromEntries(PLATFORM.map((name) => [name, '0.1.0']));
 	const manifest = JSON.parse(manifestText({ name: 'orders', platform, bringsNode: false }));
-	assert.deepEqual(Object.keys(manifest.dependencies), ['@flotilla/server', 'flotilla', 'zod']);
+	assert.deepEqual(Object.keys(manifest.dependencies), [
+		'@flotilla/loader',
+		'@flotilla/server',
+		'flotilla',
+		'zod',
+	]);
 	assert.equal(manifest.devDependencies['@flotilla/cli'], '0.1.0');
 });
 

@@ -47,6 +47,9 @@ const LIMIT = /limit|budget|balance|credit/i;
 /** Handlers may loop over other numbers. */
 const LARGE_COUNT = 1_000;
 const LARGE_AMOUNT = 1_000_000;
+/** Published test numbers, whose check digits are right. */
+const CARDS = ['4242424242424242', '4111111111111111', '5555555555554444'];
+const IBANS = ['DE89370400440532013000', 'GB82WEST12345698765432', 'NL91ABNA0417164300'];
 
 /** Whether a remembered value fits a schema. */
 export function fits(value: Scalar, schema: Schema, type: string): boolean {
@@ -137,9 +140,19 @@ function formatted(
 		date: () => inHours(24 * steps).slice(0, 10),
 		time: () => `1${steps}:00:00`,
 		duration: () => `PT${steps}H`,
+		emoji: () => String.fromCodePoint(0x1f600 + (number % 64)),
+		jwt: () => unsignedToken(`user-${number}`),
+		credit_card: () => CARDS[number % CARDS.length] as string,
+		iban: () => IBANS[number % IBANS.length] as string,
 	};
 	const value = byFormat[format ?? '']?.();
 	return value === undefined ? [] : [value, value.replace('.000', '')];
+}
+
+/** Has the form of a JSON Web Token. No key verifies it. */
+function unsignedToken(sub: string): string {
+	const parts = [{ alg: 'HS256', typ: 'JWT' }, { sub }, 'unsigned'];
+	return parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
 }
 
 function rangeOf(schema: Schema): readonly [least: number, most: number] {
@@ -152,6 +165,10 @@ function rangeOf(schema: Schema): readonly [least: number, most: number] {
 	if (step === undefined) return [least, most];
 	return [Math.ceil(least / step) * step, Math.floor(most / step) * step];
 }
+
+const PASSWORDS = ['Secret', 'LongerSecret', 'AnEvenLongerSecret'].flatMap((word) =>
+	['11', '22', '11!', '22@'].map((end) => word + end),
+);
 
 const UNICODE = /\\[pu]\{|[\u{10000}-\u{10ffff}]/iu;
 const patterns = new Map<string, RegExp>();
@@ -195,8 +212,8 @@ function matching(pattern: string): readonly string[] {
 			const some = runOutside(() => sample(strings, { seed: 1, numRuns: 100, unbiased: true }));
 			return [...new Set(some)].filter((one) => one !== '');
 		} catch {
-			// fast-check supports no assertions, such as a lookahead. The operation then needs an example.
-			return [];
+			// fast-check supports no lookahead. If the pattern is not that of a password, the operation needs an example.
+			return PASSWORDS;
 		}
 	});
 }

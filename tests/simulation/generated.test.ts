@@ -78,6 +78,21 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 			'balance + $',
 			{ rerunTransactions: 0.5 },
 		],
+		[
+			['withdrawDespiteGuard'],
+			'warning: bank@1/withdrawDespiteGuard ignores that a statement changed no row',
+			'and balance >= $',
+		],
+		[
+			['closeWithFee'],
+			'warning: bank@1/closeWithFee ignores that a statement changed no row',
+			"and state = 'open'",
+		],
+		[
+			['joinWithBonus'],
+			'warning: bank@1/joinWithBonus ignores that a statement changed no row',
+			'insert into members',
+		],
 		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
 		[
 			['withdrawAfterCall'],
@@ -153,6 +168,39 @@ test('comparing with the old value, keeping a maximum, and writing by chance are
 	const commands: Command[] = ['withdrawIfUnchanged', 'raiseBalance', 'depositByChance'];
 	const setup = { rerunTransactions: 0.5, workload: { calls: 120 } };
 	for (const seed of [1, 2]) assert.deepEqual(problemsOf(await run(commands, seed, setup)), []);
+});
+
+test('reporting that no row has changed, and creating rows on demand are no problems', async () => {
+	const report = await run(['withdrawAndReport', 'depositAndOpen'], 1, {
+		workload: { calls: 120 },
+	});
+	assert.deepEqual(problemsOf(report), []);
+});
+
+test('a crash at a rejected statement names its line instead of the frames of the engine', async () => {
+	const { message } = await find(['openUnchecked']);
+	assert.match(message, /generated\/app\.ts:\d+ .*insert into accounts/);
+	assert.doesNotMatch(message, /packages\//);
+});
+
+test('a story shows a delayed statement when the server ran it', async () => {
+	const { failures, stories } = await simulate(
+		app,
+		{ seed: 1, faults: 'none', entries: 1 },
+		async (world) => {
+			const bank = world.client(Bank);
+			await bank.open({ accountId: 'a' });
+			world.setDistance(world.instances('bank'), ['db-bank'], 100);
+			world.always('no deposit', 'bank', 'select * from accounts where balance > 8');
+			await bank.deposit({ accountId: 'a', amount: 1 });
+		},
+	);
+	const story = stories[`always: ${failures[0]?.name}`] ?? [];
+	const [updateMs = 0, commitMs = Infinity] = ['update', 'commit'].map(
+		(verb) => story.findLast(({ text }) => text.startsWith(verb))?.atMs,
+	);
+	const start = story.find(({ text }) => text.startsWith('bank@1/deposit'));
+	assert.ok(updateMs >= (start?.atMs ?? Infinity) + 100 && updateMs <= commitMs);
 });
 
 test('a check that returns neither a boolean nor a list fails, because it would always hold', async () => {

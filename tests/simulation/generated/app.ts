@@ -16,8 +16,9 @@ const stamps = projection('stamps', {
 	},
 });
 
-const accounts =
-	'create table accounts (id text primary key, balance bigint not null, state text not null)';
+const accounts = `
+	create table accounts (id text primary key, balance bigint not null, state text not null);
+	create table members (id text primary key)`;
 
 const options = {
 	needs: { audit: Audit, self: Bank },
@@ -79,6 +80,37 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 						t.run`update accounts set balance = ${old - amount} where id = ${accountId} and balance = ${old}`,
 				);
 			},
+			withdrawDespiteGuard: ({ accountId, amount }) =>
+				tx(async (t) => {
+					await t.run`update accounts set balance = balance - ${amount} where id = ${accountId} and balance >= ${amount}`;
+					t.enqueue.audit.note({ accountId });
+				}),
+			withdrawAndReport: ({ accountId, amount }) =>
+				tx(async (t) => {
+					const { changes } = await t.run`
+						update accounts set balance = balance - ${amount} where id = ${accountId} and balance >= ${amount}`;
+					t.enqueue.audit.note({ accountId });
+					return { isPaid: changes > 0 };
+				}),
+			closeWithFee: ({ accountId }) =>
+				tx(async (t) => {
+					await t.run`update accounts set state = 'closed' where id = ${accountId} and state = 'open'`;
+					await add(t, accountId, -1);
+				}),
+			joinWithBonus: ({ accountId }) =>
+				tx(async (t) => {
+					await t.run`insert into members values (${accountId}) on conflict do nothing`;
+					await add(t, accountId, 5);
+				}),
+			depositAndOpen: ({ accountId, amount }) =>
+				tx(async (t) => {
+					await t.run`insert into members values (${accountId}) on conflict do nothing`;
+					await t.run`insert into accounts values (${accountId}, 0, 'new') on conflict do nothing`;
+					await t.run`update accounts set state = 'open' where id = ${accountId} and state = 'new'`;
+					await add(t, accountId, amount);
+				}),
+			openUnchecked: ({ accountId }) =>
+				tx(async (t) => void (await t.run`insert into accounts values (${accountId}, 0, 'open')`)),
 			raiseBalance: async ({ accountId, amount }) => {
 				const least = 10 * amount;
 				if ((await balanceOf(accountId)) >= least) return;
@@ -139,7 +171,9 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				}),
 			freeze: ({ accountId }) =>
 				tx(async (t) => {
-					await t.run`update accounts set state = 'frozen' where id = ${accountId} and state = 'open'`;
+					const { changes } =
+						await t.run`update accounts set state = 'frozen' where id = ${accountId} and state = 'open'`;
+					if (changes === 0) return;
 					t.enqueue.self.thaw({ accountId }, { delayMs: 30 * 86_400_000 });
 				}),
 			thaw: ({ accountId }) =>

@@ -1,6 +1,6 @@
-import { isQuantity } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import type { RecordedStatement } from '../recording/records.ts';
+import { isQuantity } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds functions of transactions that write other numbers when they run again on the same rows. */

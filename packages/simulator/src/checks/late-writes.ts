@@ -3,6 +3,7 @@ import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
+import { isState } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -61,13 +62,6 @@ function isRepetition(other: RecordedStatement, write: RecordedStatement): boole
 		({ role, value }) => role === 'assigned' && isState(value),
 	);
 	return !setsState || other.transaction.run?.name === write.transaction.run?.name;
-}
-
-/** Times, amounts and ids have digits. */
-function isState(value: unknown): boolean {
-	return (
-		value === null || typeof value === 'boolean' || (typeof value === 'string' && !/\d/.test(value))
-	);
 }
 
 function suspicionOf(

@@ -1,9 +1,9 @@
 import type { SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import { numberOr } from '../recording/common-form.ts';
-import { isQuantity } from '../recording/identifiers.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { isQuantity } from '../recording/values.ts';
 
 /**
  * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a

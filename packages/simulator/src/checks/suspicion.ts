@@ -5,6 +5,7 @@ import type { ContractOption } from '../recording/sources.ts';
 /** The names of the checks that a comment in the app can dismiss. */
 export type CheckName =
 	| 'lost-update'
+	| 'ignored-condition'
 	| 'partial-effect'
 	| 'repeated-effect'
 	| 'event-order'

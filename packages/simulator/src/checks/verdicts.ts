@@ -4,6 +4,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { droppedWrites } from './dropped-writes.ts';
 import { eventOrder } from './event-order.ts';
+import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
@@ -32,6 +33,7 @@ export function suspicionsOf(
 		...repeatedEffects(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
+		...ignoredGuards(recording),
 		...unknownOutcomes(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),

@@ -37,6 +37,8 @@ export interface DatabaseMachineOptions {
 	/** The service that owns the database. */
 	readonly service: string;
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
+	/** Called when the machine runs a statement of a client. */
+	readonly onStatement: (statement: SqlStatement) => void;
 }
 
 /** A statement of a transaction that has committed. */
@@ -376,6 +378,7 @@ export class DatabaseMachine {
 			session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
 			return;
 		}
+		this.#options.onStatement(statement);
 		let result: SqlResult;
 		try {
 			result = open.execute(statement);

@@ -9,7 +9,7 @@ import {
 	type SqlStatement,
 } from 'flotilla/engine';
 import { asTemplate } from '../database/statement-text.ts';
-import { isQuantity } from './identifiers.ts';
+import { isQuantity } from './values.ts';
 
 /** The object ids of PostgreSQL's integers, floats and `numeric`. */
 const NUMERIC_TYPES: readonly unknown[] = [20, 21, 23, 700, 701, 1700];

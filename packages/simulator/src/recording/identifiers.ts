@@ -4,14 +4,6 @@ import { mentions } from './sql-shape.ts';
 
 const LENGTH_MAX = 200;
 
-/** Larger numbers are times. */
-const QUANTITY_MAX = 1e9;
-
-/** Whether a value is a number that counts or measures something. */
-export function isQuantity(value: unknown): value is number {
-	return typeof value === 'number' && Math.abs(value) < QUANTITY_MAX;
-}
-
 /** Whether the name of a column or a field suggests that it identifies something. */
 export function isKeyColumn(name: string): boolean {
 	return /(?:^|_)(?:id|key|code|number|name|sku|ref)$|(?:Id|Key|Code|Number|Ref)$/.test(name);

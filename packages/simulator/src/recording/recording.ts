@@ -190,6 +190,12 @@ export class Recording {
 		return issued;
 	}
 
+	/** Notes when a database server runs a statement, which may be long after it was sent. */
+	serverRan(statement: SqlStatement): void {
+		const recorded = this.isOn ? this.#statements.get(statement) : undefined;
+		if (recorded !== undefined) recorded.ranMs = this.#kernel.nowMs;
+	}
+
 	/** Takes a commit of a database server, which knows it better than its clients: their connections may break. */
 	serverCommitted(statements: readonly CommittedStatement[]): void {
 		if (!this.isOn) return;

@@ -90,6 +90,8 @@ export interface RecordedStatement {
 	readonly randomNumbers: number;
 	/** See `Kernel.randomDraws`. */
 	readonly randomDraws: number;
+	/** When a server ran it; `atMs` is when the handler issued it. Absent for an embedded database. */
+	ranMs?: number;
 	rows?: readonly SqlRow[];
 	/** Absent if its function has not waited for it, until it commits. */
 	changes?: number;

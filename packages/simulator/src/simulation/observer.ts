@@ -12,6 +12,7 @@ import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording
 import { Sources } from '../recording/sources.ts';
 import { type Clues, causesOf } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
+import { withRejectedStatement } from '../story/rejected-statement.ts';
 import { storyOf } from '../story/story.ts';
 import type { SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
@@ -145,7 +146,10 @@ export class Observer {
 			]);
 		};
 		return {
-			failures: [...given, ...found.filter(({ kind }) => kind !== 'warning')],
+			failures: [
+				...given.map((one) => withRejectedStatement(one, this.#clues, sources)),
+				...found.filter(({ kind }) => kind !== 'warning'),
+			],
 			warnings: firstOfEach([...this.#warnings, ...found.filter(({ kind }) => kind === 'warning')]),
 			stories: options.entries ? stories() : {},
 			coverage: this.coverage.items(rows, states),

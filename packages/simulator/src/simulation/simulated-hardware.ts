@@ -138,7 +138,13 @@ export class SimulatedHardware {
 		this.#services.add(service);
 		if (embedded && !postgres.has(service)) return undefined;
 		const openEngine = postgres.get(service) ?? ((surroundings) => new SqliteEngine(surroundings));
-		const server = new DatabaseMachine({ kernel, network, service, openEngine });
+		const server = new DatabaseMachine({
+			kernel,
+			network,
+			service,
+			openEngine,
+			onStatement: (statement) => recording.serverRan(statement),
+		});
 		this.#servers.set(service, server);
 		server.onCommit((statements) => recording.serverCommitted(statements));
 		return server;

@@ -223,7 +223,9 @@ class StepWriter {
 		};
 	}
 
-	#ofAction({ kind, target, input, options, run, site, atMs, order }: Action): Step {
+	#ofAction(action: Action): Step {
+		const { kind, target, input, options, run, site, order } = action;
+		const atMs = shownMs(action);
 		const text = cut([`${VERBS[kind]}${target}`, textOf(input), textOf(options)].join(' ').trim());
 		const { machine, traceId } = run;
 		return { kind: 'action', atMs, order, machine, traceId, text, ...this.#source(site) };
@@ -247,7 +249,7 @@ class StepWriter {
 				...common,
 				kind: 'statement',
 				// The story has only the last run of a subscriber or a step.
-				atMs: recorded === dropped ? Math.max(atMs, run?.startMs ?? 0) : atMs,
+				atMs: recorded === dropped ? Math.max(atMs, run?.startMs ?? 0) : shownMs(recorded),
 				order,
 				text,
 				...(result && { result }),
@@ -280,6 +282,18 @@ class StepWriter {
 		const source = this.#sources.locate(...sites);
 		return source === undefined ? {} : { source };
 	}
+}
+
+/**
+ * A statement appears when the server ran it, so that a read follows the commit that it has seen. A handler need not wait
+ * for its writes, so its later steps move with them, and none moves behind its failure.
+ */
+function shownMs({ atMs, order, transaction }: RecordedStatement | Action): number {
+	const ran = transaction?.statements.findLast(
+		(one) => one.order <= order && one.ranMs !== undefined,
+	);
+	const end = transaction?.committedMs === undefined ? transaction?.run?.end : undefined;
+	return Math.max(atMs, Math.min(ran?.ranMs ?? 0, end?.atMs ?? Infinity));
 }
 
 /** The commit says enough about the success of a subscriber or a step. */

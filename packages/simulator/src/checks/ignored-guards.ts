@@ -1,0 +1,110 @@
+import { concernSameRows } from '../recording/identifiers.ts';
+import { type Recording, textOf } from '../recording/recording.ts';
+import {
+	type Action,
+	type HandlerRun,
+	isWriteOfApp,
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
+} from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import { isState, scalarsIn } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** A committed write whose condition may have prevented it. */
+interface Guard {
+	readonly write: RecordedStatement;
+	readonly run: HandlerRun;
+	/** Something that should happen only together with the write. */
+	readonly consequence: RecordedStatement | Action;
+}
+
+/**
+ * Finds handlers that do the same whether or not a conditional write has changed a row. It compares two runs instead of
+ * watching who reads the count, because query libraries always read it.
+ */
+export function ignoredGuards({ transactions }: Recording): Suspicion[] {
+	const alike = Map.groupBy(transactions.flatMap(guardsOf), behaviourOf);
+	return [...alike.values()].flatMap((guards) => {
+		const passed = guards.filter(({ write }) => write.changes !== 0);
+		for (const failed of guards.filter(({ write }) => write.changes === 0)) {
+			const earlier = passed.findLast(
+				({ write }) => concernSameRows(failed.write, write) && write.order < failed.write.order,
+			);
+			if (earlier !== undefined) return suspicionOf(failed, earlier);
+		}
+		return [];
+	});
+}
+
+function guardsOf({ run, committedMs, statements }: RecordedTransaction): Guard[] {
+	if (run === undefined || committedMs === undefined) return [];
+	return statements.filter(isWriteOfApp).flatMap((write) => {
+		const consequence = write.changes === undefined ? undefined : consequenceOf(write, run);
+		return consequence === undefined ? [] : { write, run, consequence };
+	});
+}
+
+function consequenceOf(
+	write: RecordedStatement,
+	run: HandlerRun,
+): Guard['consequence'] | undefined {
+	const { shape, transaction } = write;
+	const others = writesOf(transaction).filter((other) => other.shape !== shape);
+	const isChecked = (column: string): boolean => mentions(shape.condition, column);
+	// Such as `stock = stock - 1 where stock > 0`, or the check of a version.
+	if (shape.verb === 'update' && shape.incremented.some(isChecked)) {
+		const waiting = run.cause?.kind === 'call' ? run.cause : undefined;
+		return others[0] ?? transaction.actions[0] ?? waiting;
+	}
+	if (!isMainWrite(write, run)) return undefined;
+	const increments = others.filter((other) => other.shape.incremented.length > 0);
+	if (shape.verb === 'update')
+		return shape.assigned.some(isChecked) ? (increments[0] ?? transaction.actions[0]) : undefined;
+	// An insert may only create the row that the next statement changes.
+	return increments.some((other) => other.shape.target === shape.target)
+		? undefined
+		: increments[0];
+}
+
+/** Whether a write is the purpose of its handler: it comes first, and has the whole input. Others may be optional. */
+function isMainWrite(write: RecordedStatement, { input }: HandlerRun): boolean {
+	if (write.transaction.statements.find(isWriteOfApp) !== write) return false;
+	const parameters = write.statement.values.map(String);
+	const fields = scalarsIn(input);
+	return fields.length > 0 && fields.every((value) => parameters.includes(String(value)));
+}
+
+/** Equal for runs that took the same path through their code. It ignores ids and amounts, but not states or a zero. */
+function behaviourOf({ write, run }: Guard): string {
+	const statesIn = (value: unknown) => scalarsIn(value).filter((one) => isState(one) || one === 0);
+	const { statements, actions } = write.transaction;
+	// The platform discards the result of a subscriber.
+	const result = run.kind !== 'subscriber' && run.end && 'result' in run.end && run.end.result;
+	return textOf([
+		run.name,
+		write.shape.text,
+		statements
+			.filter(({ shape }) => !shape.isPlatform)
+			.map(({ shape, statement }) => [shape.text, statesIn(statement.values)]),
+		actions.map(({ target, input }) => [target, statesIn(input)]),
+		[scalarsIn(result).length, statesIn(result)],
+	]);
+}
+
+function suspicionOf({ write, run, consequence }: Guard, passed: Guard): Suspicion {
+	const { site, committedMs } = write.transaction;
+	return {
+		check: 'ignored-condition',
+		name: `${run.name} ignores that a statement changed no row`,
+		summary: `Its ${write.shape.verb} changed no row of '${write.shape.target}'. ${run.name} continued exactly as it does after a change.`,
+		lines: [
+			{ role: 'no change', sites: [write.site, site], isOwn: true },
+			{ role: 'relies on it', sites: [consequence.site, site], isOwn: false },
+		],
+		remedy: 'Check the number of changed rows, and throw or return if it is 0.',
+		runs: [run, passed.run],
+		atMs: committedMs as number,
+	};
+}

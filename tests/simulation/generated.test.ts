@@ -12,7 +12,7 @@ import { Bank } from './generated/contracts.ts';
 
 const app = import.meta.resolve('./generated/app.ts');
 
-type Command = keyof typeof Bank.definition.commands | 'silence';
+type Command = keyof typeof Bank.definition.commands | keyof typeof Bank.definition.queries;
 
 interface Setup extends Omit<SimulateOptions, 'seed'> {
 	readonly workload?: WorkloadOptions;
@@ -91,6 +91,26 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 		[
 			['joinWithBonus'],
 			'warning: bank@1/joinWithBonus ignores that a statement changed no row',
+			'insert into members',
+		],
+		[
+			['closeWithFeeAgain'],
+			'warning: bank@1/closeWithFeeAgain counts the same change twice',
+			"set state = 'closed'",
+		],
+		[
+			['getCached', 'deposit'],
+			'warning: bank@1/getCached responds from a stale cache',
+			'select * from accounts',
+		],
+		[
+			['withdrawWithWrongCompensation'],
+			"warning: the compensation of 'join' in bank@1/withdrawWithWrongCompensation changes nothing",
+			'delete from members',
+		],
+		[
+			['applyBeforeRecord'],
+			'warning: bank on bank@1/applied seems to rely on the order',
 			'insert into members',
 		],
 		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
@@ -175,6 +195,47 @@ test('reporting that no row has changed, and creating rows on demand are no prob
 		workload: { calls: 120 },
 	});
 	assert.deepEqual(problemsOf(report), []);
+});
+
+test('a change of an unused column, a checked state and a cache that expires are no problems', async () => {
+	const commands: Command[] = ['depositIfKnown', 'closeWithFeeOnce', 'getCachedBriefly'];
+	for (const seed of [1, 2])
+		assert.deepEqual(problemsOf(await run(commands, seed, { workload: { calls: 120 } })), []);
+});
+
+test('calls are aimed at the moment between the read and the write of a job', async () => {
+	let found = 0;
+	for (const seed of [1, 2, 3, 4]) {
+		const { warnings } = await run(['chargeLater', 'deposit'], seed, { workload: { calls: 18 } });
+		if (warnings[0]?.name === 'suspected race in bank@1/chargeIfOpen') found++;
+	}
+	assert.ok(found >= 2, `in ${found} of 4 seeds`);
+});
+
+test('coverage keeps the steps of sagas whose journals have been deleted', async () => {
+	const { coverage, failures } = await simulate(app, { seed: 1, faults: 'none' }, async (world) => {
+		const bank = world.client(Bank);
+		await bank.open({ accountId: 'a' });
+		await bank.withdrawInSaga({ accountId: 'a', amount: 1 });
+		world.skipTime(400 * 86_400_000);
+		world.eventually(
+			'the journal is deleted',
+			() => world.rows('bank')`select * from flotilla_saga_steps`,
+		);
+	});
+	assert.deepEqual(failures, []);
+	assert.equal(coverage.find(({ name }) => name === 'bank@1/withdrawInSaga:take')?.count, 1);
+});
+
+test('a slow `eventually` reports its last result, although it is running again', async () => {
+	const { failures } = await simulate(
+		app,
+		{ seed: 1, faults: 'none', settleMs: 3_000 },
+		async (world) => {
+			world.eventually('none is left', () => world.sleep(2_000).then(() => ['one']));
+		},
+	);
+	assert.equal(failures[0]?.message, 'It is violated by:\none');
 });
 
 test('a crash at a rejected statement names its line instead of the frames of the engine', async () => {

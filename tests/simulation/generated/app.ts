@@ -36,12 +36,31 @@ async function take(t: Writer, id: string, amount: number, declined: Error): Pro
 	if (changes === 0) throw declined;
 }
 
+async function closeWithFee(t: Writer, id: string): Promise<void> {
+	await t.run`update accounts set state = 'closed' where id = ${id}`;
+	await add(t, id, -1);
+}
+
 const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 	const seen = new Set<string>();
 	const balanceOf = async (id: string): Promise<number> =>
 		(await read((t) => t.first(Account)`select * from accounts where id = ${id}`))?.balance ?? 0;
+	const accountOf = (id: string) =>
+		read((t) => t.first(Account)`select * from accounts where id = ${id}`);
+	const cache = new Map<string, { readonly id: string; readonly balance: number }>();
+	const cached = async (id: string, key: string) => {
+		const account = cache.get(key) ?? (await accountOf(id));
+		if (account !== undefined) cache.set(key, account);
+		return account ?? null;
+	};
 	return {
+		on: {
+			self: { applied: ({ memberId }, { t }) => t.run`delete from members where id = ${memberId}` },
+		},
 		queries: {
+			getCached: ({ accountId }) => cached(accountId, accountId),
+			getCachedBriefly: ({ accountId }) =>
+				cached(accountId, `${accountId} ${Math.floor(Date.now() / 600_000)}`),
 			silence: async function* (_, { signal }) {
 				await new Promise((resolve) => signal.addEventListener('abort', resolve));
 				yield* [];
@@ -108,6 +127,56 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					await t.run`insert into accounts values (${accountId}, 0, 'new') on conflict do nothing`;
 					await t.run`update accounts set state = 'open' where id = ${accountId} and state = 'new'`;
 					await add(t, accountId, amount);
+				}),
+			closeWithFeeAgain: ({ accountId }) => tx((t) => closeWithFee(t, accountId)),
+			closeWithFeeOnce: ({ accountId }) =>
+				tx(async (t) => {
+					if (
+						await t.first(
+							Account,
+						)`select * from accounts where id = ${accountId} and state = 'open'`
+					)
+						await closeWithFee(t, accountId);
+				}),
+			depositIfKnown: async ({ accountId, amount }, { errors }) => {
+				if ((await accountOf(accountId))?.id === undefined) throw errors.declined({ accountId });
+				await tx((t) => add(t, accountId, amount));
+			},
+			withdrawWithWrongCompensation: ({ accountId, amount }, { errors, commandId }) =>
+				saga(async (s) => {
+					await s.tx(
+						'join',
+						async (t) => void (await t.run`insert into members values (${commandId})`),
+						{
+							compensate: async (_, t) =>
+								void (await t.run`delete from members where id = ${accountId}`),
+						},
+					);
+					await s.tx('take', (t) => take(t, accountId, amount, errors.declined({ accountId })));
+				}),
+			chargeLater: (input) =>
+				tx(
+					(t) =>
+						void t.enqueue.self.chargeIfOpen(input, {
+							delayMs: 86_400_000,
+							jobKey: input.accountId,
+						}),
+				),
+			chargeIfOpen: async ({ accountId }) => {
+				const open = await read(
+					(t) =>
+						t.first(Account)`select * from accounts where id = ${accountId} and state = 'open'`,
+				);
+				if (open !== undefined) await tx((t) => add(t, accountId, -open.balance));
+			},
+			applyBeforeRecord: (_, { commandId: memberId }) =>
+				saga(async (s) => {
+					await s.tx('apply', (t) => t.emit.applied({ memberId }));
+					await s.sleep('review', 500);
+					await s.tx(
+						'record',
+						async (t) => void (await t.run`insert into members values (${memberId})`),
+					);
 				}),
 			openUnchecked: ({ accountId }) =>
 				tx(async (t) => void (await t.run`insert into accounts values (${accountId}, 0, 'open')`)),

@@ -13,7 +13,11 @@ const paying = { input: Amount, errors: { declined: ById }, auth: 'teller' };
 /** Most commands have one typical bug each. A test calls only some of them. */
 export const Bank = contract('bank', {
 	version: 1,
-	queries: { silence: { output: stream(Account), auth: 'teller' } },
+	queries: {
+		silence: { output: stream(Account), auth: 'teller' },
+		getCached: { ...byId, output: Account.nullable() },
+		getCachedBriefly: { ...byId, output: Account.nullable() },
+	},
 	commands: {
 		drawPrize: byId,
 		think: { auth: 'teller', timeoutMs: 60_000, idempotent: true },
@@ -29,6 +33,13 @@ export const Bank = contract('bank', {
 		joinWithBonus: byId,
 		depositAndOpen: paying,
 		openUnchecked: byId,
+		closeWithFeeAgain: byId,
+		closeWithFeeOnce: byId,
+		depositIfKnown: paying,
+		withdrawWithWrongCompensation: paying,
+		chargeLater: byId,
+		chargeIfOpen: { input: ById },
+		applyBeforeRecord: byId,
 		raiseBalance: paying,
 		withdrawDismissed: paying,
 		withdrawAfterCall: paying,
@@ -55,6 +66,7 @@ export const Bank = contract('bank', {
 	},
 	events: {
 		renamed: { data: Named, key: 'changeId' },
+		applied: { data: z.object({ memberId: z.string() }), key: 'memberId' },
 		stamped: { data: ById, key: 'accountId' },
 	},
 });

@@ -1,5 +1,6 @@
+import { assignedValue, conditionHas } from '../recording/assignments.ts';
 import { assignSameValue } from '../recording/bindings.ts';
-import { concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -28,14 +29,20 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 	const deliveries = transactions
 		.flatMap(deliveryOf)
 		.sort((left, right) => committedMs(left.transaction) - committedMs(right.transaction));
-	return [...Map.groupBy(deliveries, ({ run }) => run.service).values()].flatMap((own) =>
-		own.flatMap((early, index) =>
-			own
-				.slice(index + 1, index + DISTANCE_MAX)
-				.filter((late) => precedes(late.cause, early.cause))
-				.flatMap((late) => [...dropped(early, late), ...overwritten(early, late)]),
-		),
+	const byTrace = Map.groupBy(transactions, ({ run }) => run?.traceId);
+	const premature = deliveries.flatMap((one) =>
+		beforeOwnTrace(one, byTrace.get(one.run.traceId) ?? []),
 	);
+	const overtaking = [...Map.groupBy(deliveries, ({ run }) => run.service).values()].flatMap(
+		(own) =>
+			own.flatMap((early, index) =>
+				own
+					.slice(index + 1, index + DISTANCE_MAX)
+					.filter((late) => precedes(late.cause, early.cause))
+					.flatMap((late) => [...dropped(early, late), ...overwritten(early, late)]),
+			),
+	);
+	return [...overtaking, ...premature];
 }
 
 function deliveryOf(transaction: RecordedTransaction): Delivery[] {
@@ -66,12 +73,63 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 	});
 }
 
+/** It has found no row, or not the state, that the command or the saga behind it writes only afterwards. */
+function beforeOwnTrace(early: Delivery, trace: readonly RecordedTransaction[]): Suspicion[] {
+	const { transaction, run } = early;
+	if (hasEffect(transaction)) return [];
+	const later = trace
+		.filter(
+			(one) =>
+				one.service === run.service &&
+				committedMs(one) > committedMs(transaction) &&
+				deliveryOf(one).length === 0,
+		)
+		.flatMap(writesOf);
+	return transaction.statements
+		.filter((one) => foundNothing(one, early))
+		.flatMap((miss) => {
+			const write = later.find((one) => provides(one, miss));
+			const writer = write?.transaction.run;
+			if (write === undefined || writer === undefined) return [];
+			return {
+				check: 'event-order',
+				name: `${run.name} seems to rely on the order`,
+				summary: `${run.address} arrived before ${writer.name} had written '${write.shape.target}'. It found no matching row, and its change is lost.`,
+				lines: [
+					{ role: 'ran first', sites: [miss.site], isOwn: true },
+					{ role: 'ran second', sites: [write.site], isOwn: true },
+				],
+				remedy:
+					'Write the row before the call that causes it, or make the handlers work in either order.',
+				runs: [run, writer],
+				atMs: committedMs(write.transaction),
+			};
+		});
+}
+
+/** Whether a write creates the row, or sets the state, that a statement has looked for. */
+function provides(write: RecordedStatement, miss: RecordedStatement): boolean {
+	if (write.shape.verb === 'insert') return concernSameRows(miss, write);
+	const isExpected = (column: string): boolean => {
+		const state = assignedValue(write, column);
+		const isRequired = new RegExp(`\\b${column} ?(?:=|in\\b)`).test(miss.shape.condition);
+		return isRequired && typeof state === 'string' && conditionHas(miss, state);
+	};
+	return (
+		miss.shape.tables.includes(write.shape.target as string) &&
+		!concernOtherRows(write, miss) &&
+		write.shape.assigned.some(isExpected)
+	);
+}
+
 function foundNothing(statement: RecordedStatement, { transaction }: Delivery): boolean {
 	const { shape, rows, changes } = statement;
 	if (shape.isPlatform || !namesRows(statement)) return false;
 	if (shape.verb === 'select') return rows?.length === 0 && !hasEffect(transaction);
 	const isWrittenOtherwise = writesOf(transaction).some((one) => one.shape.target === shape.target);
-	return shape.verb !== 'insert' && changes === 0 && !isWrittenOtherwise;
+	// An insert that reads no other table can only have met a duplicate.
+	const hasSearched = shape.verb !== 'insert' || shape.tables.length > 1;
+	return hasSearched && changes === 0 && !isWrittenOtherwise;
 }
 
 /** Whether the late one has looked at a table that the early one has written, such as one of tombstones. */

@@ -10,6 +10,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isState, scalarsIn } from '../recording/values.ts';
+import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A committed write whose condition may have prevented it. */
@@ -58,7 +59,7 @@ function consequenceOf(
 		const waiting = run.cause?.kind === 'call' ? run.cause : undefined;
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
-	if (!isMainWrite(write, run)) return undefined;
+	if (!isMainWrite(write)) return undefined;
 	const increments = others.filter((other) => other.shape.incremented.length > 0);
 	if (shape.verb === 'update')
 		return shape.assigned.some(isChecked) ? (increments[0] ?? transaction.actions[0]) : undefined;
@@ -66,14 +67,6 @@ function consequenceOf(
 	return increments.some((other) => other.shape.target === shape.target)
 		? undefined
 		: increments[0];
-}
-
-/** Whether a write is the purpose of its handler: it comes first, and has the whole input. Others may be optional. */
-function isMainWrite(write: RecordedStatement, { input }: HandlerRun): boolean {
-	if (write.transaction.statements.find(isWriteOfApp) !== write) return false;
-	const parameters = write.statement.values.map(String);
-	const fields = scalarsIn(input);
-	return fields.length > 0 && fields.every((value) => parameters.includes(String(value)));
 }
 
 /** Equal for runs that took the same path through their code. It ignores ids and amounts, but not states or a zero. */

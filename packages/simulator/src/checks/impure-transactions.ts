@@ -22,7 +22,7 @@ export function impureTransactions({ transactions }: Recording): Suspicion[] {
 				{ role: 'opened', sites: [site], isOwn: true },
 				{ role: 'written', sites: [differing[1].site], isOwn: true },
 			],
-			remedy: 'Declare the variables that it changes inside the function.',
+			remedy: 'Declare the variables that it changes inside the function, or keep them in a table.',
 			runs: [run],
 			atMs: committedMs,
 		} satisfies Suspicion;

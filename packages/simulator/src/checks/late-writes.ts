@@ -1,7 +1,7 @@
 import { assignSameValue, bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
-import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
+import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -11,14 +11,7 @@ import type { Suspicion } from './suspicion.ts';
  * it since. Their decision is as old as a read in another transaction.
  */
 export function lateWrites({ transactions }: Recording): Suspicion[] {
-	const writes = transactions
-		.flatMap(writesOf)
-		.sort((left, right) => committedMs(left) - committedMs(right) || left.order - right.order);
-	const byTable = Map.groupBy(
-		writes,
-		({ transaction, shape }) => `${transaction.service} ${shape.target}`,
-	);
-	return [...byTable.values()].flatMap((ofTable) =>
+	return writesByTable(transactions).flatMap((ofTable) =>
 		ofTable.flatMap((write, index) => {
 			if (!isBlind(write)) return [];
 			const earlier = ofTable.slice(0, index).filter((other) => concernSameRows(write, other));
@@ -82,14 +75,10 @@ function suspicionOf(
 		],
 		remedy: 'Add the state that it expects to its `where`.',
 		runs,
-		atMs: committedMs(write),
+		atMs: write.transaction.committedMs as number,
 	};
 }
 
 function traceOf({ transaction }: RecordedStatement): string | undefined {
 	return transaction.run?.traceId;
-}
-
-function committedMs({ transaction }: RecordedStatement): number {
-	return transaction.committedMs as number;
 }

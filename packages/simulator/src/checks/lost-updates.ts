@@ -20,10 +20,10 @@ import type { Suspicion } from './suspicion.ts';
 interface Watch {
 	readonly read: RecordedStatement;
 	readonly command: HandlerRun;
-	/** Its result on the committed data, as JSON. */
-	readonly result: string;
-	/** The first statement of somebody else that has changed that result. */
-	change?: RecordedStatement;
+	/** Its result on the committed data. */
+	readonly result: readonly SqlRow[];
+	/** The statements of others that have changed that result, each with the new one. */
+	readonly changes: { readonly by: RecordedStatement; readonly result: readonly SqlRow[] }[];
 }
 
 /**
@@ -49,7 +49,7 @@ export class LostUpdates implements RecordingListener {
 		if (result === undefined) return;
 		const watches = getOrAdd(this.#watches, service, () => new Map());
 		const key = `${command.key} ${read.shape.text} ${textOf(read.statement.values)}`;
-		watches.set(key, { read, command, result });
+		watches.set(key, { read, command, result, changes: [] });
 		if (watches.size > limits.watchedReads) watches.delete(watches.keys().next().value as string);
 	}
 
@@ -70,28 +70,42 @@ export class LostUpdates implements RecordingListener {
 		const others = (own === undefined ? transactions : transactions.slice(0, place))
 			.flatMap(writesOf)
 			.filter(({ shape }) => read.shape.tables.includes(shape.target as string));
-		if (watch.change === undefined && others.length > 0 && this.#resultOf(read) !== watch.result) {
-			// In a commit that it shares, the command's own write may have made the difference.
-			const change = others.find((other) => concernSameRows(read, other));
-			if (change !== undefined || own === undefined)
-				watch.change = change ?? (others[0] as RecordedStatement);
-		}
+		if (others.length > 0) this.#noteChange(watch, others, own !== undefined);
 		if (own === undefined) return false;
 		const isSameAttempt = command.isSaga || outermostOf(own.run as HandlerRun) === command;
-		if (watch.change !== undefined && isSameAttempt && !isGuarded(own, read, watch.change)) {
-			this.suspicions.push(suspicionOf(watch, watch.change, own));
+		const change = relevantChangeOf(watch);
+		if (change !== undefined && isSameAttempt && !isGuarded(own, read, change)) {
+			this.suspicions.push(suspicionOf(watch, change, own));
 		}
 		return true;
 	}
 
-	#resultOf({ transaction, original }: RecordedStatement): string | undefined {
+	/** @param isShared Whether the command is part of the commit, so that its own write may have made the difference. */
+	#noteChange(watch: Watch, others: readonly RecordedStatement[], isShared: boolean): void {
+		const { read, changes } = watch;
+		if (relevantChangeOf(watch) !== undefined) return;
+		const result = this.#resultOf(read) ?? [];
+		if (textOf(result) === textOf((changes.at(-1) ?? watch).result)) return;
+		const by =
+			others.find((other) => concernSameRows(read, other)) ?? (isShared ? undefined : others[0]);
+		if (by !== undefined) changes.push({ by, result });
+	}
+
+	#resultOf({ transaction, original }: RecordedStatement): readonly SqlRow[] | undefined {
 		try {
-			return textOf(this.#rows(transaction.service, original));
+			return this.#rows(transaction.service, original);
 		} catch {
 			// It depends on its transaction, as a cursor does.
 			return undefined;
 		}
 	}
+}
+
+/** The first change of the rows, or of a column that the command has used so far. */
+function relevantChangeOf({ read, result, changes }: Watch): RecordedStatement | undefined {
+	const usedOf = (rows: readonly SqlRow[]) =>
+		textOf(rows.map((row) => read.used?.valuesOf(row) ?? row));
+	return changes.find((change) => usedOf(change.result) !== usedOf(result))?.by;
 }
 
 /** Whether a transaction checks again, before or while it writes, what a statement of another one has changed. */
@@ -132,6 +146,7 @@ function suspicionOf(
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${reader.name}`,
+		isWeak: other?.name !== own.run?.name && !writes.some((one) => concernSameRows(one, change)),
 		summary: `${reader.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
 		lines: [
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },

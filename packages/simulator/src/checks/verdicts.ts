@@ -2,14 +2,17 @@ import type { Failure } from '../kernel/assertions.ts';
 import { linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
+import { doubleCounts } from './double-counts.ts';
 import { droppedWrites } from './dropped-writes.ts';
 import { eventOrder } from './event-order.ts';
+import { idleCompensations } from './idle-compensations.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { partialEffects } from './partial-effects.ts';
 import { repeatedEffects } from './repeated-effects.ts';
+import { staleCaches } from './stale-caches.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 
@@ -28,9 +31,11 @@ export function suspicionsOf(
 ): readonly Suspicion[] {
 	const { recording, lostUpdates, sources } = parts;
 	return [
-		...lostUpdates.suspicions,
-		...(isComplete ? partialEffects(recording) : []),
+		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
+		...(isComplete ? [...partialEffects(recording), ...idleCompensations(recording)] : []),
 		...repeatedEffects(recording),
+		...doubleCounts(recording),
+		...staleCaches(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
 		...ignoredGuards(recording),

@@ -21,17 +21,22 @@ type Kind = CoverageItem['kind'];
 const STEP = /\.(?:step|tx)\(\s*(['"])((?:(?!\1).)+)\1/g;
 
 const journals = sql`
-	select operation, step, steps.state, is_undoable, count(*) as count
-	from flotilla_saga_steps steps join flotilla_sagas sagas on sagas.id = saga
-	group by operation, step, steps.state, is_undoable order by operation, step`;
+	select saga, operation, step, steps.state, is_undoable
+	from flotilla_saga_steps steps join flotilla_sagas sagas on sagas.id = saga order by operation, step`;
+
+type Rows = (service: string, statement: SqlStatement) => readonly SqlRow[];
 
 /** Counts what one run has reached, and knows what it has not. */
 export class Coverage {
 	readonly #items = new Map<string, { kind: Kind; name: string; count: number; hint?: string }>();
 	/** The services with sagas, and the operations whose code has been searched for steps. */
 	readonly #sagas = new Map<string, Set<string>>();
+	/** The latest row of each step of each saga. */
+	readonly #steps = new Map<string, SqlRow>();
+	readonly #rows: Rows;
 
-	constructor({ services }: App) {
+	constructor({ services }: App, rows: Rows) {
+		this.#rows = rows;
 		for (const { contract } of services) {
 			for (const { address, errors } of contract.operations.values()) {
 				this.#add('operation', address, 0);
@@ -60,30 +65,34 @@ export class Coverage {
 		this.#add('operation', address, 0).hint = hint;
 	}
 
-	/** Returns all items, at the end of a run. The journals say which steps have run. */
-	items(
-		rows: (service: string, statement: SqlStatement) => readonly SqlRow[],
-		states: Readonly<Record<string, number>>,
-	): readonly CoverageItem[] {
+	/** Notes which steps have run. Call it before time skips, because the journals of old sagas are deleted. */
+	readJournals(): void {
 		for (const service of this.#sagas.keys()) {
 			try {
-				for (const row of rows(service, journals)) this.#addStep(row);
+				for (const row of this.#rows(service, journals))
+					this.#steps.set(`${service} ${row.saga} ${row.step}`, row);
 			} catch {
-				// The run has ended while that database was down or damaged.
+				// That database is down or damaged.
 			}
 		}
+	}
+
+	/** Returns all items, at the end of a run. */
+	items(states: Readonly<Record<string, number>>): readonly CoverageItem[] {
+		this.readJournals();
+		for (const row of this.#steps.values()) this.#addStep(row);
 		for (const [name, { after }] of Object.entries(platformStates)) {
 			if (after !== undefined && after in states) this.#add('state', name, states[name] ?? 0);
 		}
 		return [...this.#items.values()];
 	}
 
-	#addStep({ operation, step, state, is_undoable: isCompensable, count }: SqlRow): void {
+	#addStep({ operation, step, state, is_undoable: isCompensable }: SqlRow): void {
 		const name = stepName(String(operation), String(step));
-		this.#add('step', name, Number(count));
+		this.#add('step', name, 1);
 		// Stored spelling
 		if (Number(isCompensable) === 1 || state === 'undone')
-			this.#add('compensation', name, state === 'undone' ? Number(count) : 0);
+			this.#add('compensation', name, Number(state === 'undone'));
 	}
 
 	#watched({ address, streaming }: Operation, handler: Handler): Handler {

@@ -39,6 +39,19 @@ export function concernSameRows(narrower: RecordedStatement, other: RecordedStat
 	return keys.every((key) => known.includes(key)) && agreeInColumns(narrower, other);
 }
 
+/** Whether two statements certainly concern different rows, because they select other values of one key. */
+export function concernOtherRows(one: RecordedStatement, other: RecordedStatement): boolean {
+	const [left = [], right = []] = [one, other].map((recorded) =>
+		(recorded.shape.verb === 'insert' ? keysOf(recorded) : columnKeysOf(recorded)).filter(
+			({ column }) => isKeyColumn(column) || (column === '' && one.shape === other.shape),
+		),
+	);
+	return [...Map.groupBy(left, ({ column }) => column)].some(([column, own]) => {
+		const others = right.filter((key) => key.column === column).map(({ value }) => String(value));
+		return others.length > 0 && !own.some(({ value }) => others.includes(String(value)));
+	});
+}
+
 /** Whether the parameters of a statement say anything about its rows. */
 export function namesRows(recorded: RecordedStatement): boolean {
 	return (

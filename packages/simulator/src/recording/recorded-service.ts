@@ -4,6 +4,7 @@ import { identityOf, type Operation } from 'flotilla/gateway';
 import { getOrAdd, mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
 import { type Members, RecordedHandles } from './recorded-handles.ts';
+import { type Open, recordedRead } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
 import { type Handler, withHandlers } from './with-handlers.ts';
 
@@ -69,7 +70,7 @@ class RecordedService {
 		const opening =
 			(open: unknown, withHandle: (t: Members) => Members) =>
 			(work: (t: Members) => unknown, options: unknown) => {
-				const begin = open as (work: (t: Members) => unknown, options: unknown) => unknown;
+				const begin = open as Open;
 				if (!recording.isOn) return begin(work, options);
 				const scope = { ...recording.scope, site: captureCallSite() };
 				return recording.within(scope, () => begin((t) => work(withHandle(t)), options));
@@ -77,7 +78,7 @@ class RecordedService {
 		return Object.assign(environment, {
 			call: this.#handles.clients(call as Members),
 			tx: opening(tx, (t) => this.#handles.transaction(t)),
-			read: opening(read, (t) => t),
+			read: opening(recordedRead(read as Open, recording), (t) => t),
 			saga: (work: (s: Members) => unknown) => {
 				const { operation } = (this.#process.currentContext() ?? {}) as { operation?: Operation };
 				if (operation !== undefined) this.#process.onSaga(operation, work);

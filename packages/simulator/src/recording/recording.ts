@@ -45,6 +45,8 @@ export class Recording {
 	activity = 0;
 	/** For a workload, whose runs are always recorded. Unlike a listener, it may take part in the run. */
 	onCommit: ((transaction: RecordedTransaction) => void) | undefined;
+	/** Also for a workload. Takes the finished `read` of a command, and returns a delay for its result in milliseconds. */
+	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
 	/** The subscribing services, by the address of the event. */
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */

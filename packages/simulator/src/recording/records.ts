@@ -2,6 +2,7 @@ import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
+import type { UsedColumns } from './used-columns.ts';
 
 /** One attempt of a handler, or of a step of a saga. Times are virtual milliseconds. */
 export interface HandlerRun {
@@ -93,6 +94,8 @@ export interface RecordedStatement {
 	/** When a server ran it; `atMs` is when the handler issued it. Absent for an embedded database. */
 	ranMs?: number;
 	rows?: readonly SqlRow[];
+	/** Absent if any column may matter to its handler. */
+	used?: UsedColumns | undefined;
 	/** Absent if its function has not waited for it, until it commits. */
 	changes?: number;
 	error?: unknown;
@@ -108,6 +111,22 @@ export function writesOf({ committedMs, statements }: RecordedTransaction): Reco
 	return statements.filter(
 		(one) => isWriteOfApp(one) && one.changes !== 0 && one.error === undefined,
 	);
+}
+
+/** The writes to each table, in the order of their commits. */
+export function writesByTable(
+	transactions: readonly RecordedTransaction[],
+): readonly (readonly RecordedStatement[])[] {
+	const committedMs = ({ transaction }: RecordedStatement) => transaction.committedMs as number;
+	const writes = transactions
+		.flatMap(writesOf)
+		.sort((left, right) => committedMs(left) - committedMs(right) || left.order - right.order);
+	return [
+		...Map.groupBy(
+			writes,
+			({ transaction, shape }) => `${transaction.service} ${shape.target}`,
+		).values(),
+	];
 }
 
 /** Whether a transaction has committed rows, events, jobs or signals. */
@@ -135,6 +154,11 @@ export function errorOf(ending: Ending | undefined): unknown {
 /** Whether a run has ended with a result or a declared error. */
 export function hasResponded({ end }: HandlerRun): boolean {
 	return end !== undefined && ('result' in end || isDeclaredError(end.error));
+}
+
+/** Whether a run has used neither its database nor another service. */
+export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
+	return transactions.length + actions.length === 0;
 }
 
 /** Whether an action enqueues a job without a delay. */

@@ -50,7 +50,7 @@ export class Observer {
 	constructor(parts: ObserverParts) {
 		this.#parts = parts;
 		this.recording = new Recording(parts.kernel);
-		this.coverage = new Coverage(parts.app);
+		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
 		if (parts.options.entries) this.recording.start(this.#lostUpdates);
 	}
@@ -77,6 +77,12 @@ export class Observer {
 		const result = check();
 		evaluation.isAsynchronous = result instanceof Promise;
 		return result;
+	}
+
+	/** Call it when the wall clocks skip ahead. */
+	skipped(ms: number): void {
+		this.coverage.readJournals();
+		this.recording.skips.add({ atMs: this.#parts.kernel.nowMs, ms });
 	}
 
 	/** Takes what is known about a failure at its moment. Only the first one counts. */
@@ -121,7 +127,7 @@ export class Observer {
 		states: Report['states'],
 	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'coverage'> {
 		const { recording } = this;
-		const { options, rows } = this.#parts;
+		const { options } = this.#parts;
 		const sources = new Sources(options.replacements);
 		const isComplete = given.every(({ kind }) => kind === 'eventually');
 		const suspicions = suspicionsOf(
@@ -152,7 +158,7 @@ export class Observer {
 			],
 			warnings: firstOfEach([...this.#warnings, ...found.filter(({ kind }) => kind === 'warning')]),
 			stories: options.entries ? stories() : {},
-			coverage: this.coverage.items(rows, states),
+			coverage: this.coverage.items(states),
 		};
 	}
 

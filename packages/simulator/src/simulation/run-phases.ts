@@ -164,7 +164,7 @@ export class RunPhases {
 			const pending = `it had not been decided ${this.#settleMs} ms after the scenario had ended`;
 			if (this.#done) return;
 			if (asked === undefined) this.fail('eventually', first, reasons.get(first) ?? '');
-			else this.fail('eventually', asked, this.#withLastRejection(pending));
+			else this.fail('eventually', asked, reasons.get(asked) ?? this.#withLastRejection(pending));
 		});
 		while (open.size > 0 && !this.#done) {
 			for (const [name, check] of open) {

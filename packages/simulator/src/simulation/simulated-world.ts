@@ -342,7 +342,7 @@ export class SimulatedWorld implements World {
 		if (!Number.isSafeInteger(ms) || ms < 0)
 			throw new TypeError(`Time can skip a whole number of milliseconds from 0, unlike ${ms}.`);
 		this.#kernel.skippedMs += ms;
-		this.#observer.recording.skips.add({ atMs: this.#kernel.nowMs, ms });
+		this.#observer.skipped(ms);
 		this.#kernel.note('world', 'time skipped', ms, () => `all wall clocks skip ${ms} ms ahead`);
 	}
 

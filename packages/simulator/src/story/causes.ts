@@ -1,8 +1,10 @@
 import type { Suspicion } from '../checks/suspicion.ts';
 import {
+	concernSameRows,
 	identifiersIn,
 	identifiersOf,
 	isKeyColumn,
+	namesRows,
 	parametersOf,
 } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -86,6 +88,7 @@ export function causesOf(
 		...runs,
 		...transactions.map(partOf),
 		...(suspect?.runs ?? []),
+		...transactions.flatMap((one) => history.writersSeenBy(one)).map(partOf),
 		...(stalled === undefined ? [] : [stalled.run]),
 		...[...platformWrites, ...writers].map(({ transaction }) => partOf(transaction)),
 	];
@@ -156,11 +159,14 @@ class History {
 			([, name = '', digits]) => (isKeyColumn(name) ? [digits] : []),
 		);
 		// Plain words and numbers of a sentence may be values by chance.
-		return [...this.#counts.keys()].filter((id) =>
+		const named = [...this.#counts.keys()].filter((id) =>
 			/^\d{1,4}$/.test(id)
 				? keys.includes(id)
 				: isQuoted(id) || (words.has(id) && /[\d-]/.test(id)),
 		);
+		// Other rows may have the same email address or title.
+		const ids = [...message.matchAll(/(?:\bid|_id|Id)"?: ?['"]?([^'",\s}]+)/g)].map(([, id]) => id);
+		return named.some((id) => ids.includes(id)) ? named.filter((id) => ids.includes(id)) : named;
 	}
 
 	/** Leaves out identifiers that nothing has written, and those that many rows share, such as a status or a tenant. */
@@ -180,6 +186,28 @@ class History {
 		const transactions = [...new Set(scored.map(({ write }) => write.transaction))];
 		const last = transactions.slice(0, count);
 		return scored.map(({ write }) => write).filter(({ transaction }) => last.includes(transaction));
+	}
+
+	/** The transactions that have last written each column of the single rows that a transaction has read. */
+	writersSeenBy({ service, statements }: RecordedTransaction): readonly RecordedTransaction[] {
+		const reads = statements.filter(
+			(one) => one.shape.verb === 'select' && one.rows?.length === 1 && namesRows(one),
+		);
+		return reads.flatMap((read) => {
+			const earlier = this.#writes.filter(
+				(write) =>
+					write.transaction.service === service &&
+					write.order < read.order &&
+					write.changes !== 0 &&
+					concernSameRows(read, write),
+			);
+			const byColumn = new Map(
+				earlier.flatMap(({ shape, transaction }) =>
+					shape.assigned.map((column) => [column, transaction] as const),
+				),
+			);
+			return [...byColumn.values()];
+		});
 	}
 
 	concerns({ traceId }: HandlerRun, subject: Subject): boolean {

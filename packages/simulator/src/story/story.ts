@@ -193,7 +193,7 @@ class StepWriter {
 		return {
 			kind: 'start',
 			atMs: startMs,
-			order: -1,
+			order: run.kind === 'step' ? -1 : -2,
 			machine,
 			traceId,
 			text: cut(`${run.isSaga ? 'saga ' : ''}${name} ${textOf(input)}`.trim() + by),
@@ -303,7 +303,8 @@ function isSilent({ kind }: HandlerRun, end: Ending): boolean {
 
 function resultOf(recorded: RecordedStatement, updated: ReadonlySet<string>): string | undefined {
 	const { original, shape, rows: all = [], changes, error } = recorded;
-	const rows = original.isRaw ? all.map((row) => withColumnsFirst(row, updated)) : all;
+	const hasAllColumns = original.isRaw || shape.text.includes('*');
+	const rows = hasAllColumns ? all.map((row) => withColumnsFirst(row, updated)) : all;
 	if (error !== undefined) return cut(messageOf(error));
 	if (rows.length > 0) return cut(textOf(rows.length === 1 ? rows[0] : rows));
 	if (shape.target === undefined) return 'no rows';

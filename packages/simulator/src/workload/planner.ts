@@ -3,7 +3,7 @@ import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
 import { canBeAbout, type Generated, Inputs } from './inputs.ts';
 import { type Entity, Memory, type Scalar } from './memory.ts';
-import { deletes } from './names.ts';
+import { deletes, isKey } from './names.ts';
 import { Principals, registersUsers } from './principals.ts';
 import { shortNameOf, type Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -22,6 +22,8 @@ export interface Plan extends PlannedCall {
 const INPUT_ATTEMPTS = 20;
 /** Deleting always succeeds, and ends all other calls about the data. */
 const DELETE_SHARE = 0.25;
+/** On average. */
+const OTHER_RIVALS = 1.5;
 const FOCUS_WEIGHT = 5;
 /** About the weight of a command after ten successes. */
 const STOP_WEIGHT = 0.7;
@@ -67,13 +69,7 @@ export class Planner {
 
 	/** Chooses a command that can be about an entity; `undefined` if there is none, or all are well tested. */
 	targetAbout(entity: Entity): Target | undefined {
-		const mayDelete = this.#choices.chance(DELETE_SHARE);
-		const commands = [...this.#weights.keys()].filter(
-			({ operation }) =>
-				operation.kind === 'command' &&
-				(mayDelete || !deletes(operation)) &&
-				canBeAbout(operation, entity),
-		);
+		const commands = this.#commandsAbout(entity);
 		const weight = commands.reduce((sum, one) => sum + this.#weighted(one)[1], 0);
 		if (!this.#choices.chance(weight / (weight + STOP_WEIGHT))) return undefined;
 		const address = this.#choices.learned(
@@ -81,6 +77,23 @@ export class Planner {
 			commands.map((one) => [one.operation.address, this.#weighted(one)[1]]),
 		);
 		return commands.find(({ operation }) => operation.address === address);
+	}
+
+	/** Makes calls about a known entity that has one of some ids: of the command at `address` if possible, and of others. */
+	rivalsAbout(ids: ReadonlySet<string>, address: string): readonly Plan[] {
+		const keysOf = ({ fields }: Entity) =>
+			new Map([...fields].filter(([name, value]) => isKey(name) && ids.has(String(value))));
+		const entities = this.#memory.entities.filter((one) => keysOf(one).size > 0);
+		if (entities.length === 0) return [];
+		const entity = this.#choices.recent(entities);
+		const commands = this.#commandsAbout({ ...entity, fields: keysOf(entity) });
+		return commands
+			.filter(
+				({ operation }) =>
+					operation.address === address || this.#choices.chance(OTHER_RIVALS / commands.length),
+			)
+			.flatMap((target) => this.plan(target, entity) ?? [])
+			.map((plan) => ({ ...plan, learn: () => {} }));
 	}
 
 	/** Makes a call with a valid input; `undefined` if it finds none. */
@@ -162,6 +175,16 @@ export class Planner {
 		}
 		if (registersUsers(operation)) this.#principals.registered(entity);
 		return entity;
+	}
+
+	#commandsAbout(entity: Entity): readonly Target[] {
+		const mayDelete = this.#choices.chance(DELETE_SHARE);
+		return [...this.#weights.keys()].filter(
+			({ operation }) =>
+				operation.kind === 'command' &&
+				(mayDelete || !deletes(operation)) &&
+				canBeAbout(operation, entity),
+		);
 	}
 
 	#callerOf({ operation }: Target, tenant: string | undefined, generated: Generated | undefined) {

@@ -20,7 +20,7 @@ interface TrafficParts {
 /** Concurrent users. They race for the same data, follow up on their results at once, and repeat their keys. */
 export class Traffic {
 	readonly #parts: TrafficParts;
-	#inFlight: Promise<unknown>[] = [];
+	readonly #inFlight: Promise<unknown>[] = [];
 	#calls = 0;
 
 	constructor(parts: TrafficParts) {
@@ -46,8 +46,19 @@ export class Traffic {
 			}
 		};
 		await Promise.all(Array.from({ length: USERS }, user));
-		await Promise.all(this.#inFlight);
-		this.#inFlight = [];
+		await this.ended();
+	}
+
+	/** Sends calls besides those of the users. */
+	add(plans: readonly Plan[]): void {
+		const { planner, callers } = this.#parts;
+		const send = async (plan: Plan) => planner.ended(plan, await callers.send(plan, false));
+		this.#inFlight.push(...plans.map(send));
+	}
+
+	/** Waits until no call is in flight. */
+	async ended(): Promise<void> {
+		while (this.#inFlight.length > 0) await Promise.all(this.#inFlight.splice(0));
 	}
 
 	/** Calls an operation, and often another command about its result. */

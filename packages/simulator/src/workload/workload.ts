@@ -1,5 +1,8 @@
+import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { AimedRaces } from './aimed-races.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
+import { callsOfCachedQueries } from './cached-queries.ts';
 import { Callers } from './callers.ts';
 import { Choices } from './choices.ts';
 import { Planner } from './planner.ts';
@@ -29,6 +32,7 @@ export class Workload {
 	readonly #targets: readonly Target[];
 	readonly #callers: Callers;
 	readonly #traffic: Traffic;
+	readonly #races: AimedRaces;
 	readonly #calls: number;
 
 	/** @throws {TypeError} An option is invalid. */
@@ -41,19 +45,22 @@ export class Workload {
 		this.#callers = new Callers(host);
 		const planner = new Planner(host, choices, this.#targets, options);
 		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
+		this.#races = new AimedRaces(planner, this.#traffic);
 		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
 	}
 
 	async run(): Promise<void> {
-		const { world } = this.#host;
+		const { world, recording } = this.#host;
+		recording.onRead = (run, snapshot) => this.#races.read(run, snapshot);
 		this.#hintAtOthers();
 		await this.#explore();
 		for (let round = 1; round <= ROUNDS; round++) {
-			await this.#traffic.run(Math.ceil(this.#calls / ROUNDS));
+			await this.#races.during(() => this.#traffic.run(Math.ceil(this.#calls / ROUNDS)));
 			this.#host.progressed();
 			if (round < ROUNDS) this.#passTime(await this.#drain());
 		}
+		await this.#revisitCaches();
 		await this.#runOutTimers();
 		world.faults.heal();
 		this.#callers.checkEffects();
@@ -86,6 +93,16 @@ export class Workload {
 		this.#host.world.skipTime(Math.max(0, Math.round(ms)));
 	}
 
+	async #revisitCaches(): Promise<void> {
+		const { world, recording } = this.#host;
+		const calls = callsOfCachedQueries(recording, this.#targets);
+		if (calls.length === 0) return;
+		world.skipTime(STALE_MIN_MS);
+		// Concurrent calls spread over the instances.
+		for (const call of calls)
+			await Promise.all([call, call].map((one) => this.#callers.send(one, false)));
+	}
+
 	async #runOutTimers(): Promise<void> {
 		let { timersMs, schedulesMs } = await this.#drain();
 		for (let skips = 0; skips < LAST_SKIPS; skips++) {
@@ -94,8 +111,13 @@ export class Workload {
 			const ms = Math.max(leastMs, ...timersMs.map((atMs) => atMs - Date.now()));
 			if (ms <= 0) return;
 			this.#host.world.skipTime(ms);
-			({ timersMs, schedulesMs } = await this.#drain());
+			({ timersMs, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
 		}
+	}
+
+	async #drainWithRaces(): Promise<Backlog> {
+		const draining = this.#drain();
+		return (await this.#races.during(() => draining)) ? this.#drain() : draining;
 	}
 
 	/** Waits until no work is due. After the faults, it fails the run if the backlog stays the same for `settleMs`. */

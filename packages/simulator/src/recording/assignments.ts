@@ -1,0 +1,43 @@
+import { bindingsOf } from './bindings.ts';
+import type { RecordedStatement } from './records.ts';
+
+const CONSTANTS: Readonly<Record<string, boolean | null>> = {
+	true: true,
+	false: false,
+	null: null,
+};
+
+/**
+ * Returns the value that a statement sets a column to, whether it is a parameter or a literal; `undefined` for an expression.
+ *
+ * @param column One of `shape.assigned`.
+ */
+export function assignedValue(
+	{ statement }: Pick<RecordedStatement, 'statement'>,
+	column: string,
+): unknown {
+	const bound = bindingsOf(statement).findLast(
+		(use) => use.role !== 'selecting' && use.column.toLowerCase() === column,
+	);
+	if (bound !== undefined) return bound.value;
+	const [assignments = ''] = statement.strings.join('?').split(/\bwhere\b/i, 1);
+	const literal = new RegExp(
+		`\\b${column}"?\\s*=\\s*(?:'([^']*)'|(true|false|null|\\d+))\\s*(?:,|$)`,
+		'i',
+	);
+	const [, text, word] = literal.exec(assignments) ?? [];
+	if (word === undefined) return text;
+	return /\d/.test(word) ? Number(word) : CONSTANTS[word.toLowerCase()];
+}
+
+/** Whether the condition of a statement has a string, as a parameter or a literal. */
+export function conditionHas(
+	{ statement }: Pick<RecordedStatement, 'statement'>,
+	text: string,
+): boolean {
+	const [, ...conditions] = statement.strings.join('?').split(/\bwhere\b/i);
+	return (
+		conditions.some((condition) => condition.includes(`'${text}'`)) ||
+		bindingsOf(statement).some(({ role, value }) => role === 'selecting' && value === text)
+	);
+}

@@ -1,0 +1,50 @@
+import type { Members } from './recorded-handles.ts';
+import type { Recording } from './recording.ts';
+import type { RecordedTransaction } from './records.ts';
+import { UsedColumns } from './used-columns.ts';
+
+export type Open = (work: (t: Members) => unknown, options: unknown) => Promise<unknown>;
+type ReadingTag = (schema: unknown) => (...template: readonly unknown[]) => Promise<unknown>;
+
+/** Wraps `read`, so that a workload can delay it in a command, and learns which columns that command uses. */
+export function recordedRead(read: Open, recording: Recording): Open {
+	return (work, options) => {
+		const { onRead, scope } = recording;
+		const { run } = scope;
+		// A transaction may wait for nothing but its statements.
+		if (!onRead || run?.kind !== 'command' || run.isSaga || scope.transaction)
+			return read(work, options);
+		let snapshot: RecordedTransaction | undefined;
+		const watched = (t: Members): unknown => {
+			snapshot = recording.scope.transaction;
+			return work(snapshot === undefined ? t : withUsedColumns(t, snapshot));
+		};
+		return read(watched, options).then((result) => {
+			const delayMs = snapshot === undefined ? 0 : onRead(run, snapshot);
+			return delayMs === 0
+				? result
+				: new Promise((resolve) => setTimeout(resolve, delayMs, result));
+		});
+	};
+}
+
+/** Changes the handle itself, because query libraries recognise it by identity. */
+function withUsedColumns(t: Members, snapshot: RecordedTransaction): Members {
+	const watching =
+		(tag: unknown): ReadingTag =>
+		(schema) =>
+		(...template) => {
+			const count = snapshot.statements.length;
+			const decoding = (tag as ReadingTag)(schema)(...template);
+			const statement = snapshot.statements[count];
+			if (statement === undefined) return decoding;
+			decoding.then(
+				(decoded) => {
+					statement.used = UsedColumns.watch(decoded);
+				},
+				() => {},
+			);
+			return decoding;
+		};
+	return Object.assign(t, { one: watching(t.one), first: watching(t.first), all: watching(t.all) });
+}

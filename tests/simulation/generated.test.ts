@@ -190,8 +190,8 @@ test('comparing with the old value, keeping a maximum, and writing by chance are
 	for (const seed of [1, 2]) assert.deepEqual(problemsOf(await run(commands, seed, setup)), []);
 });
 
-test('reporting that no row has changed, and creating rows on demand are no problems', async () => {
-	const report = await run(['withdrawAndReport', 'depositAndOpen'], 1, {
+test('using the number of changed rows, and creating rows on demand are no problems', async () => {
+	const report = await run(['withdrawAndReport', 'joinWithBonusOnce', 'depositAndOpen'], 1, {
 		workload: { calls: 120 },
 	});
 	assert.deepEqual(problemsOf(report), []);
@@ -206,8 +206,8 @@ test('a change of an unused column, a checked state and a cache that expires are
 test('calls are aimed at the moment between the read and the write of a job', async () => {
 	let found = 0;
 	for (const seed of [1, 2, 3, 4]) {
-		const { warnings } = await run(['chargeLater', 'deposit'], seed, { workload: { calls: 18 } });
-		if (warnings[0]?.name === 'suspected race in bank@1/chargeIfOpen') found++;
+		const { warnings } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
+		if (warnings[0]?.name === 'suspected race in bank@1/reportIfFunded') found++;
 	}
 	assert.ok(found >= 2, `in ${found} of 4 seeds`);
 });

@@ -60,7 +60,7 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 		queries: {
 			getCached: ({ accountId }) => cached(accountId, accountId),
 			getCachedBriefly: ({ accountId }) =>
-				cached(accountId, `${accountId} ${Math.floor(Date.now() / 600_000)}`),
+				cached(accountId, `${accountId} ${Math.floor(Date.now() / 86_400_000)}`),
 			silence: async function* (_, { signal }) {
 				await new Promise((resolve) => signal.addEventListener('abort', resolve));
 				yield* [];
@@ -121,6 +121,12 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					await t.run`insert into members values (${accountId}) on conflict do nothing`;
 					await add(t, accountId, 5);
 				}),
+			joinWithBonusOnce: ({ accountId }) =>
+				tx(async (t) => {
+					const { changes } =
+						await t.run`insert into members values (${accountId}) on conflict do nothing`;
+					await add(t, accountId, changes === 0 ? 1 : 5);
+				}),
 			depositAndOpen: ({ accountId, amount }) =>
 				tx(async (t) => {
 					await t.run`insert into members values (${accountId}) on conflict do nothing`;
@@ -154,20 +160,22 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					);
 					await s.tx('take', (t) => take(t, accountId, amount, errors.declined({ accountId })));
 				}),
-			chargeLater: (input) =>
+			reportLater: (input) =>
 				tx(
 					(t) =>
-						void t.enqueue.self.chargeIfOpen(input, {
+						void t.enqueue.self.reportIfFunded(input, {
 							delayMs: 86_400_000,
 							jobKey: input.accountId,
 						}),
 				),
-			chargeIfOpen: async ({ accountId }) => {
+			reportIfFunded: async ({ accountId }) => {
+				// By then no user is calling any more.
+				await new Promise((resolve) => setTimeout(resolve, 3_000));
 				const open = await read(
 					(t) =>
 						t.first(Account)`select * from accounts where id = ${accountId} and state = 'open'`,
 				);
-				if (open !== undefined) await tx((t) => add(t, accountId, -open.balance));
+				if (open?.balance) await tx((t) => void t.enqueue.audit.note({ accountId }));
 			},
 			applyBeforeRecord: (_, { commandId: memberId }) =>
 				saga(async (s) => {

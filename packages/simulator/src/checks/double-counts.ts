@@ -1,4 +1,4 @@
-import { assignedValue } from '../recording/assignments.ts';
+import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -8,35 +8,36 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
+import { countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** These columns are meant to count every write. */
-const COUNTS_WRITES =
-	/(?:^|_)(?:version|revision|seq|attempt|(?:re)?tries|edit|update|change|hit|view|visit|login|request|call)/;
-
 /** Such as `set n = n + ?`. With two amounts or a function, a repetition may change nothing. */
 const ONE_AMOUNT = /= ?[\w.]+ ?[-+] ?[\w.?$]+(?:,| where | returning |$)/;
+const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
 export function doubleCounts({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((again, index) => {
-			const count = isTransition(again) ? countOf(again) : undefined;
-			if (count === undefined) return [];
+			const counts = isTransition(again) ? countsOf(again) : [];
+			if (counts.length === 0) return [];
 			const first = writes.slice(0, index).findLast((other) => mayAffect(other, again));
 			if (first === undefined || !setSameState(first, again)) return [];
-			const isRepeated = textOf(countOf(first)?.statement) === textOf(count.statement);
-			return isRepeated ? suspicionOf(first, again, count) : [];
+			const earlier = countsOf(first).map(({ statement }) => textOf(statement));
+			const count = counts.find(({ statement }) => earlier.includes(textOf(statement)));
+			return count === undefined ? [] : suspicionOf(first, again, count);
 		}),
 	);
 }
 
-/** A write with a condition on the state has checked that it makes a difference. */
+/** A write with a condition on the state has checked that it makes a difference, unless that admits the new state. */
 function isTransition(write: RecordedStatement): boolean {
-	const { assigned, incremented, condition } = write.shape;
-	if (assigned.some((column) => mentions(condition, column))) return false;
-	if (incremented.some((column) => !COUNTS_WRITES.test(column))) return false;
+	const { assigned, condition } = write.shape;
+	const isChecked = (column: string): boolean =>
+		mentions(condition, column) && !conditionHas(write, String(assignedValue(write, column)));
+	if (assigned.some(isChecked)) return false;
+	if (countersOf(write).length > 0) return false;
 	return stateColumnsOf(write).length > 0 && namesRows(write) && isMainWrite(write);
 }
 
@@ -45,18 +46,24 @@ function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
 		(column) =>
 			!shape.incremented.includes(column) &&
 			!isTimeOfChange(column) &&
-			!/_at(?:_ms)?$/.test(column),
+			!/^last|_at(?:_ms)?$/.test(column),
 	);
 }
 
-/** The increment that accompanies a write. Two in one table may cancel each other out. */
-function countOf(write: RecordedStatement): RecordedStatement | undefined {
-	const counts = writesOf(write.transaction).filter(({ shape }) =>
-		shape.incremented.some((column) => !COUNTS_WRITES.test(column)),
-	);
-	return counts.find(
+/** The increments that accompany a write, also in a subscriber or a job. Two in one table may cancel each other out. */
+function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
+	const { transaction } = write;
+	const caused = transaction.actions
+		.flatMap(({ effects }) => effects)
+		.flatMap((run) => run.transactions);
+	const counts = [transaction, ...caused]
+		.flatMap(writesOf)
+		.filter((one) => countersOf(one).length > 0);
+	// An upsert often only keeps the latest of many things whose amounts add up.
+	const amount = write.shape.verb === 'insert' ? BY_ONE : ONE_AMOUNT;
+	return counts.filter(
 		({ shape, statement }) =>
-			ONE_AMOUNT.test(shape.text) &&
+			amount.test(shape.text) &&
 			!statement.values.includes(0) &&
 			counts.filter((other) => other.shape.target === shape.target).length === 1,
 	);
@@ -70,10 +77,7 @@ function mayAffect(other: RecordedStatement, write: RecordedStatement): boolean 
 }
 
 function setSameState(first: RecordedStatement, again: RecordedStatement): boolean {
-	const isSame = (column: string): boolean => {
-		const value = assignedValue(again, column);
-		return value !== undefined && value === assignedValue(first, column);
-	};
+	const isSame = (column: string): boolean => assignSameValue(first, again, column);
 	// An upsert that does not name its columns.
 	const isEqual =
 		again.shape.verb === 'insert' && textOf(first.statement) === textOf(again.statement);
@@ -87,14 +91,15 @@ function suspicionOf(
 ): Suspicion {
 	const { site, committedMs } = again.transaction;
 	const run = again.transaction.run as HandlerRun;
+	const counter = count.transaction.run;
 	return {
 		check: 'repeated-effect',
 		name: `${run.name} counts the same change twice`,
-		summary: `${run.name} gave a row of '${again.shape.target}' the state that it already had, and changed '${count.shape.target}.${count.shape.incremented[0]}' for it a second time.`,
+		summary: `${run.name} gave a row of '${again.shape.target}' the state that it already had, and ${counter === run ? '' : `${counter?.name} `}changed '${count.shape.target}.${countersOf(count)[0]}' for it a second time.`,
 		lines: [
 			{ role: 'set', sites: [first.site, first.transaction.site], isOwn: false },
 			{ role: 'set again', sites: [again.site, site], isOwn: true },
-			{ role: 'counted again', sites: [count.site, site], isOwn: true },
+			{ role: 'counted again', sites: [count.site, count.transaction.site], isOwn: true },
 		],
 		remedy: 'Check the state in the same transaction, and count only if it changes.',
 		runs: [run, first.transaction.run].filter((one) => one !== undefined),

@@ -1,5 +1,4 @@
-import { assignedValue, conditionHas } from '../recording/assignments.ts';
-import { assignSameValue } from '../recording/bindings.ts';
+import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -109,7 +108,8 @@ function beforeOwnTrace(early: Delivery, trace: readonly RecordedTransaction[]):
 
 /** Whether a write creates the row, or sets the state, that a statement has looked for. */
 function provides(write: RecordedStatement, miss: RecordedStatement): boolean {
-	if (write.shape.verb === 'insert') return concernSameRows(miss, write);
+	if (write.shape.verb === 'insert')
+		return concernSameRows(miss, write) && !includesChange(write, miss);
 	const isExpected = (column: string): boolean => {
 		const state = assignedValue(write, column);
 		const isRequired = new RegExp(`\\b${column} ?(?:=|in\\b)`).test(miss.shape.condition);
@@ -120,6 +120,15 @@ function provides(write: RecordedStatement, miss: RecordedStatement): boolean {
 		!concernOtherRows(write, miss) &&
 		write.shape.assigned.some(isExpected)
 	);
+}
+
+/** Whether an insert has the values that an update would have set, so that nothing is lost. */
+function includesChange({ statement }: RecordedStatement, update: RecordedStatement): boolean {
+	const values = update.shape.assigned.map((column) => assignedValue(update, column));
+	const isInserted = (value: unknown): boolean =>
+		statement.values.some((one) => one === value) ||
+		statement.strings.some((text) => text.includes(`'${value}'`));
+	return values.length > 0 && values.every(isInserted);
 }
 
 function foundNothing(statement: RecordedStatement, { transaction }: Delivery): boolean {
@@ -151,7 +160,7 @@ function overwritten(early: Delivery, late: Delivery): Suspicion[] {
 		const columns = newer.shape.assigned;
 		const column = assigned
 			.filter((one) => columns.includes(one) && !incremented.includes(one) && !isTimeOfChange(one))
-			.find((one) => !assignSameValue(older.statement, newer.statement, one));
+			.find((one) => !assignSameValue(older, newer, one));
 		if (column === undefined || columns.some((one) => mentions(condition, one))) return [];
 		const outcome = `The older one has overwritten '${older.shape.target}.${column}'.`;
 		return [suspicionOf([early, newer], [late, older], outcome)];

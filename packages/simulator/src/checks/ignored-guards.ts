@@ -9,7 +9,8 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isState, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -33,10 +34,24 @@ export function ignoredGuards({ transactions }: Recording): Suspicion[] {
 			const earlier = passed.findLast(
 				({ write }) => concernSameRows(failed.write, write) && write.order < failed.write.order,
 			);
-			if (earlier !== undefined) return suspicionOf(failed, earlier);
+			if (earlier !== undefined && !reactsByAmount(failed, earlier))
+				return suspicionOf(failed, earlier);
 		}
 		return [];
 	});
+}
+
+/** Whether equal inputs have led to other numbers, as `changes === 0 ? 100 : 50` does. */
+function reactsByAmount(failed: Guard, passed: Guard): boolean {
+	const amountsOf = ({ consequence }: Guard): string =>
+		textOf(
+			scalarsIn(
+				'statement' in consequence ? consequence.statement.values : consequence.input,
+			).filter(isQuantity),
+		);
+	return (
+		textOf(failed.run.input) === textOf(passed.run.input) && amountsOf(failed) !== amountsOf(passed)
+	);
 }
 
 function guardsOf({ run, committedMs, statements }: RecordedTransaction): Guard[] {
@@ -56,11 +71,13 @@ function consequenceOf(
 	const isChecked = (column: string): boolean => mentions(shape.condition, column);
 	// Such as `stock = stock - 1 where stock > 0`, or the check of a version.
 	if (shape.verb === 'update' && shape.incremented.some(isChecked)) {
-		const waiting = run.cause?.kind === 'call' ? run.cause : undefined;
+		// `unread = unread - 1 where unread > 0` may be meant to do nothing, but hardly in the step of a saga.
+		const isOptional = /> ?0\b/.test(shape.condition) && run.cause?.run.kind !== 'step';
+		const waiting = run.cause?.kind === 'call' && !isOptional ? run.cause : undefined;
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
 	if (!isMainWrite(write)) return undefined;
-	const increments = others.filter((other) => other.shape.incremented.length > 0);
+	const increments = others.filter((other) => countersOf(other).length > 0);
 	if (shape.verb === 'update')
 		return shape.assigned.some(isChecked) ? (increments[0] ?? transaction.actions[0]) : undefined;
 	// An insert may only create the row that the next statement changes.

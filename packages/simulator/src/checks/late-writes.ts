@@ -1,4 +1,5 @@
-import { assignSameValue, bindingsOf } from '../recording/bindings.ts';
+import { assignSameValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
@@ -44,7 +45,7 @@ function isOverwritten(other: RecordedStatement, write: RecordedStatement): bool
 			change.assigned.includes(column) &&
 			// Every write sets the time and the author of the last change.
 			!isTimeOfChange(column.replace(/_?by.*/, '')) &&
-			!assignSameValue(other.statement, write.statement, column),
+			!assignSameValue(other, write, column),
 	);
 }
 

@@ -146,7 +146,11 @@ function suspicionOf(
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${reader.name}`,
-		isWeak: other?.name !== own.run?.name && !writes.some((one) => concernSameRows(one, change)),
+		isWeak:
+			other?.name !== own.run?.name &&
+			!writes.some((one) =>
+				one.shape.assigned.some((column) => change.shape.assigned.includes(column)),
+			),
 		summary: `${reader.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
 		lines: [
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },

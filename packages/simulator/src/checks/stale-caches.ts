@@ -10,8 +10,8 @@ import {
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** Most caches that expire do so sooner. */
-export const STALE_MIN_MS = 3_600_000;
+/** More than a day: most caches that expire do so sooner. */
+export const STALE_MIN_MS: number = 25 * 3_600_000;
 
 /** Finds queries that repeat an earlier response without reading, long after somebody has changed its row. */
 export function staleCaches({ runs, transactions, skips }: Recording): Suspicion[] {
@@ -91,7 +91,7 @@ function suspicionOf(
 	return {
 		check: 'stale-cache',
 		name: `${hit.name} responds from a stale cache`,
-		summary: `${hit.name} repeated a response on ${hit.machine} without reading, an hour or more after ${change.transaction.machine} had changed its row of '${change.shape.target}'.`,
+		summary: `${hit.name} repeated a response on ${hit.machine} without reading, more than a day after ${change.transaction.machine} had changed its row of '${change.shape.target}'.`,
 		lines: [
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },

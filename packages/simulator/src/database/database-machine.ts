@@ -37,8 +37,8 @@ export interface DatabaseMachineOptions {
 	/** The service that owns the database. */
 	readonly service: string;
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
-	/** Called when the machine runs a statement of a client. */
-	readonly onStatement: (statement: SqlStatement) => void;
+	/** Called when the machine has run a statement of a client; without `changes` if it has failed. */
+	readonly onStatement: (statement: SqlStatement, changes?: number) => void;
 }
 
 /** A statement of a transaction that has committed. */
@@ -378,14 +378,15 @@ export class DatabaseMachine {
 			session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
 			return;
 		}
-		this.#options.onStatement(statement);
 		let result: SqlResult;
 		try {
 			result = open.execute(statement);
 		} catch (error) {
+			this.#options.onStatement(statement);
 			this.#fail(session, error);
 			return;
 		}
+		this.#options.onStatement(statement, result.changes);
 		session.executed.push({ statement, changes: result.changes });
 		if (open.holdsLock) this.#holder = session;
 		const rows = JSON.stringify(result.rows);

@@ -16,18 +16,31 @@ export function assignedValue(
 	{ statement }: Pick<RecordedStatement, 'statement'>,
 	column: string,
 ): unknown {
+	const [assignments = ''] = statement.strings
+		.join('?')
+		.replaceAll('"', '')
+		.split(/\b(?:where|returning)\b/i, 1);
+	const assigning = (value: string) =>
+		new RegExp(`\\b${column}\\s*=\\s*(?:${value})\\s*(?:,|$)`, 'i');
+	const role = assigning(`excluded\\.${column}`).test(assignments) ? 'inserted' : 'assigned';
 	const bound = bindingsOf(statement).findLast(
-		(use) => use.role !== 'selecting' && use.column.toLowerCase() === column,
+		(use) => use.role === role && use.column.toLowerCase() === column,
 	);
 	if (bound !== undefined) return bound.value;
-	const [assignments = ''] = statement.strings.join('?').split(/\bwhere\b/i, 1);
-	const literal = new RegExp(
-		`\\b${column}"?\\s*=\\s*(?:'([^']*)'|(true|false|null|\\d+))\\s*(?:,|$)`,
-		'i',
-	);
+	const literal = assigning(`'([^']*)'|(true|false|null|\\d+)`);
 	const [, text, word] = literal.exec(assignments) ?? [];
 	if (word === undefined) return text;
 	return /\d/.test(word) ? Number(word) : CONSTANTS[word.toLowerCase()];
+}
+
+/** Whether two statements are known to set a column to the same value. */
+export function assignSameValue(
+	left: RecordedStatement,
+	right: RecordedStatement,
+	column: string,
+): boolean {
+	const value = assignedValue(left, column);
+	return value !== undefined && value === assignedValue(right, column);
 }
 
 /** Whether the condition of a statement has a string, as a parameter or a literal. */

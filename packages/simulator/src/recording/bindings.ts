@@ -27,17 +27,6 @@ export function bindingsOf({ strings, values }: SqlStatement): readonly Binding[
 	}));
 }
 
-/** Whether two statements set a column to equal parameters. @param column In lower case. */
-export function assignSameValue(left: SqlStatement, right: SqlStatement, column: string): boolean {
-	const [one, other] = [left, right].map((statement) =>
-		bindingsOf(statement).findLast(
-			(use) =>
-				(use.role === 'assigned' || use.role === 'inserted') && use.column.toLowerCase() === column,
-		),
-	);
-	return one !== undefined && one.value === other?.value;
-}
-
 /** Stands for a parameter. No SQL contains it. */
 const MARK = '\0';
 

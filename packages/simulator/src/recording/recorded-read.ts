@@ -6,13 +6,13 @@ import { UsedColumns } from './used-columns.ts';
 export type Open = (work: (t: Members) => unknown, options: unknown) => Promise<unknown>;
 type ReadingTag = (schema: unknown) => (...template: readonly unknown[]) => Promise<unknown>;
 
-/** Wraps `read`, so that a workload can delay it in a command, and learns which columns that command uses. */
+/** Wraps `read`, so that a workload can delay it in a command or a step, and learns which columns that uses. */
 export function recordedRead(read: Open, recording: Recording): Open {
 	return (work, options) => {
 		const { onRead, scope } = recording;
 		const { run } = scope;
 		// A transaction may wait for nothing but its statements.
-		if (!onRead || run?.kind !== 'command' || run.isSaga || scope.transaction)
+		if (!onRead || !run || run.kind === 'query' || run.isSaga || scope.transaction)
 			return read(work, options);
 		let snapshot: RecordedTransaction | undefined;
 		const watched = (t: Members): unknown => {
@@ -40,7 +40,7 @@ function withUsedColumns(t: Members, snapshot: RecordedTransaction): Members {
 			if (statement === undefined) return decoding;
 			decoding.then(
 				(decoded) => {
-					statement.used = UsedColumns.watch(decoded);
+					statement.used = UsedColumns.watch(schema, decoded);
 				},
 				() => {},
 			);

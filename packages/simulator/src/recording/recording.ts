@@ -193,9 +193,11 @@ export class Recording {
 	}
 
 	/** Notes when a database server runs a statement, which may be long after it was sent. */
-	serverRan(statement: SqlStatement): void {
+	serverRan(statement: SqlStatement, changes: number | undefined): void {
 		const recorded = this.isOn ? this.#statements.get(statement) : undefined;
-		if (recorded !== undefined) recorded.ranMs = this.#kernel.nowMs;
+		if (recorded === undefined) return;
+		recorded.ranMs = this.#kernel.nowMs;
+		if (changes !== undefined) recorded.changes = changes;
 	}
 
 	/** Takes a commit of a database server, which knows it better than its clients: their connections may break. */

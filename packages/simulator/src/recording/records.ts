@@ -96,7 +96,7 @@ export interface RecordedStatement {
 	rows?: readonly SqlRow[];
 	/** Absent if any column may matter to its handler. */
 	used?: UsedColumns | undefined;
-	/** Absent if its function has not waited for it, until it commits. */
+	/** Absent until it has run. */
 	changes?: number;
 	error?: unknown;
 }

@@ -20,6 +20,7 @@ const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
 		'with old as (select id from a) delete from b where id in (select id from old)',
 		{ verb: 'delete', target: 'b' },
 	],
+	['update t set likes = (select count(*) from likes where id = ?)', { incremented: [] }],
 	['update sales_v2_g7_days set n = 1', { target: 'sales_days' }],
 	['select * from "only in read(): sales.days"', { tables: ['sales_days'] }],
 	['delete from flotilla_jobs', { isPlatform: true }],

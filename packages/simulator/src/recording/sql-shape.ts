@@ -57,7 +57,7 @@ function parse(text: string): SqlShape {
 	const [, assignments = ''] = / set (.*?)(?: where | returning |$)/.exec(text) ?? [];
 	const pairs = [...assignments.matchAll(/(?:^|, ?)(\w+) ?= ?(.*?)(?=, ?\w+ ?=|$)/g)];
 	const isIncrement = ([, column = '', value = '']: RegExpExecArray): boolean =>
-		mentions(value.replaceAll(/excluded\.\w+/g, ''), column);
+		mentions(value.replaceAll(/excluded\.\w+|\(select .*/g, ''), column);
 	return {
 		text,
 		verb:

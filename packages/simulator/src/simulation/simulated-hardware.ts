@@ -143,7 +143,7 @@ export class SimulatedHardware {
 			network,
 			service,
 			openEngine,
-			onStatement: (statement) => recording.serverRan(statement),
+			onStatement: (statement, changes) => recording.serverRan(statement, changes),
 		});
 		this.#servers.set(service, server);
 		server.onCommit((statements) => recording.serverCommitted(statements));

@@ -10,7 +10,7 @@ const DELAY_MS = 150;
 const RACES_MAX = 2;
 
 /**
- * Delays the result of a command's `read`, and meanwhile calls commands about the rows that it has read. Calls at random
+ * Delays the result of a command's `read`, and in the meantime calls commands about the rows that it has read. Calls at random
  * times rarely hit the millisecond before its write, least of all that of a job or a schedule.
  */
 export class AimedRaces {

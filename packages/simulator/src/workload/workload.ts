@@ -2,9 +2,9 @@ import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
-import { callsOfCachedQueries } from './cached-queries.ts';
-import { Callers } from './callers.ts';
+import { Callers, type PlannedCall } from './callers.ts';
 import { Choices } from './choices.ts';
+import { earlierQueries } from './earlier-queries.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
 import { checkRebuilds } from './rebuilds.ts';
@@ -93,14 +93,17 @@ export class Workload {
 		this.#host.world.skipTime(Math.max(0, Math.round(ms)));
 	}
 
+	/** Repeats one call of each query to see whether it has a cache. If so, repeats its others on the next day. */
 	async #revisitCaches(): Promise<void> {
 		const { world, recording } = this.#host;
-		const calls = callsOfCachedQueries(recording, this.#targets);
-		if (calls.length === 0) return;
-		world.skipTime(STALE_MIN_MS);
+		const queries = () => earlierQueries(recording, this.#targets);
 		// Concurrent calls spread over the instances.
-		for (const call of calls)
-			await Promise.all([call, call].map((one) => this.#callers.send(one, false)));
+		const sendTwice = (call: PlannedCall) =>
+			Promise.all([call, call].map((one) => this.#callers.send(one, false)));
+		await Promise.all(queries().flatMap(({ calls }) => calls.slice(0, 1).map(sendTwice)));
+		const cached = queries().filter(({ isCached }) => isCached);
+		if (cached.length > 0) world.skipTime(STALE_MIN_MS);
+		for (const call of cached.flatMap(({ calls }) => calls)) await sendTwice(call);
 	}
 
 	async #runOutTimers(): Promise<void> {

@@ -113,6 +113,16 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 			'warning: bank on bank@1/applied seems to rely on the order',
 			'insert into members',
 		],
+		[
+			['closeWithLaterFee'],
+			'warning: bank@1/closeWithLaterFee counts the same change twice',
+			"set state = 'closed'",
+		],
+		[
+			['withdrawAfterTwoReads'],
+			'warning: suspected race in bank@1/withdrawAfterTwoReads',
+			'select * from accounts',
+		],
 		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
 		[
 			['withdrawAfterCall'],

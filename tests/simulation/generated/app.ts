@@ -55,7 +55,11 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 	};
 	return {
 		on: {
-			self: { applied: ({ memberId }, { t }) => t.run`delete from members where id = ${memberId}` },
+			self: {
+				applied: ({ memberId }, { t }) =>
+					t.run`insert into accounts select id, 0, 'open' from members where id = ${memberId}`,
+				closed: ({ accountId }, { t }) => add(t, accountId, -1),
+			},
 		},
 		queries: {
 			getCached: ({ accountId }) => cached(accountId, accountId),
@@ -135,6 +139,15 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					await add(t, accountId, amount);
 				}),
 			closeWithFeeAgain: ({ accountId }) => tx((t) => closeWithFee(t, accountId)),
+			closeWithLaterFee: ({ accountId }) =>
+				tx(async (t) => {
+					await t.run`update accounts set state = 'closed' where id = ${accountId} and state in ('open', 'closed')`;
+					t.emit.closed({ accountId });
+				}),
+			withdrawAfterTwoReads: async ({ accountId, amount }) => {
+				const [first, second] = [await accountOf(accountId), await accountOf(accountId)];
+				if (first && second && first.balance >= amount) await tx((t) => add(t, accountId, -amount));
+			},
 			closeWithFeeOnce: ({ accountId }) =>
 				tx(async (t) => {
 					if (

@@ -35,6 +35,8 @@ export const Bank = contract('bank', {
 		depositAndOpen: paying,
 		openUnchecked: byId,
 		closeWithFeeAgain: byId,
+		closeWithLaterFee: byId,
+		withdrawAfterTwoReads: paying,
 		closeWithFeeOnce: byId,
 		depositIfKnown: paying,
 		withdrawWithWrongCompensation: paying,
@@ -68,6 +70,7 @@ export const Bank = contract('bank', {
 	events: {
 		renamed: { data: Named, key: 'changeId' },
 		applied: { data: z.object({ memberId: z.string() }), key: 'memberId' },
+		closed: { data: ById, key: 'accountId' },
 		stamped: { data: ById, key: 'accountId' },
 	},
 });

@@ -67,7 +67,7 @@ function hasChangedSince(
 	{ writer, miss }: Compensated,
 	writes: readonly RecordedStatement[],
 ): boolean {
-	const { shape, order } = miss as RecordedStatement;
+	const { shape, transaction } = miss as RecordedStatement;
 	const own = writer.transactions.flatMap(writesOf);
 	const written = own.flatMap(identifiersOf);
 	const keys = parametersOf(miss as RecordedStatement);
@@ -78,7 +78,7 @@ function hasChangedSince(
 			shape.tables.includes(other.shape.target as string) &&
 			!own.includes(other) &&
 			(other.transaction.committedMs as number) >= writer.startMs &&
-			other.order < order &&
+			(other.transaction.committedMs as number) <= (transaction.committedMs as number) &&
 			!concernOtherRows(miss as RecordedStatement, other),
 	);
 }

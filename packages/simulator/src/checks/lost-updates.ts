@@ -20,6 +20,8 @@ import type { Suspicion } from './suspicion.ts';
 interface Watch {
 	readonly read: RecordedStatement;
 	readonly command: HandlerRun;
+	/** Whether the command has sent it before, and may use other columns of that result. */
+	readonly isRepeated: boolean;
 	/** Its result on the committed data. */
 	readonly result: readonly SqlRow[];
 	/** The statements of others that have changed that result, each with the new one. */
@@ -49,7 +51,10 @@ export class LostUpdates implements RecordingListener {
 		if (result === undefined) return;
 		const watches = getOrAdd(this.#watches, service, () => new Map());
 		const key = `${command.key} ${read.shape.text} ${textOf(read.statement.values)}`;
-		watches.set(key, { read, command, result, changes: [] });
+		const earlier = watches.get(key);
+		const isRepeated =
+			earlier?.command === command && earlier.read.transaction !== read.transaction;
+		watches.set(key, { read, command, isRepeated, result, changes: [] });
 		if (watches.size > limits.watchedReads) watches.delete(watches.keys().next().value as string);
 	}
 
@@ -102,9 +107,14 @@ export class LostUpdates implements RecordingListener {
 }
 
 /** The first change of the rows, or of a column that the command has used so far. */
-function relevantChangeOf({ read, result, changes }: Watch): RecordedStatement | undefined {
-	const usedOf = (rows: readonly SqlRow[]) =>
-		textOf(rows.map((row) => read.used?.valuesOf(row) ?? row));
+function relevantChangeOf({
+	read,
+	isRepeated,
+	result,
+	changes,
+}: Watch): RecordedStatement | undefined {
+	const used = isRepeated ? undefined : read.used;
+	const usedOf = (rows: readonly SqlRow[]) => textOf(rows.map((row) => used?.valuesOf(row) ?? row));
 	return changes.find((change) => usedOf(change.result) !== usedOf(result))?.by;
 }
 

@@ -41,12 +41,6 @@ export interface DatabaseMachineOptions {
 	readonly onStatement: (statement: SqlStatement, changes?: number) => void;
 }
 
-/** A statement of a transaction that has committed. */
-export interface CommittedStatement {
-	readonly statement: SqlStatement;
-	readonly changes: number;
-}
-
 /** The duration of a statement, of each returned row, and of a COMMIT with its sync. */
 const STATEMENT_MS = 0.05;
 const ROW_MS = 0.002;
@@ -97,7 +91,7 @@ export class DatabaseMachine {
 	#statements = 0;
 	#commitsAsked = 0;
 	/** The statements of the commit in progress. */
-	#committing: readonly CommittedStatement[] = [];
+	#committing: readonly SqlStatement[] = [];
 
 	constructor(options: DatabaseMachineOptions) {
 		const { kernel, service } = options;
@@ -124,7 +118,7 @@ export class DatabaseMachine {
 	}
 
 	/** Calls `listener` directly after every commit. It must not throw, and gets no statements of a prepared transaction. */
-	onCommit(listener: (statements: readonly CommittedStatement[]) => void): void {
+	onCommit(listener: (statements: readonly SqlStatement[]) => void): void {
 		this.#engine.onCommit(() => listener(this.#committing));
 	}
 
@@ -387,7 +381,7 @@ export class DatabaseMachine {
 			return;
 		}
 		this.#options.onStatement(statement, result.changes);
-		session.executed.push({ statement, changes: result.changes });
+		session.executed.push(statement);
 		if (open.holdsLock) this.#holder = session;
 		const rows = JSON.stringify(result.rows);
 		// The request is part of the hash since it arrived.
@@ -566,7 +560,7 @@ class Session {
 	access: Access | undefined;
 	transaction: EngineTransaction | undefined;
 	/** Its statements that have not been rolled back. */
-	executed: CommittedStatement[] = [];
+	executed: SqlStatement[] = [];
 	/** Their number at each savepoint, by its depth. */
 	readonly #marks = new Map<number, number>();
 	/** Runs a statement, if the connection is an `AutocommitSession`. */

@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { SqlResult, SqlStatement } from 'flotilla/engine';
-import type { CommittedStatement } from '../database/database-machine.ts';
 import { getOrAdd, Latest } from '../kernel/collections.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
@@ -201,13 +200,12 @@ export class Recording {
 	}
 
 	/** Takes a commit of a database server, which knows it better than its clients: their connections may break. */
-	serverCommitted(statements: readonly CommittedStatement[]): void {
+	serverCommitted(statements: readonly SqlStatement[]): void {
 		if (!this.isOn) return;
 		const transactions = new Set<RecordedTransaction>();
-		for (const { statement, changes } of statements) {
+		for (const statement of statements) {
 			const recorded = this.#statements.get(statement);
 			if (recorded === undefined || !recorded.transaction.statements.includes(recorded)) continue;
-			recorded.changes = changes;
 			transactions.add(recorded.transaction);
 		}
 		this.committed([...transactions]);

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { Latest } from './collections.ts';
 
 /** A described event. */
@@ -57,6 +58,7 @@ export class Trace {
 	/** Adds a value to the hash only, such as a random number. */
 	add(digest: Traced): void {
 		if (typeof digest === 'number') this.#number(digest);
+		else if (digest.length > NATIVE_LENGTH) this.#word(crc32(digest) | 0);
 		else if (typeof digest === 'string') this.#text(digest);
 		else this.#bytes(digest);
 	}
@@ -102,6 +104,9 @@ export class Trace {
 		this.#word(~bytes.length);
 	}
 }
+
+/** Beyond this length, a native checksum is faster than a loop. */
+const NATIVE_LENGTH = 48;
 
 const CHECKPOINT_EVERY = 1_000;
 

@@ -149,7 +149,8 @@ const newEvents: BatchKind<Appended> = {
 		}
 		// Only simulated servers have this dialect. They reject a COMMIT after another one has taken the positions.
 		// Readers must tolerate gaps there too, so one key in eight leaves one.
-		const position = sql`${newestPosition} + sum(1 + (key_hash % 8 = 0)) over (order by ordinal), null`;
+		const gap = Number(keyHash(rows[0]?.event.orderingKey ?? '') % 8 === 0);
+		const position = sql`${newestPosition} + ordinal + ${gap}, null`;
 		return [
 			numbering.sqlite,
 			sql`${intoLog} ${selectRows(position, rows, dialect)} returning position, id`,

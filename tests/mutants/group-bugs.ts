@@ -69,6 +69,20 @@ export const groupBugs: readonly Mutant[] = [
 		simulations: tallies,
 	},
 	{
+		name: 'shares: a poll skips to the end of the log',
+		story: 'A notification has announced each event of the share.',
+		file: `${events}/reader-queue.ts`,
+		changes: [['shareHead <= read && ', '']],
+		simulations: tallies,
+	},
+	{
+		name: 'shares: a poll skips the events before the previous poll',
+		story: 'The previous poll has made the queue read them.',
+		file: `${events}/deliverers.ts`,
+		changes: [['limit 1), ', 'limit 1), 0 * ']],
+		simulations: tallies,
+	},
+	{
 		name: 'shares: a new share starts at the end of the log',
 		story: 'The former holders of its keys finish what they have begun.',
 		file: `${events}/backfill.ts`,

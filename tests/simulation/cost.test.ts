@@ -17,7 +17,7 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	assert.deepEqual(failures, []);
 	const phases = [
 		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 5_400, statementsMax: 1_375 },
-		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 14_000, statementsMax: 4_325 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 12_000, statementsMax: 3_675 },
 	];
 	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
 		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
@@ -29,8 +29,8 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	}
 });
 
-test('an event makes one of three instances read the log, and the others once a second', async (t) => {
-	const [events, seconds] = [100, 10];
+test('an event makes one of three instances read the log, and the cursors follow within a poll', async (t) => {
+	const [events, seconds] = [20, 10];
 	let fromMs = 0;
 	const tallies = import.meta.resolve('./tallies/app.ts');
 	const { failures, entries } = await simulate(tallies, options, async (world) => {
@@ -43,6 +43,10 @@ test('an event makes one of three instances read the log, and the others once a 
 		// Too short for a poll to deliver what a notification has not.
 		await world.sleep(100);
 		assert.equal(world.rows('mirror')`select count from counts`.length, events);
+		await world.sleep(1_000);
+		const behind = world.rows('tallies')`
+			select reader from flotilla_readers where position < (select max(position) from flotilla_log)`;
+		assert.deepEqual(behind, []);
 	});
 	assert.deepEqual(failures, []);
 	const { length: reads } = entries.filter(
@@ -50,7 +54,8 @@ test('an event makes one of three instances read the log, and the others once a 
 			atMs >= fromMs && kind === 'sql' && text.startsWith('select newest.position'),
 	);
 	t.diagnostic(`${reads} reads`);
-	assert.ok(reads > 0 && reads <= events + 3 * seconds, `${reads} reads`);
+	// Each instance also reads every ten seconds, to check its claim.
+	assert.ok(reads > 0 && reads <= events + 3, `${reads} reads`);
 });
 
 test('a further run of the shop loads no module, and shares its contracts and its catalogue', async (t) => {

@@ -7,7 +7,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { somePending } from './append.ts';
 import { newestPosition } from './log.ts';
-import type { Share } from './shares.ts';
+import { mayBeInShare, type Share } from './shares.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';
@@ -20,13 +20,15 @@ export interface DeliverersParts {
 	/** How long a member must go without a renewal, while there is work, before it counts as gone. */
 	readonly leaseMs: number;
 	/** Called after each poll. */
-	readonly onPoll: (poll: Poll) => void;
+	readonly onPoll: (poll: Poll, previous: Poll | undefined) => void;
 }
 
 export interface Poll {
 	readonly share: Share;
 	/** The newest position of the log. */
 	readonly head: number;
+	/** No event between this position and `head` belongs to the share of the previous poll. */
+	readonly shareHead: number;
 	readonly hasPending: boolean;
 }
 
@@ -40,6 +42,7 @@ export class Deliverers {
 	readonly #membership: Membership;
 	readonly #task: BackgroundTask;
 	#others: readonly Grant[] = [];
+	#last: Poll | undefined;
 
 	constructor(parts: DeliverersParts) {
 		const { database, clock, holder } = parts;
@@ -62,6 +65,11 @@ export class Deliverers {
 		return this.#others.map(({ holder }) => holder);
 	}
 
+	/** The share of this instance; `undefined` before the first poll. */
+	get share(): Share | undefined {
+		return this.#last?.share;
+	}
+
 	start(): void {
 		this.#task.start();
 	}
@@ -80,7 +88,9 @@ export class Deliverers {
 	async #poll(): Promise<void> {
 		const { database, clock, holder, onPoll } = this.#parts;
 		const membership = this.#membership;
-		const rows = await readGrants(database, pollQuery(membership.isMember, clock.wallMs()));
+		const previous = this.#last;
+		const query = pollQuery(membership.isMember, clock.wallMs(), previous);
+		const rows = await readGrants(database, query);
 		const own = rows.find(({ name }) => name === membership.name);
 		const others = rows.filter((row) => row !== own);
 		if (own === undefined) {
@@ -91,8 +101,13 @@ export class Deliverers {
 		await membership.renew(own);
 		if (this.#others.length < others.length) return this.#changed();
 		if (Number(own.has_work) === 1) await membership.probe(others);
-		const share = { index: rows.indexOf(own), count: rows.length };
-		onPoll({ share, head: Number(own.head), hasPending: Number(own.has_pending) === 1 });
+		this.#last = {
+			share: { index: rows.indexOf(own), count: rows.length },
+			head: Number(own.head),
+			shareHead: Number(own.share_head),
+			hasPending: Number(own.has_pending) === 1,
+		};
+		onPoll(this.#last, previous);
 	}
 
 	#changed(): void {
@@ -101,13 +116,21 @@ export class Deliverers {
 	}
 }
 
-function pollQuery(isMember: Sql, nowMs: number): Sql {
+function pollQuery(isMember: Sql, nowMs: number, previous: Poll | undefined): Sql {
 	const hasWork = sql`
 		exists (select 1 from flotilla_readers where events <> '{}' and position < ${newestPosition})
 		or exists (select 1 from flotilla_readers join flotilla_parked using (reader) where next_at_ms <= ${nowMs})`;
 	return sql`
-		select name, holder, renewal, ${newestPosition} as head,
+		select name, holder, renewal, ${newestPosition} as head, ${shareHeadSince(previous)} as share_head,
 			case when ${hasWork} then 1 else 0 end as has_work,
 			case when ${somePending} then 1 else 0 end as has_pending
 		from flotilla_leases where ${isMember} order by name`;
+}
+
+/** Searches backwards, and only among the events since the previous poll. */
+function shareHeadSince(previous: Poll | undefined): Sql {
+	if (previous === undefined || previous.share.count === 1) return newestPosition;
+	return sql`coalesce((
+		select position from flotilla_log where position > ${previous.head} and ${mayBeInShare(previous.share)}
+		order by position desc limit 1), ${previous.head})`;
 }

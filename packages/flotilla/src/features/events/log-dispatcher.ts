@@ -53,7 +53,6 @@ export class LogDispatcher {
 	#hasPending = false;
 	/** Set on a database server. */
 	readonly #deliverers: Deliverers | undefined;
-	#lastPoll: Poll | undefined;
 	/** Whether a queue waits for the next poll to be replaced. */
 	#hasLostClaim = false;
 	#policies: ReadonlyMap<string, RetryPolicies> = new Map();
@@ -68,7 +67,7 @@ export class LogDispatcher {
 				clock,
 				holder: `${parts.instance}/${parts.attempts.worker}`,
 				leaseMs: parts.limits.leaseMs,
-				onPoll: (poll) => this.#polled(poll),
+				onPoll: (poll, previous) => this.#polled(poll, previous),
 			});
 		}
 		this.#retention = new Retention({
@@ -76,7 +75,7 @@ export class LogDispatcher {
 			clock,
 			telemetry,
 			limits: parts.limits,
-			isInCharge: () => this.#isDelivering && (this.#lastPoll?.share.index ?? 0) === 0,
+			isInCharge: () => this.#isDelivering && (this.#deliverers?.share?.index ?? 0) === 0,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
 		this.#readers = new BackgroundTask({
@@ -159,14 +158,21 @@ export class LogDispatcher {
 	}
 
 	/** Notifications may be lost, so a poll also finds the events of other instances. */
-	#polled(poll: Poll): void {
-		const last = this.#lastPoll;
-		this.#lastPoll = poll;
+	#polled(poll: Poll, previous: Poll | undefined): void {
 		if (poll.hasPending) this.numberSoon();
-		if (last === undefined) this.#readers.start();
-		else if (!isSameShare(last.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
-		else for (const queue of this.#queues.values()) queue.polled(poll.head);
+		if (previous === undefined) this.#readers.start();
+		else if (!isSameShare(previous.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
+		else this.#passOn(poll);
 		this.#hasLostClaim = false;
+	}
+
+	/** The cursors may share a transaction, so all instances lock them in the order of the names. */
+	#passOn({ share, head, shareHead }: Poll): void {
+		for (const reader of [...this.#queues.keys()].sort()) {
+			const queue = this.#queues.get(reader);
+			// A queue keeps an earlier share until it is replaced.
+			queue?.polled(head, isSameShare(queue.claim, share) ? shareHead : head);
+		}
 	}
 
 	get #isDelivering(): boolean {
@@ -215,7 +221,7 @@ export class LogDispatcher {
 			const queue = this.#queues.get(reader);
 			const isCurrent =
 				(queue?.events ?? []).join() === events.join() &&
-				(queue === undefined || isSameShare(queue.claim, this.#lastPoll?.share));
+				(queue === undefined || isSameShare(queue.claim, this.#deliverers?.share));
 			if (this.#replacing.has(reader)) this.#unchecked.add(reader);
 			else if (!isCurrent) this.#replacing.set(reader, this.#replaceQueue(reader));
 		}
@@ -229,7 +235,7 @@ export class LogDispatcher {
 		try {
 			await this.#closeQueue(reader);
 			if (!this.#isDelivering) return;
-			const share = this.#lastPoll?.share;
+			const share = this.#deliverers?.share;
 			const claim: Claim | undefined = share && { ...share, holder: this.#uniqueName() };
 			const cursor = await database.transaction(
 				(session) => alignCursor(session, reader, clock.wallMs(), claim),

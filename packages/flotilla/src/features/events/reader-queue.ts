@@ -146,7 +146,8 @@ export class ReaderQueue {
 	/** When the log must be read again, on the monotonic clock. */
 	#readDueMs = Number.NEGATIVE_INFINITY;
 	#savedPosition: number;
-	#savedAtMs: number;
+	/** When the cursor must be saved, on the monotonic clock. */
+	#saveDueMs: number;
 	readonly #task: BackgroundTask;
 	#idle: (() => void) | undefined;
 	#countedMs = Number.NEGATIVE_INFINITY;
@@ -180,7 +181,7 @@ export class ReaderQueue {
 		this.events = parts.events;
 		this.#progress = new Progress(parts.position);
 		this.#savedPosition = parts.position;
-		this.#savedAtMs = parts.clock.monotonicMs();
+		this.#saveDueMs = this.#nextSaveMs();
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
 			run: () => this.#round(),
@@ -231,9 +232,21 @@ export class ReaderQueue {
 		if (wasIdle) this.#task.wakeIn(this.#idleMs());
 	}
 
-	/** Called with the newest position of the log after each poll of a database server. */
-	polled(head: number): void {
+	/**
+	 * Called after each poll of a database server. Catches up with the log, and saves the cursor.
+	 *
+	 * @param head The newest position of the log.
+	 * @param shareHead The events after this position belong to other shares, so they need no read.
+	 */
+	polled(head: number, shareHead: number): void {
+		const { read } = this.#progress;
+		if (head <= read && this.#progress.position === this.#savedPosition) return;
+		// A read in flight would move the progress back.
+		const maySkip = shareHead <= read && !this.#task.isRunning;
+		if (head > read && maySkip) this.#progress.readTo(head, []);
+		this.#saveDueMs = Number.NEGATIVE_INFINITY;
 		if (head > this.#progress.read) this.#readSoon();
+		else this.#task.wake();
 	}
 
 	#readSoon(): void {
@@ -288,8 +301,7 @@ export class ReaderQueue {
 		await this.#takeParked();
 		await this.#readLog();
 		await this.#count();
-		const sinceMs = this.#parts.clock.monotonicMs() - this.#savedAtMs;
-		if (sinceMs >= eventLimits.cursorSaveIntervalMs) await this.#savePosition();
+		if (this.#parts.clock.monotonicMs() >= this.#saveDueMs) await this.#savePosition();
 		this.#task.wakeIn(this.#idleMs());
 	}
 
@@ -577,11 +589,17 @@ export class ReaderQueue {
 		this.#failedKeys.value = keys.failed;
 	}
 
+	/** With a claim, each poll saves the cursor, so that all readers share one commit. The time is for polls that fail. */
+	#nextSaveMs(): number {
+		const { cursorSaveIntervalMs, countIntervalMs } = eventLimits;
+		return this.#parts.clock.monotonicMs() + (this.claim ? countIntervalMs : cursorSaveIntervalMs);
+	}
+
 	/** Saves the cursor. After a crash, later events are delivered again. */
 	async #savePosition(): Promise<void> {
-		const { database, subscriber, clock, faults } = this.#parts;
+		const { database, subscriber, faults } = this.#parts;
 		const { position } = this.#progress;
-		this.#savedAtMs = clock.monotonicMs();
+		this.#saveDueMs = this.#nextSaveMs();
 		if (position === this.#savedPosition || faults?.strikes('point.cursor-unsaved') === true)
 			return;
 		const { claim } = this;

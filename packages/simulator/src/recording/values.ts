@@ -16,6 +16,14 @@ export function isState(value: unknown): boolean {
 	);
 }
 
+const CANCELLED =
+	/^(?:cancell?ed|void(?:ed)?|deleted|removed|revoked|withdrawn|terminated|aborted|refunded|rejected|closed|archived|purged|expired)$/i;
+
+/** Whether a state has one of the usual names for the end of a row's life. */
+export function isCancelled(state: string): boolean {
+	return CANCELLED.test(state);
+}
+
 /** Returns the primitives in a value, except `undefined`. */
 export function scalarsIn(value: unknown, depth = 0): readonly unknown[] {
 	if (value === undefined || depth > DEPTH_MAX || ArrayBuffer.isView(value)) return [];

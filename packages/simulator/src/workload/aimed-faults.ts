@@ -16,6 +16,8 @@ const PROBABILITIES = {
 	'network.partition': 0.6,
 	'clock.jump': 0.25,
 } as const;
+/** At each commit of `s.tx`, until one has been struck. It is low, so that later steps get their turn. */
+const STEP_PROBABILITY = 0.08;
 /** Recovery takes seconds of virtual time. */
 const STRIKES_MAX = 3;
 const SKEW_MS = 60_000;
@@ -33,6 +35,7 @@ export class AimedFaults {
 	readonly #counts = new Map<string, number>();
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
+	#hasStruckStep = false;
 
 	constructor(parts: AimedFaultsParts) {
 		this.#parts = parts;
@@ -54,13 +57,33 @@ export class AimedFaults {
 
 	committed(transaction: RecordedTransaction): void {
 		const { run } = transaction;
-		if (run?.cause?.kind !== 'call' || !hasEffect(transaction)) return;
+		if (run?.kind === 'step') this.#afterStep(run);
+		else if (run?.cause?.kind === 'call' && hasEffect(transaction))
+			this.#afterCall(run, run.cause.run.machine);
+	}
+
+	/** Makes a saga resume from its journal, without the variables of its process. */
+	#afterStep({ name, machine }: HandlerRun): void {
+		if (this.#hasStruckStep) return;
+		const place = `after ${name}`.replaceAll(/[^\w@/ -]/g, '');
+		const text = (): string => `the process on ${machine} ends after the commit of ${name}`;
+		const { faults } = this.#parts.kernel;
+		this.#hasStruckStep = faults.strikesAimed(
+			'process.crash',
+			faultScope(place),
+			this.#count(place),
+			STEP_PROBABILITY,
+			text,
+		);
+		if (this.#hasStruckStep) this.#crash(machine);
+	}
+
+	/** @param machine That of the caller. */
+	#afterCall(run: HandlerRun, machine: string): void {
 		const place = `after ${run.address}`;
 		if (this.#struck.has(place) || this.#struck.size >= STRIKES_MAX) return;
-		const count = this.#counts.get(place) ?? 0;
-		this.#counts.set(place, count + 1);
-		const { kernel, machines } = this.#parts;
-		const { machine } = run.cause.run;
+		const count = this.#count(place);
+		const { kernel } = this.#parts;
 		const when = `while it waits for ${run.address}, which has committed`;
 		const strikes = (fault: 'process.crash' | 'network.partition', text: string): boolean =>
 			kernel.faults.strikesAimed(
@@ -71,16 +94,30 @@ export class AimedFaults {
 				() => `${text} ${when}`,
 			);
 		if (strikes('process.crash', `the process on ${machine} ends`)) {
-			this.#strike(place, RESTART_AFTER_MS, () => {
-				machines.crash(machine, 'crash');
-				return () => machines.restart(machine);
-			});
+			this.#struck.add(place);
+			this.#crash(machine);
 		} else if (
 			machine !== run.machine &&
 			strikes('network.partition', `${machine} loses touch with ${run.service}`)
 		) {
-			this.#strike(place, PARTITION_MS, () => this.#cut(machine, run));
+			this.#struck.add(place);
+			this.#strike(PARTITION_MS, () => this.#cut(machine, run));
 		}
+	}
+
+	/** Counts an occasion, and returns its number. */
+	#count(place: string): number {
+		const count = this.#counts.get(place) ?? 0;
+		this.#counts.set(place, count + 1);
+		return count;
+	}
+
+	#crash(machine: string): void {
+		const { machines } = this.#parts;
+		this.#strike(RESTART_AFTER_MS, () => {
+			machines.crash(machine, 'crash');
+			return () => machines.restart(machine);
+		});
 	}
 
 	#cut(caller: string, { service }: HandlerRun): () => void {
@@ -90,9 +127,8 @@ export class AimedFaults {
 	}
 
 	/** @param begin Returns the function that ends the fault. */
-	#strike(place: string, forMs: number, begin: () => () => void): void {
+	#strike(forMs: number, begin: () => () => void): void {
 		const { kernel } = this.#parts;
-		this.#struck.add(place);
 		kernel.after(0, undefined, 'nemesis', 'aimed', () => {
 			kernel.after(forMs, undefined, 'nemesis', 'aimed ends', begin());
 		});

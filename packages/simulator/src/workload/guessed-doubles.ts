@@ -7,6 +7,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun } from '../recording/records.ts';
 import { Choices } from './choices.ts';
 import { Inputs } from './inputs.ts';
+import { FRESH } from './memory.ts';
 
 /** Responds with an empty object for external servers that have no double. That suffices for mail and webhooks. */
 export class GuessedDoubles {
@@ -66,7 +67,7 @@ function guessing(operation: Operation, values: Inputs): () => unknown {
 		entities: [],
 		anchor: undefined,
 		subjects: [],
-		isExhausted: () => false,
+		stageOf: () => FRESH,
 		isMinimal: true,
 	};
 	const guess = (): unknown =>

@@ -24,7 +24,7 @@ function inputsOf(
 		anchor: undefined,
 		subjects: ['ada'],
 		isMinimal: false,
-		isExhausted: () => false,
+		stageOf: () => ({ name: 'fresh', prospect: 1 }),
 	};
 	return Array.from({ length: count }, () => inputs.generate(operation, material).input as never);
 }

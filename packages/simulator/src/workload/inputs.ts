@@ -1,7 +1,7 @@
 import { type Operation, resolveReference } from 'flotilla/gateway';
 import type { Choices, Weighted } from './choices.ts';
 import { fits, Literals, type Schema } from './literals.ts';
-import type { Entity, Scalar } from './memory.ts';
+import type { Entity, Scalar, Stage } from './memory.ts';
 import { affinityOf, type Field, isKey, topicOf, wordsOf } from './names.ts';
 
 /** The material for one input. */
@@ -11,8 +11,7 @@ export interface Material {
 	readonly anchor: Entity | undefined;
 	/** The subjects of the principals, which inputs may name. */
 	readonly subjects: readonly string[];
-	/** Whether the operation has kept failing for a value. */
-	readonly isExhausted: (value: Scalar) => boolean;
+	readonly stageOf: (value: Scalar) => Stage;
 	/** Whether to leave out all optional fields. */
 	readonly isMinimal: boolean;
 }
@@ -140,13 +139,16 @@ export class Inputs {
 		const isReference = isString || isKey(field.name) || /version|revision/i.test(field.name);
 		const mayRepeat = !isReference || choices.chance(0.1);
 		const candidates = candidatesFor(schema, type, field, draft).filter(
-			({ value }) => mayRepeat || !(draft.used.has(value) || draft.isExhausted(value)),
+			({ value }) => mayRepeat || !draft.used.has(value),
 		);
 		const ofAnchor = best(candidates.filter(({ entity }) => entity === draft.anchor));
 		const subjects = draft.subjects.filter((subject) => fits(subject, schema, type));
 		const likely = candidates.filter(({ affinity }) => affinity >= LIKELY);
 		const guesses = candidates.filter(({ affinity }) => affinity < LIKELY);
 		const trust = isReference ? 1 : 0.15;
+		// A parameter of a path usually names something that exists.
+		const { method, path = '' } = draft.operation.http ?? {};
+		const newWeight = method !== 'PUT' && path.includes(`{${field.name}}`) ? 0.4 : 1.5;
 		const source = choices.learned(question, [
 			['anchor', trust * (ofAnchor === undefined || ofAnchor.affinity < LIKELY ? 0 : 40)],
 			['likely', trust * 1.5 * (best(likely)?.affinity ?? 0)],
@@ -155,15 +157,32 @@ export class Inputs {
 				'subject',
 				subjects.length === 0 ? 0 : PERSON.test(field.name) ? 6 : 0.1 * Number(isKey(field.name)),
 			],
-			['few', isString ? 1.5 : 10 * (isReference ? 0.1 : 1)],
-			['rare', isString ? 1.5 : isReference ? 0 : this.#largeWeight],
+			['few', isString ? newWeight : 10 * (isReference ? 0.1 : 1)],
+			['rare', isString ? newWeight : isReference ? 0 : this.#largeWeight],
 		]);
 		if (source === 'anchor') return (ofAnchor as Candidate).value;
-		if (source === 'likely') return this.#known(question, likely, draft);
+		if (source === 'likely')
+			return this.#known(
+				question,
+				isReference ? this.#atOneStage(question, likely, draft) : likely,
+				draft,
+			);
 		if (source === 'guess') return this.#known(question, guesses, draft);
 		if (source === 'subject') return choices.pick(subjects);
 		if (isString) return this.#literals.string(field, schema, source === 'rare');
 		return this.#literals.number(field, schema, source === 'rare' ? 'large' : 'small');
+	}
+
+	/** Learns which history an id needs for the operation, such as an order that was paid and not yet shipped. */
+	#atOneStage(
+		question: string,
+		candidates: readonly Candidate[],
+		{ stageOf }: Draft,
+	): readonly Candidate[] {
+		const stages = candidates.map(({ value }) => stageOf(value));
+		const weights = new Map(stages.map(({ name, prospect }) => [name, prospect]));
+		const chosen = this.#choices.learned(`${question} at`, [...weights]);
+		return candidates.filter((_, index) => stages[index]?.name === chosen);
 	}
 
 	#known(question: string, candidates: readonly Candidate[], draft: Draft): Scalar {

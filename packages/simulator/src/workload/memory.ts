@@ -2,8 +2,10 @@ import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
 import { identifiersIn } from '../recording/identifiers.ts';
+import { textOf } from '../recording/recording.ts';
+import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
-import { deletes, isKey, topicOf, wordsOf } from './names.ts';
+import { deletes, ends, isKey, topicOf, wordsOf } from './names.ts';
 
 export type Scalar = string | number;
 
@@ -17,34 +19,47 @@ export interface Entity {
 	readonly principal: Principal | undefined;
 }
 
-const FAILURES_MAX = 3;
+/** The history of an id, as far as it predicts whether an operation succeeds for it. */
+export interface Stage {
+	/** Equal for ids with a similar history. */
+	readonly name: string;
+	/** Above 0 and at most 1, before anything was learned. */
+	readonly prospect: number;
+}
+
+export const FRESH: Stage = { name: 'fresh', prospect: 1 };
+const REJECTED: Stage = { name: 'rejected', prospect: 0.15 };
+const ENDED_PROSPECT = 0.12;
+
 const ENTITIES_MAX = 120;
 /** The items of a list that are remembered. Few values make calls collide. */
 const ITEMS_MAX = 3;
+const SCANNED_ITEMS = 100;
 
 /** The values that a workload has sent and received. */
 export class Memory {
 	/** The oldest first. By content, so that reading a list again adds nothing. */
 	readonly #entities = new Map<string, Entity>();
-
-	/** By value, and then by operation. */
-	readonly #failures = new Map<Scalar, Map<string, number>>();
+	/** By id: its last successful command, or its last known state. */
+	readonly #stages = new Map<string, Stage>();
+	/** By id: the operations that have rejected it since. */
+	readonly #rejections = new Map<string, Set<string>>();
+	/** The items of lists that were remembered, as JSON. */
+	readonly #seenItems = new Set<string>();
 
 	get entities(): readonly Entity[] {
 		return [...this.#entities.values()];
 	}
 
-	/** Whether an operation has kept failing for a value, and nothing has succeeded with that since. */
-	isExhausted(value: Scalar, address: string): boolean {
-		return (this.#failures.get(value)?.get(address) ?? 0) >= FAILURES_MAX;
+	stageOf(value: Scalar, { address }: Operation): Stage {
+		const id = String(value);
+		return this.#rejections.get(id)?.has(address) ? REJECTED : (this.#stages.get(id) ?? FRESH);
 	}
 
 	/** Takes the input of a call that has failed with a declared error. */
 	failed({ address }: Operation, input: unknown): void {
-		for (const value of identifiersIn(input)) {
-			const counts = getOrAdd(this.#failures, value, () => new Map());
-			counts.set(address, (counts.get(address) ?? 0) + 1);
-		}
+		for (const id of identifiersIn(input))
+			getOrAdd(this.#rejections, id, () => new Set()).add(address);
 	}
 
 	/** The subject who first used one of the values of an input, with a scope. */
@@ -56,21 +71,29 @@ export class Memory {
 		return this.entities.find(isOwn)?.principal?.subject;
 	}
 
-	/** Returns the entity of the call itself: its input together with its output. */
+	/** Returns the entity of the call itself: its input together with its output. For a query, a new item of its list instead. */
 	add({ operation, principal, input, output }: Exchange): Entity {
 		const common = { origin: operation.address, topic: topicOf(operation), principal };
 		if (operation.kind === 'command') this.#changed(operation, input);
 		// A query may succeed for an id that names nothing.
 		const parts = operation.kind === 'command' ? [input, output] : [output];
-		return this.#addObject(
+		const known = new Set(this.#entities.keys());
+		const own = this.#addObject(
 			deletes(operation) ? {} : Object.assign({}, ...parts.map(asObject)),
 			common,
 		);
+		if (operation.kind === 'command') return own;
+		const [, item = own] =
+			[...this.#entities].findLast(
+				([key, { fields }]) => !known.has(key) && fields.keys().some(isKey),
+			) ?? [];
+		return item;
 	}
 
 	#changed(operation: Operation, input: unknown): void {
-		const values: readonly Scalar[] = identifiersIn(input);
-		for (const value of values) this.#failures.delete(value);
+		const values = identifiersIn(input);
+		for (const id of values)
+			this.#enter(id, operation.address, ends(operation) && values.length === 1);
 		if (!deletes(operation) || values.length !== 1) return;
 		for (const [key, { fields }] of this.#entities) {
 			if (fields.values().some((value) => value === values[0])) this.#entities.delete(key);
@@ -84,9 +107,23 @@ export class Memory {
 			else if (typeof value === 'object' && value !== null) this.#addInner(name, value, common);
 		}
 		const entity = { ...common, fields };
-		if (fields.size > 0) this.#entities.set(JSON.stringify([common.origin, [...fields]]), entity);
+		const key = JSON.stringify([common.origin, [...fields]]);
+		if (!this.#entities.has(key)) this.#noteState(fields);
+		if (fields.size > 0) this.#entities.set(key, entity);
 		if (this.#entities.size > ENTITIES_MAX) this.#forgetOne();
 		return entity;
+	}
+
+	/** Subscribers and jobs change states too, which only a response shows. */
+	#noteState(fields: Entity['fields']): void {
+		const [id, state] = [fields.get('id'), fields.get('status') ?? fields.get('state')];
+		if (id === undefined || typeof state !== 'string') return;
+		this.#enter(String(id), state, isCancelled(state));
+	}
+
+	#enter(id: string, name: string, hasEnded: boolean): void {
+		this.#rejections.delete(id);
+		this.#stages.set(id, { name, prospect: hasEnded ? ENDED_PROSPECT : 1 });
 	}
 
 	#addInner(
@@ -96,9 +133,17 @@ export class Memory {
 	): void {
 		const own = /^(?:items|data|results|value)$/.test(name) ? [] : wordsOf(name);
 		const common = { origin: `${origin}/${name}`, topic: [...own, ...topic], principal };
-		for (const item of Array.isArray(value) ? value.slice(0, ITEMS_MAX) : [value]) {
+		for (const item of Array.isArray(value) ? this.#someOf(value) : [value]) {
 			this.#addObject(isScalar(item) ? { [name]: item } : asObject(item), common);
 		}
+	}
+
+	/** Prefers items that no list has had before: rows that a subscriber creates appear nowhere else. */
+	#someOf(items: readonly unknown[]): readonly unknown[] {
+		const all = items.slice(0, SCANNED_ITEMS).map((item) => ({ item, text: textOf(item) }));
+		const fresh = all.filter(({ text }) => !this.#seenItems.has(text));
+		for (const { text } of fresh) this.#seenItems.add(text);
+		return (fresh.length > 0 ? fresh : all).slice(0, ITEMS_MAX).map(({ item }) => item);
 	}
 
 	/** Forgets the oldest entity of the origin that has the most. */

@@ -30,6 +30,15 @@ export function deletes({ name, http }: Operation): boolean {
 	return http?.method === 'DELETE' || /^(?:delete|remove|erase)/.test(name);
 }
 
+/** Whether the name of a command suggests that few others succeed for its data afterwards. */
+export function ends(operation: Operation): boolean {
+	const [verb = ''] = wordsOf(operation.name);
+	return deletes(operation) || ENDING.test(verb);
+}
+
+const ENDING =
+	/^(?:cancel|close|void|reject|decline|revoke|terminate|archive|deactivate|suspend|retire|abort|unsubscribe)$/;
+
 /** A field of an input or a response. */
 export interface Field {
 	readonly name: string;
@@ -45,6 +54,7 @@ const KEY_WORDS: ReadonlySet<string> = new Set([
 	'slug',
 	'ref',
 	'number',
+	'no',
 	'token',
 	'from',
 	'to',

@@ -2,8 +2,9 @@ import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
 import { canBeAbout, type Generated, Inputs } from './inputs.ts';
+import type { Schema } from './literals.ts';
 import { type Entity, Memory, type Scalar } from './memory.ts';
-import { deletes, isKey } from './names.ts';
+import { ends, isKey } from './names.ts';
 import { Principals, registersUsers } from './principals.ts';
 import { shortNameOf, type Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -20,8 +21,8 @@ export interface Plan extends PlannedCall {
 
 /** The inputs that are made to find one that passes the refinements of its schema. */
 const INPUT_ATTEMPTS = 20;
-/** Deleting always succeeds, and ends all other calls about the data. */
-const DELETE_SHARE = 0.25;
+/** Deleting or cancelling mostly succeeds, and ends all other calls about the data. Each run has one of these shares for it. */
+const ENDING_SHARES = [0.1, 0.25, 0.6];
 /** On average. */
 const OTHER_RIVALS = 1.5;
 const FOCUS_WEIGHT = 5;
@@ -40,6 +41,7 @@ export class Planner {
 	readonly #successes = new Map<Target, number>();
 	/** The failures since the last success, or since other commands have made new data for it. */
 	readonly #streaks = new Map<Target, number>();
+	readonly #endingShare: number;
 	#keys = 0;
 
 	constructor(
@@ -54,6 +56,7 @@ export class Planner {
 		// Errors and compensations often need an amount that is too large.
 		this.#inputs = new Inputs(choices, part === undefined ? choices.pick([0.3, 1]) : 4);
 		this.#principals = new Principals(choices, options.principals);
+		this.#endingShare = choices.pick(ENDING_SHARES);
 		const weightOf = ({ operation: { kind, address } }: Target): number =>
 			(kind === 'command' ? 3 : 0.7) *
 			(0.4 + choices.below(1.2)) *
@@ -64,17 +67,36 @@ export class Planner {
 
 	/** Chooses an operation. It prefers those that have succeeded rarely, as long as they do not only fail. */
 	target(): Target {
-		return this.#choices.weighted([...this.#weights.keys()].map((one) => this.#weighted(one)));
+		const all = [...this.#weights.keys()];
+		const target = this.#choices.weighted(all.map((one) => this.#weighted(one)));
+		const { kind, service } = target.operation;
+		// A command that keeps failing may need an id that only a list has.
+		const lists = all.filter(
+			({ operation }) => operation.service === service && returnsList(operation),
+		);
+		const isStuck = kind === 'command' && (this.#streaks.get(target) ?? 0) >= 1;
+		return isStuck && lists.length > 0 && this.#choices.chance(0.5)
+			? this.#choices.pick(lists)
+			: target;
 	}
 
-	/** Chooses a command that can be about an entity; `undefined` if there is none, or all are well tested. */
-	targetAbout(entity: Entity): Target | undefined {
-		const commands = this.#commandsAbout(entity);
-		const weight = commands.reduce((sum, one) => sum + this.#weighted(one)[1], 0);
+	/**
+	 * Chooses a command that can be about an entity; `undefined` if there is none, or all are well tested.
+	 *
+	 * @param isRival Whether it races with another call. Then it may always be one that ends the entity.
+	 */
+	targetAbout(entity: Entity, isRival = false): Target | undefined {
+		const commands = this.#commandsAbout(
+			entity,
+			isRival || this.#choices.chance(this.#endingShare),
+		);
+		const weightOf = (one: Target): number =>
+			this.#weighted(one)[1] * this.#prospectOf(one, entity);
+		const weight = commands.reduce((sum, one) => sum + weightOf(one), 0);
 		if (!this.#choices.chance(weight / (weight + STOP_WEIGHT))) return undefined;
 		const address = this.#choices.learned(
 			`after ${entity.origin}`,
-			commands.map((one) => [one.operation.address, this.#weighted(one)[1]]),
+			commands.map((one) => [one.operation.address, weightOf(one)]),
 		);
 		return commands.find(({ operation }) => operation.address === address);
 	}
@@ -86,7 +108,7 @@ export class Planner {
 		const entities = this.#memory.entities.filter((one) => keysOf(one).size > 0);
 		if (entities.length === 0) return [];
 		const entity = this.#choices.recent(entities);
-		const commands = this.#commandsAbout({ ...entity, fields: keysOf(entity) });
+		const commands = this.#commandsAbout({ ...entity, fields: keysOf(entity) }, true);
 		return commands
 			.filter(
 				({ operation }) =>
@@ -107,14 +129,16 @@ export class Planner {
 			anchor: about,
 			subjects: this.#principals.subjects,
 			isMinimal: isFirst,
-			isExhausted: (value: Scalar) => this.#memory.isExhausted(value, target.operation.address),
+			stageOf: (value: Scalar) => this.#memory.stageOf(value, target.operation),
 		};
 		const generated = this.#validInput(target, () =>
 			this.#inputs.generate(target.operation, material),
 		);
 		const principal = this.#callerOf(target, tenant, generated);
 		const learn = this.#choices.take();
-		const isPromising = generated?.anchor !== undefined || this.#successes.has(target);
+		const anchor = generated?.anchor;
+		const isPromising =
+			anchor === undefined ? this.#successes.has(target) : this.#prospectOf(target, anchor) === 1;
 		return (
 			generated && {
 				...generated,
@@ -162,6 +186,7 @@ export class Planner {
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
 		if (!hasFailed) this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
 		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);
+		if (outcome.kind === 'declared') this.#memory.failed(operation, input);
 		if (hasFailed) return undefined;
 		const output = outcome.kind === 'result' ? outcome.value : undefined;
 		const entity = this.#memory.add({
@@ -170,21 +195,25 @@ export class Planner {
 			input,
 			output,
 		});
-		for (const [other, streak] of operation.kind === 'command' ? this.#streaks : []) {
+		for (const [other, streak] of this.#streaks) {
 			if (canBeAbout(other.operation, entity)) this.#streaks.set(other, streak / 4);
 		}
 		if (registersUsers(operation)) this.#principals.registered(entity);
 		return entity;
 	}
 
-	#commandsAbout(entity: Entity): readonly Target[] {
-		const mayDelete = this.#choices.chance(DELETE_SHARE);
+	#commandsAbout(entity: Entity, mayEnd: boolean): readonly Target[] {
 		return [...this.#weights.keys()].filter(
 			({ operation }) =>
 				operation.kind === 'command' &&
-				(mayDelete || !deletes(operation)) &&
+				(mayEnd || !ends(operation)) &&
 				canBeAbout(operation, entity),
 		);
+	}
+
+	#prospectOf({ operation }: Target, { fields }: Entity): number {
+		const ids = [...fields].filter(([name]) => isKey(name));
+		return Math.min(1, ...ids.map(([, id]) => this.#memory.stageOf(id, operation).prospect));
 	}
 
 	#callerOf({ operation }: Target, tenant: string | undefined, generated: Generated | undefined) {
@@ -195,7 +224,7 @@ export class Planner {
 	#weighted(target: Target): Weighted<Target> {
 		const [successes = 0, streak = 0] = [this.#successes.get(target), this.#streaks.get(target)];
 		const need = (successes === 0 ? 1.5 : successes ** -0.75) / (1 + streak);
-		const share = deletes(target.operation) ? DELETE_SHARE : 1;
+		const share = ends(target.operation) ? this.#endingShare : 1;
 		return [target, (this.#weights.get(target) as number) * need * share];
 	}
 
@@ -227,6 +256,12 @@ export class Planner {
 	#nextKey(): string {
 		return `generated-${++this.#keys}`;
 	}
+}
+
+function returnsList({ kind, streaming, output }: Target['operation']): boolean {
+	const { type, properties = {} } = (output?.json ?? {}) as Schema;
+	const types = [type, ...Object.values(properties).map((one) => one.type)];
+	return kind === 'query' && !streaming && types.includes('array');
 }
 
 /** An asynchronous schema is left to the service. */

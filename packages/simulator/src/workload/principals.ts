@@ -69,7 +69,7 @@ export class Principals {
 		};
 		const group = choices.learned(`${address} caller`, [
 			['owner', groups.owner.length > 0 ? 6 : 0],
-			['colleague', groups.colleague.length > 0 ? 3 : 0],
+			['colleague', groups.colleague.length > 0 ? 1.5 : 0],
 			['anybody', 0.3],
 		]);
 		return choices.pick(groups[group]);

@@ -112,7 +112,7 @@ export class Traffic {
 		] as const);
 		if (kind === 'same') return planner.again(plan);
 		if (kind === 'varied' || anchor === undefined) return planner.varied(plan);
-		const other = planner.targetAbout(anchor) ?? target;
+		const other = planner.targetAbout(anchor, true) ?? target;
 		// Losing a race says nothing about the decisions behind a call.
 		return { ...(planner.plan(other, anchor) ?? planner.again(plan)), learn: () => {} };
 	}

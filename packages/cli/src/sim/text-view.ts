@@ -35,6 +35,7 @@ export class TextView implements View {
 	#virtualMs = 0;
 	/** The failures so far, shrunk or not. */
 	readonly #failed = new Set<string>();
+	readonly #warned = new Set<string>();
 	#shrinking = '';
 
 	constructor(request: SimRequest, typed: SimArguments) {
@@ -59,6 +60,8 @@ export class TextView implements View {
 		if (failure !== undefined) {
 			this.#failed.add(JSON.stringify([simulation, failure.kind, failure.name]));
 		}
+		for (const { name } of report?.warnings ?? [])
+			this.#warned.add(JSON.stringify([simulation, name]));
 		this.#virtualMs += report?.virtualMs ?? 0;
 	}
 
@@ -96,6 +99,7 @@ export class TextView implements View {
 		}
 		parts.push(
 			quantity(this.#failed.size, 'finding'),
+			...(this.#warned.size === 0 ? [] : [quantity(this.#warned.size, 'warning')]),
 			`${rate(this.#runs / seconds)} a second`,
 			`${rate(this.#virtualMs / 1_000 / seconds)}x real time`,
 		);
@@ -110,6 +114,9 @@ export class TextView implements View {
 			'',
 		];
 		if (finding.remark !== undefined) lines.push(`  ${paint('yellow', finding.remark)}`);
+		const { seed, investigated: { seed: shown } = finding } = finding;
+		if (shown !== seed)
+			lines.push(`  Seed ${seed} found it. The story is of seed ${shown}, which needs no faults.`);
 		if (finding.hasComeBack) lines.push('  An earlier finding, which has come back.');
 		const line = replayLine(finding, this.#typed, saved);
 		if (saved?.regression === undefined) lines.push(`  Replay:  ${line}`);
@@ -162,7 +169,9 @@ function summaryOf(result: BatchResult, planned: number): string {
 		lines.push(paint(colour, 'Never happened, so it was not tested:'));
 		lines.push(...never.map(({ simulation, name }) => `  ${simulation.name}: ${name}`));
 	}
-	return [...lines, ...coverageLines(coverage)].join('\n');
+	// A failure ends its run, so an operation may lack nothing but time.
+	const reached = findings.length === 0 ? coverage : coverage.map(({ hint: _, ...item }) => item);
+	return [...lines, ...coverageLines(reached)].join('\n');
 }
 
 function lineOf({ simulation, seed, otherSeeds, failure }: BatchFinding): string {

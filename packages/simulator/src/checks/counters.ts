@@ -3,6 +3,14 @@ import type { RecordedStatement } from '../recording/records.ts';
 const COUNTS_CALLS =
 	/(?:^|_)(?:version|revision|seq|attempt|retries|edit|update|change|hit|view|visit|click|download|ping|login|request|call)/;
 
+const LISTS_CALLS = /(?:^|_)(?:log|audit|history|trail|event|activit|timeline|notif|outbox|note)/;
+
+/** Whether a statement adds a row whatever is there, to a table whose name does not say that it lists every call. */
+export function addsRow({ shape: { verb, text, target = '' } }: RecordedStatement): boolean {
+	if (verb !== 'insert' || / on conflict| or (?:replace|ignore) | where /.test(text)) return false;
+	return !LISTS_CALLS.test(target) && !COUNTS_CALLS.test(target);
+}
+
 /** The columns that a statement increments, except those whose names say that they count every call. */
 export function countersOf({ shape }: RecordedStatement): readonly string[] {
 	return shape.incremented.filter((column) => !COUNTS_CALLS.test(column));

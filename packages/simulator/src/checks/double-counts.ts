@@ -8,7 +8,8 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
-import { countersOf } from './counters.ts';
+import { isState, scalarsIn } from '../recording/values.ts';
+import { addsRow, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -20,15 +21,43 @@ const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 export function doubleCounts({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((again, index) => {
-			const counts = isTransition(again) ? countsOf(again) : [];
-			if (counts.length === 0) return [];
+			if (!isTransition(again) || companionsOf(again).length < 2) return [];
 			const first = writes.slice(0, index).findLast((other) => mayAffect(other, again));
 			if (first === undefined || !setSameState(first, again)) return [];
-			const earlier = countsOf(first).map(({ statement }) => textOf(statement));
-			const count = counts.find(({ statement }) => earlier.includes(textOf(statement)));
+			const count = repeatedCount(first, again) ?? repeatedRow(first, again);
 			return count === undefined ? [] : suspicionOf(first, again, count);
 		}),
 	);
+}
+
+function repeatedCount(
+	first: RecordedStatement,
+	again: RecordedStatement,
+): RecordedStatement | undefined {
+	const earlier = countsOf(first).map(({ statement }) => textOf(statement));
+	return countsOf(again).find(({ statement }) => earlier.includes(textOf(statement)));
+}
+
+/** A row for each change of state, such as an invoice or a shipment. It has a new id each time. */
+function repeatedRow(
+	first: RecordedStatement,
+	again: RecordedStatement,
+): RecordedStatement | undefined {
+	const given = scalarsIn(again.transaction.run?.input);
+	const isOwnState = (value: unknown): boolean =>
+		typeof value === 'string' && isState(value) && !given.includes(value);
+	if (again.shape.verb !== 'update') return undefined;
+	if (!stateColumnsOf(again).some((column) => isOwnState(assignedValue(again, column))))
+		return undefined;
+	const [earlier, later] = [companionsOf(first), companionsOf(again)];
+	// Another write to the table may have retired the earlier row.
+	return later
+		.filter(addsRow)
+		.find(
+			({ shape }) =>
+				earlier.some((one) => one.shape.text === shape.text) &&
+				later.every((one) => one.shape.target !== shape.target || one.shape.verb === 'insert'),
+		);
 }
 
 /** A write with a condition on the state has checked that it makes a difference, unless that admits the new state. */
@@ -50,15 +79,17 @@ function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
 	);
 }
 
-/** The increments that accompany a write, also in a subscriber or a job. Two in one table may cancel each other out. */
-function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
-	const { transaction } = write;
+/** A write and those that accompany it, also in a subscriber or a job. */
+function companionsOf({ transaction }: RecordedStatement): readonly RecordedStatement[] {
 	const caused = transaction.actions
 		.flatMap(({ effects }) => effects)
 		.flatMap((run) => run.transactions);
-	const counts = [transaction, ...caused]
-		.flatMap(writesOf)
-		.filter((one) => countersOf(one).length > 0);
+	return [transaction, ...caused].flatMap(writesOf);
+}
+
+/** The increments that accompany a write. Two in one table may cancel each other out. */
+function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
+	const counts = companionsOf(write).filter((one) => countersOf(one).length > 0);
 	// An upsert often only keeps the latest of many things whose amounts add up.
 	const amount = write.shape.verb === 'insert' ? BY_ONE : ONE_AMOUNT;
 	return counts.filter(
@@ -92,10 +123,14 @@ function suspicionOf(
 	const { site, committedMs } = again.transaction;
 	const run = again.transaction.run as HandlerRun;
 	const counter = count.transaction.run;
+	const { target } = count.shape;
+	const effect = addsRow(count)
+		? `added a row to '${target}'`
+		: `changed '${target}.${countersOf(count)[0]}'`;
 	return {
 		check: 'repeated-effect',
 		name: `${run.name} counts the same change twice`,
-		summary: `${run.name} gave a row of '${again.shape.target}' the state that it already had, and ${counter === run ? '' : `${counter?.name} `}changed '${count.shape.target}.${countersOf(count)[0]}' for it a second time.`,
+		summary: `${run.name} gave a row of '${again.shape.target}' the state that it already had, and ${counter === run ? '' : `${counter?.name} `}${effect} for it a second time.`,
 		lines: [
 			{ role: 'set', sites: [first.site, first.transaction.site], isOwn: false },
 			{ role: 'set again', sites: [again.site, site], isOwn: true },

@@ -20,6 +20,8 @@ interface Guard {
 	readonly run: HandlerRun;
 	/** Something that should happen only together with the write. */
 	readonly consequence: RecordedStatement | Action;
+	/** Whether that does no harm if the handler itself has made the change before. */
+	readonly isRepeatable: boolean;
 }
 
 /**
@@ -27,38 +29,48 @@ interface Guard {
  * watching who reads the count, because query libraries always read it.
  */
 export function ignoredGuards({ transactions }: Recording): Suspicion[] {
+	const writes = transactions.flatMap(writesOf);
 	const alike = Map.groupBy(transactions.flatMap(guardsOf), behaviourOf);
 	return [...alike.values()].flatMap((guards) => {
 		const passed = guards.filter(({ write }) => write.changes !== 0);
 		for (const failed of guards.filter(({ write }) => write.changes === 0)) {
-			const earlier = passed.findLast(
-				({ write }) => concernSameRows(failed.write, write) && write.order < failed.write.order,
-			);
-			if (earlier !== undefined && !reactsByAmount(failed, earlier))
-				return suspicionOf(failed, earlier);
+			const other = counterpartOf(failed, passed);
+			if (other !== undefined) return suspicionOf(failed, other, writes);
 		}
 		return [];
 	});
 }
 
-/** Whether equal inputs have led to other numbers, as `changes === 0 ? 100 : 50` does. */
-function reactsByAmount(failed: Guard, passed: Guard): boolean {
-	const amountsOf = ({ consequence }: Guard): string =>
-		textOf(
-			scalarsIn(
-				'statement' in consequence ? consequence.statement.values : consequence.input,
-			).filter(isQuantity),
-		);
-	return (
-		textOf(failed.run.input) === textOf(passed.run.input) && amountsOf(failed) !== amountsOf(passed)
-	);
+/** Returns a run that has changed a row, and has then done the same as one that has not. */
+function counterpartOf(failed: Guard, passed: readonly Guard[]): Guard | undefined {
+	const earlier = passed.findLast(({ write }) => isEarlierChange(write, failed.write));
+	if (earlier === undefined) {
+		if (!('statement' in failed.consequence)) return undefined;
+		return passed.find((other) => amountsOf(other) === amountsOf(failed));
+	}
+	// Equal inputs may lead to other numbers, as with `changes === 0 ? 100 : 50`.
+	const hasReacted =
+		textOf(failed.run.input) === textOf(earlier.run.input) &&
+		amountsOf(failed) !== amountsOf(earlier);
+	return hasReacted || failed.isRepeatable ? undefined : earlier;
+}
+
+function isEarlierChange(other: RecordedStatement, write: RecordedStatement): boolean {
+	return other.order < write.order && concernSameRows(write, other);
+}
+
+function amountsOf({ consequence }: Guard): string {
+	const values = 'statement' in consequence ? consequence.statement.values : consequence.input;
+	return textOf(scalarsIn(values).filter(isQuantity));
 }
 
 function guardsOf({ run, committedMs, statements }: RecordedTransaction): Guard[] {
 	if (run === undefined || committedMs === undefined) return [];
 	return statements.filter(isWriteOfApp).flatMap((write) => {
-		const consequence = write.changes === undefined ? undefined : consequenceOf(write, run);
-		return consequence === undefined ? [] : { write, run, consequence };
+		if (write.changes === undefined) return [];
+		const certain = consequenceOf(write, run);
+		const consequence = certain ?? releaseAfter(write, run);
+		return consequence === undefined ? [] : { write, run, consequence, isRepeatable: !certain };
 	});
 }
 
@@ -86,6 +98,19 @@ function consequenceOf(
 		: increments[0];
 }
 
+/** The update with which a timer frees something, after it has tried to expire its holder. */
+function releaseAfter(
+	write: RecordedStatement,
+	{ cause }: HandlerRun,
+): RecordedStatement | undefined {
+	const { assigned, condition, target } = write.shape;
+	if (cause?.kind !== 'enqueue' || !isMainWrite(write)) return undefined;
+	if (!assigned.some((column) => mentions(condition, column))) return undefined;
+	return writesOf(write.transaction).find(
+		({ shape }) => shape.verb === 'update' && shape.target !== target,
+	);
+}
+
 /** Equal for runs that took the same path through their code. It ignores ids and amounts, but not states or a zero. */
 function behaviourOf({ write, run }: Guard): string {
 	const statesIn = (value: unknown) => scalarsIn(value).filter((one) => isState(one) || one === 0);
@@ -103,7 +128,12 @@ function behaviourOf({ write, run }: Guard): string {
 	]);
 }
 
-function suspicionOf({ write, run, consequence }: Guard, passed: Guard): Suspicion {
+function suspicionOf(
+	{ write, run, consequence }: Guard,
+	passed: Guard,
+	writes: readonly RecordedStatement[],
+): Suspicion {
+	const last = writes.findLast((other) => isEarlierChange(other, write));
 	const { site, committedMs } = write.transaction;
 	return {
 		check: 'ignored-condition',
@@ -114,7 +144,7 @@ function suspicionOf({ write, run, consequence }: Guard, passed: Guard): Suspici
 			{ role: 'relies on it', sites: [consequence.site, site], isOwn: false },
 		],
 		remedy: 'Check the number of changed rows, and throw or return if it is 0.',
-		runs: [run, passed.run],
+		runs: [run, last?.transaction.run ?? passed.run],
 		atMs: committedMs as number,
 	};
 }

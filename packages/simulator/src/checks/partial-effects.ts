@@ -6,6 +6,7 @@ import {
 	errorOf,
 	type HandlerRun,
 	hasEffect,
+	hasSucceeded,
 	outermostOf,
 	type RecordedStatement,
 	writesOf,
@@ -24,9 +25,9 @@ export function partialEffects({ runs }: Recording): Suspicion[] {
 		const failed = attempts.findLast(({ end }) => end !== undefined);
 		if (failed?.kind !== 'command' || !isDeclaredError(errorOf(failed.end))) return [];
 		// The caller gets the response of the attempt that has committed.
-		const hasSucceeded = ({ transactions, end }: HandlerRun): boolean =>
-			transactions.some(hasEffect) || (end !== undefined && 'result' in end);
-		if (!failed.isSaga && attempts.some(hasSucceeded)) return [];
+		const hasWon = (run: HandlerRun): boolean =>
+			run.transactions.some(hasEffect) || hasSucceeded(run);
+		if (!failed.isSaga && attempts.some(hasWon)) return [];
 		const traces = new Set(family.map(({ traceId }) => traceId));
 		const left = leftBehind(
 			family,

@@ -11,6 +11,7 @@ export type CheckName =
 	| 'event-order'
 	| 'stale-cache'
 	| 'unknown-outcome'
+	| 'nondeterministic-saga'
 	| 'impure-transaction';
 
 /** A pattern in a recording that is usually a bug. */

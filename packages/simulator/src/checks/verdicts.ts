@@ -2,15 +2,19 @@ import type { Failure } from '../kernel/assertions.ts';
 import { linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
+import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedWrites } from './dropped-writes.ts';
 import { eventOrder } from './event-order.ts';
 import { idleCompensations } from './idle-compensations.ts';
+import { ignoredErrors } from './ignored-errors.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
+import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
+import { randomSagas } from './random-sagas.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { staleCaches } from './stale-caches.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
@@ -33,12 +37,16 @@ export function suspicionsOf(
 	return [
 		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
 		...(isComplete ? [...partialEffects(recording), ...idleCompensations(recording)] : []),
+		...needlessCompensations(recording),
+		...randomSagas(recording),
 		...repeatedEffects(recording),
 		...doubleCounts(recording),
 		...staleCaches(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
+		...cancelledRows(recording),
 		...ignoredGuards(recording),
+		...ignoredErrors(recording),
 		...unknownOutcomes(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),

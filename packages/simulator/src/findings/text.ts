@@ -4,6 +4,9 @@ import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './t
 /** The room that the text of a step keeps in a narrow terminal. */
 const TEXT_MIN = 50;
 
+/** The share of a shortened line that its end keeps. */
+const END_SHARE = 0.45;
+
 const MARKS: Readonly<Record<Moment['kind'], string>> = {
 	start: '▶ ',
 	end: '◀ ',
@@ -57,16 +60,18 @@ function linesOf(timeline: readonly Moment[], lineLength: number): readonly stri
 /** Shortens a statement and its result separately, because both matter. */
 function textOf({ text, result }: Moment, room: number): string {
 	if (result === undefined) return shorten(text, room);
-	const shown = shorten(result, Math.max(Math.floor(room * 0.4), room - text.length - 3));
+	const length = Math.max(Math.floor(room * 0.4), room - text.length - 3);
+	// A row begins with the columns that matter.
+	const shown = shorten(result, length, /^[[{]/.test(result) ? 0 : END_SHARE);
 	return `${shorten(text, room - shown.length - 3)} → ${shown}`;
 }
 
 /** Cuts out the middle, because the end of a statement says which rows it concerns. */
-function shorten(text: string, length: number): string {
+function shorten(text: string, length: number, endShare = END_SHARE): string {
 	const line = text.replaceAll('\n', ' ');
 	if (line.length <= length) return line;
-	const end = Math.floor(length * 0.45);
-	return `${line.slice(0, length - end - 1)}…${line.slice(-end)}`;
+	const end = Math.floor(length * endShare);
+	return `${line.slice(0, length - end - 1)}…${line.slice(line.length - end)}`;
 }
 
 function stamp(atMs: number): string {

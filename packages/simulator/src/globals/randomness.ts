@@ -47,7 +47,9 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		patches.virtual(target, name, ({ random, kernel }, args) => {
 			kernel.randomDraws++;
 			if (name === 'random' || name === 'randomInt') kernel.randomNumbers++;
-			return virtual(random, ...args);
+			const value = virtual(random, ...args);
+			kernel.onDraw?.(value);
+			return value;
 		});
 	draw(Math, 'random', (random) => random.next());
 	for (const target of [crypto, Crypto.prototype]) {

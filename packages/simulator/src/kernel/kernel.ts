@@ -96,6 +96,8 @@ export class Kernel {
 	randomNumbers = 0;
 	/** How often it has drawn anything, also ids and bytes. */
 	randomDraws = 0;
+	/** Gets the result of each of those draws. */
+	onDraw: ((value: unknown) => void) | undefined;
 	readonly #scheduler: Scheduler;
 	#eventMachine = 'world';
 	#endings: Ending[] = [];

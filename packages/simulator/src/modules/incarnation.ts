@@ -72,6 +72,11 @@ export function uninstallIncarnations(): void {
 	loader = undefined;
 }
 
+/** Returns the URL to which an import of a loaded module has led. Both URLs lack the incarnation. */
+export function resolvedImport(specifier: string, importer: string): string | undefined {
+	return loader?.resolved(specifier, importer);
+}
+
 /** One loader per thread, because Node's hooks belong to the thread. */
 let loader: IncarnationLoader | undefined;
 
@@ -92,7 +97,7 @@ class IncarnationLoader {
 	readonly #replacements = new Map<number, ReadonlyMap<string, string>>();
 	readonly #warm = new Set<string>();
 	readonly #stateless = new SharedModules({
-		resolved: (specifier, importer) => this.#resolved.get(importKey(specifier, importer))?.url,
+		resolved: (specifier, importer) => this.resolved(specifier, importer),
 		importShared: (url) => import(tagged(url, WARM_UP)),
 	});
 	readonly #copies = new ModuleCopies(this.#stateless);
@@ -173,6 +178,10 @@ class IncarnationLoader {
 				return import(tagged(url, incarnation));
 			},
 		};
+	}
+
+	resolved(specifier: string, importer: string): string | undefined {
+		return this.#resolved.get(importKey(specifier, importer))?.url;
 	}
 
 	uninstall(): void {

@@ -40,7 +40,7 @@ export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
 	}
 }
 
-function isOfApp(url: string): boolean {
+export function isOfApp(url: string): boolean {
 	if (url.includes('/node_modules/')) return false;
 	return !url.startsWith(packages) || /\/templates\/|\/testing-|\.test\./.test(url);
 }

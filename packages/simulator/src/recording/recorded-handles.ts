@@ -1,7 +1,8 @@
 import type { Contract, Service } from 'flotilla';
 import { mapped } from '../kernel/collections.ts';
 import type { Recording } from './recording.ts';
-import { type Action, COMPENSATED, type HandlerRun } from './records.ts';
+import { type Action, COMPENSATED, type HandlerRun, WAITS } from './records.ts';
+import { watchForUnreadError } from './unread-errors.ts';
 
 /** A handle of the platform, without its types. */
 export type Members = Readonly<Record<string, unknown>>;
@@ -52,7 +53,7 @@ export class RecordedHandles {
 			step: this.#step(s.step as Method, attempt, (handle) => handle),
 			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
-			wait: this.#acting('wait', 'waits for', s.wait),
+			wait: this.#acting('wait', WAITS, s.wait),
 		};
 	}
 
@@ -76,13 +77,15 @@ export class RecordedHandles {
 			};
 			const compensating = (result: unknown, handle: Members) =>
 				part(`compensates '${name}'`, () => (compensate as Method)(result, withHandle(handle)));
-			return begin(
+			const outcome = begin(
 				name,
 				(handle: Members) => part(`in step '${name}'`, () => (work as Method)(withHandle(handle))),
 				typeof compensate === 'function'
 					? { ...(options as object), compensate: compensating }
 					: options,
 			);
+			watchForUnreadError(cause, outcome);
+			return outcome;
 		};
 	}
 
@@ -110,7 +113,10 @@ export class RecordedHandles {
 				input,
 				options: isSchema(options) ? undefined : options,
 			});
-			return action === undefined ? perform() : this.#recording.ending(action, perform);
+			if (action === undefined) return perform();
+			const outcome = this.#recording.ending(action, perform);
+			if (kind === 'call') watchForUnreadError(action, outcome);
+			return outcome;
 		};
 	}
 }

@@ -33,6 +33,8 @@ export interface RecordingListener {
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
 
+const DRAWS_MAX = 8;
+
 const scopes = new AsyncLocalStorage<Scope>();
 
 /**
@@ -87,6 +89,7 @@ export class Recording {
 
 	start(listener: RecordingListener): void {
 		this.#listener = listener;
+		this.#kernel.onDraw = (value) => this.#drawn(value);
 	}
 
 	within<T>(scope: Scope, work: () => T): T {
@@ -218,6 +221,15 @@ export class Recording {
 		if (transactions.some(({ run }) => run !== undefined)) this.activity++;
 		this.#listener?.committed(transactions);
 		for (const transaction of transactions) this.onCommit?.(transaction);
+	}
+
+	#drawn(value: unknown): void {
+		const { run, transaction } = this.scope;
+		if (!run?.isSaga || transaction !== undefined) return;
+		const text = Buffer.isBuffer(value) ? value.toString('hex', 0, 16) : value;
+		run.draws ??= [];
+		if (typeof text === 'string' && run.draws.length < DRAWS_MAX)
+			run.draws.push({ text, site: captureCallSite() });
 	}
 
 	#list(transaction: RecordedTransaction): void {

@@ -29,8 +29,16 @@ export interface HandlerRun {
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
 	isDelegated?: boolean;
+	/** The random ids of a saga's code outside of its steps. */
+	draws?: Draw[];
 	/** Absent while it runs, and if its process has died or its saga waits. */
 	end?: Ending;
+}
+
+export interface Draw {
+	/** A UUID, or bytes in hexadecimal. */
+	readonly text: string;
+	readonly site: CallSite;
 }
 
 export type Ending = { readonly atMs: number } & (
@@ -54,11 +62,16 @@ export interface Action {
 	readonly order: number;
 	/** The runs that it has caused. */
 	readonly effects: HandlerRun[];
+	/** The code of the error in its result, as `try` returns it, until the handler reads that result. */
+	unreadError?: string | undefined;
 	end?: Ending;
 }
 
 /** The `options` of a step that has a compensation. */
 export const COMPENSATED = 'with a compensation';
+
+/** The `target` of `s.wait`. */
+export const WAITS = 'waits for';
 
 /** A transaction or a snapshot, with the last run of its function. */
 export interface RecordedTransaction {
@@ -149,6 +162,10 @@ export function outermostOf(run: HandlerRun): HandlerRun {
 
 export function errorOf(ending: Ending | undefined): unknown {
 	return ending !== undefined && 'error' in ending ? ending.error : undefined;
+}
+
+export function hasSucceeded({ end }: HandlerRun): boolean {
+	return end !== undefined && 'result' in end;
 }
 
 /** Whether a run has ended with a result or a declared error. */

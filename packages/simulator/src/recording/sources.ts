@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getOrAdd } from '../kernel/collections.ts';
-import { type CallSite, linesOf, type SourceLine } from './call-site.ts';
+import { resolvedImport } from '../modules/incarnation.ts';
+import { type CallSite, isOfApp, linesOf, type SourceLine } from './call-site.ts';
 
 /** A line of the app, for a reader. */
 export interface SourceLocation {
@@ -53,7 +54,7 @@ export class Sources {
 		return { place, code: own + continuationOf(own, rest) };
 	}
 
-	/** Searches the files that the given code imports by path for an option of an operation or an event. */
+	/** Searches the files that the given code imports, also through others, for an option of an operation or an event. */
 	findOption(
 		{ address, name }: ContractOption,
 		sites: readonly (CallSite | undefined)[],
@@ -61,10 +62,11 @@ export class Sources {
 		const [service, , member] = address.split(/[@/]/);
 		const marks = [`contract\\(\\s*['"]${service}['"]`, `\\b${member}:`, `\\b${name}:`];
 		const pattern = new RegExp(`^[^]*?${marks.join('[^]*?')}`);
-		const urls = sites.flatMap(linesOf).flatMap(({ url }) => [url, ...this.#importsOf(url)]);
-		for (const url of new Set(urls)) {
+		const urls = new Set(sites.flatMap(linesOf).map(({ url }) => url));
+		for (const url of urls) {
 			const [before] = pattern.exec(this.#linesOf(url).join('\n')) ?? [];
 			if (before !== undefined) return { url, line: before.split('\n').length };
+			for (const imported of this.#importsOf(url)) urls.add(imported);
 		}
 		return undefined;
 	}
@@ -72,8 +74,10 @@ export class Sources {
 	#importsOf(url: string): readonly string[] {
 		const imports = this.#linesOf(url)
 			.join('\n')
-			.matchAll(/from ['"](\.[^'"]*?)(?:\.[jt]s)?['"]/g);
-		return [...imports].map(([, path]) => new URL(`${path}.ts`, url).href);
+			.matchAll(/from ['"]([^'"]+)['"]/g);
+		return [...imports]
+			.flatMap(([, specifier = '']) => resolvedImport(specifier, url) ?? [])
+			.filter(isOfApp);
 	}
 
 	/** Whether a comment with these words is on a line, or directly above it. */

@@ -76,7 +76,7 @@ export function causesOf(
 		subject.tables.size === 0 &&
 		subject.ids.length === 0;
 	const count = transactions.length > 0 ? WRITERS_AT_COMMIT : WRITERS_MAX;
-	const writers = isAlone ? [] : history.lastWriters(subject, count);
+	const writers = isAlone ? [] : history.lastWriters(subject, count, isLate);
 	const suspect = suspicions.findLast((one) =>
 		one.runs.some((run) => history.concerns(run, subject)),
 	);
@@ -176,16 +176,28 @@ class History {
 		return written.filter((id) => this.#countOf(id) <= 4 * least + WRITERS_MAX).slice(0, 4);
 	}
 
-	/** The last first. Writes that have changed nothing count too: they may have come too early. */
-	lastWriters(subject: Subject, count: number): readonly RecordedStatement[] {
+	/**
+	 * The last first. Writes that have changed nothing count too: they may have come too early.
+	 *
+	 * @param isOld Whether the damage may be old. Each handler then appears once before any appears again.
+	 */
+	lastWriters(subject: Subject, count: number, isOld: boolean): readonly RecordedStatement[] {
 		const scored = this.#writes
 			.filter((write) => this.#isInTables(write, subject))
 			.map((write, index) => ({ write, index, score: this.#scoreOf(write, subject) }))
 			.filter(({ score }) => score > 0 || subject.ids.length === 0)
 			.sort((left, right) => right.score - left.score || right.index - left.index);
 		const transactions = [...new Set(scored.map(({ write }) => write.transaction))];
-		const last = transactions.slice(0, count);
-		return scored.map(({ write }) => write).filter(({ transaction }) => last.includes(transaction));
+		const ofEach = [...Map.groupBy(transactions, ({ run }) => run?.name).values()].flatMap((same) =>
+			same.slice(0, 1),
+		);
+		const isBusy = isOld && transactions.length > count;
+		const last = [...new Set([...(isBusy ? ofEach : []), ...transactions])].slice(0, count);
+		const writes = Map.groupBy(
+			scored.map(({ write }) => write),
+			({ transaction }) => transaction,
+		);
+		return last.flatMap((transaction) => writes.get(transaction) ?? []);
 	}
 
 	/** The transactions that have last written each column of the single rows that a transaction has read. */

@@ -33,7 +33,13 @@ export class Evidence {
 		if (this.#hidden.size > 0) {
 			return read.rows.filter((row) => !identifiersIn(row).some((id) => this.#hidden.has(id)));
 		}
-		if (this.#reads.push(read) > READS_MAX) this.#reads.shift();
+		if (this.#reads.push(read) > READS_MAX) {
+			// A query in a loop must not displace the one whose rows the loop visits.
+			const oldest = this.#reads.findIndex(
+				({ statement }) => statement.strings.join() === read.statement.strings.join(),
+			);
+			this.#reads.splice(oldest < READS_MAX ? oldest : 0, 1);
+		}
 		return read.rows;
 	}
 

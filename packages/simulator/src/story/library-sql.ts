@@ -25,7 +25,9 @@ export function abridged({
 }
 
 /** Moves some columns to the front of a row, where a short line keeps them. @param columns In lower case. */
-export function withColumnsFirst(row: SqlRow, columns: ReadonlySet<string>): SqlRow {
-	const first = Object.entries(row).filter(([name]) => columns.has(name.toLowerCase()));
+export function withColumnsFirst(row: SqlRow, columns: readonly string[]): SqlRow {
+	const first = columns.flatMap((column) =>
+		Object.entries(row).filter(([name]) => name.toLowerCase() === column),
+	);
 	return { ...Object.fromEntries(first), ...row };
 }

@@ -2,6 +2,7 @@ import { isDeclaredError } from 'flotilla';
 import { droppedWriteOf } from '../checks/dropped-writes.ts';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -10,6 +11,7 @@ import {
 	type HandlerRun,
 	type RecordedStatement,
 	type RecordedTransaction,
+	WAITS,
 	writesOf,
 } from '../recording/records.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
@@ -46,7 +48,7 @@ type Step = Omit<StoryStep, 'trace'> & { readonly traceId: string; readonly orde
 
 /** Turns causes into steps: first the handlers themselves with their callers, then the rest of their traces. */
 export function storyOf(causes: Causes, recording: Recording, sources: Sources): StoryStep[] {
-	const writer = new StepWriter(causes.platformWrites, updatedColumns(recording), sources);
+	const writer = new StepWriter(causes.platformWrites, updatedColumns(causes, recording), sources);
 	const byTrace = Map.groupBy(recording.runs, ({ traceId }) => traceId);
 	const traceOf = (part: Part): readonly Part[] =>
 		isRun(part)
@@ -88,10 +90,17 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 	return lettered(withSkips(ordered, recording), callOf);
 }
 
-/** The columns that the app has updated. They are the part of a row that explains a race. */
-function updatedColumns({ transactions }: Recording): ReadonlySet<string> {
-	const columns = transactions.flatMap(writesOf).flatMap(({ shape }) => shape.assigned);
-	return new Set(columns.filter((column) => !isTimeOfChange(column)));
+/** The columns that explain a race: by table, those that the story updates, and then those that the app does. */
+type UpdatedColumns = ReadonlyMap<string | undefined, ReadonlySet<string>>;
+
+function updatedColumns({ parts }: Causes, { transactions }: Recording): UpdatedColumns {
+	const own = parts.flatMap((part) => (isRun(part) ? part.transactions : part));
+	const columns = new Map<string | undefined, Set<string>>();
+	for (const { shape } of [...own, ...transactions].flatMap(writesOf)) {
+		const ofTable = getOrAdd(columns, shape.target, () => new Set());
+		for (const column of shape.assigned) if (!isTimeOfChange(column)) ofTable.add(column);
+	}
+	return columns;
 }
 
 /** Virtual time does not include skips, so without them a job that was delayed by an hour would seem to run at once. */
@@ -156,12 +165,12 @@ const VERBS: Readonly<Record<Action['kind'], string>> = {
 
 class StepWriter {
 	readonly #platformWrites: ReadonlySet<RecordedStatement>;
-	readonly #updated: ReadonlySet<string>;
+	readonly #updated: UpdatedColumns;
 	readonly #sources: Sources;
 
 	constructor(
 		platformWrites: ReadonlySet<RecordedStatement>,
-		updated: ReadonlySet<string>,
+		updated: UpdatedColumns,
 		sources: Sources,
 	) {
 		this.#updated = updated;
@@ -228,7 +237,17 @@ class StepWriter {
 		const atMs = shownMs(action);
 		const text = cut([`${VERBS[kind]}${target}`, textOf(input), textOf(options)].join(' ').trim());
 		const { machine, traceId } = run;
-		return { kind: 'action', atMs, order, machine, traceId, text, ...this.#source(site) };
+		const result = hasTimedOut(action) && { result: 'timed out' };
+		return {
+			kind: 'action',
+			atMs,
+			order,
+			machine,
+			traceId,
+			text,
+			...result,
+			...this.#source(site),
+		};
 	}
 
 	#ofTransaction(transaction: RecordedTransaction): Step[] {
@@ -296,15 +315,19 @@ function shownMs({ atMs, order, transaction }: RecordedStatement | Action): numb
 	return Math.max(atMs, Math.min(ran?.ranMs ?? 0, end?.atMs ?? Infinity));
 }
 
+function hasTimedOut({ target, end }: Action): boolean {
+	return target === WAITS && end !== undefined && 'result' in end && end.result === undefined;
+}
+
 /** The commit says enough about the success of a subscriber or a step. */
 function isSilent({ kind }: HandlerRun, end: Ending): boolean {
 	return (kind === 'subscriber' || kind === 'step') && 'result' in end;
 }
 
-function resultOf(recorded: RecordedStatement, updated: ReadonlySet<string>): string | undefined {
-	const { original, shape, rows: all = [], changes, error } = recorded;
-	const hasAllColumns = original.isRaw || shape.text.includes('*');
-	const rows = hasAllColumns ? all.map((row) => withColumnsFirst(row, updated)) : all;
+function resultOf(recorded: RecordedStatement, updated: UpdatedColumns): string | undefined {
+	const { shape, rows: all = [], changes, error } = recorded;
+	const first = shape.tables.flatMap((table) => [...(updated.get(table) ?? [])]);
+	const rows = all.map((row) => withColumnsFirst(row, first));
 	if (error !== undefined) return cut(messageOf(error));
 	if (rows.length > 0) return cut(textOf(rows.length === 1 ? rows[0] : rows));
 	if (shape.target === undefined) return 'no rows';

@@ -1,0 +1,109 @@
+import { assignedValue } from '../recording/assignments.ts';
+import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	type Action,
+	enqueuesAtOnce,
+	type HandlerRun,
+	type RecordedStatement,
+	writesByTable,
+} from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import { isCancelled } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** The write that has ended the life of a row. */
+interface Cancellation {
+	readonly write: RecordedStatement;
+	readonly column: string;
+	readonly state: string;
+}
+
+/** Finds subscribers and jobs that revive a row, or continue its work, because they do not check whether it was cancelled. */
+export function cancelledRows({ transactions }: Recording): Suspicion[] {
+	return writesByTable(transactions).flatMap((writes) =>
+		writes.flatMap((write, index) => {
+			const cause = write.transaction.run?.cause;
+			if (cause?.kind !== 'emit' && cause?.kind !== 'enqueue') return [];
+			if (write.shape.verb !== 'update' || !namesRows(write)) return [];
+			const cancelled = cancellationOf(write, writes.slice(0, index));
+			if (cancelled === undefined || mayHaveChecked(write, cancelled)) return [];
+			const isHarmful = revives(write, cancelled) || continuesWork(write, cause, cancelled);
+			return isHarmful && isUnaware(cause, cancelled) ? suspicionOf(cause, cancelled, write) : [];
+		}),
+	);
+}
+
+/** Returns the cancellation that is still in force for the row of a write. */
+function cancellationOf(
+	late: RecordedStatement,
+	earlier: readonly RecordedStatement[],
+): Cancellation | undefined {
+	const replaced = new Set<string>();
+	for (const write of earlier.toReversed()) {
+		if (concernOtherRows(late, write)) continue;
+		if (write.shape.verb !== 'update' && concernSameRows(late, write)) return undefined;
+		for (const column of write.shape.assigned.filter((one) => !replaced.has(one))) {
+			const state = String(assignedValue(write, column));
+			if (isCancelled(state) && concernSameRows(late, write)) return { write, column, state };
+			replaced.add(column);
+		}
+	}
+	return undefined;
+}
+
+function mayHaveChecked(late: RecordedStatement, { write }: Cancellation): boolean {
+	if (write.shape.assigned.some((column) => mentions(late.shape.condition, column))) return true;
+	return (late.transaction.run as HandlerRun).transactions
+		.flatMap(({ statements }) => statements)
+		.some(
+			({ order, shape }) =>
+				order < late.order && shape.tables.includes(late.shape.target as string),
+		);
+}
+
+function revives(late: RecordedStatement, { column }: Cancellation): boolean {
+	const state = late.shape.assigned.includes(column) && assignedValue(late, column);
+	return typeof state === 'string' && !isCancelled(state);
+}
+
+/** Such as a renewal or a reminder. An event or an immediate job reports something that has happened anyway. */
+function continuesWork(late: RecordedStatement, cause: Action, { column }: Cancellation): boolean {
+	const isTimer = cause.kind === 'enqueue' && !enqueuesAtOnce(cause);
+	return isTimer && !late.shape.assigned.includes(column) && late.transaction.actions.length > 0;
+}
+
+/** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */
+function isUnaware({ run: sender, atMs }: Action, { write }: Cancellation): boolean {
+	const { run, actions, committedMs = 0 } = write.transaction;
+	if (run === undefined || run.traceId === sender.traceId) return false;
+	// The sender has asked for both, so their order is its own.
+	if (run.service !== sender.service && run.cause?.run.service === sender.service) return false;
+	const arrivals = actions
+		.flatMap(({ effects }) => effects)
+		.filter(({ service }) => service === sender.service && service !== run.service);
+	return atMs < Math.max(committedMs, ...arrivals.map(({ startMs }) => startMs));
+}
+
+function suspicionOf(
+	cause: Action,
+	{ write, state }: Cancellation,
+	late: RecordedStatement,
+): Suspicion {
+	const { run, site, committedMs } = late.transaction;
+	const other = write.transaction.run as HandlerRun;
+	const { name } = run as HandlerRun;
+	return {
+		check: 'lost-update',
+		name: `suspected race in ${name}`,
+		summary: `${name} changed a row of '${late.shape.target}' without checking its state. ${other.name} had set it to '${state}', which ${cause.run.name} could not know.`,
+		lines: [
+			{ role: 'sent', sites: [cause.site], isOwn: false },
+			{ role: 'changed', sites: [write.site, write.transaction.site], isOwn: false },
+			{ role: 'written', sites: [late.site, site], isOwn: true },
+		],
+		remedy: 'Add the state that it expects to its `where`.',
+		runs: [run as HandlerRun, other],
+		atMs: committedMs as number,
+	};
+}

@@ -1,0 +1,201 @@
+// Each case makes the same calls of a correct app, and of that app with one bug. No seed has to be lucky.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { type Report, simulate, type World } from '@flotilla/simulator';
+import { Bookings, Seats } from './suspects/contracts.ts';
+
+const app = import.meta.resolve('./suspects/app.ts');
+const source = readFileSync(new URL(app), 'utf8');
+
+type Bug = readonly [correct: string, wrong: string];
+type Calls = (world: World) => Promise<unknown>;
+
+function planted([correct, wrong]: Bug): ReadonlyMap<string, string> {
+	assert.equal(source.split(correct).length, 2, `The app has '${correct}' once.`);
+	return new Map([[app, source.replace(correct, wrong)]]);
+}
+
+function run(calls: Calls, bug?: Bug): Promise<Report> {
+	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
+	return simulate(
+		app,
+		{ ...options, ...(bug && { replacements: planted(bug) }) },
+		async (world) => {
+			await calls(world);
+			await world.runWorkload({ calls: 1, exclude: ['bookings.issue'] });
+		},
+	);
+}
+
+type Command = Exclude<keyof typeof Bookings.definition.commands, 'ping'>;
+
+/** Calls commands about each id, one after another. */
+function calling(commandsById: Readonly<Record<string, readonly Command[]>>): Calls {
+	return async (world) => {
+		for (const [id, commands] of Object.entries(commandsById)) {
+			for (const command of commands) await world.client(Bookings).try[command]({ id });
+		}
+	};
+}
+
+async function printAndCancel(world: World): Promise<void> {
+	await calling({ 'b-1': ['create'] })(world);
+	world.setDistance(world.instances('seats'), world.instances('bookings'), 200);
+	await world.client(Seats).print({ id: 'b-1' });
+	await calling({ 'b-1': ['cancel'] })(world);
+}
+
+async function growTwice(world: World): Promise<void> {
+	const grow = () => world.client(Seats).grow({ id: 'hall-1' }, { idempotencyKey: 'once' });
+	await grow();
+	await grow();
+}
+
+const drawing = "const id = await s.tx('draw', () => crypto.randomUUID());";
+const unguardedEvent: Bug = [" and state <> 'cancelled'", ''];
+
+const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[] = [
+	{
+		warning: 'suspected race in bookings on seats@1/printed',
+		bug: unguardedEvent,
+		calls: printAndCancel,
+		line: "set state = 'printed'",
+	},
+	{
+		warning: 'suspected race in bookings@1/renew',
+		bug: [" and state in ('new')", ''],
+		calls: calling({ 'b-1': ['create', 'subscribe', 'cancel'] }),
+		line: 'period + 1',
+	},
+	{
+		warning: 'bookings@1/expire ignores that a statement changed no row',
+		bug: ['if (expired.changes === 0) return;', ''],
+		calls: calling({ 'b-1': ['create', 'hold'], 'b-2': ['create', 'hold', 'confirm'] }),
+		line: 'update lockers',
+	},
+	{
+		warning: 'bookings@1/leave ignores that a statement changed no row',
+		bug: ['gone.changes', '1'],
+		calls: calling({ 'b-1': ['create', 'leave'], 'b-2': ['leave'] }),
+		line: 'update totals',
+	},
+	{
+		warning: 'bookings@1/confirm counts the same change twice',
+		bug: ["state = 'new' and id", 'id'],
+		calls: calling({ 'b-1': ['create', 'confirm', 'confirm'] }),
+		line: 'insert into tickets',
+	},
+	{
+		warning: 'bookings@1/book ignores an error of seats@1/take',
+		bug: ['if (!seat.ok) return;', ''],
+		calls: calling({ 'hall-1': ['book'] }),
+		line: 'const seat =',
+	},
+	{
+		warning: "bookings@1/bookInSaga ignores an error of the step 'take'",
+		bug: ['if (!taken.ok) throw errors.soldOut({ id });', ''],
+		calls: calling({ 'hall-1': ['bookInSaga'] }),
+		line: 'const taken =',
+	},
+	{
+		warning: "the compensation of 'take' in bookings@1/bookInSaga undoes what never happened",
+		bug: ['if (result.ok) ', ''],
+		calls: calling({ 'hall-1': ['bookInSaga'] }),
+		line: 'free + 1',
+	},
+	{
+		warning: 'bookings@1/issue draws an id outside of a step',
+		bug: [drawing, 'const id = crypto.randomUUID();'],
+		calls: calling({ 'b-1': ['issue'] }),
+		line: 'const id = crypto',
+	},
+	{
+		warning: 'seats@1/grow is not idempotent',
+		bug: ['free = 10', 'free = free + 10'],
+		calls: growTwice,
+		// The app imports that contract through another module.
+		line: 'idempotent: true',
+	},
+];
+
+const namesOf = ({ failures, warnings }: Report) =>
+	[...failures, ...warnings].map(({ name }) => name);
+
+for (const { warning, bug, calls, line } of cases) {
+	test(warning, async () => {
+		const report = await run(calls, bug);
+		assert.deepEqual(namesOf(report), [warning]);
+		const message = report.warnings[0]?.message ?? '';
+		assert.ok(message.includes(line), message);
+		assert.deepEqual(namesOf(await run(calls)), []);
+	});
+}
+
+test('an event that was sent after a cancellation may reopen the row', async () => {
+	const calls: Calls = async (world) => {
+		await calling({ 'b-1': ['create', 'cancel'] })(world);
+		await world.client(Seats).print({ id: 'b-1' });
+	};
+	assert.deepEqual(namesOf(await run(calls, unguardedEvent)), []);
+});
+
+test('a workload makes a saga resume between two transactions, without its variables', async () => {
+	const replacements = planted([
+		drawing,
+		"let id; await s.tx('draw', () => { id = crypto.randomUUID(); });",
+	]);
+	for (let seed = 1; seed <= 6; seed++) {
+		const options = { seed, replacements, faults: ['process.crash'] };
+		const { failures, faults } = await simulate(app, options, (world) =>
+			world.runWorkload({ calls: 15 }),
+		);
+		if (failures.length > 0 && faults.some(({ text }) => text.includes('after the commit of')))
+			return;
+	}
+	assert.fail('No seed has found it.');
+});
+
+/** The story of the first failure, as lines. */
+async function storyOf(calls: Calls): Promise<string> {
+	const [steps = []] = Object.values((await run(calls)).stories);
+	return steps.map(({ text, result = '' }) => `${text} → ${result}`).join('\n');
+}
+
+test('a check that queries in a loop has the story of the row that it returns', async () => {
+	const story = await storyOf(async (world) => {
+		await world.times(60, (index) => world.client(Bookings).create({ id: `b-${index}` }));
+		const ticketsOf = (id: unknown) =>
+			world.rows('seats')`select * from tickets where booking_id = ${String(id)}`;
+		world.eventually('each booking has a ticket', () =>
+			world.rows('bookings')`select id from bookings order by id`.filter(
+				({ id }) => ticketsOf(id).length === 0,
+			),
+		);
+	});
+	assert.match(story, /insert into bookings values \("b-0"/);
+});
+
+test('the story of a busy row has each kind of writer', async () => {
+	const story = await storyOf(async (world) => {
+		await world.client(Seats).grow({ id: 'hall-1' });
+		await world.times(12, () => world.client(Seats).giveBack({ id: 'hall-1' }));
+		world.eventually(
+			'no seat is invented',
+			() => world.rows('seats')`select * from halls where free > 12`,
+		);
+	});
+	assert.match(story, /set free = 10/);
+});
+
+test('a story says that a wait has timed out', async () => {
+	const story = await storyOf(async (world) => {
+		world.always(
+			'nobody counts without consent',
+			'bookings',
+			'select * from totals where guests > 0',
+		);
+		await calling({ 'b-1': ['ask'] })(world);
+	});
+	assert.match(story, /waits for "consent".* → timed out/);
+});

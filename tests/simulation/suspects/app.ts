@@ -1,0 +1,131 @@
+// A correct app. Tests plant a bug by replacing a piece of this file.
+import { app, service } from 'flotilla';
+import { z } from 'zod';
+import { Bookings, Seats } from './index.ts';
+
+const seatTables = `
+	create table halls (id text primary key, free bigint not null);
+	insert into halls values ('hall-1', 0);
+	create table tickets (id text primary key, booking_id text not null)`;
+
+const seats = service(
+	Seats,
+	{ needs: { bookings: Bookings }, migrations: [{ name: '0001', sql: seatTables }] },
+	({ tx }) => ({
+		commands: {
+			take: ({ id }, { errors }) =>
+				tx(async (t) => {
+					const { changes } =
+						await t.run`update halls set free = free - 1 where id = ${id} and free > 0`;
+					if (changes === 0) throw errors.soldOut({ id });
+				}),
+			giveBack: ({ id }) =>
+				tx(async (t) => {
+					await t.run`update halls set free = free + 1 where id = ${id}`;
+				}),
+			grow: ({ id }) =>
+				tx(async (t) => {
+					await t.run`update halls set free = 10 where id = ${id}`;
+				}),
+			print: (input) => tx((t) => t.emit.printed(input)),
+		},
+		on: {
+			bookings: {
+				confirmed: ({ id }, { t }) =>
+					t.run`insert into tickets values (${crypto.randomUUID()}, ${id})`,
+			},
+		},
+	}),
+);
+
+const bookingTables = `
+	create table bookings (id text primary key, state text not null, period bigint not null);
+	create table lockers (booking_id text);
+	create table totals (guests bigint not null);
+	insert into totals values (0)`;
+
+const options = {
+	needs: { seats: Seats, self: Bookings },
+	migrations: [{ name: '0001', sql: bookingTables }],
+};
+
+const later = { delayMs: 2_000 };
+
+const bookings = service(Bookings, options, ({ tx, saga, call }) => ({
+	on: {
+		seats: {
+			printed: ({ id }, { t }) =>
+				t.run`update bookings set state = 'printed' where id = ${id} and state <> 'cancelled'`,
+		},
+	},
+	commands: {
+		ping: () => {},
+		create: ({ id }) =>
+			tx(async (t) => {
+				await t.run`insert into bookings values (${id}, 'new', 1)`;
+				await t.run`insert into lockers values (${id})`;
+			}),
+		cancel: ({ id }) =>
+			tx(async (t) => {
+				await t.run`update bookings set state = 'cancelled' where id = ${id}`;
+			}),
+		confirm: ({ id }) =>
+			tx(async (t) => {
+				const { changes } =
+					await t.run`update bookings set state = 'confirmed' where state = 'new' and id = ${id}`;
+				if (changes > 0) t.emit.confirmed({ id });
+			}),
+		leave: ({ id }) =>
+			tx(async (t) => {
+				const gone = await t.run`delete from bookings where id = ${id}`;
+				await t.run`update totals set guests = guests - ${gone.changes}`;
+			}),
+		hold: (input) => tx((t) => void t.enqueue.self.expire(input, later)),
+		expire: ({ id }) =>
+			tx(async (t) => {
+				const expired =
+					await t.run`update bookings set state = 'expired' where id = ${id} and state = 'new'`;
+				if (expired.changes === 0) return;
+				await t.run`update lockers set booking_id = null where booking_id = ${id}`;
+			}),
+		subscribe: (input) => tx((t) => void t.enqueue.self.renew(input, later)),
+		renew: ({ id }) =>
+			tx(async (t) => {
+				const { changes } =
+					await t.run`update bookings set period = period + 1 where id = ${id} and state in ('new')`;
+				if (changes > 0) t.emit.confirmed({ id });
+			}),
+		ask: () =>
+			saga(async (s) => {
+				await s.wait('consent', z.object({}), { timeoutMs: 500 });
+				await s.tx('count', async (t) => {
+					await t.run`update totals set guests = guests + 1`;
+				});
+			}),
+		book: async ({ id }) => {
+			const seat = await call.seats.try.take({ id });
+			if (!seat.ok) return;
+			await tx((t) => t.emit.confirmed({ id }));
+		},
+		bookInSaga: ({ id }, { errors }) =>
+			saga(async (s) => {
+				const taken = await s.step('take', () => call.seats.try.take({ id }), {
+					compensate: async (result) => {
+						if (result.ok) await call.seats.giveBack({ id });
+					},
+				});
+				if (!taken.ok) throw errors.soldOut({ id });
+				await s.tx('confirm', (t) => t.emit.confirmed({ id }));
+			}),
+		issue: () =>
+			saga(async (s) => {
+				const id = await s.tx('draw', () => crypto.randomUUID());
+				await s.tx('create', async (t) => {
+					await t.run`insert into bookings values (${id}, 'new', 1)`;
+				});
+				await s.tx('confirm', (t) => t.emit.confirmed({ id }));
+			}),
+	},
+}));
+
+export default app('suspects', [seats, bookings]);

@@ -1,0 +1,32 @@
+import { contract } from 'flotilla';
+import { z } from 'zod';
+
+const ById = z.object({ id: z.string() });
+const byId = { input: ById };
+const booking = { ...byId, errors: { soldOut: ById } };
+
+export const Seats = contract('seats', {
+	version: 1,
+	commands: { take: booking, giveBack: byId, print: byId, grow: { ...byId, idempotent: true } },
+	events: { printed: { data: ById, key: 'id' } },
+});
+
+export const Bookings = contract('bookings', {
+	version: 1,
+	commands: {
+		ping: { auth: 'public' },
+		create: byId,
+		cancel: byId,
+		confirm: byId,
+		leave: byId,
+		hold: byId,
+		expire: byId,
+		subscribe: byId,
+		renew: byId,
+		ask: byId,
+		book: booking,
+		bookInSaga: booking,
+		issue: { ...byId, auth: 'clerk' },
+	},
+	events: { confirmed: { data: ById, key: 'id' } },
+});

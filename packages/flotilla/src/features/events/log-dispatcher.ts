@@ -166,7 +166,7 @@ export class LogDispatcher {
 		this.#hasLostClaim = false;
 	}
 
-	/** The cursors may share a transaction, so all instances lock them in the order of the names. */
+	/** The cursors may share a transaction, and one order in all instances makes lock conflicts rarer. */
 	#passOn({ share, head, shareHead }: Poll): void {
 		for (const reader of [...this.#queues.keys()].sort()) {
 			const queue = this.#queues.get(reader);

@@ -93,6 +93,8 @@ export class QueueWatcher {
 			return found && (await this.#takeOver(found));
 		} catch (error) {
 			this.#pollAtMs = Math.min(this.#pollAtMs, startMs + databaseLimits.pollIntervalMs);
+			// The survey may be the cause, so the next one gets its own statement.
+			this.#surveyAtMs = -Infinity;
 			throw error;
 		}
 	}

@@ -132,6 +132,37 @@ for (const { warning, bug, calls, line } of cases) {
 	});
 }
 
+const harmless: readonly (readonly [idiom: string, change: Bug, calls: Calls])[] = [
+	[
+		'an id from the journal',
+		[drawing, "const drawn = crypto.randomUUID(); const id = await s.step('draw', () => drawn);"],
+		calling({ 'b-1': ['issue'] }),
+	],
+	['a check with `in`', ['!seat.ok', "'error' in seat"], calling({ 'hall-1': ['book'] })],
+	[
+		'a recount after a timer',
+		[
+			'if (expired.changes === 0) return;',
+			'return void (await t.run`update totals set guests = (select count(*) from bookings)`);',
+		],
+		calling({ 'b-1': ['create', 'hold'], 'b-2': ['create', 'hold', 'confirm'] }),
+	],
+];
+
+for (const [idiom, change, calls] of harmless) {
+	test(`${idiom} is no problem`, async () =>
+		assert.deepEqual(namesOf(await run(calls, change)), []));
+}
+
+test('a random id is found across the attempts of a saga', async () => {
+	const code = `const id = Math.random().toString(36).slice(2);
+		await s.tx('announce', (t) => t.emit.confirmed({ id }));
+		await s.sleep('pause', 1_000);
+		return s.tx('remind', (t) => t.emit.confirmed({ id }));`;
+	const report = await run(calling({ 'b-1': ['issue'] }), [drawing, code]);
+	assert.deepEqual(namesOf(report), ['bookings@1/issue draws an id outside of a step']);
+});
+
 test('an event that was sent after a cancellation may reopen the row', async () => {
 	const calls: Calls = async (world) => {
 		await calling({ 'b-1': ['create', 'cancel'] })(world);

@@ -25,7 +25,7 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 		writes.flatMap((write, index) => {
 			const cause = write.transaction.run?.cause;
 			if (cause?.kind !== 'emit' && cause?.kind !== 'enqueue') return [];
-			if (write.shape.verb !== 'update' || !namesRows(write)) return [];
+			if (write.shape.assigned.length === 0 || !namesRows(write)) return [];
 			const cancelled = cancellationOf(write, writes.slice(0, index));
 			if (cancelled === undefined || mayHaveChecked(write, cancelled)) return [];
 			const isHarmful = revives(write, cancelled) || continuesWork(write, cause, cancelled);
@@ -53,13 +53,18 @@ function cancellationOf(
 }
 
 function mayHaveChecked(late: RecordedStatement, { write }: Cancellation): boolean {
-	if (write.shape.assigned.some((column) => mentions(late.shape.condition, column))) return true;
-	return (late.transaction.run as HandlerRun).transactions
+	const hasState = (text: string): boolean =>
+		write.shape.assigned.some((column) => mentions(text, column));
+	const earlier = (late.transaction.run as HandlerRun).transactions
 		.flatMap(({ statements }) => statements)
-		.some(
+		.filter(
 			({ order, shape }) =>
 				order < late.order && shape.tables.includes(late.shape.target as string),
 		);
+	return (
+		hasState(late.shape.condition) ||
+		earlier.some(({ shape: { text } }) => text.includes('*') || hasState(text))
+	);
 }
 
 function revives(late: RecordedStatement, { column }: Cancellation): boolean {
@@ -70,7 +75,13 @@ function revives(late: RecordedStatement, { column }: Cancellation): boolean {
 /** Such as a renewal or a reminder. An event or an immediate job reports something that has happened anyway. */
 function continuesWork(late: RecordedStatement, cause: Action, { column }: Cancellation): boolean {
 	const isTimer = cause.kind === 'enqueue' && !enqueuesAtOnce(cause);
-	return isTimer && !late.shape.assigned.includes(column) && late.transaction.actions.length > 0;
+	const erases = late.shape.assigned.some((one) => assignedValue(late, one) === null);
+	return (
+		isTimer &&
+		!erases &&
+		!late.shape.assigned.includes(column) &&
+		late.transaction.actions.length > 0
+	);
 }
 
 /** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */

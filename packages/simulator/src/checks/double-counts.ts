@@ -8,13 +8,14 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
-import { isState, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import { addsRow, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Such as `set n = n + ?`. With two amounts or a function, a repetition may change nothing. */
 const ONE_AMOUNT = /= ?[\w.]+ ?[-+] ?[\w.?$]+(?:,| where | returning |$)/;
+const ID_OR_TIME = /^[\w:-]*[0-9a-f]{8}|^\d{4}-\d\d-\d\d/i;
 const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
@@ -51,13 +52,17 @@ function repeatedRow(
 		return undefined;
 	const [earlier, later] = [companionsOf(first), companionsOf(again)];
 	// Another write to the table may have retired the earlier row.
-	return later
-		.filter(addsRow)
-		.find(
-			({ shape }) =>
-				earlier.some((one) => one.shape.text === shape.text) &&
-				later.every((one) => one.shape.target !== shape.target || one.shape.verb === 'insert'),
-		);
+	const isOnlyAdded = ({ shape }: RecordedStatement): boolean =>
+		later.every((one) => one.shape.target !== shape.target || one.shape.verb === 'insert');
+	const contents = earlier.map(contentOf);
+	return later.find((one) => addsRow(one) && isOnlyAdded(one) && contents.includes(contentOf(one)));
+}
+
+/** A statement without its generated ids and its times. */
+function contentOf({ shape, statement }: RecordedStatement): string {
+	const isStable = (value: unknown): boolean =>
+		typeof value === 'string' ? !ID_OR_TIME.test(value) : isQuantity(value);
+	return textOf([shape.text, statement.values.filter(isStable)]);
 }
 
 /** A write with a condition on the state has checked that it makes a difference, unless that admits the new state. */

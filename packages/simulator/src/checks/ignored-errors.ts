@@ -3,6 +3,7 @@ import {
 	type Action,
 	COMPENSATED,
 	callersOf,
+	hasEffect,
 	hasSucceeded,
 	outermostOf,
 } from '../recording/records.ts';
@@ -30,7 +31,15 @@ function isIgnored(action: Action): boolean {
 	const acquires = [action, ...callersOf(run).map(({ cause }) => cause)].some(
 		(one) => one?.options === COMPENSATED,
 	);
-	return acquires || SHORTAGE.test(code);
+	return (acquires || SHORTAGE.test(code)) && continuesAfter(action);
+}
+
+/** A handler that does nothing more may have checked in another way, such as with `in`. */
+function continuesAfter({ run, order, atMs }: Action): boolean {
+	const { actions, transactions } = outermostOf(run);
+	return (
+		transactions.some(hasEffect) || actions.some((one) => one.order > order && one.atMs > atMs)
+	);
 }
 
 function suspicionOf({ kind, target, unreadError, run, site, effects }: Action): Suspicion {

@@ -1,3 +1,4 @@
+import { assignedValue } from '../recording/assignments.ts';
 import { concernSameRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -106,8 +107,10 @@ function releaseAfter(
 	const { assigned, condition, target } = write.shape;
 	if (cause?.kind !== 'enqueue' || !isMainWrite(write)) return undefined;
 	if (!assigned.some((column) => mentions(condition, column))) return undefined;
+	const setsState = (other: RecordedStatement): boolean =>
+		other.shape.assigned.some((column) => isState(assignedValue(other, column)));
 	return writesOf(write.transaction).find(
-		({ shape }) => shape.verb === 'update' && shape.target !== target,
+		(other) => other.shape.target !== target && setsState(other),
 	);
 }
 

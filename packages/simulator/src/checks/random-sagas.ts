@@ -3,27 +3,44 @@ import { type Recording, textOf } from '../recording/recording.ts';
 import type { Action, Draw, HandlerRun } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** Code often keeps only the beginning of a random id. Shorter ones would match by chance. */
-const PREFIX_LENGTH = 8;
-
 /**
  * Finds sagas that draw an id outside of their steps, and rely on it in several places. A saga that resumes between
  * those draws another one. This needs no crash at the right moment.
  */
 export function randomSagas({ runs }: Recording): Suspicion[] {
-	return runs.flatMap((run) =>
-		(run.draws ?? []).flatMap((draw) => {
-			if (draw.text.length < PREFIX_LENGTH) return [];
-			const has = (value: unknown): boolean =>
-				textOf(value).toLowerCase().includes(draw.text.slice(0, PREFIX_LENGTH));
-			const steps = run.actions.filter(({ effects }) => has(effects.map(outputOf)));
-			const [first] = steps;
-			// Later code may have the id from the journal.
-			if (first === undefined || has(first.effects.map(({ end }) => end))) return [];
-			const isReused = steps.length > 1 || has(run.end) || has(first.effects.map(callsOf));
-			return isReused && linesOf(draw.site).length > 0 ? suspicionOf(run, draw, steps) : [];
+	const sagas = Map.groupBy(
+		runs.filter(({ draws }) => draws !== undefined),
+		({ key }) => key,
+	);
+	return [...sagas.values()].flatMap((attempts) =>
+		(attempts.at(-1)?.draws ?? []).flatMap((draw, index) => {
+			// Each attempt makes the same draws, with other results.
+			const texts = attempts.flatMap(({ draws }) => draws?.[index]?.texts ?? []);
+			const steps = stepsRelyingOn(texts, attempts);
+			const isFound = steps.length > 0 && linesOf(draw.site).length > 0;
+			return isFound ? suspicionOf(attempts.at(-1) as HandlerRun, draw, steps) : [];
 		}),
 	);
+}
+
+/** Returns the steps that use an id; none if another id after a resumption would do no harm. */
+function stepsRelyingOn(
+	texts: readonly string[],
+	attempts: readonly HandlerRun[],
+): readonly Action[] {
+	const has = (value: unknown): boolean => {
+		const json = textOf(value).toLowerCase();
+		return texts.some((text) => json.includes(text));
+	};
+	const all = attempts.flatMap(({ actions }) => actions);
+	const using = all.filter(({ effects }) => has(effects.map(outputOf)));
+	const [first] = using;
+	if (first === undefined) return [];
+	const upToFirst = all.slice(0, all.indexOf(first) + 1).flatMap(({ effects }) => effects);
+	const isInJournal = has(upToFirst.map(({ end }) => end));
+	const steps = [...new Map(using.map((step) => [step.target, step])).values()];
+	const isReused = steps.length > 1 || has(attempts.at(-1)?.end) || has(first.effects.map(callsOf));
+	return isReused && !isInJournal ? steps : [];
 }
 
 /** The values that a step has passed on. */

@@ -5,6 +5,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { commonRows, commonStatement } from './common-form.ts';
+import { drawnTexts } from './drawn-texts.ts';
 import type {
 	Action,
 	Ending,
@@ -226,10 +227,9 @@ export class Recording {
 	#drawn(value: unknown): void {
 		const { run, transaction } = this.scope;
 		if (!run?.isSaga || transaction !== undefined) return;
-		const text = Buffer.isBuffer(value) ? value.toString('hex', 0, 16) : value;
 		run.draws ??= [];
-		if (typeof text === 'string' && run.draws.length < DRAWS_MAX)
-			run.draws.push({ text, site: captureCallSite() });
+		if (run.draws.length < DRAWS_MAX)
+			run.draws.push({ texts: drawnTexts(value), site: captureCallSite() });
 	}
 
 	#list(transaction: RecordedTransaction): void {

@@ -36,8 +36,8 @@ export interface HandlerRun {
 }
 
 export interface Draw {
-	/** A UUID, or bytes in hexadecimal. */
-	readonly text: string;
+	/** See `drawnTexts`. */
+	readonly texts: readonly string[];
 	readonly site: CallSite;
 }
 

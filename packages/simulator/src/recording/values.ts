@@ -17,7 +17,7 @@ export function isState(value: unknown): boolean {
 }
 
 const CANCELLED =
-	/^(?:cancell?ed|void(?:ed)?|deleted|removed|revoked|withdrawn|terminated|aborted|refunded|rejected|closed|archived|purged|expired)$/i;
+	/^(?:cancell?ed|void(?:ed)?|deleted|removed|revoked|withdrawn|terminated|aborted|refunded|rejected|closed|archived|purged|expired|erased|anonymi[sz]ed|redacted)$/i;
 
 /** Whether a state has one of the usual names for the end of a row's life. */
 export function isCancelled(state: string): boolean {

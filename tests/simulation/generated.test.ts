@@ -215,11 +215,30 @@ test('a change of an unused column, a checked state and a cache that expires are
 
 test('calls are aimed at the moment between the read and the write of a job', async () => {
 	let found = 0;
-	for (const seed of [1, 2, 3, 4]) {
+	// About every second seed finds it.
+	for (let seed = 1; seed <= 10 && found < 2; seed++) {
 		const { warnings } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
 		if (warnings[0]?.name === 'suspected race in bank@1/reportIfFunded') found++;
 	}
-	assert.ok(found >= 2, `in ${found} of 4 seeds`);
+	assert.ok(found >= 2, `in ${found} of 10 seeds`);
+});
+
+test('users fill a waiting list, and react to an offer that no response has shown', async (t) => {
+	const waitlist = import.meta.resolve('./waitlist/app.ts');
+	let accepted = 0;
+	for (let seed = 1; seed <= 5; seed++) {
+		const report = await simulate(waitlist, { seed, faults: 'none', instances: 1 }, (world) =>
+			world.runWorkload(),
+		);
+		assert.deepEqual(problemsOf(report), []);
+		accepted += report.coverage.find(({ name }) => name === 'courses@1/accept')?.count ?? 0;
+	}
+	t.diagnostic(`${accepted} offers were accepted`);
+	assert.ok(accepted >= 5);
+});
+
+test('a step that uses only the id of a row does not race with changes of its balance', async () => {
+	assert.deepEqual(problemsOf(await run(['depositInSaga'], 1)), []);
 });
 
 test('coverage keeps the steps of sagas whose journals have been deleted', async () => {

@@ -111,6 +111,15 @@ const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[
 		line: 'const id = crypto',
 	},
 	{
+		warning: 'bookings@1/book has an effect after its commit',
+		bug: [
+			'if (!seat.ok) return;',
+			'if (!seat.ok) await tx((t) => t.emit.confirmed({ id })); return call.seats.giveBack({ id });',
+		],
+		calls: calling({ 'hall-1': ['book'] }),
+		line: 'call.seats.giveBack',
+	},
+	{
 		warning: 'seats@1/grow is not idempotent',
 		bug: ['free = 10', 'free = free + 10'],
 		calls: growTwice,

@@ -157,6 +157,15 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					)
 						await closeWithFee(t, accountId);
 				}),
+			depositInSaga: ({ accountId, amount }) =>
+				saga(async (s) => {
+					const id = await s.tx('find', async (t) => {
+						const account = await t.first(Account)`select * from accounts where id = ${accountId}`;
+						return account?.id ?? '';
+					});
+					await s.sleep('clearing', 200);
+					await s.tx('add', (t) => add(t, id, amount));
+				}),
 			depositIfKnown: async ({ accountId, amount }, { errors }) => {
 				if ((await accountOf(accountId))?.id === undefined) throw errors.declined({ accountId });
 				await tx((t) => add(t, accountId, amount));

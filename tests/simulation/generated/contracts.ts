@@ -38,6 +38,7 @@ export const Bank = contract('bank', {
 		closeWithLaterFee: byId,
 		withdrawAfterTwoReads: paying,
 		closeWithFeeOnce: byId,
+		depositInSaga: paying,
 		depositIfKnown: paying,
 		withdrawWithWrongCompensation: paying,
 		reportLater: byId,

@@ -142,7 +142,7 @@ function suspicionOf(
 			{ role: 'counted again', sites: [count.site, count.transaction.site], isOwn: true },
 		],
 		remedy: 'Check the state in the same transaction, and count only if it changes.',
-		runs: [run, first.transaction.run].filter((one) => one !== undefined),
+		runs: [counter, first.transaction.run].filter((one) => one !== undefined),
 		atMs: committedMs as number,
 	};
 }

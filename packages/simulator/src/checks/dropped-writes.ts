@@ -38,7 +38,7 @@ export function droppedWrites({ transactions, skips }: Recording): Suspicion[] {
 }
 
 /** The first write of the run before the last, if the last has written nothing although it has read nothing new. */
-export function droppedWriteOf({
+function droppedWriteOf({
 	before = [],
 	statements,
 	actions,

@@ -133,7 +133,8 @@ function isGuarded(
 		if (!tables.includes(target as string)) return false;
 		if (verb !== 'select') {
 			const checksRows =
-				/\bselect\b/.test(text) || (changeVerb === 'insert' && text.includes('do nothing'));
+				/\bselect\b/.test(text) ||
+				(changeVerb === 'insert' && /do nothing|do update .* where /.test(text));
 			return checksRows || (isChecked(condition) && !overwritesNumber(statement, read, change));
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;

@@ -2,6 +2,7 @@ import type { Failure } from '../kernel/assertions.ts';
 import { linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
+import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedWrites } from './dropped-writes.ts';
@@ -38,6 +39,7 @@ export function suspicionsOf(
 		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
 		...(isComplete ? [...partialEffects(recording), ...idleCompensations(recording)] : []),
 		...needlessCompensations(recording),
+		...callsAfterCommit(recording),
 		...randomSagas(recording),
 		...repeatedEffects(recording),
 		...doubleCounts(recording),

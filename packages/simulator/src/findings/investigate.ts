@@ -94,7 +94,11 @@ async function withFewFaults(
 	// Faults may depend on each other's times. Then they cannot be replayed by id.
 	if (!(await fails(faults.map(({ id }) => id)))) return { seed };
 	const ids = await ofOneKind(faults, isGenerated ? faults.filter(isLikely) : [], fails);
-	return { seed, only: await shrink(ids, fails, attemptsMax) };
+	const only = await shrink(ids, fails, attemptsMax);
+	// The seed alone says the same as a long list of all its faults.
+	return isGenerated && only.length > MANY && only.length === faults.length
+		? { seed }
+		: { seed, only };
 }
 
 /** The faults that a workload aims at its calls, and late events, are the likeliest to suffice. */

@@ -1,11 +1,10 @@
 import type { Contract, Service } from 'flotilla';
 import { mapped } from '../kernel/collections.ts';
+import type { Members } from './members.ts';
+import { withUsedColumns } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
 import { type Action, COMPENSATED, type HandlerRun, WAITS } from './records.ts';
 import { watchForUnreadError } from './unread-errors.ts';
-
-/** A handle of the platform, without its types. */
-export type Members = Readonly<Record<string, unknown>>;
 
 type Method = (...values: readonly unknown[]) => unknown;
 
@@ -51,10 +50,18 @@ export class RecordedHandles {
 		return {
 			...s,
 			step: this.#step(s.step as Method, attempt, (handle) => handle),
-			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
+			tx: this.#step(s.tx as Method, attempt, (t) => this.#ofStep(t)),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
 			wait: this.#acting('wait', WAITS, s.wait),
 		};
+	}
+
+	/** A later step may rely on what this one reads. */
+	#ofStep(t: Members): Members {
+		const { onRead, scope } = this.#recording;
+		return this.transaction(
+			onRead && scope.transaction ? withUsedColumns(t, scope.transaction) : t,
+		);
 	}
 
 	#step(begin: Method, attempt: HandlerRun, withHandle: (handle: Members) => Members): Method {

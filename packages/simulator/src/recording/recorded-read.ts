@@ -1,4 +1,4 @@
-import type { Members } from './recorded-handles.ts';
+import type { Members } from './members.ts';
 import type { Recording } from './recording.ts';
 import type { RecordedTransaction } from './records.ts';
 import { UsedColumns } from './used-columns.ts';
@@ -29,14 +29,14 @@ export function recordedRead(read: Open, recording: Recording): Open {
 }
 
 /** Changes the handle itself, because query libraries recognise it by identity. */
-function withUsedColumns(t: Members, snapshot: RecordedTransaction): Members {
+export function withUsedColumns(t: Members, transaction: RecordedTransaction): Members {
 	const watching =
 		(tag: unknown): ReadingTag =>
 		(schema) =>
 		(...template) => {
-			const count = snapshot.statements.length;
+			const count = transaction.statements.length;
 			const decoding = (tag as ReadingTag)(schema)(...template);
-			const statement = snapshot.statements[count];
+			const statement = transaction.statements[count];
 			if (statement === undefined) return decoding;
 			decoding.then(
 				(decoded) => {

@@ -376,7 +376,10 @@ export class SimulatedWorld implements World {
 		});
 		aimed.skewClocks();
 		observer.startChecks();
-		observer.recording.onCommit = (transaction) => aimed.committed(transaction);
+		observer.recording.onCommit = (transaction) => {
+			aimed.committed(transaction);
+			running.committed(transaction);
+		};
 		await this.#inFlight(() => running.run());
 	}
 

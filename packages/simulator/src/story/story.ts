@@ -1,5 +1,4 @@
 import { isDeclaredError } from 'flotilla';
-import { droppedWriteOf } from '../checks/dropped-writes.ts';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -9,6 +8,7 @@ import {
 	type Action,
 	type Ending,
 	type HandlerRun,
+	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
 	WAITS,
@@ -182,7 +182,8 @@ class StepWriter {
 		if (!isRun(part)) return this.#ofTransaction(part);
 		const { kind, machine, traceId, transactions, actions, end } = part;
 		// Its transaction has run the handler again, or a saga has taken over.
-		if ((kind === 'subscriber' && transactions.length === 0) || part.isDelegated) {
+		const isRerun = kind === 'subscriber' || (kind === 'step' && isRepeatedStep(part));
+		if ((isRerun && transactions.length === 0) || part.isDelegated) {
 			return transactions.flatMap((transaction) => this.#ofTransaction(transaction));
 		}
 		const own = actions.filter((action) => action.kind !== 'step');
@@ -255,7 +256,7 @@ class StepWriter {
 		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
 		const some = shown.length > STATEMENTS_MAX ? [...shown.slice(0, 5), ...shown.slice(-5)] : shown;
-		const dropped = committedMs === undefined ? undefined : droppedWriteOf(transaction);
+		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
 			const text = statementInWords(original.isRaw ? abridged(recorded) : original);
@@ -313,6 +314,21 @@ function shownMs({ atMs, order, transaction }: RecordedStatement | Action): numb
 	);
 	const end = transaction?.committedMs === undefined ? transaction?.run?.end : undefined;
 	return Math.max(atMs, Math.min(ran?.ranMs ?? 0, end?.atMs ?? Infinity));
+}
+
+function isRepeatedStep(run: HandlerRun): boolean {
+	return (run.cause?.effects.findLast(({ key }) => key === run.key) ?? run) !== run;
+}
+
+/** The first write of an earlier run of the function, if the last one has none. Variables may have outlived it. */
+function rolledBackWriteOf({
+	before,
+	statements,
+	committedMs,
+}: RecordedTransaction): RecordedStatement | undefined {
+	return committedMs === undefined || statements.some(isWriteOfApp)
+		? undefined
+		: before?.find(isWriteOfApp);
 }
 
 function hasTimedOut({ target, end }: Action): boolean {

@@ -223,6 +223,8 @@ function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft)
 		: [...entities, anchor]) {
 		for (const [name, value] of entity.fields) {
 			if (!fits(value, schema, type)) continue;
+			// The `id` beside an `orderId` is that of something else.
+			if (name === 'id' && (entity.fields.get(field.name) ?? value) !== value) continue;
 			const affinity = affinityOf(field, { name, topic: entity.topic });
 			if (affinity > 0)
 				candidates.push({ entity, origin: `${entity.origin} ${name}`, value, affinity });

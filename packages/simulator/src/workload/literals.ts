@@ -44,6 +44,7 @@ const TIME = /At(?:Ms)?$|^(?:at|from|to|until|since|start|end|due|time)Ms$|times
 const BIRTH = /birth|born|^dob$/i;
 const ADULT_HOURS = 30 * 365 * 24;
 const LIMIT = /limit|budget|balance|credit/i;
+const CAPACITY = /capacity|seats|slots|spots|places|copies|stock|^max/i;
 /** Handlers may loop over other numbers. */
 const LARGE_COUNT = 1_000;
 const LARGE_AMOUNT = 1_000_000;
@@ -73,19 +74,24 @@ export class Literals {
 	/** In some runs a limit is tight, and in others calls get past it. */
 	readonly #scales = new Map<string, number>();
 
+	/** In some runs there is one of everything, so that three users find it sold out. */
+	readonly #isScarce: boolean;
+
 	constructor(choices: Choices) {
 		this.#choices = choices;
 		this.#moneyUnit = choices.pick([1, 100, 100, 1_000, 10_000]);
+		this.#isScarce = choices.chance(0.35);
 	}
 
 	number({ name }: Field, schema: Schema, size: 'small' | 'large'): number {
 		const [least, most] = rangeOf(schema);
 		const timeMs = hoursAhead(1 + Math.floor(this.#choices.below(6)) / 2);
 		if (TIME.test(name) && timeMs >= least && timeMs <= most) return timeMs;
-		const isMoney = MONEY.test(name);
+		const isMoney = MONEY.test(name) && most > 100;
 		const step = schema.multipleOf ?? 1;
 		if (size === 'large')
 			return Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
+		if (this.#isScarce && CAPACITY.test(name) && least <= 1 && most >= 1 && step === 1) return 1;
 		const scale = getOrAdd(this.#scales, name, () =>
 			this.#choices.pick(LIMIT.test(name) ? [1, 10, 100] : [1]),
 		);

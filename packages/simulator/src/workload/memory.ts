@@ -6,6 +6,7 @@ import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import { deletes, ends, isKey, topicOf, wordsOf } from './names.ts';
+import type { StateChange } from './state-changes.ts';
 
 export type Scalar = string | number;
 
@@ -62,6 +63,18 @@ export class Memory {
 			getOrAdd(this.#rejections, id, () => new Set()).add(address);
 	}
 
+	/** Takes a change that no response has shown. Returns the entity of its row, if a caller knows that. */
+	changed({ id, state }: StateChange): Entity | undefined {
+		this.#enter(id, state, isCancelled(state));
+		for (const entity of this.#entities.values()) {
+			const fields = new Map(
+				[...entity.fields].filter(([name, value]) => isKey(name) && String(value) === id),
+			);
+			if (fields.size > 0) return { ...entity, fields };
+		}
+		return undefined;
+	}
+
 	/** The subject who first used one of the values of an input, with a scope. */
 	ownerOf(input: unknown, scope: string | undefined): string | undefined {
 		const values: readonly Scalar[] = identifiersIn(input);
@@ -74,7 +87,7 @@ export class Memory {
 	/** Returns the entity of the call itself: its input together with its output. For a query, a new item of its list instead. */
 	add({ operation, principal, input, output }: Exchange): Entity {
 		const common = { origin: operation.address, topic: topicOf(operation), principal };
-		if (operation.kind === 'command') this.#changed(operation, input);
+		if (operation.kind === 'command') this.#succeeded(operation, input);
 		// A query may succeed for an id that names nothing.
 		const parts = operation.kind === 'command' ? [input, output] : [output];
 		const known = new Set(this.#entities.keys());
@@ -90,7 +103,7 @@ export class Memory {
 		return item;
 	}
 
-	#changed(operation: Operation, input: unknown): void {
+	#succeeded(operation: Operation, input: unknown): void {
 		const values = identifiersIn(input);
 		for (const id of values)
 			this.#enter(id, operation.address, ends(operation) && values.length === 1);
@@ -114,7 +127,7 @@ export class Memory {
 		return entity;
 	}
 
-	/** Subscribers and jobs change states too, which only a response shows. */
+	/** A state says more than the command that has led to it. */
 	#noteState(fields: Entity['fields']): void {
 		const [id, state] = [fields.get('id'), fields.get('status') ?? fields.get('state')];
 		if (id === undefined || typeof state !== 'string') return;

@@ -6,6 +6,7 @@ import type { Schema } from './literals.ts';
 import { type Entity, Memory, type Scalar } from './memory.ts';
 import { ends, isKey } from './names.ts';
 import { Principals, registersUsers } from './principals.ts';
+import type { StateChange } from './state-changes.ts';
 import { shortNameOf, type Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
@@ -25,6 +26,9 @@ const INPUT_ATTEMPTS = 20;
 const ENDING_SHARES = [0.1, 0.25, 0.6];
 /** On average. */
 const OTHER_RIVALS = 1.5;
+const REACTIONS_MAX = 3;
+/** After this many successes without a failure, further rivals of a command only spread the calls over more rows. */
+const UNCONTESTED = 6;
 const FOCUS_WEIGHT = 5;
 /** About the weight of a command after ten successes. */
 const STOP_WEIGHT = 0.7;
@@ -42,6 +46,10 @@ export class Planner {
 	/** The failures since the last success, or since other commands have made new data for it. */
 	readonly #streaks = new Map<Target, number>();
 	readonly #endingShare: number;
+	/** The entities that await a reaction, and the number of reactions to each state. */
+	readonly #news: Entity[] = [];
+	readonly #reactions = new Map<string, number>();
+	readonly #failures = new Map<Target, number>();
 	#keys = 0;
 
 	constructor(
@@ -101,6 +109,37 @@ export class Planner {
 		return commands.find(({ operation }) => operation.address === address);
 	}
 
+	changed(changes: readonly StateChange[]): void {
+		for (const change of changes) {
+			const entity = this.#memory.changed(change);
+			const count = this.#reactions.get(change.state) ?? 0;
+			if (entity === undefined || count >= REACTIONS_MAX) continue;
+			this.#reactions.set(change.state, count + 1);
+			this.#news.push(entity);
+		}
+	}
+
+	/** Chooses a reaction to a row that has got a rare state. It may be what a command that keeps failing has lacked. */
+	reaction(): { readonly target: Target; readonly entity: Entity } | undefined {
+		const entity = this.#news.shift();
+		const commands = entity === undefined ? [] : this.#commandsAbout(entity, true);
+		if (entity === undefined || commands.length === 0) return undefined;
+		const target = this.#choices.weighted(
+			commands.map((one) => [one, (1 + (this.#successes.get(one) ?? 0)) ** -2]),
+		);
+		return { target, entity };
+	}
+
+	/** The same input from each other subject of the tenant. Together they use up what is scarce. */
+	crowd(plan: Plan): readonly Plan[] {
+		return this.#principals.colleaguesOf(plan.principal).map((principal) => ({
+			...plan,
+			principal,
+			idempotencyKey: this.#nextKey(),
+			learn: () => {},
+		}));
+	}
+
 	/** Makes calls about a known entity that has one of some ids: of the command at `address` if possible, and of others. */
 	rivalsAbout(ids: ReadonlySet<string>, address: string): readonly Plan[] {
 		const keysOf = ({ fields }: Entity) =>
@@ -136,9 +175,7 @@ export class Planner {
 		);
 		const principal = this.#callerOf(target, tenant, generated);
 		const learn = this.#choices.take();
-		const anchor = generated?.anchor;
-		const isPromising =
-			anchor === undefined ? this.#successes.has(target) : this.#prospectOf(target, anchor) === 1;
+		const isPromising = this.#isPromising(target, generated?.anchor);
 		return (
 			generated && {
 				...generated,
@@ -184,7 +221,8 @@ export class Planner {
 		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
 			this.#hint(target, `it failed with '${outcome.code}'`);
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
-		if (!hasFailed) this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
+		if (hasFailed) this.#failures.set(target, (this.#failures.get(target) ?? 0) + 1);
+		else this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
 		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);
 		if (outcome.kind === 'declared') this.#memory.failed(operation, input);
 		if (hasFailed) return undefined;
@@ -211,6 +249,12 @@ export class Planner {
 		);
 	}
 
+	#isPromising(target: Target, anchor: Entity | undefined): boolean {
+		const successes = this.#successes.get(target) ?? 0;
+		if (successes > UNCONTESTED && !this.#failures.has(target)) return this.#choices.chance(0.3);
+		return anchor === undefined ? successes > 0 : this.#prospectOf(target, anchor) === 1;
+	}
+
 	#prospectOf({ operation }: Target, { fields }: Entity): number {
 		const ids = [...fields].filter(([name]) => isKey(name));
 		return Math.min(1, ...ids.map(([, id]) => this.#memory.stageOf(id, operation).prospect));
@@ -223,7 +267,9 @@ export class Planner {
 
 	#weighted(target: Target): Weighted<Target> {
 		const [successes = 0, streak = 0] = [this.#successes.get(target), this.#streaks.get(target)];
-		const need = (successes === 0 ? 1.5 : successes ** -0.75) / (1 + streak);
+		// A command that has only failed may need a state that the others have yet to create.
+		const hope = 1.5 / (1 + (this.#failures.get(target) ?? 0) / 8);
+		const need = (successes === 0 ? hope : successes ** -0.75) / (1 + streak);
 		const share = ends(target.operation) ? this.#endingShare : 1;
 		return [target, (this.#weights.get(target) as number) * need * share];
 	}

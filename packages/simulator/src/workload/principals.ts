@@ -75,6 +75,16 @@ export class Principals {
 		return choices.pick(groups[group]);
 	}
 
+	/** The other subjects with the same tenant and scopes. */
+	colleaguesOf(principal: Principal | undefined): readonly Principal[] {
+		if (principal === undefined) return [];
+		const { subject, tenant, scopes } = principal;
+		return (this.#given ?? this.#madeUp(tenant as string, scopes))
+			.filter((one) => one.subject !== subject && one.tenant === tenant)
+			.filter((one) => scopes.every((scope) => one.scopes.includes(scope)))
+			.slice(0, SUBJECTS.length - 1);
+	}
+
 	#madeUp(tenant: string, scopes: readonly string[]): readonly Principal[] {
 		return this.subjects.map((subject) => ({ subject, issuer: 'simulator', tenant, scopes }));
 	}

@@ -2,6 +2,7 @@ import type { World } from '../scenario/scenario.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
 import type { Entity } from './memory.ts';
+import { isKey } from './names.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { Target } from './targets.ts';
 
@@ -9,6 +10,8 @@ const USERS = 3;
 /** How long a user waits for a response before it continues with something else. */
 const PATIENCE_MS = 800;
 const FOLLOW_UPS_MAX = 6;
+const RARE_IMITATION = 0.04;
+const FREQUENT_IMITATION = 0.5;
 
 interface TrafficParts {
 	readonly world: World;
@@ -21,6 +24,8 @@ interface TrafficParts {
 export class Traffic {
 	readonly #parts: TrafficParts;
 	readonly #inFlight: Promise<unknown>[] = [];
+	/** The probability that others imitate a command. */
+	readonly #imitations = new Map<Target, number>();
 	#calls = 0;
 
 	constructor(parts: TrafficParts) {
@@ -42,7 +47,8 @@ export class Traffic {
 		const user = async (): Promise<void> => {
 			while (this.#calls < last) {
 				await world.sleep(choices.below(150));
-				await this.#follow(planner.target(), undefined, 0);
+				const reaction = planner.reaction();
+				await this.#follow(reaction?.target ?? planner.target(), reaction?.entity, 0);
 			}
 		};
 		await Promise.all(Array.from({ length: USERS }, user));
@@ -69,7 +75,7 @@ export class Traffic {
 			this.#calls++;
 			return;
 		}
-		const moving = this.#move(plan);
+		const moving = this.#move(plan).then((entity) => this.#imitate(plan, entity));
 		this.#inFlight.push(moving);
 		// After a failure, the entity may be ready for another command.
 		const entity = (await Promise.race([moving, world.sleep(PATIENCE_MS)])) ?? about;
@@ -88,6 +94,20 @@ export class Traffic {
 		] as const);
 		if (move === 'race') return this.#race(plan);
 		return move === 'repeat' ? this.#repeat(plan) : this.#send(plan, choices.chance(0.5));
+	}
+
+	/** Sometimes lets the other subjects do what has succeeded: always at first, and then as often as that has paid. */
+	async #imitate(plan: Plan, entity: Entity | undefined): Promise<Entity | undefined> {
+		const { choices, planner } = this.#parts;
+		const { target } = plan;
+		if (entity === undefined || target.operation.kind === 'query') return entity;
+		if (!choices.chance(this.#imitations.get(target) ?? 1)) return entity;
+		this.#imitations.set(target, RARE_IMITATION);
+		const others = await Promise.all(planner.crowd(plan).map((one) => this.#send(one, false)));
+		const all = [entity, ...others.filter((one) => one !== undefined)];
+		if (competes(plan, entity) && (all.length > 1 || choices.chance(0.7)))
+			this.#imitations.set(target, FREQUENT_IMITATION);
+		return choices.pick(all);
 	}
 
 	async #race(plan: Plan): Promise<Entity | undefined> {
@@ -132,4 +152,15 @@ export class Traffic {
 		this.#calls++;
 		return planner.ended(plan, await callers.send(plan, mayGiveUp));
 	}
+}
+
+/** Whether a call has named one thing and created another, as a booking of a room does. */
+function competes({ input }: Plan, { fields }: Entity): boolean {
+	const given = Object.entries(input ?? {})
+		.filter(([name]) => isKey(name))
+		.map(([, value]) => value);
+	const own = fields.has('id')
+		? [fields.get('id')]
+		: [...fields].filter(([name]) => isKey(name)).map(([, value]) => value);
+	return given.length > 0 && own.some((id) => !given.includes(id));
 }

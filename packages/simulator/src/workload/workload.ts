@@ -1,4 +1,5 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
+import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
@@ -8,6 +9,7 @@ import { earlierQueries } from './earlier-queries.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
 import { checkRebuilds } from './rebuilds.ts';
+import { unrequestedChanges } from './state-changes.ts';
 import { shortNameOf, type Target, targetsOf } from './targets.ts';
 import { Traffic } from './traffic.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -31,6 +33,7 @@ export class Workload {
 	readonly #choices: Choices;
 	readonly #targets: readonly Target[];
 	readonly #callers: Callers;
+	readonly #planner: Planner;
 	readonly #traffic: Traffic;
 	readonly #races: AimedRaces;
 	readonly #calls: number;
@@ -45,6 +48,7 @@ export class Workload {
 		this.#callers = new Callers(host);
 		const planner = new Planner(host, choices, this.#targets, options);
 		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
+		this.#planner = planner;
 		this.#races = new AimedRaces(planner, this.#traffic);
 		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
@@ -65,6 +69,10 @@ export class Workload {
 		world.faults.heal();
 		this.#callers.checkEffects();
 		await checkRebuilds(this.#host, () => this.#drain());
+	}
+
+	committed(transaction: RecordedTransaction): void {
+		this.#planner.changed(unrequestedChanges(transaction));
 	}
 
 	/** Registers users, and reads the data with which the app starts. */

@@ -1,0 +1,2 @@
+/** A handle of the platform, without its types. */
+export type Members = Readonly<Record<string, unknown>>;

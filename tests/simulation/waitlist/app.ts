@@ -4,7 +4,7 @@ import { z } from 'zod';
 
 const Row = z.object({ id: z.string() });
 const errors = { impossible: z.object({}) };
-const bySeat = { input: z.object({ seatId: z.string() }), errors, auth: 'student' };
+const bySeat = { input: z.object({ seatId: z.string() }), errors, auth: 'student' } as const;
 
 const Courses = contract('courses', {
 	version: 1,

@@ -20,11 +20,13 @@ async function open(opened: AsyncDisposableStack) {
 	opened.defer(() => real.close());
 	await migrate(real, { platform: [attemptsMigration], service: [] }, host);
 	const counts = { transactions: 0 };
-	const outage = { isOn: false };
-	const transaction: Database['transaction'] = (work, isolation) => {
+	const outage = { isOn: false, losesResponses: false };
+	const transaction: Database['transaction'] = async (work, isolation) => {
 		counts.transactions++;
 		if (outage.isOn) return Promise.reject(new Error('The database is down.'));
-		return real.transaction(work, isolation);
+		const result = await real.transaction(work, isolation);
+		if (outage.losesResponses) throw new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', 'No response.');
+		return result;
 	};
 	const start = () => {
 		const clock = new ManualClock();
@@ -102,6 +104,22 @@ test('an attempt of a process that is still running is waited for, and is no cra
 		{ details: { notStarted: true } },
 	);
 	await assert.rejects(hang(second, 'event'), crashed(1));
+});
+
+test('an attempt whose record was committed unnoticed neither blocks another instance nor counts as a crash', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start, outage } = await open(opened);
+	const first = start().log;
+	await hang(first, 'running');
+	outage.losesResponses = true;
+	for (const work of ['event', 'job', 'running'])
+		await assert.rejects(hang(first, work), { code: 'FLOTILLA_UNAVAILABLE' });
+	outage.losesResponses = false;
+	await first.run('other', async () => {});
+	const second = start().log;
+	await second.run('event', async () => {}, { isRunning: () => true });
+	await second.run('job', async () => {});
+	await assert.rejects(hang(second, 'running'), crashed(1));
 });
 
 test('a shutdown is not a crash', async () => {

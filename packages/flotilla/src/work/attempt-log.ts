@@ -182,13 +182,14 @@ export class AttemptLog {
 		const unwritten = this.#unwritten;
 		if (requests.length + unwritten.size === 0) return;
 		this.#unwritten = new Map();
+		let rows = unwritten;
 		try {
 			const admissions = await database.transaction(async (session) => {
 				const stored = await readAttempts(
 					session,
 					requests.map(({ work }) => work),
 				);
-				const rows = new Map(unwritten);
+				rows = new Map(unwritten);
 				const decided = requests.map((request) => {
 					const { work } = request;
 					const { row, admission } = this.#decide(rows.get(work) ?? stored.get(work), request);
@@ -200,11 +201,21 @@ export class AttemptLog {
 			}, 'read-committed');
 			for (const [index, admission] of admissions.entries()) requests[index]?.resolve(admission);
 		} catch (error) {
-			this.#unwritten = new Map([...unwritten, ...this.#unwritten]);
+			const withdrawn = isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')
+				? this.#withdrawn(rows)
+				: [];
+			this.#unwritten = new Map([...unwritten, ...withdrawn, ...this.#unwritten]);
 			this.#writer.wakeIn(rewriteDelayMs);
 			const reason = `it could not be recorded. ${errorText(error)}`;
 			for (const { reject } of requests) reject(notStarted(reason, error));
 		}
+	}
+
+	/** Ends the attempts that may be recorded but never start. Another instance would wait for them as long as this one runs. */
+	#withdrawn(rows: ReadonlyMap<string, AttemptRow>): readonly (readonly [string, AttemptRow])[] {
+		return [...rows]
+			.filter(([work, { worker }]) => worker !== '' && !this.#inFlight.has(work))
+			.map(([work, { crashes }]) => [work, { worker: '', crashes }]);
 	}
 
 	#decide(

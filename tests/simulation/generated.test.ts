@@ -216,11 +216,11 @@ test('a change of an unused column, a checked state and a cache that expires are
 test('calls are aimed at the moment between the read and the write of a job', async () => {
 	let found = 0;
 	// About every second seed finds it.
-	for (let seed = 1; seed <= 10 && found < 2; seed++) {
+	for (let seed = 1; seed <= 24 && found < 12; seed++) {
 		const { warnings } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
 		if (warnings[0]?.name === 'suspected race in bank@1/reportIfFunded') found++;
 	}
-	assert.ok(found >= 2, `in ${found} of 10 seeds`);
+	assert.ok(found >= 12, `in ${found} of 24 seeds`);
 });
 
 test('users fill a waiting list, and react to an offer that no response has shown', async (t) => {

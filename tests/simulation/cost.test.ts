@@ -17,7 +17,7 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	assert.deepEqual(failures, []);
 	const phases = [
 		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 5_400, statementsMax: 1_375 },
-		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 12_000, statementsMax: 3_675 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 14_000, statementsMax: 4_325 },
 	];
 	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
 		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);

@@ -32,8 +32,7 @@ export const flooded: Simulation = simulation(
 		assert.ok(calm.filter(({ isStored }) => isStored).length >= 0.95 * calm.length);
 		const late = (outcomes: readonly Outcome[]) =>
 			outcomes.filter(({ sentMs }) => sentMs > startMs + 7_000);
-		// Over 30 seeds, the slowest call takes 2.1 to 3.6 seconds.
-		assert.ok(late(flood).every(({ tookMs }) => tookMs < 4_000));
+		assert.ok(late(flood).every(({ tookMs }) => tookMs < 3_000));
 		assert.ok(late(calm).every(({ isStored, tookMs }) => isStored && tookMs < 2_000));
 		const stored = new Set(storedIds(world));
 		assert.ok([...flood, ...calm].every(({ id, isStored }) => stored.has(id) === isStored));

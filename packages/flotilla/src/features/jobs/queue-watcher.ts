@@ -3,20 +3,17 @@ import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { Database, SqlSession } from '../../host/database.ts';
+import type { Database } from '../../host/database.ts';
 import { DeclaredSchedules } from './declared-schedules.ts';
 import { takeOver } from './endings.ts';
 import { retryFailed } from './job-store.ts';
 import { jobLimits } from './limits.ts';
 import type { QueueClock } from './queue-clock.ts';
 import type { Schedule } from './schedule.ts';
-import { type Poll, poll, type Survey, survey } from './survey.ts';
+import { poll, type Survey, survey } from './survey.ts';
 
 /** For so long after its start, a poll lets an instance start new jobs without a claim. A pause takes effect within it. */
 export const pollValidityMs: number = 2 * databaseLimits.pollIntervalMs;
-
-/** A survey that takes longer gets its own statement. */
-const quickSurveyMs = 50;
 
 export interface QueueWatcherParts {
 	readonly database: Database;
@@ -80,7 +77,9 @@ export class QueueWatcher {
 		this.#pollAtMs =
 			startMs + (database.shared ? databaseLimits.pollIntervalMs : jobLimits.countIntervalMs);
 		try {
-			const { nowMs, paused, leases, survey: included } = await this.#read();
+			const { nowMs, paused, leases } = await singleStatement(database, 'snapshot', (session) =>
+				poll(session, sharedNow(database, clock)),
+			);
 			this.#mustBegin = queueClock.read(nowMs) || this.#mustBegin;
 			onPaused(paused);
 			if (this.#pollAtMs > -Infinity)
@@ -88,25 +87,11 @@ export class QueueWatcher {
 			const others = leases.filter(({ name }) => name !== worker);
 			const living = await this.#leases.expire(others, () => leaseMs);
 			const hasChanged = (await this.#correctTimes(nowMs)) || living.length < others.length;
-			const isDue = hasChanged || startMs > this.#surveyAtMs;
-			const found = isDue ? await this.#survey((session) => survey(session, worker)) : included;
-			return found && (await this.#takeOver(found));
+			return hasChanged || startMs >= this.#surveyAtMs ? await this.#survey() : undefined;
 		} catch (error) {
 			this.#pollAtMs = Math.min(this.#pollAtMs, startMs + databaseLimits.pollIntervalMs);
-			// The survey may be the cause, so the next one gets its own statement.
-			this.#surveyAtMs = -Infinity;
 			throw error;
 		}
-	}
-
-	/** A survey that is due joins the statement, unless the last one was slow: it would delay the poll. */
-	#read(): Promise<Poll> {
-		const { database, clock, worker } = this.#parts;
-		const now = sharedNow(database, clock);
-		const isQuick = this.#lastSurveyMs < quickSurveyMs && this.#surveyAtMs > -Infinity;
-		return isQuick && clock.monotonicMs() >= this.#surveyAtMs
-			? this.#survey((session) => poll(session, now, worker))
-			: singleStatement(database, 'snapshot', (session) => poll(session, now));
 	}
 
 	/** Returns whether it has written. After a start, jobs that have failed run again at once: an update may have fixed them. */
@@ -121,23 +106,16 @@ export class QueueWatcher {
 		return true;
 	}
 
-	/** Runs a statement with a survey, and plans the next one. */
-	async #survey<T>(read: (session: SqlSession) => Promise<T>): Promise<T> {
-		const { database, clock } = this.#parts;
+	async #survey(): Promise<Survey> {
+		const { database, clock, worker } = this.#parts;
 		const startMs = clock.monotonicMs();
 		this.#surveyAtMs = startMs;
-		const found = await singleStatement(database, 'snapshot', read);
+		const found = await singleStatement(database, 'snapshot', (session) => survey(session, worker));
 		// Dead rows make surveys slow, so they become rarer. One slow survey alone may have met a stall.
 		const tookMs = clock.monotonicMs() - startMs;
 		const restMs = Math.min(tookMs, this.#lastSurveyMs) / jobLimits.surveyShare;
 		this.#lastSurveyMs = tookMs;
 		this.#surveyAtMs += Math.min(restMs, jobLimits.surveyIntervalMaxMs);
-		return found;
-	}
-
-	/** Takes over the jobs of the workers that are gone. */
-	async #takeOver(found: Survey): Promise<Survey> {
-		const { database } = this.#parts;
 		const openings = [...found.openings];
 		for (const gone of found.gone) {
 			openings.push(

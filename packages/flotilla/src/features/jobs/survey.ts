@@ -20,36 +20,23 @@ export interface Poll {
 	readonly paused: readonly string[];
 	/** The leases of all workers. */
 	readonly leases: readonly SqlRow[];
-	/** Present if it was asked for. */
-	readonly survey: Survey | undefined;
 }
 
-/** @param worker Adds the survey of this worker, which saves a round trip. */
-export async function poll(session: SqlSession, now: Sql, worker?: string): Promise<Poll> {
-	const surveyed =
-		worker === undefined
-			? sql``
-			: sql`union all select kind, name, number, time, '' from (${surveyQuery(worker)}) as survey`;
+export async function poll(session: SqlSession, now: Sql): Promise<Poll> {
 	const { rows } = await session.query(sql`
-		select 'lease' as kind, name, renewal as number, cast(null as bigint) as time, holder
-			from flotilla_leases where name like ${`${workerPrefix}%`}
-		union all select 'paused', operation, 0, null, '' from flotilla_job_lanes where is_paused = 1
-		union all select 'now', '', ${now}, null, ''
-		${surveyed}`);
-	const kinds = byKind(rows);
-	const { now: [time] = [], paused = [], lease = [] } = kinds;
+		select 'lease' as kind, name, holder, renewal from flotilla_leases where name like ${`${workerPrefix}%`}
+		union all select 'paused', operation, '', 0 from flotilla_job_lanes where is_paused = 1
+		union all select 'now', '', '', ${now}`);
+	const {
+		now: [time] = [],
+		paused = [],
+		lease = [],
+	} = Object.groupBy(rows, ({ kind }) => String(kind));
 	return {
-		nowMs: Number(time?.number),
+		nowMs: Number(time?.renewal),
 		paused: paused.map(({ name }) => String(name)),
-		leases: lease.map((row) => ({ ...row, renewal: Number(row.number) })),
-		survey: worker === undefined ? undefined : surveyOf(kinds),
+		leases: lease,
 	};
-}
-
-type RowsByKind = Partial<Record<string, readonly SqlRow[]>>;
-
-function byKind(rows: readonly SqlRow[]): RowsByKind {
-	return Object.groupBy(rows, ({ kind }) => String(kind));
 }
 
 /** The beginning of each index. It makes up for notifications that were lost. */
@@ -65,27 +52,20 @@ export interface Survey {
 
 const firstLane = sql`select min(operation) from flotilla_jobs where ${isInLine}`;
 
-const heads = allOf(
-	priorities.map(
-		(_, priority) => sql`
+const heads = priorities.map(
+	(_, priority) => sql`
 		select 'head' as kind, name, cast(${priority} as bigint) as number, (
 			select min(place) from flotilla_jobs where ${isInLine} and operation = name and priority = ${priority}) as time
 		from lanes where name is not null`,
-	),
 );
 
 /** Reads a few rows of each lane, however long it is, and the running jobs. */
 export async function survey(session: SqlSession, worker: string): Promise<Survey> {
-	const { rows } = await session.query(surveyQuery(worker));
-	return surveyOf(byKind(rows));
-}
-
-function surveyQuery(worker: string): Sql {
-	return sql`
+	const { rows } = await session.query(sql`
 		with recursive lanes (name) as (
 			select (${firstLane})
 			union all select (${firstLane} and operation > name) from lanes where name is not null)
-		${heads}
+		${allOf(heads)}
 		union all select 'started', name, (
 			select count(*) from (
 				select 1 from flotilla_jobs where operation = name and started_ms is not null limit 1024) as slots), null
@@ -95,10 +75,8 @@ function surveyQuery(worker: string): Sql {
 		union all select 'own', id, 0, null from flotilla_jobs where worker = ${worker}
 		union all select distinct 'gone', worker, 0, 0 from flotilla_jobs
 			where worker is not null and worker <> ${worker}
-				and not exists (select 1 from flotilla_leases where name = worker)`;
-}
-
-function surveyOf(kinds: RowsByKind): Survey {
+				and not exists (select 1 from flotilla_leases where name = worker)`);
+	const kinds = Object.groupBy(rows, ({ kind }) => String(kind));
 	const { head = [], started = [], due = [], check = [], own = [], gone = [] } = kinds;
 	const lines = head
 		.filter(({ time }) => time !== null)

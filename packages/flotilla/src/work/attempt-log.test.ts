@@ -122,6 +122,48 @@ test('an attempt whose record was committed unnoticed neither blocks another ins
 	await assert.rejects(hang(second, 'running'), crashed(1));
 });
 
+test('the record of a running process is waited for only a minute, and never counts as a crash', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	await hang(start().log, 'event');
+	const { log, clock } = start();
+	const attempt = () => log.run('event', async () => 'ran', { isRunning: () => true });
+	clock.advance(59_000);
+	await assert.rejects(attempt(), { details: { notStarted: true } });
+	clock.advance(1_000);
+	assert.equal(await attempt(), 'ran');
+});
+
+for (const earlierCrashes of [0, 1]) {
+	test(`a late end keeps the record of the process that has taken over, after ${earlierCrashes} crashes`, async () => {
+		await using opened = new AsyncDisposableStack();
+		const { start } = await open(opened);
+		const [slow, next] = [start(), start()];
+		if (earlierCrashes > 0) {
+			await hang(start().log, 'job');
+			await assert.rejects(hang(slow.log, 'job'), crashed(1));
+		}
+		await hang(slow.log, 'job');
+		await assert.rejects(hang(next.log, 'job'), crashed(earlierCrashes + 1));
+		await hang(next.log, 'job');
+		await slow.log.close();
+		await assert.rejects(hang(start().log, 'job'), crashed(earlierCrashes + 2, earlierCrashes > 0));
+	});
+}
+
+test('an end that is not written yet does not hide the attempt of another process', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const [slow, next] = [start().log, start().log];
+	await slow.run('event', async () => {});
+	await assert.rejects(hang(next, 'event'), crashed(1));
+	await hang(next, 'event');
+	await assert.rejects(
+		slow.run('event', async () => {}, { isRunning: () => true }),
+		{ details: { notStarted: true } },
+	);
+});
+
 test('a shutdown is not a crash', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { start } = await open(opened);

@@ -4,9 +4,15 @@ import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Timer } from '../host/clock.ts';
-import type { Database } from '../host/database.ts';
+import type { Database, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
-import { type AttemptRow, noAttempt, readAttempts, writeAttempts } from './attempt-store.ts';
+import {
+	type AttemptRow,
+	noAttempt,
+	readAttempts,
+	type StoredAttempt,
+	writeAttempts,
+} from './attempt-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { crashDelayMs, notStarted } from './retry-policy.ts';
 
@@ -23,6 +29,18 @@ interface Admission {
 	/** `suspect`: the work was in flight during a crash, and must wait for its turn in the quarantine. */
 	readonly verdict: 'started' | 'suspect' | 'crashed' | 'elsewhere';
 	readonly crashes: number;
+}
+
+interface Decision {
+	/** Absent if the stored row stays. */
+	readonly row?: AttemptRow;
+	readonly admission: Admission;
+}
+
+interface Decisions {
+	/** One for each request. */
+	readonly admissions: readonly Admission[];
+	readonly rows: ReadonlyMap<string, AttemptRow>;
 }
 
 interface Request extends PromiseWithResolvers<Admission> {
@@ -45,7 +63,7 @@ export interface AttemptOptions {
 	readonly isRetriedHere?: boolean;
 	/**
 	 * Whether the process with this `worker` is known to run. Its attempt may then still be in flight, so this one does not
-	 * start. By default it has crashed.
+	 * start within a minute of it. By default it has crashed.
 	 */
 	readonly isRunning?: ((worker: string) => boolean) | undefined;
 }
@@ -54,6 +72,8 @@ export interface AttemptOptions {
 const lingerMs = 1_000;
 /** How long the end of an attempt waits for another write to share its transaction. */
 const endDelayMs = 100;
+/** How long the attempt of a running process is waited for. Its record may be a commit that arrived after that process gave up. */
+const elsewhereMaxMs = 60_000;
 const stopping = 'this process is stopping.';
 const rewriteDelayMs = 1_000;
 /** The turn of work that one more crash would fail. It is long, so that no other suspect can be the cause of that crash. */
@@ -177,33 +197,22 @@ export class AttemptLog {
 	}
 
 	async #write(): Promise<void> {
-		const { database, host } = this.#parts;
 		const requests = this.#requests.splice(0);
 		const unwritten = this.#unwritten;
 		if (requests.length + unwritten.size === 0) return;
 		this.#unwritten = new Map();
-		let rows = unwritten;
+		let decided: Decisions | undefined;
 		try {
-			const admissions = await database.transaction(async (session) => {
-				const stored = await readAttempts(
-					session,
-					requests.map(({ work }) => work),
-				);
-				rows = new Map(unwritten);
-				const decided = requests.map((request) => {
-					const { work } = request;
-					const { row, admission } = this.#decide(rows.get(work) ?? stored.get(work), request);
-					if (row !== undefined) rows.set(work, row);
-					return admission;
-				});
-				writeAttempts(session, rows, host.clock.wallMs());
+			const { admissions } = await this.#parts.database.transaction(async (session) => {
+				decided = await this.#record(session, requests, unwritten);
 				return decided;
 			}, 'read-committed');
 			for (const [index, admission] of admissions.entries()) requests[index]?.resolve(admission);
 		} catch (error) {
-			const withdrawn = isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')
-				? this.#withdrawn(rows)
-				: [];
+			const withdrawn =
+				decided && isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')
+					? this.#withdrawn(decided.rows)
+					: [];
 			this.#unwritten = new Map([...unwritten, ...withdrawn, ...this.#unwritten]);
 			this.#writer.wakeIn(rewriteDelayMs);
 			const reason = `it could not be recorded. ${errorText(error)}`;
@@ -211,23 +220,60 @@ export class AttemptLog {
 		}
 	}
 
-	/** Ends the attempts that may be recorded but never start. Another instance would wait for them as long as this one runs. */
+	async #record(
+		session: SqlSession,
+		requests: readonly Request[],
+		ends: ReadonlyMap<string, AttemptRow>,
+	): Promise<Decisions> {
+		const stored = await readAttempts(
+			session,
+			requests.map(({ work }) => work),
+		);
+		const rows = new Map<string, AttemptRow>();
+		const admissions = requests.map((request) => {
+			const { work } = request;
+			const found = stored.get(work);
+			// A row of this process has an unwritten end, or comes from a commit whose response was lost.
+			const isOfOther = found !== undefined && found.worker !== '' && found.worker !== this.worker;
+			const { row, admission } =
+				isOfOther && !rows.has(work)
+					? this.#takeOver(found, request)
+					: this.#start(rows.get(work) ?? ends.get(work) ?? found ?? noAttempt, request);
+			if (row !== undefined) rows.set(work, row);
+			return admission;
+		});
+		const nowMs = this.#parts.host.clock.wallMs();
+		writeAttempts(
+			session,
+			new Map([...ends].filter(([work]) => !rows.has(work))),
+			nowMs,
+			this.worker,
+		);
+		writeAttempts(session, rows, nowMs);
+		return { admissions, rows };
+	}
+
+	/** Ends the attempts that may be recorded but never start. Another instance would wait for them, or count a crash. */
 	#withdrawn(rows: ReadonlyMap<string, AttemptRow>): readonly (readonly [string, AttemptRow])[] {
 		return [...rows]
 			.filter(([work, { worker }]) => worker !== '' && !this.#inFlight.has(work))
 			.map(([work, { crashes }]) => [work, { worker: '', crashes }]);
 	}
 
-	#decide(
-		{ worker, crashes }: AttemptRow = noAttempt,
-		{ hasTurn, isRunning }: Request,
-	): { readonly row?: AttemptRow; readonly admission: Admission } {
-		// A row of this process comes from a commit whose response was lost.
-		if (worker !== '' && worker !== this.worker) {
-			if (isRunning?.(worker)) return { admission: { verdict: 'elsewhere', crashes } };
+	/** Decides about work whose last attempt another process has started, and not ended. */
+	#takeOver(stored: StoredAttempt, request: Request): Decision {
+		const { worker, crashes, changedAtMs } = stored;
+		if (!request.isRunning?.(worker)) {
 			const admission = { verdict: 'crashed', crashes: crashes + 1 } as const;
 			return { row: this.#rowAfter(crashes + 1), admission };
 		}
+		// The clock of the other process may be far ahead.
+		const ageMs = Math.abs(this.#parts.host.clock.wallMs() - changedAtMs);
+		if (ageMs < elsewhereMaxMs) return { admission: { verdict: 'elsewhere', crashes } };
+		return this.#start(stored, request);
+	}
+
+	#start({ crashes }: AttemptRow, { hasTurn }: Request): Decision {
 		if (crashes > 0 && !hasTurn) {
 			return { row: { worker: '', crashes }, admission: { verdict: 'suspect', crashes } };
 		}

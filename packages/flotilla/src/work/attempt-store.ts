@@ -25,6 +25,11 @@ export interface AttemptRow {
 	readonly crashes: number;
 }
 
+export interface StoredAttempt extends AttemptRow {
+	/** By the wall clock of its writer. */
+	readonly changedAtMs: number;
+}
+
 /** Work without a row. */
 export const noAttempt: AttemptRow = { worker: '', crashes: 0 };
 
@@ -34,30 +39,41 @@ const batchSize = 200;
 export async function readAttempts(
 	session: SqlSession,
 	works: readonly string[],
-): Promise<Map<string, AttemptRow>> {
-	const found = new Map<string, AttemptRow>();
+): Promise<Map<string, StoredAttempt>> {
+	const found = new Map<string, StoredAttempt>();
 	for (const batch of inBatches(works)) {
 		const { rows } = await session.query(sql`
-			select work, worker, crashes from flotilla_attempts where work in (${list(batch)})`);
-		for (const { work, worker, crashes } of rows) {
-			found.set(String(work), { worker: String(worker), crashes: Number(crashes) });
+			select work, worker, crashes, changed_at_ms from flotilla_attempts where work in (${list(batch)})`);
+		for (const row of rows) {
+			found.set(String(row.work), {
+				worker: String(row.worker),
+				crashes: Number(row.crashes),
+				changedAtMs: Number(row.changed_at_ms),
+			});
 		}
 	}
 	return found;
 }
 
-/** Writes rows, and deletes those that equal `noAttempt`. */
+/**
+ * Writes rows, and deletes those that equal `noAttempt`.
+ *
+ * @param onlyOf A worker. The rows of attempts that others have started then stay as they are.
+ */
 export function writeAttempts(
 	session: SqlSession,
 	rows: ReadonlyMap<string, AttemptRow>,
 	nowMs: number,
+	onlyOf?: string,
 ): void {
+	const mayChange =
+		onlyOf === undefined ? sql`true` : sql`flotilla_attempts.worker in ('', ${onlyOf})`;
 	const { ended = [], kept = [] } = Object.groupBy(rows, ([, { worker, crashes }]) =>
 		worker === '' && crashes === 0 ? 'ended' : 'kept',
 	);
 	for (const batch of inBatches(ended)) {
 		const works = list(batch.map(([work]) => work));
-		issue(session, sql`delete from flotilla_attempts where work in (${works})`);
+		issue(session, sql`delete from flotilla_attempts where work in (${works}) and ${mayChange}`);
 	}
 	for (const batch of inBatches(kept)) {
 		const values = batch.map(
@@ -69,7 +85,8 @@ export function writeAttempts(
 			insert into flotilla_attempts (work, worker, crashes, changed_at_ms)
 			values ${values.reduce((left, row) => sql`${left}, ${row}`)}
 			on conflict (work) do update set
-				worker = excluded.worker, crashes = excluded.crashes, changed_at_ms = excluded.changed_at_ms`,
+				worker = excluded.worker, crashes = excluded.crashes, changed_at_ms = excluded.changed_at_ms
+			where ${mayChange}`,
 		);
 	}
 }

@@ -62,7 +62,10 @@ function linesNamed(finding: BatchFinding | undefined, file: string): readonly n
 	if (finding?.investigated === undefined) return [];
 	const { failure, report } = finding.investigated;
 	const steps = report.stories[`${failure.kind}: ${failure.name}`] ?? [];
-	const text = [failure.message, ...steps.map(({ source }) => source?.place)].join('\n');
+	const text = [
+		failure.message,
+		...steps.flatMap(({ source, caller }) => [source?.place, caller?.place]),
+	].join('\n');
 	return text
 		.split(`${file}:`)
 		.slice(1)

@@ -16,6 +16,9 @@ function planted([correct, wrong]: Bug): ReadonlyMap<string, string> {
 	return new Map([[app, source.replace(correct, wrong)]]);
 }
 
+const shortWorkload: Calls = (world) =>
+	world.runWorkload({ calls: 1, exclude: ['bookings.issue'] });
+
 function run(calls: Calls, bug?: Bug): Promise<Report> {
 	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
 	return simulate(
@@ -23,7 +26,7 @@ function run(calls: Calls, bug?: Bug): Promise<Report> {
 		{ ...options, ...(bug && { replacements: planted(bug) }) },
 		async (world) => {
 			await calls(world);
-			await world.runWorkload({ calls: 1, exclude: ['bookings.issue'] });
+			await shortWorkload(world);
 		},
 	);
 }
@@ -39,11 +42,14 @@ function calling(commandsById: Readonly<Record<string, readonly Command[]>>): Ca
 	};
 }
 
-async function printAndCancel(world: World): Promise<void> {
-	await calling({ 'b-1': ['create'] })(world);
-	world.setDistance(world.instances('seats'), world.instances('bookings'), 200);
-	await world.client(Seats).print({ id: 'b-1' });
-	await calling({ 'b-1': ['cancel'] })(world);
+/** Lets a command overtake an event. */
+function printingBefore(command: Command): Calls {
+	return async (world) => {
+		await calling({ 'b-1': ['create'] })(world);
+		world.setDistance(world.instances('seats'), world.instances('bookings'), 200);
+		await world.client(Seats).print({ id: 'b-1' });
+		await calling({ 'b-1': [command] })(world);
+	};
 }
 
 async function growTwice(world: World): Promise<void> {
@@ -52,14 +58,76 @@ async function growTwice(world: World): Promise<void> {
 	await grow();
 }
 
+/** Calls a command for all ids at once. */
+function racing(command: Command, ids: readonly string[]): Calls {
+	return async (world) => {
+		// Only a workload watches which columns a handler uses.
+		await shortWorkload(world);
+		await calling({ 'b-1': ['create'] })(world);
+		world.setDistance(world.instances('bookings'), ['db-bookings'], 20);
+		await Promise.all(ids.map((id) => world.client(Bookings)[command]({ id })));
+	};
+}
+
+/** Starts two reviews, and decides about the first. */
+function reviewing(decision: Command): Calls {
+	return async (world) => {
+		await world.client(Seats).grow({ id: 'hall-1' });
+		await calling({ 'b-1': ['create', 'apply'], 'b-2': ['create', 'apply'] })(world);
+		await world.sleep(500);
+		await calling({ 'b-1': [decision] })(world);
+	};
+}
+
+const uncheckedQueue: Bug = ['if ((await queued(t)).length > 0) return;', ''];
+const keptFee: Bug = ['compensateWith: ({ seats }) => seats.charge({ id, amount: -5 }),', ''];
 const drawing = "const id = await s.tx('draw', () => crypto.randomUUID());";
 const unguardedEvent: Bug = [" and state <> 'cancelled'", ''];
 
 const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[] = [
 	{
+		warning: 'bookings@1/leave seems to rely on the order',
+		bug: [
+			`update bookings set state = 'printed' where id = \${id} and`,
+			`insert into bookings values (\${id}, 'printed', 1) on conflict (id) do update set state = 'printed' where`,
+		],
+		calls: printingBefore('evict'),
+		line: 'brought back',
+	},
+	{
+		warning: 'suspected race in bookings@1/queue',
+		bug: uncheckedQueue,
+		calls: racing('queue', ['b-1', 'b-2']),
+		line: 'on conflict do nothing',
+	},
+	{
+		warning: 'suspected race in bookings@1/checkIn',
+		bug: ["booking.state !== 'new'", '!booking'],
+		calls: racing('checkIn', ['b-1', 'b-1']),
+		line: "set state = 'seated'",
+	},
+	{
+		warning: 'suspected race in bookings@1/lapse',
+		bug: [" || offer.state !== 'new'", ''],
+		calls: calling({ 'b-1': ['offer', 'confirm'] }),
+		line: "set state = 'lapsed'",
+	},
+	{
+		warning: 'bookings@1/review gives up without compensating',
+		bug: ["if (!approval) await s.step('release'", "if (false) await s.step('release'"],
+		calls: reviewing('approve'),
+		line: "s.step('reserve'",
+	},
+	{
+		warning: 'suspected missing compensation in bookings@1/review',
+		bug: keptFee,
+		calls: reviewing('withdraw'),
+		line: "s.step('fee'",
+	},
+	{
 		warning: 'suspected race in bookings on seats@1/printed',
 		bug: unguardedEvent,
-		calls: printAndCancel,
+		calls: printingBefore('cancel'),
 		line: "set state = 'printed'",
 	},
 	{
@@ -142,6 +210,7 @@ for (const { warning, bug, calls, line } of cases) {
 }
 
 const harmless: readonly (readonly [idiom: string, change: Bug, calls: Calls])[] = [
+	['an insert that meets the row of its rival', uncheckedQueue, racing('queue', ['b-1', 'b-1'])],
 	[
 		'an id from the journal',
 		[drawing, "const drawn = crypto.randomUUID(); const id = await s.step('draw', () => drawn);"],
@@ -226,6 +295,41 @@ test('the story of a busy row has each kind of writer', async () => {
 		);
 	});
 	assert.match(story, /set free = 10/);
+});
+
+test('a comparison of two lists has the story of a row in which they differ', async () => {
+	const story = await storyOf(async (world) => {
+		const done = ['create', 'confirm'] as const;
+		await calling({ 'b-1': done, 'b-2': ['create'], 'b-3': done })(world);
+		world.eventually('each booking has a ticket', () =>
+			assert.deepEqual(
+				world.rows('seats')`select booking_id as id from tickets order by 1`,
+				world.rows('bookings')`select id from bookings order by 1`,
+			),
+		);
+	});
+	assert.match(story, /b-2/);
+	assert.doesNotMatch(story, /b-[13]/);
+});
+
+test('a story does not take a cancelled saga for a stuck one', async () => {
+	const story = await storyOf(async (world) => {
+		await reviewing('withdraw')(world);
+		world.eventually(
+			'all are decided',
+			() => world.rows('bookings')`select id from bookings where state = 'new'`,
+		);
+	});
+	assert.doesNotMatch(story, /no progress/);
+});
+
+test('a story names the line that has called a shared function', async () => {
+	const { stories } = await run(racing('queue', ['b-1', 'b-2']), uncheckedQueue);
+	const step = Object.values(stories)
+		.flat()
+		.find(({ text }) => text === 'select id from queue');
+	assert.match(step?.source?.code ?? '', /const queued/);
+	assert.match(step?.caller?.code ?? '', /await read\(queued\)/);
 });
 
 test('a story says that a wait has timed out', async () => {

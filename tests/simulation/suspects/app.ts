@@ -1,11 +1,12 @@
 // A correct app. Tests plant a bug by replacing a piece of this file.
-import { app, service } from 'flotilla';
+import { app, type Reader, service } from 'flotilla';
 import { z } from 'zod';
 import { Bookings, Seats } from './index.ts';
 
 const seatTables = `
 	create table halls (id text primary key, free bigint not null);
 	insert into halls values ('hall-1', 0);
+	create table charges (booking_id text not null, amount bigint not null);
 	create table tickets (id text primary key, booking_id text not null)`;
 
 const seats = service(
@@ -27,6 +28,10 @@ const seats = service(
 				tx(async (t) => {
 					await t.run`update halls set free = 10 where id = ${id}`;
 				}),
+			charge: ({ id, amount }) =>
+				tx(async (t) => {
+					await t.run`insert into charges values (${id}, ${amount})`;
+				}),
 			print: (input) => tx((t) => t.emit.printed(input)),
 		},
 		on: {
@@ -41,6 +46,7 @@ const seats = service(
 const bookingTables = `
 	create table bookings (id text primary key, state text not null, period bigint not null);
 	create table lockers (booking_id text);
+	create table queue (id text primary key);
 	create table totals (guests bigint not null);
 	insert into totals values (0)`;
 
@@ -51,7 +57,11 @@ const options = {
 
 const later = { delayMs: 2_000 };
 
-const bookings = service(Bookings, options, ({ tx, saga, call }) => ({
+const Booking = z.object({ state: z.string(), period: z.int() });
+const load = (t: Reader, id: string) => t.one(Booking)`select * from bookings where id = ${id}`;
+const queued = (t: Reader) => t.all(z.object({ id: z.string() }))`select id from queue`;
+
+const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 	on: {
 		seats: {
 			printed: ({ id }, { t }) =>
@@ -80,6 +90,7 @@ const bookings = service(Bookings, options, ({ tx, saga, call }) => ({
 				const gone = await t.run`delete from bookings where id = ${id}`;
 				await t.run`update totals set guests = guests - ${gone.changes}`;
 			}),
+		evict: (input) => tx((t) => void t.enqueue.self.leave(input)),
 		hold: (input) => tx((t) => void t.enqueue.self.expire(input, later)),
 		expire: ({ id }) =>
 			tx(async (t) => {
@@ -100,6 +111,51 @@ const bookings = service(Bookings, options, ({ tx, saga, call }) => ({
 				await s.wait('consent', z.object({}), { timeoutMs: 500 });
 				await s.tx('count', async (t) => {
 					await t.run`update totals set guests = guests + 1`;
+				});
+			}),
+		queue: async ({ id }) => {
+			if ((await read(queued)).length > 0) return;
+			await tx(async (t) => {
+				if ((await queued(t)).length > 0) return;
+				await t.run`insert into queue (id) values (${id}) on conflict do nothing`;
+			});
+		},
+		checkIn: async ({ id }) => {
+			if ((await read((t) => load(t, id))).state !== 'new') return;
+			await tx(async (t) => {
+				const booking = await load(t, id);
+				if (booking.state !== 'new') return;
+				await t.run`update bookings set state = 'seated', period = 2 where id = ${id}`;
+			});
+		},
+		offer: ({ id }) =>
+			tx(async (t) => {
+				await t.run`insert into bookings values (${id}, 'new', 1)`;
+				t.enqueue.self.lapse({ id }, later);
+			}),
+		lapse: ({ id }) =>
+			tx(async (t) => {
+				const offer = await load(t, id);
+				if (offer.period > 1 || offer.state !== 'new') return;
+				await t.run`update bookings set state = 'lapsed' where id = ${id}`;
+			}),
+		apply: ({ id }) => tx(async (t) => void (await t.startSaga.review({ id }, { id }))),
+		approve: ({ id }) => tx(async (t) => void (await t.signal(id, 'approval', {}))),
+		withdraw: ({ id }) => tx(async (t) => void (await t.cancelSaga(id, 'withdrawn'))),
+		review: ({ id }) =>
+			saga(async (s) => {
+				const hall = { id: 'hall-1' };
+				await s.step('reserve', () => call.seats.take(hall), {
+					compensateWith: ({ seats }) => seats.giveBack(hall),
+				});
+				await s.step('fee', () => call.seats.charge({ id, amount: 5 }), {
+					compensateWith: ({ seats }) => seats.charge({ id, amount: -5 }),
+				});
+				const approval = await s.wait('approval', z.object({}), { timeoutMs: 2_000 });
+				if (!approval) await s.step('refund', () => call.seats.charge({ id, amount: -5 }));
+				if (!approval) await s.step('release', () => call.seats.giveBack(hall));
+				await s.tx('decide', async (t) => {
+					await t.run`update bookings set state = ${approval ? 'approved' : 'declined'} where id = ${id}`;
 				});
 			}),
 		book: async ({ id }) => {

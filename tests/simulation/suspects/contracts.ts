@@ -7,7 +7,13 @@ const booking = { ...byId, errors: { soldOut: ById } };
 
 export const Seats = contract('seats', {
 	version: 1,
-	commands: { take: booking, giveBack: byId, print: byId, grow: { ...byId, idempotent: true } },
+	commands: {
+		take: booking,
+		giveBack: byId,
+		print: byId,
+		charge: { input: ById.extend({ amount: z.int() }) },
+		grow: { ...byId, idempotent: true },
+	},
 	events: { printed: { data: ById, key: 'id' } },
 });
 
@@ -19,11 +25,20 @@ export const Bookings = contract('bookings', {
 		cancel: byId,
 		confirm: byId,
 		leave: byId,
+		evict: byId,
 		hold: byId,
 		expire: byId,
 		subscribe: byId,
 		renew: byId,
 		ask: byId,
+		queue: byId,
+		checkIn: byId,
+		offer: byId,
+		lapse: byId,
+		apply: byId,
+		review: byId,
+		approve: byId,
+		withdraw: byId,
 		book: booking,
 		bookInSaga: booking,
 		issue: { ...byId, auth: 'clerk' },

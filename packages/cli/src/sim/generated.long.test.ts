@@ -59,6 +59,7 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 		const few = ['--seeds', '1', '--faults', 'none'];
 		const { code, stdout } = await flotilla(directory, 'sim', ...few);
 		assert.equal(code, 0, stdout);
+		assert.match(stdout, /Seed 1 points to app\.ts:11: suspected race[\s\S]*What happened/);
 		assert.match(stdout, /read +app\.ts:11 .*\n.*\n +written +app\.ts:13 /);
 		assert.match(stdout, /Errors that were never thrown:\n +counter@1\/add:full/);
 		assert.ok(!existsSync(join(directory, 'regressions')));

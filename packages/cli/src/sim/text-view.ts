@@ -65,7 +65,12 @@ export class TextView implements View {
 		this.#virtualMs += report?.virtualMs ?? 0;
 	}
 
-	shrinking({ seed }: BatchFinding, attempts: number, faults: number): void {
+	shrinking({ seed, failure }: BatchFinding, attempts: number, faults: number): void {
+		// Shrinking may take longer than the search, and the line is often enough.
+		if (attempts === 1 && failure.place !== undefined) {
+			const line = `Seed ${seed} points to ${failure.place}: ${failure.name}. Its story follows.`;
+			this.#progress.around(() => console.log(`\n${line}`));
+		}
 		this.#shrinking = `shrinking seed ${seed}: try ${attempts}, ${quantity(faults, 'fault')}`;
 	}
 

@@ -10,6 +10,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isCancelled } from '../recording/values.ts';
+import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The write that has ended the life of a row. */
@@ -53,18 +54,10 @@ function cancellationOf(
 }
 
 function mayHaveChecked(late: RecordedStatement, { write }: Cancellation): boolean {
-	const hasState = (text: string): boolean =>
-		write.shape.assigned.some((column) => mentions(text, column));
-	const earlier = (late.transaction.run as HandlerRun).transactions
+	if (write.shape.assigned.some((column) => mentions(late.shape.condition, column))) return true;
+	return (late.transaction.run as HandlerRun).transactions
 		.flatMap(({ statements }) => statements)
-		.filter(
-			({ order, shape }) =>
-				order < late.order && shape.tables.includes(late.shape.target as string),
-		);
-	return (
-		hasState(late.shape.condition) ||
-		earlier.some(({ shape: { text } }) => text.includes('*') || hasState(text))
-	);
+		.some((query) => query.order < late.order && mayHaveSeen(query, write));
 }
 
 function revives(late: RecordedStatement, { column }: Cancellation): boolean {

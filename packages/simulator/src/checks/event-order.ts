@@ -38,7 +38,11 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 				own
 					.slice(index + 1, index + DISTANCE_MAX)
 					.filter((late) => precedes(late.cause, early.cause))
-					.flatMap((late) => [...dropped(early, late), ...overwritten(early, late)]),
+					.flatMap((late) => [
+						...dropped(early, late),
+						...overwritten(early, late),
+						...revived(early, late),
+					]),
 			),
 	);
 	return [...overtaking, ...premature];
@@ -164,6 +168,29 @@ function overwritten(early: Delivery, late: Delivery): Suspicion[] {
 		if (column === undefined || columns.some((one) => mentions(condition, one))) return [];
 		const outcome = `The older one has overwritten '${older.shape.target}.${column}'.`;
 		return [suspicionOf([early, newer], [late, older], outcome)];
+	});
+}
+
+/** The early one has deleted a row, which an upsert of the late one then brings back. */
+function revived(early: Delivery, late: Delivery): Suspicion[] {
+	const deletes = writesOf(early.transaction).filter(
+		(one) => one.shape.verb === 'delete' && namesRows(one),
+	);
+	return deletes.flatMap((deletion) => {
+		const isOfTable = ({ shape }: RecordedStatement) => shape.target === deletion.shape.target;
+		// A delete together with an insert replaces rows.
+		if (writesOf(early.transaction).some((one) => isOfTable(one) && one.shape.verb === 'insert'))
+			return [];
+		const upsert = writesOf(late.transaction).find(
+			(one) =>
+				isOfTable(one) &&
+				one.shape.text.includes(' do update ') &&
+				one.shape.incremented.length === 0 &&
+				concernSameRows(deletion, one),
+		);
+		if (upsert === undefined || hasSeen(late, early)) return [];
+		const outcome = `The older one has brought back a deleted row of '${upsert.shape.target}'.`;
+		return [suspicionOf([early, deletion], [late, upsert], outcome)];
 	});
 }
 

@@ -5,6 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
+import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -14,25 +15,32 @@ import type { Suspicion } from './suspicion.ts';
 export function lateWrites({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((ofTable) =>
 		ofTable.flatMap((write, index) => {
-			if (!isBlind(write)) return [];
+			if (!isLateUpdate(write)) return [];
 			const earlier = ofTable.slice(0, index).filter((other) => concernSameRows(write, other));
 			const own = earlier.findLastIndex((other) => traceOf(other) === traceOf(write));
 			const change = earlier.slice(own + 1).findLast((other) => isOverwritten(other, write));
-			return own < 0 || change === undefined
+			return own < 0 || change === undefined || mayHaveChecked(write, change)
 				? []
 				: suspicionOf(earlier[own] as RecordedStatement, change, write);
 		}),
 	);
 }
 
-function isBlind(write: RecordedStatement): boolean {
-	const { shape, transaction } = write;
-	const { run, statements } = transaction;
+function isLateUpdate(write: RecordedStatement): boolean {
+	const { run } = write.transaction;
 	const isLater = run?.kind === 'step' || run?.cause?.kind === 'enqueue';
-	const hasRead = statements.some(
-		(one) => one.order < write.order && one.shape.verb === 'select' && !one.shape.isPlatform,
-	);
-	return isLater && shape.verb === 'update' && !hasRead && namesRows(write);
+	return isLater && write.shape.verb === 'update' && namesRows(write);
+}
+
+/** A query of another table may be a check too, as for a payment of the row. */
+function mayHaveChecked(write: RecordedStatement, change: RecordedStatement): boolean {
+	const readsOthers = ({ shape }: RecordedStatement): boolean =>
+		shape.tables.some((table) => table !== write.shape.target);
+	return write.transaction.statements
+		.filter(
+			({ order, shape }) => order < write.order && shape.verb === 'select' && !shape.isPlatform,
+		)
+		.some((query) => readsOthers(query) || mayHaveSeen(query, change));
 }
 
 function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {

@@ -1,7 +1,7 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
-import { concernSameRows } from '../recording/identifiers.ts';
+import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -13,6 +13,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { mayHaveSeen } from './seen-changes.ts';
 import { overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -134,14 +135,24 @@ function isGuarded(
 		if (verb !== 'select') {
 			const checksRows =
 				/\bselect\b/.test(text) ||
-				(changeVerb === 'insert' && /do nothing|do update .* where /.test(text));
+				(changeVerb === 'insert' && mayHaveConflicted(statement, change));
 			return checksRows || (isChecked(condition) && !overwritesNumber(statement, read, change));
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;
+		// If the first query has not seen this statement either, another one of its commit has changed the result.
+		if (!mayHaveSeen(statement, change) && mayHaveSeen(read, change)) return false;
 		if (text === read.shape.text) return true;
-		const hasColumns = changeVerb !== 'update' || text.includes('*') || isChecked(text);
-		return hasColumns && concernSameRows(statement, change) && concernSameRows(statement, read);
+		return concernSameRows(statement, change) && concernSameRows(statement, read);
 	});
+}
+
+/** `on conflict` protects only against a row with the same key, not against one that overlaps or fills the last place. */
+function mayHaveConflicted(insert: RecordedStatement, other: RecordedStatement): boolean {
+	const { text } = insert.shape;
+	if (!/do nothing|do update .* where /.test(text)) return false;
+	if (!insert.changes) return true;
+	const hasInsertedAll = text.includes('do nothing') && !/\), ?\(/.test(text);
+	return !hasInsertedAll && !concernOtherRows(insert, other);
 }
 
 function suspicionOf(

@@ -1,7 +1,8 @@
 import type { Failure } from '../kernel/assertions.ts';
-import { linesOf, type SourceLine } from '../recording/call-site.ts';
+import { lineAndCallerOf, linesOf } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
+import { abandonedSteps } from './abandoned-steps.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
@@ -18,7 +19,7 @@ import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { staleCaches } from './stale-caches.ts';
-import type { SuspectLine, Suspicion } from './suspicion.ts';
+import type { Suspicion } from './suspicion.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 
 /**
@@ -37,7 +38,13 @@ export function suspicionsOf(
 	const { recording, lostUpdates, sources } = parts;
 	return [
 		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
-		...(isComplete ? [...partialEffects(recording), ...idleCompensations(recording)] : []),
+		...(isComplete
+			? [
+					...partialEffects(recording),
+					...abandonedSteps(recording),
+					...idleCompensations(recording),
+				]
+			: []),
 		...needlessCompensations(recording),
 		...callsAfterCommit(recording),
 		...randomSagas(recording),
@@ -66,43 +73,29 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 		);
 	const rows = [
 		...lines.flatMap((one) =>
-			shownLines(one).map((line, index) => ({ role: index === 0 ? one.role : 'from', line })),
+			lineAndCallerOf(one.sites).map((line, index) => ({
+				role: index === 0 ? one.role : 'from',
+				line,
+			})),
 		),
 		...(declared === undefined ? [] : [{ role: 'declared', line: declared }]),
 	].map(({ role, line }) => ({ role, ...sources.locationOf(line) }));
 	const width = Math.max(...rows.map(({ role }) => role.length));
 	const marked = lines
 		.filter(({ isOwn }) => isOwn)
-		.map((line) => shownLines(line).at(-1))
+		.map(({ sites }) => lineAndCallerOf(sites).at(-1))
 		.find((line) => line !== undefined);
+	const place = marked && sources.locationOf(marked).place;
 	const message = [
 		summary,
 		...rows.map(({ role, place, code }) => `  ${role.padStart(width)}  ${place}  ${code}`),
 		remedy,
-		...(marked === undefined
+		...(place === undefined
 			? []
-			: [
-					`If it is harmless, write above ${sources.locationOf(marked).place}:  // ${commentOf(suspicion)}: REASON`,
-				]),
+			: [`If it is harmless, write above ${place}:  // ${commentOf(suspicion)}: REASON`]),
 	].join('\n');
-	return { kind: isCertain ? 'always' : 'warning', name, message, atMs };
+	return { kind: isCertain ? 'always' : 'warning', name, message, atMs, ...(place && { place }) };
 }
-
-/** The line itself, and the line that has called its function if that is elsewhere. */
-function shownLines({ sites }: SuspectLine): readonly SourceLine[] {
-	const [line, ...outer] = sites.flatMap(linesOf);
-	if (line === undefined) return [];
-	const caller = outer.find(
-		({ url, line: number }) =>
-			url !== line.url || number > line.line + NEAR || number < line.line - FAR,
-	);
-	return caller === undefined ? [line] : [line, caller];
-}
-
-/** Lines this close belong to the same expression. */
-const NEAR = 2;
-/** The call of `tx` is usually this close above its statements. */
-const FAR = 12;
 
 function isDismissed(suspicion: Suspicion, sources: Sources): boolean {
 	return suspicion.lines

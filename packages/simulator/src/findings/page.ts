@@ -47,7 +47,7 @@ function rowOf(moment: Moment, machines: readonly string[]): string {
 	return `<tr><th scope="row" class="time">${stamp(moment.atMs)}</th>${cells.join('')}</tr>`;
 }
 
-function cardOf({ kind, trace, text, result, source }: Moment): string {
+function cardOf({ kind, trace, text, result, source, caller }: Moment): string {
 	const hue =
 		trace === ''
 			? ''
@@ -56,8 +56,12 @@ function cardOf({ kind, trace, text, result, source }: Moment): string {
 		trace !== '' && `<b>${trace}</b>`,
 		escapeXml(text),
 		result !== undefined && `<div class="result">→ ${escapeXml(result)}</div>`,
-		source !== undefined &&
-			`<details><summary>${escapeXml(source.place)}</summary>${escapeXml(source.code)}</details>`,
+		...[caller, source]
+			.filter((line) => line !== undefined)
+			.map(
+				({ place, code }) =>
+					`<details><summary>${escapeXml(place)}</summary>${escapeXml(code)}</details>`,
+			),
 	];
 	return `<div class="card ${kind}"${hue}>${parts.filter((part) => part !== false).join('')}</div>`;
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Finding } from './investigate.ts';
 import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './timeline.ts';
 
@@ -40,8 +41,6 @@ export function findingText(name: string, finding: Finding, lineLength = 150): s
 }
 
 function linesOf(timeline: readonly Moment[], lineLength: number): readonly string[] {
-	const placeOf = ({ source }: Moment): string =>
-		source?.place.replace(/^.*\/(?=[^/]*\/)/, '') ?? '';
 	const machineWidth = Math.max(...timeline.map(({ machine }) => machine.length));
 	const placeWidth = Math.max(...timeline.map((moment) => placeOf(moment).length));
 	return timeline.map((moment) => {
@@ -55,6 +54,18 @@ function linesOf(timeline: readonly Moment[], lineLength: number): readonly stri
 		const head = `  ${columns.join('  ')}  ${MARKS[kind]}`;
 		return head + textOf(moment, Math.max(TEXT_MIN, lineLength - head.length));
 	});
+}
+
+/** Such as `src/orders.ts:42`, or with a called function `src/orders.ts:42 › store.ts:7`. */
+function placeOf({ source, caller }: Moment): string {
+	if (source === undefined) return '';
+	const place = (caller ?? source).place.replace(/^.*\/(?=[^/]*\/)/, '');
+	if (caller === undefined) return place;
+	const file = source.place.replace(/\d+$/, '');
+	const inner = caller.place.startsWith(file)
+		? source.place.slice(file.length)
+		: basename(source.place);
+	return `${place} › ${inner}`;
 }
 
 /** Shortens a statement and its result separately, because both matter. */

@@ -1,5 +1,6 @@
-import { inspect, stripVTControlCharacters } from 'node:util';
+import { stripVTControlCharacters } from 'node:util';
 import type { Sql } from 'flotilla';
+import { differenceText, inspectRows, isDifference } from './difference.ts';
 import { fullStackOf } from './full-stack.ts';
 
 /** A failure of a run. */
@@ -12,6 +13,8 @@ export interface Failure {
 	readonly message: string;
 	/** Virtual time. */
 	readonly atMs: number;
+	/** The line of the app that a built-in check suspects, such as `src/orders.ts:42`. */
+	readonly place?: string;
 }
 
 /** The kinds of failures. */
@@ -71,20 +74,15 @@ export function violationIn(result: unknown): string | undefined {
 	if (result === false) return 'it was false';
 	if (result === true || result === undefined) return undefined;
 	if (!Array.isArray(result)) {
-		const shown = inspect(result, { depth: 0, breakLength: Infinity }).replace(NO_PROTOTYPE, '');
+		const shown = inspectRows(result, { depth: 0, breakLength: Infinity });
 		return `The check returned ${shown}. Return a boolean or a list of offending rows: use \`some\` or \`filter\` instead of \`find\`.`;
 	}
 	const offenders = result.filter((one) => one !== undefined);
 	if (offenders.length === 0) return undefined;
-	const lines = offenders
-		.slice(0, OFFENDERS_SHOWN)
-		.map((one) => inspected(one).replace(NO_PROTOTYPE, ''));
+	const lines = offenders.slice(0, OFFENDERS_SHOWN).map(inspected);
 	const others = offenders.length - lines.length;
 	return ['It is violated by:', ...lines, ...(others > 0 ? [`and ${others} more`] : [])].join('\n');
 }
-
-/** Rows have no prototype, which does not matter to readers. */
-const NO_PROTOTYPE = '[Object: null prototype] ';
 
 export function isPromise(value: unknown): value is Promise<unknown> {
 	return typeof (value as Partial<Promise<unknown>> | null | undefined)?.then === 'function';
@@ -120,36 +118,10 @@ function describe(error: unknown): string {
 	return typeof code === 'string' && !text.includes(code) ? `${code}: ${text}` : text;
 }
 
-interface Difference {
-	readonly message: unknown;
-	readonly actual: unknown;
-	readonly expected: unknown;
-}
-
-/** Whether an assertion of Node compared two values. */
-function isDifference(error: object): error is Difference {
-	const { operator } = error as { readonly operator?: unknown };
-	return typeof operator === 'string' && /^(?:deep)?(?:strict)?equal$/i.test(operator);
-}
-
-/** The maximum length of a value in a message. */
-const VALUE_LENGTH_MAX = 1_000;
-
-/**
- * Formats the difference between two values. Node's own format depends on whether its process
- * started with colours, and the message is part of the hash.
- */
-function differenceText({ message, actual, expected }: Difference): string {
-	const [first] = String(message).split('\n', 1);
-	const shown = (value: unknown): string =>
-		inspect(value, { depth: 4, breakLength: 100 })
-			.replaceAll(NO_PROTOTYPE, '')
-			.slice(0, VALUE_LENGTH_MAX);
-	return `${first}\nactual:   ${shown(actual)}\nexpected: ${shown(expected)}`;
-}
-
 function inspected(value: unknown): string {
-	return typeof value === 'string' ? value : inspect(value, { depth: 2, breakLength: Infinity });
+	return typeof value === 'string'
+		? value
+		: inspectRows(value, { depth: 2, breakLength: Infinity });
 }
 
 /** Returns the lines of an error's stack below its message; empty if there are none. */

@@ -40,6 +40,22 @@ export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
 	}
 }
 
+/** Lines this close belong to the same expression. */
+const NEAR = 2;
+/** The call of `tx` is usually this close above its statements. */
+const FAR = 12;
+
+/** Returns the innermost line of the app, and the line that has called its function if that is elsewhere. */
+export function lineAndCallerOf(sites: readonly (CallSite | undefined)[]): readonly SourceLine[] {
+	const [line, ...outer] = sites.flatMap(linesOf);
+	if (line === undefined) return [];
+	const caller = outer.find(
+		({ url, line: number }) =>
+			url !== line.url || number > line.line + NEAR || number < line.line - FAR,
+	);
+	return caller === undefined ? [line] : [line, caller];
+}
+
 export function isOfApp(url: string): boolean {
 	if (url.includes('/node_modules/')) return false;
 	return !url.startsWith(packages) || /\/templates\/|\/testing-|\.test\./.test(url);

@@ -3,7 +3,7 @@ import { mapped } from '../kernel/collections.ts';
 import type { Members } from './members.ts';
 import { withUsedColumns } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
-import { type Action, COMPENSATED, type HandlerRun, WAITS } from './records.ts';
+import { type Action, CANCELS, COMPENSATED, type HandlerRun, SIGNALS, WAITS } from './records.ts';
 import { watchForUnreadError } from './unread-errors.ts';
 
 type Method = (...values: readonly unknown[]) => unknown;
@@ -28,6 +28,8 @@ export class RecordedHandles {
 	/** Changes the handle itself, because query libraries recognise it by identity. */
 	transaction(t: Members): Members {
 		const { contract } = this.#service;
+		const { onRead, scope } = this.#recording;
+		if (onRead && scope.transaction) withUsedColumns(t, scope.transaction);
 		const { emit, enqueue, startSaga, signal, cancelSaga } = t as Record<
 			string,
 			Members | undefined
@@ -40,8 +42,8 @@ export class RecordedHandles {
 			...(emit && { emit: mapped(emit, emitter) }),
 			...(enqueue && { enqueue: this.#byNeed(enqueue, enqueuers) }),
 			...(startSaga && { startSaga: this.#operations('start saga', startSaga, contract) }),
-			...(signal && { signal: this.#acting('other', 'signals the saga', signal) }),
-			...(cancelSaga && { cancelSaga: this.#acting('other', 'cancels the saga', cancelSaga) }),
+			...(signal && { signal: this.#acting('other', SIGNALS, signal) }),
+			...(cancelSaga && { cancelSaga: this.#acting('other', CANCELS, cancelSaga) }),
 		});
 	}
 
@@ -50,18 +52,10 @@ export class RecordedHandles {
 		return {
 			...s,
 			step: this.#step(s.step as Method, attempt, (handle) => handle),
-			tx: this.#step(s.tx as Method, attempt, (t) => this.#ofStep(t)),
+			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
 			wait: this.#acting('wait', WAITS, s.wait),
 		};
-	}
-
-	/** A later step may rely on what this one reads. */
-	#ofStep(t: Members): Members {
-		const { onRead, scope } = this.#recording;
-		return this.transaction(
-			onRead && scope.transaction ? withUsedColumns(t, scope.transaction) : t,
-		);
 	}
 
 	#step(begin: Method, attempt: HandlerRun, withHandle: (handle: Members) => Members): Method {

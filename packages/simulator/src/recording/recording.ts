@@ -6,12 +6,13 @@ import { limits } from '../limits.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { commonRows, commonStatement } from './common-form.ts';
 import { drawnTexts } from './drawn-texts.ts';
-import type {
-	Action,
-	Ending,
-	HandlerRun,
-	RecordedStatement,
-	RecordedTransaction,
+import {
+	type Action,
+	COMPENSATED,
+	type Ending,
+	type HandlerRun,
+	type RecordedStatement,
+	type RecordedTransaction,
 } from './records.ts';
 import { shapeOf } from './sql-shape.ts';
 
@@ -136,7 +137,10 @@ export class Recording {
 	causeOf(traceId: string, address: string, input: unknown): Action | undefined {
 		const actions = this.#causes.get(`${traceId} ${address}`) ?? [];
 		const text = textOf(input);
-		return actions.findLast((action) => textOf(action.input) === text) ?? actions.at(-1);
+		return (
+			actions.findLast((action) => textOf(action.input) === text) ??
+			actions.findLast((action) => !mayBeCompensatedBy(action, input))
+		);
 	}
 
 	/** Notes how `work` ends. Other thenables are left alone, because `then` may run their query again. */
@@ -249,6 +253,15 @@ export class Recording {
 		if (result.isLazy !== true) recorded.changes ??= result.changes;
 		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);
 	}
+}
+
+/** A compensation from the journal has no action, and may call the command of its step, as with a negative amount. */
+function mayBeCompensatedBy({ run, input: sent }: Action, input: unknown): boolean {
+	if (run.cause?.options !== COMPENSATED) return false;
+	const fields = new Map(Object.entries(sent ?? {}));
+	return Object.entries(input ?? {}).some(
+		([name, value]) => textOf(fields.get(name)) !== textOf(value),
+	);
 }
 
 /** JSON for any value. */

@@ -73,6 +73,12 @@ export const COMPENSATED = 'with a compensation';
 /** The `target` of `s.wait`. */
 export const WAITS = 'waits for';
 
+/** The `target` of `t.signal`. */
+export const SIGNALS = 'signals the saga';
+
+/** The `target` of `t.cancelSaga`. */
+export const CANCELS = 'cancels the saga';
+
 /** A transaction or a snapshot, with the last run of its function. */
 export interface RecordedTransaction {
 	readonly service: string;

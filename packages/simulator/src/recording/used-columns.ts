@@ -24,10 +24,14 @@ export class UsedColumns {
 		return columns;
 	}
 
+	has(column: string): boolean {
+		return this.#used.has(fieldKeyOf(column));
+	}
+
 	/** Returns the values of the used columns. */
 	valuesOf(row: SqlRow): readonly unknown[] {
 		return Object.entries(row)
-			.filter(([name]) => this.#used.has(fieldKeyOf(name)))
+			.filter(([name]) => this.has(name))
 			.map(([, value]) => value);
 	}
 }

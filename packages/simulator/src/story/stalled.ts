@@ -5,6 +5,7 @@ import {
 	type HandlerRun,
 	hasResponded,
 } from '../recording/records.ts';
+import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
 
 /** Work that has begun and not ended. */
 export interface Stalled {
@@ -19,10 +20,26 @@ export interface Stalled {
 export function stalledWork(recording: Recording): readonly Stalled[] {
 	const { runs, transactions } = recording;
 	const committed = transactions.filter(({ committedMs }) => committedMs !== undefined);
+	const ended = new Set(
+		sagasOf(recording)
+			.filter(hasEndedByCancellation)
+			.flatMap(({ family }) => family),
+	);
+	const others = runs.filter((run) => !ended.has(run));
 	return [
 		...committed.flatMap(({ actions }) => actions.flatMap((one) => undelivered(one, recording))),
-		...[...Map.groupBy(runs, ({ key }) => key).values()].flatMap(unfinished),
+		...[...Map.groupBy(others, ({ key }) => key).values()].flatMap(unfinished),
 	].sort((left, right) => left.atMs - right.atMs);
+}
+
+/** The handler of a cancelled saga never returns. Only a compensation can still be stuck. */
+function hasEndedByCancellation({ cancellation, last, related }: RecordedSaga): boolean {
+	if (cancellation === undefined) return false;
+	const compensation = related.findLast(
+		({ traceId, startMs, isSaga }) =>
+			traceId === last.traceId && startMs >= last.startMs && !isSaga,
+	);
+	return compensation === undefined || hasResponded(compensation);
 }
 
 function undelivered(action: Action, { subscribers }: Recording): Stalled[] {

@@ -2,7 +2,7 @@ import { isDeclaredError } from 'flotilla';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
-import type { CallSite } from '../recording/call-site.ts';
+import { type CallSite, lineAndCallerOf } from '../recording/call-site.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -35,6 +35,8 @@ export interface StoryStep {
 	/** The rows of a statement, or the number of its changes. */
 	readonly result?: string;
 	readonly source?: SourceLocation;
+	/** The line that has called the function of `source`, if that is elsewhere, as for a repository. */
+	readonly caller?: SourceLocation;
 }
 
 /** The steps of a story, unless its most important handler alone has more. */
@@ -298,9 +300,9 @@ class StepWriter {
 		return shape.target === 'flotilla_streams' && site !== undefined;
 	}
 
-	#source(...sites: readonly (CallSite | undefined)[]): { readonly source?: SourceLocation } {
-		const source = this.#sources.locate(...sites);
-		return source === undefined ? {} : { source };
+	#source(...sites: readonly (CallSite | undefined)[]): Pick<StoryStep, 'source' | 'caller'> {
+		const [source, caller] = lineAndCallerOf(sites).map((line) => this.#sources.locationOf(line));
+		return { ...(source && { source }), ...(caller && { caller }) };
 	}
 }
 

@@ -1,0 +1,18 @@
+import type { RecordedStatement } from '../recording/records.ts';
+
+/** Whether the result of a query may have shown its handler an earlier change. Selecting a column is not using it. */
+export function mayHaveSeen(query: RecordedStatement, change: RecordedStatement): boolean {
+	const { verb, target, assigned } = change.shape;
+	if (!query.shape.tables.includes(target as string)) return false;
+	return verb !== 'update' || assigned.some((column) => mayUse(query, column));
+}
+
+function mayUse({ shape: { text }, rows = [], used }: RecordedStatement, column: string): boolean {
+	const uses =
+		text.split(/\W+/).filter((word) => word === column).length + Number(text.includes('*'));
+	if (uses === 0) return false;
+	// Otherwise it is in a condition or an expression, or has another name in the result.
+	const isOnlySelected =
+		uses === 1 && Object.keys(rows[0] ?? {}).some((name) => name.toLowerCase() === column);
+	return !isOnlySelected || used === undefined || used.has(column);
+}

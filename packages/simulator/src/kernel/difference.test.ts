@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { differenceText } from './difference.ts';
+
+const linesOf = (actual: unknown, expected: unknown) =>
+	differenceText({ message: 'unequal', actual, expected }).split('\n').slice(1);
+
+test('of two long lists it shows the items that only one has, also a duplicate', () => {
+	const rows = Array.from({ length: 500 }, (_, id) => ({ id }));
+	assert.deepEqual(linesOf([...rows, { id: 7 }], [...rows, { id: 500 }]), [
+		'only in actual:   { id: 7 }',
+		'only in expected: { id: 500 }',
+	]);
+	assert.equal(linesOf(rows, []).at(-1), 'and 497 more');
+});
+
+test('lists that differ only in their order are shown whole', () => {
+	assert.deepEqual(linesOf([1, 2], [2, 1]), ['actual:   [ 1, 2 ]', 'expected: [ 2, 1 ]']);
+});

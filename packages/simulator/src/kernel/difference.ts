@@ -1,0 +1,61 @@
+import { type InspectOptions, inspect } from 'node:util';
+
+interface Difference {
+	readonly message: unknown;
+	readonly actual: unknown;
+	readonly expected: unknown;
+}
+
+/** The maximum length of a value in a message. */
+const VALUE_LENGTH_MAX = 1_000;
+const ITEMS_SHOWN = 3;
+
+/** Like `inspect`. Rows have no prototype, which does not matter to readers. */
+export function inspectRows(value: unknown, options: InspectOptions): string {
+	return inspect(value, options).replaceAll('[Object: null prototype] ', '');
+}
+
+/** Whether an assertion of Node compared two values. */
+export function isDifference(error: object): error is Difference {
+	const { operator } = error as { readonly operator?: unknown };
+	return typeof operator === 'string' && /^(?:deep)?(?:strict)?equal$/i.test(operator);
+}
+
+/**
+ * Formats the difference between two values. Node's own format depends on whether its process
+ * started with colours, and the message is part of the hash.
+ */
+export function differenceText({ message, actual, expected }: Difference): string {
+	const [first] = String(message).split('\n', 1);
+	// A story follows the ids in the message, so it must not have those of correct rows.
+	const items =
+		Array.isArray(actual) && Array.isArray(expected) ? unmatchedItems(actual, expected) : [];
+	if (items.length > 0) return [first, ...items].join('\n');
+	const shown = (value: unknown): string =>
+		inspectRows(value, { depth: 4, breakLength: 100 }).slice(0, VALUE_LENGTH_MAX);
+	return `${first}\nactual:   ${shown(actual)}\nexpected: ${shown(expected)}`;
+}
+
+/** Returns a line for each of the first items that only one list has. None if the lists differ only in their order. */
+function unmatchedItems(actual: readonly unknown[], expected: readonly unknown[]): string[] {
+	const textOf = (item: unknown) =>
+		inspectRows(item, { depth: 4, breakLength: Infinity, sorted: true });
+	const [left, right] = [actual.map(textOf), expected.map(textOf)];
+	return [
+		...linesOf('only in actual:  ', without(left, right)),
+		...linesOf('only in expected:', without(right, left)),
+	];
+}
+
+/** Each of the others removes one equal item, so that a duplicate remains. */
+function without(items: readonly string[], others: readonly string[]): readonly string[] {
+	const unused = Map.groupBy(others, (item) => item);
+	return items.filter((item) => unused.get(item)?.pop() === undefined);
+}
+
+function linesOf(label: string, items: readonly string[]): string[] {
+	const lines = items
+		.slice(0, ITEMS_SHOWN)
+		.map((item) => `${label} ${item.slice(0, VALUE_LENGTH_MAX)}`);
+	return items.length > ITEMS_SHOWN ? [...lines, `and ${items.length - ITEMS_SHOWN} more`] : lines;
+}

@@ -20,11 +20,12 @@ async function open(opened: AsyncDisposableStack) {
 	opened.defer(() => real.close());
 	await migrate(real, { platform: [attemptsMigration], service: [] }, host);
 	const counts = { transactions: 0 };
-	const outage = { isOn: false, losesResponses: false };
+	const outage = { isOn: false, losesResponses: false, beforeResponse: () => {} };
 	const transaction: Database['transaction'] = async (work, isolation) => {
 		counts.transactions++;
 		if (outage.isOn) return Promise.reject(new Error('The database is down.'));
 		const result = await real.transaction(work, isolation);
+		outage.beforeResponse();
 		if (outage.losesResponses) throw new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', 'No response.');
 		return result;
 	};
@@ -267,4 +268,17 @@ test('work that one more crash would fail runs alone, even if it is slow', async
 	assert.equal(isRunning, false);
 	clock.advance(3_600_000);
 	await next;
+});
+
+test('a failed attempt that stops lingering while its retry is recorded does not erase that record', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start, outage } = await open(opened);
+	const { log, clock } = start();
+	const fail = () => Promise.reject(new Error('a bug'));
+	await assert.rejects(log.run('event', fail, { isRetriedHere: true }));
+	outage.beforeResponse = () => clock.advance(1_000);
+	await hang(log, 'event');
+	outage.beforeResponse = () => {};
+	await log.run('writes the ends', async () => {});
+	await assert.rejects(hang(start().log, 'event'), crashed(1));
 });

@@ -149,6 +149,8 @@ export class AttemptLog {
 		if (verdict === 'elsewhere') throw notStarted('another instance is still running it.');
 		if (verdict === 'crashed') throw this.#crashError(work, crashes);
 		this.#stopLingering(work);
+		// The previous attempt may have stopped lingering during the commit. Its end would erase the new record.
+		this.#unwritten.delete(work);
 		this.#inFlight.set(work, crashes);
 		try {
 			const result = await attempt();

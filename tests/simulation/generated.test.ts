@@ -237,6 +237,18 @@ test('users fill a waiting list, and react to an offer that no response has show
 	assert.ok(accepted >= 5);
 });
 
+test('users reach the end of a long process in which two parties take turns', async () => {
+	const market = import.meta.resolve('./market/app.ts');
+	const paid: number[] = [];
+	for (let seed = 1; seed <= 5; seed++) {
+		const options = { seed, faults: 'none', instances: 'one process' } as const;
+		const report = await simulate(market, options, (world) => world.runWorkload());
+		assert.deepEqual(problemsOf(report), []);
+		paid.push(report.coverage.find(({ name }) => name === 'gigs@1/pay')?.count ?? 0);
+	}
+	assert.ok(paid.filter((count) => count > 0).length >= 4, `gigs paid by seed: ${paid}`);
+});
+
 test('a step that uses only the id of a row does not race with changes of its balance', async () => {
 	assert.deepEqual(problemsOf(await run(['depositInSaga'], 1)), []);
 });

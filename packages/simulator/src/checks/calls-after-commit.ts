@@ -8,7 +8,7 @@ import type { Suspicion } from './suspicion.ts';
  */
 export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 	return runs.flatMap((run) => {
-		if (run.kind !== 'command' || run.isSaga || run.isIdempotent) return [];
+		if (run.kind !== 'command' || run.isSaga || run.operation?.idempotent) return [];
 		const {
 			committedMs = Infinity,
 			site,

@@ -5,6 +5,7 @@ import {
 	type Action,
 	enqueuesAtOnce,
 	type HandlerRun,
+	outermostOf,
 	type RecordedStatement,
 	writesByTable,
 } from '../recording/records.ts';
@@ -20,12 +21,13 @@ interface Cancellation {
 	readonly state: string;
 }
 
-/** Finds subscribers and jobs that revive a row, or continue its work, because they do not check whether it was cancelled. */
+/** Finds subscribers, jobs and sagas that revive a row, or continue its work, because they do not check whether it was cancelled. */
 export function cancelledRows({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((write, index) => {
-			const cause = write.transaction.run?.cause;
-			if (cause?.kind !== 'emit' && cause?.kind !== 'enqueue') return [];
+			const { run } = write.transaction;
+			const cause = run?.kind === 'step' ? outermostOf(run).cause : run?.cause;
+			if (cause === undefined || cause.kind === 'call') return [];
 			if (write.shape.assigned.length === 0 || !namesRows(write)) return [];
 			const cancelled = cancellationOf(write, writes.slice(0, index));
 			if (cancelled === undefined || mayHaveChecked(write, cancelled)) return [];
@@ -40,13 +42,25 @@ function cancellationOf(
 	late: RecordedStatement,
 	earlier: readonly RecordedStatement[],
 ): Cancellation | undefined {
+	// A cancellation may have named the row by another column, such as the id of its parent.
+	const row = late.transaction.statements.find(
+		(one) =>
+			one.order < late.order &&
+			/^select \* /.test(one.shape.text) &&
+			one.rows?.length === 1 &&
+			concernSameRows(late, one),
+	);
 	const replaced = new Set<string>();
 	for (const write of earlier.toReversed()) {
-		if (concernOtherRows(late, write)) continue;
+		if (concernOtherRows(late, write) || (row && !concernSameRows(write, row))) continue;
 		if (write.shape.verb !== 'update' && concernSameRows(late, write)) return undefined;
 		for (const column of write.shape.assigned.filter((one) => !replaced.has(one))) {
 			const state = String(assignedValue(write, column));
-			if (isCancelled(state) && concernSameRows(late, write)) return { write, column, state };
+			if (
+				isCancelled(state) &&
+				(row ? row.rows?.[0]?.[column] === state : concernSameRows(late, write))
+			)
+				return { write, column, state };
 			replaced.add(column);
 		}
 	}

@@ -1,4 +1,7 @@
+import { assignedValue } from '../recording/assignments.ts';
+import { readBefore } from '../recording/identifiers.ts';
 import type { RecordedStatement } from '../recording/records.ts';
+import { isQuantity } from '../recording/values.ts';
 
 const COUNTS_CALLS =
 	/(?:^|_)(?:version|revision|seq|attempt|retries|edit|update|change|hit|view|visit|click|download|ping|login|request|call)/;
@@ -14,4 +17,15 @@ export function addsRow({ shape: { verb, text, target = '' } }: RecordedStatemen
 /** The columns that a statement increments, except those whose names say that they count every call. */
 export function countersOf({ shape }: RecordedStatement): readonly string[] {
 	return shape.incremented.filter((column) => !COUNTS_CALLS.test(column));
+}
+
+/** The amounts above 1 by which a write may have moved a counter, in SQL or by adding to a number that it has read. */
+export function movesOf(write: RecordedStatement): readonly number[] {
+	const [before = {}] = readBefore(write)?.rows ?? [];
+	const computed = write.shape.assigned.flatMap((column) => {
+		const [old, now] = [before[column], assignedValue(write, column)];
+		return isQuantity(old) && isQuantity(now) && !COUNTS_CALLS.test(column) ? now - old : [];
+	});
+	const operands = countersOf(write).length > 0 ? write.statement.values.filter(isQuantity) : [];
+	return [...computed, ...operands].map(Math.abs).filter((amount) => amount > 1);
 }

@@ -1,5 +1,11 @@
 import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
-import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
+import {
+	concernOtherRows,
+	concernSameRows,
+	isKeyColumn,
+	namesRows,
+	readBefore,
+} from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -9,13 +15,15 @@ import {
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
-import { addsRow, countersOf } from './counters.ts';
+import { addsRow, countersOf, movesOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Such as `set n = n + ?`. With two amounts or a function, a repetition may change nothing. */
 const ONE_AMOUNT = /= ?[\w.]+ ?[-+] ?[\w.?$]+(?:,| where | returning |$)/;
 const ID_OR_TIME = /^[\w:-]*[0-9a-f]{8}|^\d{4}-\d\d-\d\d/i;
+/** In such a state, each instalment moves the same amount. */
+const ONGOING = /ing$|active|partial|partly|open|current|progress/i;
 const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
@@ -25,10 +33,39 @@ export function doubleCounts({ transactions }: Recording): Suspicion[] {
 			if (!isTransition(again) || companionsOf(again).length < 2) return [];
 			const first = writes.slice(0, index).findLast((other) => mayAffect(other, again));
 			if (first === undefined || !setSameState(first, again)) return [];
-			const count = repeatedCount(first, again) ?? repeatedRow(first, again);
+			const count = isMainWrite(again)
+				? (repeatedCount(first, again) ?? repeatedRow(first, again) ?? movedAgain(first, again))
+				: movedAgain(first, again);
 			return count === undefined ? [] : suspicionOf(first, again, count);
 		}),
 	);
+}
+
+/** An amount from the input may be another one of the same size, but not one from the row that has got the state. */
+function movedAgain(
+	first: RecordedStatement,
+	again: RecordedStatement,
+): RecordedStatement | undefined {
+	if (stateColumnsOf(again).some((column) => ONGOING.test(String(assignedValue(again, column)))))
+		return undefined;
+	const { statements, run } = again.transaction;
+	const own = statements.filter((one) => one.order <= again.order && concernSameRows(again, one));
+	const given = scalarsIn(run?.input);
+	const amounts = own
+		.flatMap(({ rows = [] }) => rows.flatMap(Object.entries))
+		.filter(([name, value]) => !isKeyColumn(name) && isQuantity(value) && !given.includes(value))
+		.map(([, value]) => value);
+	const moveOf = (write: RecordedStatement) => {
+		const moves = companionsOf(write).filter((one) =>
+			movesOf(one).some((by) => amounts.includes(by)),
+		);
+		// Two in one table may cancel each other out.
+		return moves.find(
+			({ shape }) => moves.filter((one) => one.shape.target === shape.target).length === 1,
+		);
+	};
+	const move = moveOf(again);
+	return move && moveOf(first)?.shape.text === move.shape.text ? move : undefined;
 }
 
 function repeatedCount(
@@ -72,7 +109,7 @@ function isTransition(write: RecordedStatement): boolean {
 		mentions(condition, column) && !conditionHas(write, String(assignedValue(write, column)));
 	if (assigned.some(isChecked)) return false;
 	if (countersOf(write).length > 0) return false;
-	return stateColumnsOf(write).length > 0 && namesRows(write) && isMainWrite(write);
+	return stateColumnsOf(write).length > 0 && namesRows(write);
 }
 
 function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
@@ -131,13 +168,14 @@ function suspicionOf(
 	const { target } = count.shape;
 	const effect = addsRow(count)
 		? `added a row to '${target}'`
-		: `changed '${target}.${countersOf(count)[0]}'`;
+		: `changed '${[target, ...countersOf(count).slice(0, 1)].join('.')}'`;
 	return {
 		check: 'repeated-effect',
 		name: `${run.name} counts the same change twice`,
 		summary: `${run.name} gave a row of '${again.shape.target}' the state that it already had, and ${counter === run ? '' : `${counter?.name} `}${effect} for it a second time.`,
 		lines: [
 			{ role: 'set', sites: [first.site, first.transaction.site], isOwn: false },
+			{ role: 'read', sites: [readBefore(again)?.site], isOwn: true },
 			{ role: 'set again', sites: [again.site, site], isOwn: true },
 			{ role: 'counted again', sites: [count.site, count.transaction.site], isOwn: true },
 		],

@@ -64,15 +64,16 @@ function committedMs(transaction: RecordedTransaction | undefined): number {
 	return transaction?.committedMs ?? Infinity;
 }
 
-/** The early one has found no row, which the late one then inserts. */
+/** The early one has found no row, which the late one then inserts, or gives the state that it has looked for. */
 function dropped(early: Delivery, late: Delivery): Suspicion[] {
 	const missed = early.transaction.statements.filter((statement) => foundNothing(statement, early));
-	const inserts = writesOf(late.transaction).filter(({ shape }) => shape.verb === 'insert');
 	return missed.flatMap((miss) => {
-		const insert = inserts.find((one) => concernSameRows(miss, one));
-		if (insert === undefined || hasSeen(late, early)) return [];
-		const outcome = `It found no row in '${insert.shape.target}', and its change is lost.`;
-		return [suspicionOf([early, miss], [late, insert], outcome)];
+		const write = writesOf(late.transaction).find((one) =>
+			one.shape.verb === 'insert' ? concernSameRows(miss, one) : provides(one, miss),
+		);
+		if (write === undefined || hasSeen(late, early)) return [];
+		const outcome = `It found no matching row in '${write.shape.target}', and its change is lost.`;
+		return [suspicionOf([early, miss], [late, write], outcome)];
 	});
 }
 

@@ -11,7 +11,9 @@ import type { Suspicion } from './suspicion.ts';
 
 /** `try` is also the way to ignore an error on purpose, usually one of these. */
 const NOTHING_TO_DO = /already|duplicate|exists/i;
-const SHORTAGE = /insufficient|enough|declined|sold_?out|out_?of|exceed|full$|taken/i;
+const OBSTACLE = /in_?use|unavailable|conflict|blocked|frozen|suspended|closed|occupied/i;
+const SHORTAGE =
+	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken/i;
 
 /** Finds handlers that succeed although they have not got what they asked for, and never looked at the result of `try`. */
 export function ignoredErrors({ runs }: Recording): Suspicion[] {
@@ -31,7 +33,18 @@ function isIgnored(action: Action): boolean {
 	const acquires = [action, ...callersOf(run).map(({ cause }) => cause)].some(
 		(one) => one?.options === COMPENSATED,
 	);
-	return (acquires || SHORTAGE.test(code)) && continuesAfter(action);
+	const isNeeded = SHORTAGE.test(code) || (OBSTACLE.test(code) && isAmidCompensations(action));
+	return (acquires || isNeeded) && continuesAfter(action);
+}
+
+/** A saga prepares compensations because a later step may fail. That is hardly its last one. */
+function isAmidCompensations({ kind, run, order }: Action): boolean {
+	if (kind !== 'step') return false;
+	const steps = run.actions.filter((one) => one.kind === 'step');
+	return (
+		steps.some((one) => one.order < order && one.options === COMPENSATED) &&
+		steps.some((one) => one.order > order)
+	);
 }
 
 /** A handler that does nothing more may have checked in another way, such as with `in`. */

@@ -1,5 +1,5 @@
 import { assignedValue } from '../recording/assignments.ts';
-import { concernSameRows } from '../recording/identifiers.ts';
+import { concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -11,7 +11,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
-import { countersOf } from './counters.ts';
+import { addsRow, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -89,14 +89,32 @@ function consequenceOf(
 		const waiting = run.cause?.kind === 'call' && !isOptional ? run.cause : undefined;
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
-	if (!isMainWrite(write)) return undefined;
 	const increments = others.filter((other) => countersOf(other).length > 0);
+	if (!isMainWrite(write)) return increments.find((other) => isTotalOf(other, write));
 	if (shape.verb === 'update')
 		return shape.assigned.some(isChecked) ? (increments[0] ?? transaction.actions[0]) : undefined;
 	// An insert may only create the row that the next statement changes.
 	return increments.some((other) => other.shape.target === shape.target)
 		? undefined
 		: increments[0];
+}
+
+/** Whether a counter totals the rows of an insert: it has some of their values, and lacks one of their ids. */
+function isTotalOf(counter: RecordedStatement, insert: RecordedStatement): boolean {
+	if (insert.shape.verb !== 'insert' || insert.shape.assigned.length > 0) return false;
+	if (counter.shape.target === insert.shape.target || counter.order < insert.order) return false;
+	// It may count the rows of another insert, as it counts messages and not their authors.
+	if (writesOf(insert.transaction).some((one) => one !== insert && addsRow(one))) return false;
+	const [own, counted] = [insert.statement.values, counter.statement.values];
+	const isOwnId = ([name, value]: readonly [string, unknown]): boolean =>
+		isKeyColumn(name) &&
+		own.some((one) => one === value || (typeof one === 'string' && one.endsWith(`${value}`))) &&
+		!counted.some((one) => one === value);
+	return (
+		counted.some((value) => own.includes(value)) &&
+		counted.every((value) => value === 1 || own.includes(value)) &&
+		Object.entries(insert.transaction.run?.input ?? {}).some(isOwnId)
+	);
 }
 
 /** The update with which a timer frees something, after it has tried to expire its holder. */

@@ -14,7 +14,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { mayHaveSeen } from './seen-changes.ts';
-import { overwritesNumber } from './stale-numbers.ts';
+import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A query of a command that has yet to write. */
@@ -23,6 +23,8 @@ interface Watch {
 	readonly command: HandlerRun;
 	/** Whether the command has sent it before, and may use other columns of that result. */
 	readonly isRepeated: boolean;
+	/** The `key` of a step that has sent it again. Only the writes of that step count. */
+	readonly repeatedIn?: string;
 	/** Its result on the committed data. */
 	readonly result: readonly SqlRow[];
 	/** The statements of others that have changed that result, each with the new one. */
@@ -55,6 +57,9 @@ export class LostUpdates implements RecordingListener {
 		const earlier = watches.get(key);
 		const isRepeated =
 			earlier?.command === command && earlier.read.transaction !== read.transaction;
+		// A later step may read again, and still use the result of the earlier one.
+		if (earlier?.read.transaction.committedMs !== undefined && run.kind === 'step' && !isSnapshot)
+			watches.set(`${key} before`, { ...earlier, repeatedIn: run.key });
 		watches.set(key, { read, command, isRepeated, result, changes: [] });
 		if (watches.size > limits.watchedReads) watches.delete(watches.keys().next().value as string);
 	}
@@ -78,9 +83,12 @@ export class LostUpdates implements RecordingListener {
 			.filter(({ shape }) => read.shape.tables.includes(shape.target as string));
 		if (others.length > 0) this.#noteChange(watch, others, own !== undefined);
 		if (own === undefined) return false;
-		const isSameAttempt = command.isSaga || outermostOf(own.run as HandlerRun) === command;
 		const change = relevantChangeOf(watch);
-		if (change !== undefined && isSameAttempt && !isGuarded(own, read, change)) {
+		if (
+			change !== undefined &&
+			reliesOn(own.run as HandlerRun, watch) &&
+			!isGuarded(own, read, change)
+		) {
 			this.suspicions.push(suspicionOf(watch, change, own));
 		}
 		return true;
@@ -92,8 +100,9 @@ export class LostUpdates implements RecordingListener {
 		if (relevantChangeOf(watch) !== undefined) return;
 		const result = this.#resultOf(read) ?? [];
 		if (textOf(result) === textOf((changes.at(-1) ?? watch).result)) return;
-		const by =
-			others.find((other) => concernSameRows(read, other)) ?? (isShared ? undefined : others[0]);
+		// The command's own write may be visible before its commit is reported.
+		const possible = isShared ? [] : others.filter((other) => !concernOtherRows(read, other));
+		const by = others.find((other) => concernSameRows(read, other)) ?? possible[0];
 		if (by !== undefined) changes.push({ by, result });
 	}
 
@@ -105,6 +114,14 @@ export class LostUpdates implements RecordingListener {
 			return undefined;
 		}
 	}
+}
+
+/** Whether a writer may rely on a read. Another attempt of the handler that has read starts from nothing. */
+function reliesOn(writer: HandlerRun, { read, command, repeatedIn }: Watch): boolean {
+	if (repeatedIn !== undefined && repeatedIn !== writer.key) return false;
+	const reader = read.transaction.run as HandlerRun;
+	if (reader !== writer && reader.key === writer.key) return false;
+	return command.isSaga === true || outermostOf(writer) === command;
 }
 
 /** The first change of the rows, or of a column that the command has used so far. */
@@ -141,6 +158,7 @@ function isGuarded(
 		if (firstWrite >= 0 && index > firstWrite) return false;
 		// If the first query has not seen this statement either, another one of its commit has changed the result.
 		if (!mayHaveSeen(statement, change) && mayHaveSeen(read, change)) return false;
+		if (own.some((write) => addsToOldNumber(write, read, statement))) return false;
 		if (text === read.shape.text) return true;
 		return concernSameRows(statement, change) && concernSameRows(statement, read);
 	});

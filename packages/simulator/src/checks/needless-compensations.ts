@@ -1,4 +1,5 @@
 import { isDeclaredError } from 'flotilla';
+import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -7,29 +8,45 @@ import {
 	errorOf,
 	type HandlerRun,
 	hasEffect,
+	hasSucceeded,
 	outermostOf,
 	type RecordedStatement,
+	writesByTable,
 	writesOf,
 } from '../recording/records.ts';
 import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds compensations that give back what their step has never taken, because it returned an error instead of throwing it. */
-export function needlessCompensations({ runs }: Recording): Suspicion[] {
+export function needlessCompensations({ runs, transactions }: Recording): Suspicion[] {
+	const writes = writesByTable(transactions).flat();
 	return [...Map.groupBy(runs, ({ traceId }) => traceId).values()].flatMap((trace) => {
-		const failed = trace.find(({ isSaga, end }) => isSaga && isDeclaredError(errorOf(end)));
-		return failed === undefined ? [] : suspicionsIn(trace, failed);
+		const failed = failureOf(trace);
+		return failed === undefined ? [] : suspicionsIn(trace, failed, writes);
 	});
 }
 
-function suspicionsIn(trace: readonly HandlerRun[], failed: HandlerRun): Suspicion[] {
+/** A saga that fails in its first transaction leaves no record, so a retry of its call starts it again. */
+function failureOf(trace: readonly HandlerRun[]): HandlerRun | undefined {
+	const first = trace.find((run) => run.cause?.options === COMPENSATED && hasSucceeded(run));
+	const sinceMs = first?.startMs ?? Infinity;
+	return trace.find(
+		({ isSaga, end }) =>
+			isSaga && isDeclaredError(errorOf(end)) && (end?.atMs as number) >= sinceMs,
+	);
+}
+
+function suspicionsIn(
+	trace: readonly HandlerRun[],
+	failed: HandlerRun,
+	writes: readonly RecordedStatement[],
+): Suspicion[] {
 	const { before = [], after = [] } = Object.groupBy(trace, (run) =>
 		isCompensation(run, failed) ? 'after' : 'before',
 	);
 	const written = before.flatMap(({ transactions }) => transactions.flatMap(writesOf));
 	const unmatched = after
 		.flatMap(({ transactions }) => transactions.flatMap(writesOf))
-		.filter((undo) => countersOf(undo).length > 0 && !undo.statement.values.includes(0))
 		.filter((undo) => !written.some((write) => usesTableOf(write, undo)));
 	return unmatched.flatMap((undo) => {
 		const rejected = before.find(
@@ -41,8 +58,27 @@ function suspicionsIn(trace: readonly HandlerRun[], failed: HandlerRun): Suspici
 		const parts = before.filter((run) => stepOf(run)?.target === step?.target);
 		if (!rejected || !step || parts.some(({ transactions }) => transactions.some(hasEffect)))
 			return [];
-		return suspicionOf(step, rejected, undo);
+		const isCounted = countersOf(undo).length > 0 && !undo.statement.values.includes(0);
+		const winner = winnerOf(undo, rejected, writes);
+		return isCounted || winner
+			? suspicionOf(step, [rejected, ...(winner ? [winner] : [])], undo)
+			: [];
 	});
+}
+
+/** Returns the run of another saga that has got the row, if a compensation frees it. */
+function winnerOf(
+	undo: RecordedStatement,
+	rejected: HandlerRun,
+	writes: readonly RecordedStatement[],
+): HandlerRun | undefined {
+	if (undo.shape.verb === 'insert' || countersOf(undo).length > 0 || !namesRows(undo))
+		return undefined;
+	const last = writes
+		.slice(0, writes.indexOf(undo))
+		.findLast((one) => usesTableOf(one, undo) && concernSameRows(undo, one));
+	const run = last?.transaction.run;
+	return run?.name === rejected.name ? run : undefined;
 }
 
 /** A compensation from the journal has no known cause. */
@@ -62,18 +98,22 @@ function usesTableOf(one: RecordedStatement, write: RecordedStatement): boolean 
 	);
 }
 
-function suspicionOf(step: Action, rejected: HandlerRun, undo: RecordedStatement): Suspicion {
+function suspicionOf(
+	step: Action,
+	takers: readonly HandlerRun[],
+	undo: RecordedStatement,
+): Suspicion {
 	const { run, site, committedMs } = undo.transaction;
 	return {
 		check: 'partial-effect',
 		name: `the compensation of '${step.target}' in ${step.run.name} undoes what never happened`,
-		summary: `${rejected.name} wrote nothing, but the step returned, so its compensation ran. That changed '${undo.shape.target}.${countersOf(undo)[0]}'.`,
+		summary: `${takers[0]?.name} wrote nothing, but the step returned, so its compensation ran. That changed '${[undo.shape.target, ...countersOf(undo).slice(0, 1)].join('.')}'.`,
 		lines: [
 			{ role: 'step', sites: [step.site], isOwn: true },
 			{ role: 'undone', sites: [undo.site, site], isOwn: true },
 		],
 		remedy: 'Throw the error inside the step, or check its result in the compensation.',
-		runs: [run as HandlerRun, rejected],
+		runs: [run as HandlerRun, ...takers],
 		atMs: committedMs as number,
 	};
 }

@@ -7,10 +7,12 @@ import {
 	type HandlerRun,
 	hasEffect,
 	hasSucceeded,
+	isWriteOfApp,
 	outermostOf,
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
+import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -44,6 +46,7 @@ function leftBehind(
 ): RecordedStatement | undefined {
 	const rejections = family.filter(({ end }) => isDeclaredError(errorOf(end)));
 	const rejectedMs = Math.min(...rejections.map(({ end }) => end?.atMs as number));
+	const failedMs = rejections.find((run) => run.isSaga)?.end?.atMs ?? Infinity;
 	const isSaga = family.some((run) => run.isSaga);
 	// The last transaction before a saga throws usually records its failure.
 	const lastStep = family.findLast(({ kind, startMs }) => kind === 'step' && startMs <= rejectedMs);
@@ -53,7 +56,11 @@ function leftBehind(
 		const isInSameTable = tablesOf(other).some((table) => tablesOf(writer).includes(table));
 		// A plain command may undo a call by another one, and only then throw.
 		if (!isReaction(other)) return !isSaga && isInSameTable;
-		return isInSameTable || (other.kind === 'command' && !other.isSaga);
+		if (isInSameTable) return !missesCounter(other, writer);
+		if (other.kind !== 'command' || other.isSaga) return false;
+		// A compensation belongs to another step, so it counts only if it looks at the rows of this one.
+		const isCompensation = isSaga && other.cause?.kind !== 'enqueue' && other.startMs >= failedMs;
+		return !isCompensation || onlyAdds(writer) || readsAny(other, tablesOf(writer));
 	};
 	const writer = family.find(
 		(run) =>
@@ -67,8 +74,33 @@ function leftBehind(
 	return writer?.transactions.flatMap(writesOf)[0];
 }
 
+/** Whether a run has only changed other columns, where a writer has only moved counters. */
+function missesCounter(other: HandlerRun, writer: HandlerRun): boolean {
+	const writes = writer.transactions.flatMap(writesOf);
+	const counters = writes.flatMap(countersOf);
+	const isOther = ({ shape }: RecordedStatement): boolean =>
+		shape.verb === 'update' && !shape.assigned.some((column) => counters.includes(column));
+	return (
+		writes.every((one) => countersOf(one).length > 0) &&
+		other.transactions.every(({ statements }) => statements.filter(isWriteOfApp).every(isOther))
+	);
+}
+
+/** Such as the lines of an order, which a compensation voids by cancelling the order. */
+function onlyAdds({ transactions }: HandlerRun): boolean {
+	return transactions
+		.flatMap(writesOf)
+		.every(({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0);
+}
+
 function hasCommitted({ transactions }: HandlerRun): boolean {
 	return transactions.some(({ committedMs }) => committedMs !== undefined);
+}
+
+function readsAny({ transactions }: HandlerRun, tables: readonly string[]): boolean {
+	return transactions.some(({ statements }) =>
+		statements.some(({ shape }) => shape.tables.some((table) => tables.includes(table))),
+	);
 }
 
 /** The tables that a run has tried to change. */

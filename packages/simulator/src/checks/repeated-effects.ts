@@ -27,7 +27,7 @@ function repeatedCalls(attempts: readonly HandlerRun[]): Suspicion[] {
 	return [...Map.groupBy(calls, ({ target }) => target).values()].flatMap((same) => {
 		const effects = same
 			.flatMap((call) => call.effects)
-			.filter((run) => !run.isIdempotent && run.transactions.some(hasEffect));
+			.filter((run) => !run.operation?.idempotent && run.transactions.some(hasEffect));
 		const intended = Math.max(...attempts.map((run) => intendedCalls(run, same)));
 		if (new Set(effects.map(({ key }) => key)).size <= intended) return [];
 		const { run, target, site, atMs } = (effects.at(-1) as HandlerRun).cause as Action;
@@ -78,7 +78,7 @@ function repeatedWrites(
 	attempts: readonly HandlerRun[],
 	all: readonly RecordedStatement[],
 ): Suspicion[] {
-	if (attempts[0]?.isIdempotent !== true) return [];
+	if (attempts[0]?.operation?.idempotent !== true) return [];
 	const [first, again] = attempts
 		.flatMap(({ transactions }) => transactions.map(writesOf))
 		.map((writes) => writes.find((write) => accumulates(write, writes)))

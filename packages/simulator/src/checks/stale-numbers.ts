@@ -1,9 +1,12 @@
 import type { SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
+import { assignedValue } from '../recording/assignments.ts';
 import { numberOr } from '../recording/common-form.ts';
-import type { RecordedStatement } from '../recording/records.ts';
+import { outermostOf, type RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isQuantity } from '../recording/values.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
+
+const TOTAL = /total|sum|balance|count|funded|raised|paid|used|spent|sold|reserved/;
 
 /**
  * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
@@ -22,6 +25,30 @@ export function overwritesNumber(
 		!shape.incremented.includes(column) &&
 		!keepsExtreme(statement, column);
 	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
+}
+
+/** Whether a write has added one of the amounts of its transaction to a number from an old query, and not to the current one. */
+export function addsToOldNumber(
+	write: RecordedStatement,
+	old: RecordedStatement,
+	current: RecordedStatement,
+): boolean {
+	const { statements, run } = write.transaction;
+	const amounts = scalarsIn([
+		run && outermostOf(run).input,
+		statements
+			.filter((one) => one !== write && !one.shape.isPlatform)
+			.map(({ statement }) => statement.values),
+	]);
+	return write.shape.assigned.some((column) => {
+		const value = assignedValue(write, column);
+		const [before, now] = [old, current].map(({ rows }) => rows?.[0]?.[column]);
+		if (!isQuantity(value) || !isQuantity(before) || !isQuantity(now)) return false;
+		const follows = (base: number) => value === base || amounts.includes(Math.abs(value - base));
+		// From 0, adding an amount looks like storing it.
+		if (before === 0 && !TOTAL.test(column)) return false;
+		return value !== before && follows(before) && !follows(now);
+	});
 }
 
 /** A template may pass a whole `numeric` or a `bigint` as text. */

@@ -10,6 +10,7 @@ export type CheckName =
 	| 'repeated-effect'
 	| 'event-order'
 	| 'stale-cache'
+	| 'missing-authorization'
 	| 'unknown-outcome'
 	| 'nondeterministic-saga'
 	| 'impure-transaction';

@@ -14,11 +14,13 @@ import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
+import { missingAuthorizations } from './missing-authorizations.ts';
 import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { staleCaches } from './stale-caches.ts';
+import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 
@@ -54,6 +56,8 @@ export function suspicionsOf(
 		...eventOrder(recording),
 		...lateWrites(recording),
 		...cancelledRows(recording),
+		...staleTimers(recording),
+		...missingAuthorizations(recording),
 		...ignoredGuards(recording),
 		...ignoredErrors(recording),
 		...unknownOutcomes(recording),

@@ -52,6 +52,13 @@ export function concernOtherRows(one: RecordedStatement, other: RecordedStatemen
 	});
 }
 
+/** The first query of a write's transaction for its rows. A check that is wrong or missing is usually next to it. */
+export function readBefore(write: RecordedStatement): RecordedStatement | undefined {
+	return write.transaction.statements.find(
+		(one) => one.order < write.order && one.shape.verb === 'select' && concernSameRows(write, one),
+	);
+}
+
 /** Whether the parameters of a statement say anything about its rows. */
 export function namesRows(recorded: RecordedStatement): boolean {
 	return (

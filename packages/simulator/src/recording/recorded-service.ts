@@ -93,7 +93,7 @@ class RecordedService {
 	}
 
 	handler(operation: Operation, handler: Handler): Handler {
-		const { address, kind, idempotent } = operation;
+		const { address, kind } = operation;
 		return (input, call: Call) => {
 			if (!this.#recording.isOn) return handler(input, call as never);
 			const common = this.#common(address, call.input);
@@ -101,7 +101,7 @@ class RecordedService {
 			// Reading a key that the caller has not sent would draw one.
 			const key =
 				call.saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
-			const run = { ...common, kind, name: address, key, isIdempotent: idempotent };
+			const run = { ...common, kind, name: address, key, operation, handler };
 			const isSaga = call.saga !== undefined;
 			return this.#recording.run({ ...run, isSaga }, () => handler(input, call as never));
 		};

@@ -1,5 +1,6 @@
 import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import type { Operation } from 'flotilla/gateway';
 import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
 import type { UsedColumns } from './used-columns.ts';
@@ -23,8 +24,10 @@ export interface HandlerRun {
 	readonly startMs: number;
 	readonly actions: Action[];
 	readonly transactions: RecordedTransaction[];
-	/** Whether its command is declared `idempotent`, so that the platform does not record its responses. */
-	readonly isIdempotent?: boolean;
+	/** Present for a query or a command. */
+	readonly operation?: Operation;
+	/** The function of the app for that operation. Some checks read its text. */
+	readonly handler?: unknown;
 	/** Whether it is an attempt of a saga. */
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
@@ -188,4 +191,11 @@ export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
 export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };
 	return kind === 'enqueue' && !delayMs && at === undefined;
+}
+
+/** The `at` of a job, in milliseconds since 1970. */
+export function dueMsOf({ kind, options }: Action): number | undefined {
+	return kind === 'enqueue'
+		? (options as { readonly at?: Date } | undefined)?.at?.getTime()
+		: undefined;
 }

@@ -24,6 +24,13 @@ export function isCancelled(state: string): boolean {
 	return CANCELLED.test(state);
 }
 
+const DENIED = /forbid|unauthori|denied|permi|not_?(?:allowed|owner|your|assign|author|member)/i;
+
+/** Whether the name of an error says that the caller lacks a permission. */
+export function isDenial(code: string): boolean {
+	return DENIED.test(code);
+}
+
 /** Returns the primitives in a value, except `undefined`. */
 export function scalarsIn(value: unknown, depth = 0): readonly unknown[] {
 	if (value === undefined || depth > DEPTH_MAX || ArrayBuffer.isView(value)) return [];

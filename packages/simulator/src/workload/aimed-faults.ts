@@ -1,7 +1,12 @@
 import { faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
-import { type HandlerRun, hasEffect, type RecordedTransaction } from '../recording/records.ts';
+import {
+	dueMsOf,
+	type HandlerRun,
+	hasEffect,
+	type RecordedTransaction,
+} from '../recording/records.ts';
 import { block, pairs } from '../scenario/nemesis.ts';
 
 interface AimedFaultsParts {
@@ -57,9 +62,23 @@ export class AimedFaults {
 
 	committed(transaction: RecordedTransaction): void {
 		const { run } = transaction;
+		if (run !== undefined) this.#endSkewOfLoop(run);
 		if (run?.kind === 'step') this.#afterStep(run);
 		else if (run?.cause?.kind === 'call' && hasEffect(transaction))
 			this.#afterCall(run, run.cause.run.machine);
+	}
+
+	/**
+	 * A job that finds itself early may enqueue itself again for the same time. On a machine whose clock is behind, it does so
+	 * in a loop until that clock gets there. That is harmless, but would take minutes to simulate.
+	 */
+	#endSkewOfLoop({ address, machine, cause, actions }: HandlerRun): void {
+		const dueMs = cause && dueMsOf(cause);
+		if (dueMs === undefined) return;
+		if (!actions.some((one) => one.target === address && dueMsOf(one) === dueMs)) return;
+		const { machines } = this.#parts;
+		const nowMs = machines.machine(machine).process?.wallMs() ?? dueMs;
+		if (nowMs < dueMs) machines.jumpClock(machine, dueMs - nowMs);
 	}
 
 	/** Makes a saga resume from its journal, without the variables of its process. */

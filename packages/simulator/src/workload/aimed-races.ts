@@ -1,24 +1,27 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { isDeclaredError } from 'flotilla';
 import { identifiersOf } from '../recording/identifiers.ts';
-import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
-import type { Planner } from './planner.ts';
+import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
+import type { Plan, Planner } from './planner.ts';
 import type { Traffic } from './traffic.ts';
 
 /** Long enough for a rival to commit over a slow link. */
 const DELAY_MS = 150;
 /** For each command in each round. */
 const RACES_MAX = 2;
+/** Also counts the races whose command was then rejected. */
+const ATTEMPTS_MAX = 6;
 
 /**
  * Delays the result of a command's `read`, and in the meantime calls commands about the rows that it has read. Calls at random
- * times rarely hit the millisecond before its write, least of all that of a job or a schedule.
+ * times rarely hit the millisecond before its write, least of all that of a job or a schedule. Sagas get such calls too.
  */
 export class AimedRaces {
 	readonly #planner: Planner;
 	readonly #traffic: Traffic;
 	readonly #inScenario = AsyncLocalStorage.snapshot();
-	/** By the address of the command. Absent between rounds. */
-	#counts: Map<string, number> | undefined;
+	/** By the address of their command. Absent between rounds. */
+	#raced: Map<string, readonly HandlerRun[]> | undefined;
 
 	constructor(planner: Planner, traffic: Traffic) {
 		this.#planner = planner;
@@ -27,23 +30,48 @@ export class AimedRaces {
 
 	/** Aims races while `round` runs, and then waits for them. Returns whether there were any. */
 	async during(round: () => Promise<unknown>): Promise<boolean> {
-		const counts = new Map<string, number>();
-		this.#counts = counts;
+		const raced = new Map<string, readonly HandlerRun[]>();
+		this.#raced = raced;
 		await round();
-		this.#counts = undefined;
+		this.#raced = undefined;
 		await this.#traffic.ended();
-		return counts.size > 0;
+		return raced.size > 0;
 	}
 
 	/** Takes a finished read in the process of its handler. Returns the delay of its result in milliseconds. */
-	read({ address }: HandlerRun, { statements }: RecordedTransaction): number {
-		const count = this.#counts?.get(address) ?? 0;
-		if (this.#counts === undefined || count >= RACES_MAX) return 0;
-		const ids = new Set(statements.flatMap(identifiersOf));
-		const rivals = this.#inScenario(() => this.#planner.rivalsAbout(ids, address));
-		if (rivals.length === 0) return 0;
-		this.#counts.set(address, count + 1);
+	read(run: HandlerRun, snapshot: RecordedTransaction): number {
+		return this.#race(run, snapshot) ? DELAY_MS : 0;
+	}
+
+	/** The first step of a saga usually checks what its last one relies on. The steps between them are delay enough. */
+	committed(transaction: RecordedTransaction): void {
+		const { kind, cause } = transaction.run ?? {};
+		if (kind === 'step' && cause !== undefined && cause.run.actions[0] === cause)
+			this.#race(cause.run, transaction);
+	}
+
+	/** Returns whether it has sent rivals. */
+	#race(run: HandlerRun, { statements }: RecordedTransaction): boolean {
+		const earlier = this.#raced?.get(run.address) ?? [];
+		const useful = earlier.filter(({ end }) => !isDeclaredError(errorOf(end)));
+		if (!this.#raced || useful.length >= RACES_MAX || earlier.length >= ATTEMPTS_MAX) return false;
+		const ids = new Set(statements.filter(({ shape }) => !shape.isPlatform).flatMap(identifiersOf));
+		const rivals = this.#inScenario(() => this.#rivalsOf(run, ids));
+		if (rivals.length === 0) return false;
+		this.#raced.set(run.address, [...earlier, run]);
 		this.#inScenario(() => this.#traffic.add(rivals));
-		return DELAY_MS;
+		return true;
+	}
+
+	/**
+	 * The likeliest rival of a client's call is the same call, as after a double click. If the app rejects such a duplicate,
+	 * it takes another input from the same caller.
+	 */
+	#rivalsOf({ address, key }: HandlerRun, ids: ReadonlySet<string>): readonly Plan[] {
+		const own = this.#traffic.planOf(key);
+		const others = this.#planner.rivalsAbout(ids, address);
+		if (own === undefined) return others;
+		const isFirst = !this.#raced?.has(address);
+		return [isFirst ? this.#planner.twinOf(own) : this.#planner.varied(own), ...others];
 	}
 }

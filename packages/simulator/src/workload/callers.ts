@@ -132,10 +132,15 @@ export class Callers {
 		);
 	}
 
-	#runsOf({ target, principal, idempotencyKey }: PlannedCall): readonly HandlerRun[] {
-		const key = keyOf(target.operation.address, principal && identityOf(principal), idempotencyKey);
+	#runsOf(call: PlannedCall): readonly HandlerRun[] {
+		const key = runKeyOf(call);
 		return this.#host.recording.runs.filter((run) => outermostOf(run).key === key);
 	}
+}
+
+/** The `key` of the runs of a command. */
+export function runKeyOf({ target, principal, idempotencyKey }: PlannedCall): string {
+	return keyOf(target.operation.address, principal && identityOf(principal), idempotencyKey);
 }
 
 /** Whether a fault may have caused an error. */

@@ -15,7 +15,7 @@ function operationOf(name: string, input: z.ZodType): Operation {
 
 function inputsOf(
 	operation: Operation,
-	memory = new Memory(),
+	memory = new Memory([]),
 	count = 100,
 ): readonly Record<string, unknown>[] {
 	const inputs = new Inputs(new Choices(new Chance(1).stream('test')), 1);
@@ -142,13 +142,13 @@ for (const [name, schema] of Object.entries(schemas)) {
 test('an input is cut short if its schema has only huge values, or no finite one', () => {
 	const Endless: z.ZodType = z.lazy(() => z.object({ a: Endless, b: Endless, c: Endless }));
 	for (const value of [Endless, z.array(z.string().min(500_000)).min(5_000)]) {
-		const [input] = inputsOf(operationOf('use', z.object({ value })), new Memory(), 1);
+		const [input] = inputsOf(operationOf('use', z.object({ value })), new Memory([]), 1);
 		assert.ok(JSON.stringify(input).length < 2_000_000);
 	}
 });
 
 test('most inputs name what earlier responses have named, with the version that belongs to it', () => {
-	const memory = new Memory();
+	const memory = new Memory([]);
 	const operation = operationOf('createRoom', z.object({}));
 	for (const version of [17, 23]) {
 		const output = { id: `made-${version}`, version, floor: { id: 'elsewhere' } };

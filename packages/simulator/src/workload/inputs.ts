@@ -1,7 +1,8 @@
 import { type Operation, resolveReference } from 'flotilla/gateway';
 import type { Choices, Weighted } from './choices.ts';
+import type { Entity, Scalar } from './entity.ts';
 import { fits, Literals, type Schema } from './literals.ts';
-import type { Entity, Scalar, Stage } from './memory.ts';
+import type { Stage } from './memory.ts';
 import { affinityOf, type Field, isKey, topicOf, wordsOf } from './names.ts';
 
 /** The material for one input. */
@@ -11,7 +12,7 @@ export interface Material {
 	readonly anchor: Entity | undefined;
 	/** The subjects of the principals, which inputs may name. */
 	readonly subjects: readonly string[];
-	readonly stageOf: (value: Scalar) => Stage;
+	readonly stageOf: (field: Field, value: Scalar) => Stage;
 	/** Whether to leave out all optional fields. */
 	readonly isMinimal: boolean;
 }
@@ -164,7 +165,7 @@ export class Inputs {
 		if (source === 'likely')
 			return this.#known(
 				question,
-				isReference ? this.#atOneStage(question, likely, draft) : likely,
+				isReference ? this.#atOneStage(field, likely, draft) : likely,
 				draft,
 			);
 		if (source === 'guess') return this.#known(question, guesses, draft);
@@ -173,15 +174,15 @@ export class Inputs {
 		return this.#literals.number(field, schema, source === 'rare' ? 'large' : 'small');
 	}
 
-	/** Learns which history an id needs for the operation, such as an order that was paid and not yet shipped. */
+	/** Chooses among the histories of ids, such as an order that was paid and not yet shipped, however many ids have each. */
 	#atOneStage(
-		question: string,
+		field: Field,
 		candidates: readonly Candidate[],
 		{ stageOf }: Draft,
 	): readonly Candidate[] {
-		const stages = candidates.map(({ value }) => stageOf(value));
+		const stages = candidates.map(({ value }) => stageOf(field, value));
 		const weights = new Map(stages.map(({ name, prospect }) => [name, prospect]));
-		const chosen = this.#choices.learned(`${question} at`, [...weights]);
+		const chosen = this.#choices.weighted([...weights]);
 		return candidates.filter((_, index) => stages[index]?.name === chosen);
 	}
 
@@ -201,18 +202,28 @@ export class Inputs {
 	}
 }
 
-/** Whether an operation has a field for one of the keys of an entity. */
-export function canBeAbout(operation: Operation, entity: Entity): boolean {
-	if (operation.input === undefined) return false;
+/** A value of an entity that a field of an input can take. */
+export interface Match {
+	readonly field: Field;
+	readonly value: Scalar;
+}
+
+/** Returns the fields that an operation has for the keys of an entity. None if it cannot be about that entity. */
+export function matchesOf(operation: Operation, entity: Entity): readonly Match[] {
+	if (operation.input === undefined) return [];
 	const { properties = {} } = resolved(operation.input.json as Schema, operation);
 	const topic = topicOf(operation);
-	return Object.keys(properties).some((name) =>
-		[...entity.fields].some(
-			([known, value]) =>
-				(typeof value === 'string' || isKey(known)) &&
-				affinityOf({ name, topic }, { name: known, topic: entity.topic }) >= LIKELY,
-		),
-	);
+	return Object.keys(properties).flatMap((name) => {
+		const field = { name, topic };
+		const affinities = [...entity.fields]
+			.filter(([known, value]) => typeof value === 'string' || isKey(known))
+			.map(([known, value]) => ({
+				value,
+				affinity: affinityOf(field, { name: known, topic: entity.topic }),
+			}));
+		const found = best(affinities);
+		return found === undefined || found.affinity < LIKELY ? [] : { field, value: found.value };
+	});
 }
 
 function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
@@ -233,7 +244,7 @@ function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft)
 	return candidates;
 }
 
-function best(candidates: readonly Candidate[]): Candidate | undefined {
+function best<T extends { readonly affinity: number }>(candidates: readonly T[]): T | undefined {
 	return candidates.toSorted((left, right) => right.affinity - left.affinity)[0];
 }
 

@@ -2,7 +2,7 @@ import { sample, stringMatching } from 'fast-check';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import type { Choices } from './choices.ts';
-import type { Scalar } from './memory.ts';
+import type { Scalar } from './entity.ts';
 import { type Field, wordsOf } from './names.ts';
 
 /** The keywords of JSON Schema that a workload uses. */
@@ -143,7 +143,8 @@ function formatted(
 		ipv4: () => `192.0.2.${number % 256}`,
 		ipv6: () => `2001:db8::${number}`,
 		'date-time': () => inHours(steps),
-		date: () => inHours(24 * steps).slice(0, 10),
+		// Some commands are possible only from that day on.
+		date: () => inHours(24 * ((number + 3) % 4)).slice(0, 10),
 		time: () => `1${steps}:00:00`,
 		duration: () => `PT${steps}H`,
 		emoji: () => String.fromCodePoint(0x1f600 + (number % 64)),

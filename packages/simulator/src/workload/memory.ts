@@ -1,24 +1,13 @@
-import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
-import { identifiersIn } from '../recording/identifiers.ts';
 import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
-import { deletes, ends, isKey, topicOf, wordsOf } from './names.ts';
+import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
+import { Ids } from './ids.ts';
+import { deletes, ends, type Field, isKey, topicOf, wordsOf } from './names.ts';
+import { Sources } from './sources.ts';
 import type { StateChange } from './state-changes.ts';
-
-export type Scalar = string | number;
-
-/** The fields of one object in an earlier call or its response. They belong together, such as an id and its version. */
-export interface Entity {
-	/** Its operation and its path there. */
-	readonly origin: string;
-	readonly topic: readonly string[];
-	readonly fields: ReadonlyMap<string, Scalar>;
-	/** The caller; `undefined` for an anonymous one. */
-	readonly principal: Principal | undefined;
-}
 
 /** The history of an id, as far as it predicts whether an operation succeeds for it. */
 export interface Stage {
@@ -28,8 +17,9 @@ export interface Stage {
 	readonly prospect: number;
 }
 
+export const UNKNOWN: Stage = { name: 'unknown', prospect: 0.3 };
 export const FRESH: Stage = { name: 'fresh', prospect: 1 };
-const REJECTED: Stage = { name: 'rejected', prospect: 0.15 };
+const REJECTED_PROSPECT = 0.15;
 const ENDED_PROSPECT = 0.12;
 
 const ENTITIES_MAX = 120;
@@ -39,48 +29,69 @@ const SCANNED_ITEMS = 100;
 
 /** The values that a workload has sent and received. */
 export class Memory {
+	readonly sources: Sources;
 	/** The oldest first. By content, so that reading a list again adds nothing. */
 	readonly #entities = new Map<string, Entity>();
-	/** By id: its last successful command, or its last known state. */
+	/** By id: its last successful command, its last change of state, or both. */
 	readonly #stages = new Map<string, Stage>();
+	/** By id: its last known state. */
+	readonly #states = new Map<string, string>();
 	/** By id: the operations that have rejected it since. */
 	readonly #rejections = new Map<string, Set<string>>();
 	/** The items of lists that were remembered, as JSON. */
 	readonly #seenItems = new Set<string>();
+	readonly #ids: Ids;
+	/** Their addresses. */
+	readonly #commands: ReadonlySet<string>;
+
+	constructor(operations: readonly Operation[]) {
+		this.#ids = new Ids(operations);
+		this.#commands = new Set(
+			operations.flatMap(({ kind, address }) => (kind === 'command' ? address : [])),
+		);
+		this.sources = new Sources(this.#ids);
+	}
 
 	get entities(): readonly Entity[] {
 		return [...this.#entities.values()];
 	}
 
-	stageOf(value: Scalar, { address }: Operation): Stage {
-		const id = String(value);
-		return this.#rejections.get(id)?.has(address) ? REJECTED : (this.#stages.get(id) ?? FRESH);
+	stageOf(field: Field, value: Scalar, { address }: Operation): Stage {
+		const id = this.#ids.of(field, value);
+		const source = this.sources.of(field, value);
+		const { name, prospect } = this.#stages.get(id) ?? (source ? FRESH : UNKNOWN);
+		// An offer is of no use once its auction is over.
+		const around = [...(source ? this.#ids.ofEntity(source.entity).values() : [])]
+			.filter((other) => other !== id && !this.#states.has(id))
+			.flatMap((other) => this.#states.get(other) ?? []);
+		return {
+			name: [name, ...around].join(' in '),
+			prospect:
+				(around.some(isCancelled) ? ENDED_PROSPECT : prospect) *
+				(this.#rejections.get(id)?.has(address) ? REJECTED_PROSPECT : 1),
+		};
 	}
 
 	/** Takes the input of a call that has failed with a declared error. */
-	failed({ address }: Operation, input: unknown): void {
-		for (const id of identifiersIn(input))
-			getOrAdd(this.#rejections, id, () => new Set()).add(address);
+	failed(operation: Operation, input: unknown): void {
+		for (const id of this.#ids.ofInput(operation, input))
+			getOrAdd(this.#rejections, id, () => new Set()).add(operation.address);
 	}
 
-	/** Takes a change that no response has shown. Returns the entity of its row, if a caller knows that. */
-	changed({ id, state }: StateChange): Entity | undefined {
+	/** Takes a change that no response has shown. */
+	changed({ field, id: value, state }: StateChange): void {
+		const id = this.#ids.of(field, value);
+		if (this.#states.get(id) === state) return;
+		this.#states.set(id, state);
 		this.#enter(id, state, isCancelled(state));
-		for (const entity of this.#entities.values()) {
-			const fields = new Map(
-				[...entity.fields].filter(([name, value]) => isKey(name) && String(value) === id),
-			);
-			if (fields.size > 0) return { ...entity, fields };
-		}
-		return undefined;
 	}
 
-	/** The subject who first used one of the values of an input, with a scope. */
-	ownerOf(input: unknown, scope: string | undefined): string | undefined {
-		const values: readonly Scalar[] = identifiersIn(input);
-		const isOwn = ({ principal, fields }: Entity): boolean =>
-			principal?.scopes.includes(scope ?? '') === true &&
-			[...fields].some(([name, value]) => isKey(name) && values.includes(value));
+	/** The subject who first used one of the values of an input, with the scope of its operation. */
+	ownerOf(operation: Operation, input: unknown): string | undefined {
+		const ids = this.#ids.ofInput(operation, input);
+		const isOwn = (entity: Entity): boolean =>
+			entity.principal?.scopes.includes(operation.auth ?? '') === true &&
+			[...this.#ids.ofEntity(entity)].some(([name, id]) => isKey(name) && ids.includes(id));
 		return this.entities.find(isOwn)?.principal?.subject;
 	}
 
@@ -95,21 +106,19 @@ export class Memory {
 			deletes(operation) ? {} : Object.assign({}, ...parts.map(asObject)),
 			common,
 		);
+		const added = [...this.#entities].filter(([key]) => !known.has(key)).map(([, one]) => one);
+		this.sources.add(operation, [own, ...added]);
 		if (operation.kind === 'command') return own;
-		const [, item = own] =
-			[...this.#entities].findLast(
-				([key, { fields }]) => !known.has(key) && fields.keys().some(isKey),
-			) ?? [];
-		return item;
+		return added.findLast(({ fields }) => fields.keys().some(isKey)) ?? own;
 	}
 
 	#succeeded(operation: Operation, input: unknown): void {
-		const values = identifiersIn(input);
-		for (const id of values)
-			this.#enter(id, operation.address, ends(operation) && values.length === 1);
-		if (!deletes(operation) || values.length !== 1) return;
-		for (const [key, { fields }] of this.#entities) {
-			if (fields.values().some((value) => value === values[0])) this.#entities.delete(key);
+		const ids = this.#ids.ofInput(operation, input);
+		const only = ids.length === 1 ? ids[0] : undefined;
+		for (const id of ids) this.#enter(id, operation.address, ends(operation) && id === only);
+		if (!deletes(operation) || only === undefined) return;
+		for (const [key, entity] of this.#entities) {
+			if ([...this.#ids.ofEntity(entity).values()].includes(only)) this.#entities.delete(key);
 		}
 	}
 
@@ -119,19 +128,23 @@ export class Memory {
 			if (isScalar(value)) fields.set(name, value);
 			else if (typeof value === 'object' && value !== null) this.#addInner(name, value, common);
 		}
-		const entity = { ...common, fields };
+		const entity = this.#ids.narrowed({ ...common, fields });
 		const key = JSON.stringify([common.origin, [...fields]]);
-		if (!this.#entities.has(key)) this.#noteState(fields);
+		this.#noteState(entity);
 		if (fields.size > 0) this.#entities.set(key, entity);
 		if (this.#entities.size > ENTITIES_MAX) this.#forgetOne();
 		return entity;
 	}
 
-	/** A state says more than the command that has led to it. */
-	#noteState(fields: Entity['fields']): void {
-		const [id, state] = [fields.get('id'), fields.get('status') ?? fields.get('state')];
-		if (id === undefined || typeof state !== 'string') return;
-		this.#enter(String(id), state, isCancelled(state));
+	/** Two commands may lead to one state, and a bug may follow only the rarer one. So a stage names both the command and the state. */
+	#noteState({ origin, fields, topic }: Entity): void {
+		const [value, state] = [fields.get('id'), fields.get('status') ?? fields.get('state')];
+		if (value === undefined || typeof state !== 'string') return;
+		const id = this.#ids.of({ name: 'id', topic }, value);
+		if (this.#states.get(id) === state) return;
+		this.#states.set(id, state);
+		const name = this.#commands.has(origin) ? `${origin} ${state}` : state;
+		this.#enter(id, name, isCancelled(state));
 	}
 
 	#enter(id: string, name: string, hasEnded: boolean): void {
@@ -167,13 +180,4 @@ export class Memory {
 		);
 		this.#entities.delete(key);
 	}
-}
-
-function isScalar(value: unknown): value is Scalar {
-	return typeof value === 'string' || typeof value === 'number';
-}
-
-function asObject(value: unknown): object {
-	if (value === undefined || value === null) return {};
-	return typeof value === 'object' && !Array.isArray(value) ? value : { value };
 }

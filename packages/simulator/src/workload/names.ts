@@ -33,6 +33,8 @@ export function deletes({ name, http }: Operation): boolean {
 /** Whether the name of a command suggests that few others succeed for its data afterwards. */
 export function ends(operation: Operation): boolean {
 	const [verb = ''] = wordsOf(operation.name);
+	// An offer is withdrawn once, but an amount many times.
+	if (verb === 'withdraw') return Object.keys(operation.input?.json.properties ?? {}).every(isKey);
 	return deletes(operation) || ENDING.test(verb);
 }
 
@@ -67,6 +69,13 @@ export function isKey(name: string): boolean {
 /** How likely a value of the field `known` is right for the field `wanted`, by their names: 0 to 10. */
 export function affinityOf(wanted: Field, known: Field): number {
 	const [left, right] = [thingOf(wanted), thingOf(known)];
+	// `from` and `to` do not say what they name, but it is mostly a thing of their service.
+	if (
+		/^(?:from|to)$/.test(left ?? '') &&
+		left !== right &&
+		known.topic.at(-1) === wanted.topic.at(-1)
+	)
+		return isKey(known.name) ? 5 : 2;
 	if (left === undefined && right === undefined) {
 		return known.topic[0] === wanted.topic[0]
 			? 10
@@ -82,6 +91,6 @@ export function affinityOf(wanted: Field, known: Field): number {
 }
 
 /** `account` for `toAccountId`; `undefined` for `id`. */
-function thingOf({ name }: Field): string | undefined {
+export function thingOf({ name }: Pick<Field, 'name'>): string | undefined {
 	return wordsOf(name).findLast((word) => word !== 'id');
 }

@@ -1,13 +1,19 @@
+import { isDenial } from '../recording/values.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
-import { canBeAbout, type Generated, Inputs } from './inputs.ts';
+import type { Entity, Scalar } from './entity.ts';
+import { type Generated, Inputs } from './inputs.ts';
 import type { Schema } from './literals.ts';
-import { type Entity, Memory, type Scalar } from './memory.ts';
-import { ends, isKey } from './names.ts';
+import { Memory } from './memory.ts';
+import { type Move, Moves } from './moves.ts';
+import { ends, type Field, isKey } from './names.ts';
+import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
+import type { Roles } from './sources.ts';
 import type { StateChange } from './state-changes.ts';
 import { shortNameOf, type Target } from './targets.ts';
+import { isBeginning, type Transition, Transitions } from './transitions.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** A call with the decisions behind it. */
@@ -17,21 +23,28 @@ export interface Plan extends PlannedCall {
 	readonly isPromising: boolean;
 	/** Whether it reads the data with which the app starts, which belongs to nobody. */
 	readonly isFirst: boolean;
+	/** One for each id in its input. */
+	readonly transitions: readonly Transition[];
 	readonly learn: (isSuccess: boolean) => void;
 }
 
 /** The inputs that are made to find one that passes the refinements of its schema. */
 const INPUT_ATTEMPTS = 20;
 /** Deleting or cancelling mostly succeeds, and ends all other calls about the data. Each run has one of these shares for it. */
-const ENDING_SHARES = [0.1, 0.25, 0.6];
+const ENDING_SHARES = [0.15, 0.35, 0.8];
 /** On average. */
 const OTHER_RIVALS = 1.5;
-const REACTIONS_MAX = 3;
+/** The share of the calls that go where the least is known. */
+const EXPLORING_SHARE = 0.65;
 /** After this many successes without a failure, further rivals of a command only spread the calls over more rows. */
 const UNCONTESTED = 6;
+/** How much a rejection says about the stage of an id, if it may be about the caller. */
+const DENIAL_WEIGHT = 1 / 3;
+/** A command keeps this share of its weight although no known id suits it. Its ids may have other names. */
+const UNPROMISING_SHARE = 0.1;
 const FOCUS_WEIGHT = 5;
 /** About the weight of a command after ten successes. */
-const STOP_WEIGHT = 0.7;
+const STOP_WEIGHT = 1.5;
 
 /** Decides which calls a workload makes, and learns from their outcomes. */
 export class Planner {
@@ -39,17 +52,19 @@ export class Planner {
 	readonly #choices: Choices;
 	readonly #inputs: Inputs;
 	readonly #principals: Principals;
-	readonly #memory = new Memory();
+	readonly #memory: Memory;
+	readonly #permissions: Permissions;
+	readonly #transitions = new Transitions();
+	readonly #moves: Moves;
 	/** Swarm testing: each run has its own mix of operations. */
 	readonly #weights: ReadonlyMap<Target, number>;
 	readonly #successes = new Map<Target, number>();
 	/** The failures since the last success, or since other commands have made new data for it. */
 	readonly #streaks = new Map<Target, number>();
 	readonly #endingShare: number;
-	/** The entities that await a reaction, and the number of reactions to each state. */
-	readonly #news: Entity[] = [];
-	readonly #reactions = new Map<string, number>();
 	readonly #failures = new Map<Target, number>();
+	/** The commands that have succeeded without a known id, each with the transition of that call. */
+	readonly #beginnings = new Map<Target, Transition>();
 	#keys = 0;
 
 	constructor(
@@ -61,6 +76,9 @@ export class Planner {
 		const [focused, part] = host.focus?.split(':') ?? [];
 		this.#host = host;
 		this.#choices = choices;
+		this.#memory = new Memory(targets.map(({ operation }) => operation));
+		this.#moves = new Moves(targets, this.#memory, this.#transitions);
+		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
 		this.#inputs = new Inputs(choices, part === undefined ? choices.pick([0.3, 1]) : 4);
 		this.#principals = new Principals(choices, options.principals);
@@ -76,7 +94,14 @@ export class Planner {
 	/** Chooses an operation. It prefers those that have succeeded rarely, as long as they do not only fail. */
 	target(): Target {
 		const all = [...this.#weights.keys()];
-		const target = this.#choices.weighted(all.map((one) => this.#weighted(one)));
+		const moves = Map.groupBy(this.#moves.open(), ({ target }) => target);
+		const weights = all.map((one): Weighted<Target> => {
+			const weight = this.#weightOf(one);
+			if (this.#beginnings.has(one)) return [one, weight];
+			const own = moves.get(one)?.map((move) => this.#weightedMove(move)[1]) ?? [weight];
+			return [one, Math.min(weight, Math.max(...own) + UNPROMISING_SHARE * weight)];
+		});
+		const target = this.#choices.weighted(weights);
 		const { kind, service } = target.operation;
 		// A command that keeps failing may need an id that only a list has.
 		const lists = all.filter(
@@ -88,56 +113,54 @@ export class Planner {
 			: target;
 	}
 
+	/** The same call from the other subjects, if the caller may be the reason for its error. */
+	substitutes(plan: Plan, code: string): readonly Plan[] {
+		const { target, input } = plan;
+		if (plan.transitions.some((one) => this.#transitions.isBlocked(one))) return [];
+		if (target.operation.kind !== 'command' || this.#rolesOf(target, input).size === 0) return [];
+		return this.#permissions.isWorthRetrying(code) ? this.crowd(plan) : [];
+	}
+
+	/** Takes a call and those of its `substitutes` that have failed, and the one that has not. */
+	substituted(code: string, rejected: readonly Plan[], accepted: Plan | undefined): void {
+		const [first] = rejected as readonly [Plan];
+		const { target, input } = first;
+		if (accepted === undefined) this.#rejected(first, 1 - DENIAL_WEIGHT);
+		this.#permissions.retried(
+			{ address: target.operation.address, code, roles: this.#rolesOf(target, input) },
+			rejected.flatMap(({ principal }) => principal?.subject ?? []),
+			accepted?.principal?.subject,
+		);
+	}
+
 	/**
 	 * Chooses a command that can be about an entity; `undefined` if there is none, or all are well tested.
 	 *
 	 * @param isRival Whether it races with another call. Then it may always be one that ends the entity.
 	 */
 	targetAbout(entity: Entity, isRival = false): Target | undefined {
-		const commands = this.#commandsAbout(
-			entity,
-			isRival || this.#choices.chance(this.#endingShare),
-		);
-		const weightOf = (one: Target): number =>
-			this.#weighted(one)[1] * this.#prospectOf(one, entity);
-		const weight = commands.reduce((sum, one) => sum + weightOf(one), 0);
-		if (!this.#choices.chance(weight / (weight + STOP_WEIGHT))) return undefined;
-		const address = this.#choices.learned(
-			`after ${entity.origin}`,
-			commands.map((one) => [one.operation.address, weightOf(one)]),
-		);
-		return commands.find(({ operation }) => operation.address === address);
+		const mayEnd = isRival || this.#choices.chance(this.#endingShare);
+		return this.#oneOf(this.#moves.about(entity, mayEnd))?.target;
 	}
 
 	changed(changes: readonly StateChange[]): void {
-		for (const change of changes) {
-			const entity = this.#memory.changed(change);
-			const count = this.#reactions.get(change.state) ?? 0;
-			if (entity === undefined || count >= REACTIONS_MAX) continue;
-			this.#reactions.set(change.state, count + 1);
-			this.#news.push(entity);
-		}
+		for (const change of changes) this.#memory.changed(change);
 	}
 
-	/** Chooses a reaction to a row that has got a rare state. It may be what a command that keeps failing has lacked. */
-	reaction(): { readonly target: Target; readonly entity: Entity } | undefined {
-		const entity = this.#news.shift();
-		const commands = entity === undefined ? [] : this.#commandsAbout(entity, true);
-		if (entity === undefined || commands.length === 0) return undefined;
-		const target = this.#choices.weighted(
-			commands.map((one) => [one, (1 + (this.#successes.get(one) ?? 0)) ** -2]),
-		);
-		return { target, entity };
+	timePassed(): void {
+		this.#transitions.forgive();
+	}
+
+	/** Often chooses a command for a known id, at a stage where little is known about it. */
+	exploration(): Move | undefined {
+		return this.#choices.chance(EXPLORING_SHARE) ? this.#oneOf(this.#moves.open()) : undefined;
 	}
 
 	/** The same input from each other subject of the tenant. Together they use up what is scarce. */
 	crowd(plan: Plan): readonly Plan[] {
-		return this.#principals.colleaguesOf(plan.principal).map((principal) => ({
-			...plan,
-			principal,
-			idempotencyKey: this.#nextKey(),
-			learn: () => {},
-		}));
+		return this.#principals
+			.colleaguesOf(plan.principal)
+			.map((principal) => ({ ...this.twinOf(plan), principal }));
 	}
 
 	/** Makes calls about a known entity that has one of some ids: of the command at `address` if possible, and of others. */
@@ -147,13 +170,13 @@ export class Planner {
 		const entities = this.#memory.entities.filter((one) => keysOf(one).size > 0);
 		if (entities.length === 0) return [];
 		const entity = this.#choices.recent(entities);
-		const commands = this.#commandsAbout({ ...entity, fields: keysOf(entity) }, true);
-		return commands
+		const moves = this.#moves.about({ ...entity, fields: keysOf(entity) }, true);
+		return moves
 			.filter(
-				({ operation }) =>
-					operation.address === address || this.#choices.chance(OTHER_RIVALS / commands.length),
+				({ target }) =>
+					target.operation.address === address || this.#choices.chance(OTHER_RIVALS / moves.length),
 			)
-			.flatMap((target) => this.plan(target, entity) ?? [])
+			.flatMap(({ target }) => this.plan(target, entity) ?? [])
 			.map((plan) => ({ ...plan, learn: () => {} }));
 	}
 
@@ -168,14 +191,15 @@ export class Planner {
 			anchor: about,
 			subjects: this.#principals.subjects,
 			isMinimal: isFirst,
-			stageOf: (value: Scalar) => this.#memory.stageOf(value, target.operation),
+			stageOf: (field: Field, value: Scalar) => this.#moves.stageOf(target, { field, value }),
 		};
 		const generated = this.#validInput(target, () =>
 			this.#inputs.generate(target.operation, material),
 		);
 		const principal = this.#callerOf(target, tenant, generated);
 		const learn = this.#choices.take();
-		const isPromising = this.#isPromising(target, generated?.anchor);
+		const transitions = this.#moves.transitionsIn(target, generated?.input);
+		const isPromising = this.#isPromising(target, transitions);
 		return (
 			generated && {
 				...generated,
@@ -183,10 +207,16 @@ export class Planner {
 				principal,
 				learn,
 				isPromising,
+				transitions,
 				isFirst,
 				idempotencyKey: this.#nextKey(),
 			}
 		);
+	}
+
+	/** The same call under a new key. */
+	twinOf(plan: Plan): Plan {
+		return { ...plan, idempotencyKey: this.#nextKey(), learn: () => {} };
 	}
 
 	/** The same input under a new key, from the same caller or another one. */
@@ -195,7 +225,7 @@ export class Planner {
 		const isSame = principal === undefined || this.#choices.chance(0.5);
 		const caller = isSame ? principal : this.#callerOf(target, principal.tenant, plan);
 		this.#choices.take();
-		return { ...plan, principal: caller, idempotencyKey: this.#nextKey(), learn: () => {} };
+		return { ...this.twinOf(plan), principal: caller };
 	}
 
 	/** The same command from the same caller, with some of the fields and others generated again. */
@@ -205,17 +235,19 @@ export class Planner {
 		if (other === undefined || typeof input !== 'object' || input === null) return this.again(plan);
 		const kept = Object.entries(input).filter(() => this.#choices.chance(0.5));
 		const mixed = { ...(other.input as object), ...Object.fromEntries(kept) };
-		const isValid = problemOf(target, mixed) === undefined;
+		const chosen = problemOf(target, mixed) === undefined ? mixed : other.input;
 		return {
 			...plan,
-			input: isValid ? mixed : other.input,
+			input: chosen,
+			transitions: this.#moves.transitionsIn(target, chosen),
 			idempotencyKey: other.idempotencyKey,
 			learn: () => {},
 		};
 	}
 
 	/** Takes the outcome of a call. Returns its entity if it has succeeded, or may still. */
-	ended({ target, input, principal, learn, isFirst }: Plan, outcome: Outcome): Entity | undefined {
+	ended(plan: Plan, outcome: Outcome): Entity | undefined {
+		const { target, input, principal, learn, isFirst, transitions } = plan;
 		const { operation } = target;
 		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
 		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
@@ -224,7 +256,8 @@ export class Planner {
 		if (hasFailed) this.#failures.set(target, (this.#failures.get(target) ?? 0) + 1);
 		else this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
 		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);
-		if (outcome.kind === 'declared') this.#memory.failed(operation, input);
+		if (outcome.kind === 'declared')
+			this.#rejected(plan, isDenial(outcome.code) ? DENIAL_WEIGHT : 1);
 		if (hasFailed) return undefined;
 		const output = outcome.kind === 'result' ? outcome.value : undefined;
 		const entity = this.#memory.add({
@@ -234,44 +267,74 @@ export class Planner {
 			output,
 		});
 		for (const [other, streak] of this.#streaks) {
-			if (canBeAbout(other.operation, entity)) this.#streaks.set(other, streak / 4);
+			if (this.#moves.fits({ target: other, entity })) this.#streaks.set(other, streak / 4);
 		}
+		const moves = ends(operation) ? [] : this.#moves.about(entity, false);
+		const next = moves.flatMap((move) => this.#moves.transitionsOf(move));
+		for (const transition of transitions) this.#transitions.succeeded(transition, next);
+		if (transitions.every(isBeginning)) this.#beginnings.set(target, transitions[0] as Transition);
 		if (registersUsers(operation)) this.#principals.registered(entity);
 		return entity;
 	}
 
-	#commandsAbout(entity: Entity, mayEnd: boolean): readonly Target[] {
-		return [...this.#weights.keys()].filter(
-			({ operation }) =>
-				operation.kind === 'command' &&
-				(mayEnd || !ends(operation)) &&
-				canBeAbout(operation, entity),
-		);
+	#rejected({ target, input, transitions }: Plan, weight: number): void {
+		if (weight > DENIAL_WEIGHT) this.#memory.failed(target.operation, input);
+		for (const transition of transitions) this.#transitions.failed(transition, weight);
 	}
 
-	#isPromising(target: Target, anchor: Entity | undefined): boolean {
+	#weightedMove(move: Move): Weighted<Move> {
+		const { target } = move;
+		const prospect = this.#moves.prospectOf(move);
+		return [
+			move,
+			prospect === undefined ? this.#weightOf(target) : this.#shareOf(target) * prospect,
+		];
+	}
+
+	/** Chooses one of some moves, or none: the less interesting they are, the likelier. */
+	#oneOf(moves: readonly Move[]): Move | undefined {
+		const options = moves.map((move) => this.#weightedMove(move));
+		return this.#choices.weighted<Move | undefined>([...options, [undefined, STOP_WEIGHT]]);
+	}
+
+	#isPromising(target: Target, transitions: readonly Transition[]): boolean {
 		const successes = this.#successes.get(target) ?? 0;
 		if (successes > UNCONTESTED && !this.#failures.has(target)) return this.#choices.chance(0.3);
-		return anchor === undefined ? successes > 0 : this.#prospectOf(target, anchor) === 1;
+		return successes > 0 && transitions.every((one) => this.#transitions.hasSucceeded(one));
 	}
 
-	#prospectOf({ operation }: Target, { fields }: Entity): number {
-		const ids = [...fields].filter(([name]) => isKey(name));
-		return Math.min(1, ...ids.map(([, id]) => this.#memory.stageOf(id, operation).prospect));
+	#rolesOf({ operation }: Target, input: unknown): Roles {
+		return this.#memory.sources.rolesOf(operation, input, this.#principals.subjects);
 	}
 
-	#callerOf({ operation }: Target, tenant: string | undefined, generated: Generated | undefined) {
-		const owner = this.#memory.ownerOf(generated?.input, operation.auth);
-		return this.#principals.callerOf(operation, tenant, generated?.anchor, owner);
+	#callerOf(target: Target, tenant: string | undefined, generated: Generated | undefined) {
+		const { operation } = target;
+		const roles = this.#rolesOf(target, generated?.input);
+		const permitted = this.#permissions.likeliest(
+			operation.address,
+			roles,
+			this.#principals.subjects,
+		);
+		const owner = this.#memory.ownerOf(operation, generated?.input);
+		return this.#principals.callerOf(operation, tenant, generated?.anchor, {
+			permitted,
+			firstUser: owner,
+		});
 	}
 
-	#weighted(target: Target): Weighted<Target> {
+	#weightOf(target: Target): number {
 		const [successes = 0, streak = 0] = [this.#successes.get(target), this.#streaks.get(target)];
 		// A command that has only failed may need a state that the others have yet to create.
 		const hope = 1.5 / (1 + (this.#failures.get(target) ?? 0) / 8);
 		const need = (successes === 0 ? hope : successes ** -0.75) / (1 + streak);
-		const share = ends(target.operation) ? this.#endingShare : 1;
-		return [target, (this.#weights.get(target) as number) * need * share];
+		// The later transitions of a process may need more ids.
+		const beginning = this.#beginnings.get(target);
+		const ahead = beginning === undefined ? 0 : this.#transitions.interestIn(beginning);
+		return this.#shareOf(target) * Math.max(need, ahead / (1 + streak));
+	}
+
+	#shareOf(target: Target): number {
+		return (this.#weights.get(target) as number) * (ends(target.operation) ? this.#endingShare : 1);
 	}
 
 	#validInput(target: Target, generate: () => Generated): Generated | undefined {

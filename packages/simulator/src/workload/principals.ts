@@ -1,12 +1,14 @@
 import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import type { Choices } from './choices.ts';
-import type { Entity } from './memory.ts';
+import type { Entity } from './entity.ts';
 
 const SUBJECTS = ['ada', 'grace', 'edsger'];
 const TENANTS = ['tenant-1', 'tenant-2'] as const;
 /** Most calls stay in one tenant, because only those collide. */
 const FIRST_TENANT_SHARE = 0.88;
+/** The share of a command's calls for the subject that `Permissions` has learned. */
+const PERMITTED_SHARE = 0.9;
 
 /** Whether a command seems to create the users that later call as principals. */
 export function registersUsers({ kind, auth, name }: Operation): boolean {
@@ -52,7 +54,7 @@ export class Principals {
 		operation: Operation,
 		tenant: string | undefined,
 		anchor: Entity | undefined,
-		firstUser: string | undefined,
+		{ permitted, firstUser }: Readonly<Record<'permitted' | 'firstUser', string | undefined>>,
 	): Principal | undefined {
 		const choices = this.#choices;
 		const { address, auth } = operation;
@@ -61,6 +63,8 @@ export class Principals {
 		const all = this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes));
 		const allowed = all.filter((one) => scopes.every((scope) => one.scopes.includes(scope)));
 		const colleagues = allowed.filter((one) => one.tenant === tenant);
+		const known = colleagues.find(({ subject }) => subject === permitted);
+		if (known !== undefined && choices.chance(PERMITTED_SHARE)) return known;
 		const owner = firstUser ?? this.#ownerOf(anchor);
 		const groups = {
 			owner: colleagues.filter(({ subject }) => subject === owner),

@@ -3,10 +3,13 @@ import { bindingsOf } from '../recording/bindings.ts';
 import { identifiersIn, isKeyColumn } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedTransaction, writesOf } from '../recording/records.ts';
 import { isState } from '../recording/values.ts';
+import type { Scalar } from './entity.ts';
+import { type Field, wordsOf } from './names.ts';
 
 /** A row that has got a new state. */
 export interface StateChange {
-	readonly id: string;
+	readonly field: Field;
+	readonly id: Scalar;
 	readonly state: string;
 }
 
@@ -24,6 +27,8 @@ export function unrequestedChanges(transaction: RecordedTransaction): readonly S
 		);
 		const id = write.rows?.[0]?.id ?? key?.value;
 		if (state === undefined || id === undefined || requested.includes(String(id))) return [];
-		return { id: String(id), state: String(state) };
+		const name = write.rows?.[0]?.id === undefined ? (key?.column as string) : 'id';
+		const field = { name, topic: wordsOf(write.shape.target as string) };
+		return { field, id: typeof id === 'number' ? id : String(id), state: String(state) };
 	});
 }

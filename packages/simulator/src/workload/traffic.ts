@@ -1,7 +1,8 @@
+import { isDenial } from '../recording/values.ts';
 import type { World } from '../scenario/scenario.ts';
-import type { Callers } from './callers.ts';
+import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';
-import type { Entity } from './memory.ts';
+import type { Entity } from './entity.ts';
 import { isKey } from './names.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { Target } from './targets.ts';
@@ -9,7 +10,7 @@ import type { Target } from './targets.ts';
 const USERS = 3;
 /** How long a user waits for a response before it continues with something else. */
 const PATIENCE_MS = 800;
-const FOLLOW_UPS_MAX = 6;
+const FOLLOW_UPS_MAX = 10;
 const RARE_IMITATION = 0.04;
 const FREQUENT_IMITATION = 0.5;
 
@@ -26,6 +27,8 @@ export class Traffic {
 	readonly #inFlight: Promise<unknown>[] = [];
 	/** The probability that others imitate a command. */
 	readonly #imitations = new Map<Target, number>();
+	/** The calls of users, by the key of their runs. */
+	readonly #sent = new Map<string, Plan>();
 	#calls = 0;
 
 	constructor(parts: TrafficParts) {
@@ -47,8 +50,8 @@ export class Traffic {
 		const user = async (): Promise<void> => {
 			while (this.#calls < last) {
 				await world.sleep(choices.below(150));
-				const reaction = planner.reaction();
-				await this.#follow(reaction?.target ?? planner.target(), reaction?.entity, 0);
+				const move = planner.exploration();
+				await this.#follow(move?.target ?? planner.target(), move?.entity, 0);
 			}
 		};
 		await Promise.all(Array.from({ length: USERS }, user));
@@ -60,6 +63,11 @@ export class Traffic {
 		const { planner, callers } = this.#parts;
 		const send = async (plan: Plan) => planner.ended(plan, await callers.send(plan, false));
 		this.#inFlight.push(...plans.map(send));
+	}
+
+	/** The call of a user that a handler runs for. @param key See `HandlerRun.key`. */
+	planOf(key: string): Plan | undefined {
+		return this.#sent.get(key);
 	}
 
 	/** Waits until no call is in flight. */
@@ -86,14 +94,17 @@ export class Traffic {
 
 	#move(plan: Plan): Promise<Entity | undefined> {
 		const { choices } = this.#parts;
-		if (plan.target.operation.kind === 'query' || !plan.isPromising) return this.#send(plan, false);
+		if (plan.target.operation.kind === 'query' || !plan.isPromising)
+			return this.#sendAsPermitted(plan, false);
 		const move = choices.weighted([
 			['single', 6],
 			['race', 3],
 			['repeat', 1],
 		] as const);
 		if (move === 'race') return this.#race(plan);
-		return move === 'repeat' ? this.#repeat(plan) : this.#send(plan, choices.chance(0.5));
+		return move === 'repeat'
+			? this.#repeat(plan)
+			: this.#sendAsPermitted(plan, choices.chance(0.5));
 	}
 
 	/** Sometimes lets the other subjects do what has succeeded: always at first, and then as often as that has paid. */
@@ -140,17 +151,42 @@ export class Traffic {
 	async #repeat(plan: Plan): Promise<Entity | undefined> {
 		const { choices, planner, callers } = this.#parts;
 		this.#calls += 2;
-		const sending = callers.send(plan, false);
+		const sending = this.#call(plan, false);
 		if (choices.chance(0.5)) await sending;
-		const [first, second] = await Promise.all([sending, callers.send(plan, false)]);
+		const [first, second] = await Promise.all([sending, this.#call(plan, false)]);
 		callers.compare(plan, first, second);
 		return planner.ended(plan, first);
 	}
 
-	async #send(plan: Plan, mayGiveUp: boolean): Promise<Entity | undefined> {
-		const { planner, callers } = this.#parts;
+	/** Like `send`, but lets the other subjects make a call whose caller may lack the permission. */
+	async #sendAsPermitted(plan: Plan, mayGiveUp: boolean): Promise<Entity | undefined> {
+		const { planner } = this.#parts;
 		this.#calls++;
-		return planner.ended(plan, await callers.send(plan, mayGiveUp));
+		const first = await this.#call(plan, mayGiveUp);
+		if (first.kind !== 'declared') return planner.ended(plan, first);
+		const rejected = [plan];
+		for (const other of planner.substitutes(plan, first.code)) {
+			const outcome = await this.#call(other, false);
+			const isPast = outcome.kind === 'declared' && isDenial(first.code) && !isDenial(outcome.code);
+			if (isPast || outcome.kind === 'result' || outcome.kind === 'pending') {
+				planner.substituted(first.code, rejected, other);
+				return planner.ended({ ...other, learn: plan.learn }, outcome);
+			}
+			rejected.push(other);
+		}
+		if (rejected.length > 1) planner.substituted(first.code, rejected, undefined);
+		return planner.ended(plan, first);
+	}
+
+	async #send(plan: Plan, mayGiveUp: boolean): Promise<Entity | undefined> {
+		const { planner } = this.#parts;
+		this.#calls++;
+		return planner.ended(plan, await this.#call(plan, mayGiveUp));
+	}
+
+	#call(plan: Plan, mayGiveUp: boolean): Promise<Outcome> {
+		this.#sent.set(runKeyOf(plan), plan);
+		return this.#parts.callers.send(plan, mayGiveUp);
 	}
 }
 

@@ -73,6 +73,7 @@ export class Workload {
 
 	committed(transaction: RecordedTransaction): void {
 		this.#planner.changed(unrequestedChanges(transaction));
+		this.#races.committed(transaction);
 	}
 
 	/** Registers users, and reads the data with which the app starts. */
@@ -99,6 +100,7 @@ export class Workload {
 			[8 * DAY_MS, 0.5],
 		]);
 		this.#host.world.skipTime(Math.max(0, Math.round(ms)));
+		if (ms >= HOUR_MS) this.#planner.timePassed();
 	}
 
 	/** Repeats one call of each query to see whether it has a cache. If so, repeats its others on the next day. */

@@ -1,0 +1,210 @@
+import { isDeclaredError } from 'flotilla';
+import { assignedValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
+import { concernSameRows, namesRows } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	errorOf,
+	type HandlerRun,
+	hasSucceeded,
+	outermostOf,
+	type RecordedStatement,
+	writesOf,
+} from '../recording/records.ts';
+import { isDenial, scalarsIn } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** The call of a signed-in client, with the statements of its handler and of its steps. */
+interface Call {
+	readonly run: HandlerRun;
+	readonly caller: string;
+	readonly statements: readonly RecordedStatement[];
+	/** Whether it has called another service or a server, which may have decided about the caller. */
+	readonly asksOthers: boolean;
+}
+
+/** A column such as `closed_by` only notes the caller. Any other makes the row theirs, as when a driver takes a trip. */
+const AUDIT_COLUMN =
+	/^(?!claimed|taken|assigned|accepted|reserved|held|locked|booked|bought)\w+by$/i;
+
+const STATE_COLUMN = /status|state|stage|phase/;
+const SET_BY_ANYBODY = /flag|report|review|dispute/i;
+const SECRET_COLUMN = /token|secret|code|hash/;
+
+/**
+ * Finds commands that let a user change the state of somebody else's row, although another operation with the same scope
+ * rejects such a caller.
+ *
+ * @see CWE-639, and API1 of the OWASP API Security Top 10: broken object level authorization
+ */
+export function missingAuthorizations({ runs, transactions }: Recording): Suspicion[] {
+	const calls = callsOf(runs);
+	const subjects = new Set<unknown>(calls.map(({ caller }) => caller));
+	const strictCalls = calls.filter((call) => rejectsOtherUser(call, subjects));
+	if (strictCalls.length === 0) return [];
+	const inserts = Map.groupBy(
+		transactions.flatMap(writesOf).filter(({ shape }) => shape.verb === 'insert'),
+		tableOf,
+	);
+	return calls.flatMap((call) => {
+		const write = changeOf(call);
+		if (write === undefined || mayHaveDecided(call, write, subjects) || usesCaller(call, write))
+			return [];
+		const creation = inserts
+			.get(tableOf(write))
+			?.findLast((one) => one.order < write.order && concernSameRows(write, one));
+		const reads = call.statements.filter(
+			(one) => one.order < write.order && concernSameRows(write, one),
+		);
+		const owners = scalarsIn([reads.map(({ rows }) => rows), creation?.statement.values]).filter(
+			(value) => subjects.has(value),
+		);
+		if (owners.length === 0 || owners.includes(call.caller)) return [];
+		const isPersonal = creation !== undefined && isOwnRowOf(creation, call.run.operation?.auth);
+		const strict = strictCalls.find(
+			(other) => isSibling(other, call) && (isPersonal || sharesTable(other, write)),
+		);
+		return strict === undefined ? [] : suspicionOf(call, write, String(owners[0]), strict);
+	});
+}
+
+function tableOf({ transaction, shape }: RecordedStatement): string {
+	return `${transaction.service} ${shape.target}`;
+}
+
+function callsOf(runs: readonly HandlerRun[]): readonly Call[] {
+	return [...Map.groupBy(runs, outermostOf)].flatMap(([run, family]) => {
+		const caller = run.principal?.subject;
+		if (caller === undefined || run.cause !== undefined || run.operation === undefined) return [];
+		const statements = family
+			.filter(({ service }) => service === run.service)
+			.flatMap(({ transactions }) => transactions.flatMap((one) => one.statements))
+			.filter(({ shape }) => !shape.isPlatform);
+		const asksOthers = family.some(({ actions }) =>
+			actions.some(({ kind }) => kind === 'call' || kind === 'fetch'),
+		);
+		return { run, caller, statements, asksOthers };
+	});
+}
+
+/** The first write of a successful command, if it deletes a row or changes its state. */
+function changeOf({ run, statements }: Call): RecordedStatement | undefined {
+	const write = statements.find((one) => writesOf(one.transaction).includes(one));
+	if (write === undefined || !hasSucceeded(run) || !namesRows(write)) return undefined;
+	const { verb, assigned } = write.shape;
+	const setsState = assigned
+		.filter((column) => STATE_COLUMN.test(column))
+		.map((column) => assignedValue(write, column))
+		.some((value) => typeof value === 'string' && !SET_BY_ANYBODY.test(value));
+	return verb === 'delete' || (verb === 'update' && setsState) ? write : undefined;
+}
+
+/** Whether the handler may have a rule that admits other users: for admins, for shared rows, or for the holder of a token. */
+function mayHaveDecided(
+	{ run, statements, asksOthers }: Call,
+	write: RecordedStatement,
+	subjects: ReadonlySet<unknown>,
+): boolean {
+	const code = String(run.handler);
+	if (asksOthers || /\bscopes\b|principal\.claims/.test(code)) return true;
+	const mayCompare = code.includes('subject');
+	const passedOn = scalarsIn(write.transaction.actions.map(({ input }) => input));
+	return statements
+		.filter(({ order }) => order <= write.order)
+		.some(({ shape, rows = [], used }) => {
+			if (SECRET_COLUMN.test(shape.condition)) return true;
+			const cells = shape.verb === 'select' ? rows.flatMap(Object.entries) : [];
+			return cells.some(([column, value]) => {
+				if (!subjects.has(value)) return false;
+				// Nothing shows which columns the caller of a query library uses.
+				if (used === undefined) return mayCompare;
+				return used.has(column) && (mayCompare || !passedOn.includes(value));
+			});
+		});
+}
+
+/** Whether the handler has looked for its caller, or has stored it as more than a note. */
+function usesCaller({ run, caller, statements }: Call, write: RecordedStatement): boolean {
+	const isRead = statements.some(
+		({ order, rows }) => order < write.order && scalarsIn(rows).includes(caller),
+	);
+	const uses = statements
+		.flatMap(({ statement }) => bindingsOf(statement))
+		.filter(({ value }) => value === caller);
+	if (isRead) return true;
+	if (uses.length === 0)
+		return statements.some(({ transaction }) =>
+			transaction.actions.some(({ input }) => scalarsIn(input).includes(caller)),
+		);
+	const isNote = uses.every(
+		({ role, column }) => role !== 'selecting' && AUDIT_COLUMN.test(column),
+	);
+	// Then only an error that it declares, and never throws, says that not everybody may call it.
+	const denials = [...(run.operation?.errors.keys() ?? [])].filter(isDenial);
+	return !isNote || denials.every((code) => String(run.handler).includes(code));
+}
+
+/** Whether a caller with this scope has inserted a row as their own, and not only as its `created_by`. */
+function isOwnRowOf(
+	{ statement, transaction }: RecordedStatement,
+	scope: string | undefined,
+): boolean {
+	const { operation, principal } = transaction.run ? outermostOf(transaction.run) : {};
+	return (
+		operation?.auth === scope &&
+		bindingsOf(statement).some(
+			({ value, column }) => value === principal?.subject && !AUDIT_COLUMN.test(column),
+		)
+	);
+}
+
+function isSibling({ run: one }: Call, { run: other }: Call): boolean {
+	return one.address !== other.address && one.operation?.auth === other.operation?.auth;
+}
+
+function sharesTable(
+	{ run, statements }: Call,
+	{ shape, transaction }: RecordedStatement,
+): boolean {
+	const { tables = [] } = statements.at(-1)?.shape ?? {};
+	return run.service === transaction.service && tables.includes(shape.target as string);
+}
+
+/** Whether a call was rejected because the row of its last statement belongs to somebody else. */
+function rejectsOtherUser(
+	{ run, caller, statements }: Call,
+	subjects: ReadonlySet<unknown>,
+): boolean {
+	const error = errorOf(run.end);
+	if (!isDeclaredError(error) || !(isDenial(error.code) || /not_?found|unknown/i.test(error.code)))
+		return false;
+	const last = statements.at(-1);
+	if (last === undefined) return false;
+	const values = scalarsIn(last.rows);
+	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
+	return bindingsOf(last.statement).some(
+		({ role, value }) => role === 'selecting' && value === caller,
+	);
+}
+
+function suspicionOf(
+	{ run, caller, statements }: Call,
+	write: RecordedStatement,
+	owner: string,
+	strict: Call,
+): Suspicion {
+	const read = statements.find((one) => one.order < write.order && concernSameRows(write, one));
+	return {
+		check: 'missing-authorization',
+		name: `${run.name} lets a caller change the data of another`,
+		summary: `${run.name} let '${caller}' change a row of '${write.shape.target}' that belongs to '${owner}'. ${strict.run.name} has the same scope, and rejects such a caller.`,
+		lines: [
+			{ role: 'read', sites: [read?.site], isOwn: true },
+			{ role: 'changed', sites: [write.site, write.transaction.site], isOwn: true },
+			{ role: 'rejected', sites: [errorOf(strict.run.end) as Error], isOwn: false },
+		],
+		remedy: 'Compare the owner of the row with `principal.subject`.',
+		runs: [run],
+		atMs: write.transaction.committedMs as number,
+	};
+}

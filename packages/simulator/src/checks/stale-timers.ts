@@ -1,0 +1,100 @@
+import { assignedValue, conditionHas } from '../recording/assignments.ts';
+import { concernSameRows, namesRows, readBefore } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	type Action,
+	enqueuesAtOnce,
+	type HandlerRun,
+	type RecordedStatement,
+	writesByTable,
+} from '../recording/records.ts';
+import { isCancelled, isState } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** A state that a write has given to a row. */
+interface Change {
+	readonly write: RecordedStatement;
+	readonly state: string;
+}
+
+const TIMED_OUT =
+	/expire|lapse|time.?out|timed.?out|no.?show|missed|overdue|abandon|forfeit|cancel/i;
+
+/**
+ * Finds delayed jobs that check for some states of their row, but not for the one that a user has given it since: the timeout
+ * of an invoice skips one that is `cancelled`, and forgets one that is `paid`.
+ */
+export function staleTimers({ transactions }: Recording): Suspicion[] {
+	return writesByTable(transactions).flatMap((writes) =>
+		writes.flatMap((write, index) => {
+			const { run } = write.transaction;
+			const cause = run?.cause;
+			if (run === undefined || cause?.kind !== 'enqueue' || enqueuesAtOnce(cause)) return [];
+			if (write.shape.verb !== 'update' || !namesRows(write)) return [];
+			const earlier = writes.slice(0, index).filter((other) => concernSameRows(write, other));
+			return write.shape.assigned.flatMap((column) => {
+				const [late] = changesOf([write], column);
+				const missed = late && missedBy(late, changesOf(earlier, column), cause);
+				return missed && overlooks(run, column, missed.state) && !conditionHas(write, missed.state)
+					? suspicionOf(cause, missed, late)
+					: [];
+			});
+		}),
+	);
+}
+
+function changesOf(writes: readonly RecordedStatement[], column: string): readonly Change[] {
+	return writes.flatMap((write) => {
+		const state = write.shape.assigned.includes(column) && assignedValue(write, column);
+		return typeof state === 'string' && isState(state) ? { write, state } : [];
+	});
+}
+
+/** Returns the change since the job was enqueued, unless the job's own change may well follow it. */
+function missedBy(late: Change, changes: readonly Change[], cause: Action): Change | undefined {
+	const enqueuedMs = cause.transaction?.committedMs ?? cause.atMs;
+	const known = changes.filter(
+		({ write }) => (write.transaction.committedMs as number) <= enqueuedMs,
+	);
+	const last = changes.at(-1);
+	if (last === undefined || known.includes(last)) return undefined;
+	if (last.write.transaction.run?.traceId === cause.run.traceId) return undefined;
+	if (last.state === late.state || last.state === known.at(-1)?.state) return undefined;
+	if (isCancelled(last.state)) return isCancelled(late.state) ? undefined : last;
+	if (/^active$/i.test(last.state) && /expire|lapse/i.test(late.state)) return undefined;
+	const wasSentBack = known.some(({ state }) => state === last.state);
+	return wasSentBack || TIMED_OUT.test(late.state) ? last : undefined;
+}
+
+/** Whether a handler compares a column only with literals, none of which is this state. A helper or a constant may have it. */
+function overlooks({ handler }: HandlerRun, column: string, state: string): boolean {
+	const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
+	const code = plain(String(handler));
+	const comparisons = new RegExp(`${plain(column)}\\s*(?:[!=]==|!=|<>|not in \\()\\s*(\\S)`, 'g');
+	const operands = [...code.matchAll(comparisons)].map(([, first]) => first);
+	return (
+		operands.length > 0 &&
+		operands.every((first) => first === "'" || first === '"') &&
+		!code.includes(plain(state))
+	);
+}
+
+function suspicionOf(cause: Action, missed: Change, { write, state }: Change): Suspicion {
+	const { site, committedMs } = write.transaction;
+	const run = write.transaction.run as HandlerRun;
+	const other = missed.write.transaction.run;
+	return {
+		check: 'lost-update',
+		name: `suspected race in ${run.name}`,
+		summary: `${run.name} set a row of '${write.shape.target}' to '${state}'. Since that job was enqueued, ${other?.name ?? 'a projection'} had set it to '${missed.state}', a state that the job does not check for.`,
+		lines: [
+			{ role: 'enqueued', sites: [cause.site], isOwn: false },
+			{ role: 'changed', sites: [missed.write.site, missed.write.transaction.site], isOwn: false },
+			{ role: 'read', sites: [readBefore(write)?.site], isOwn: true },
+			{ role: 'overwritten', sites: [write.site, site], isOwn: true },
+		],
+		remedy: 'Check for the states in which the job applies, instead of those in which it does not.',
+		runs: [run, other, cause.run].filter((one) => one !== undefined),
+		atMs: committedMs as number,
+	};
+}

@@ -1,0 +1,52 @@
+import type { Operation } from 'flotilla/gateway';
+import { identifiersIn } from '../recording/identifiers.ts';
+import type { Entity, Scalar } from './entity.ts';
+import type { Schema } from './literals.ts';
+import { type Field, isKey, thingOf, topicOf } from './names.ts';
+
+/** Distinguishes ids by their kind. Each table counts from 1, so the order 7 has nothing to do with the invoice 7. */
+export class Ids {
+	/** `order`, if some operation takes an `orderId`. */
+	readonly #kinds: ReadonlySet<string | undefined>;
+
+	constructor(operations: readonly Operation[]) {
+		const names = operations.flatMap(({ input }) =>
+			Object.keys((input?.json as Schema | undefined)?.properties ?? {}),
+		);
+		this.#kinds = new Set(names.filter(isKey).map((name) => thingOf({ name })));
+	}
+
+	/** A string that is equal for all fields that name the same thing. */
+	of(field: Field, value: Scalar): string {
+		if (typeof value === 'string') return value;
+		return `${thingOf(field) ?? field.topic.find((word) => this.#kinds.has(word))} ${value}`;
+	}
+
+	/** By the name of their field. */
+	ofEntity({ fields, topic }: Entity): ReadonlyMap<string, string> {
+		const named = [...fields].filter(([name, value]) => typeof value === 'string' || isKey(name));
+		return new Map(named.map(([name, value]) => [name, this.of({ name, topic }, value)]));
+	}
+
+	ofInput(operation: Operation, input: unknown, name = ''): readonly string[] {
+		if (typeof input === 'number')
+			return isKey(name) ? [this.of({ name, topic: topicOf(operation) }, input)] : [];
+		if (typeof input !== 'object' || input === null) return identifiersIn(input);
+		return Object.entries(input).flatMap(([key, value]) =>
+			this.ofInput(operation, value, Array.isArray(input) ? name : key),
+		);
+	}
+
+	/** Leaves an entity with a numeric `id` only the topic of that id, so that no other field takes it. */
+	narrowed(entity: Entity): Entity {
+		const id = entity.fields.get('id');
+		if (typeof id !== 'number') return entity;
+		const others = [...entity.fields]
+			.filter(([name, value]) => isKey(name) && value !== id)
+			.map(([name]) => thingOf({ name }));
+		const kind = entity.topic.find((word) => this.#kinds.has(word) && !others.includes(word));
+		const topic =
+			kind === undefined ? entity.topic.filter((word) => !others.includes(word)) : [kind];
+		return { ...entity, topic };
+	}
+}

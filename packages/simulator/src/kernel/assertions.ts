@@ -1,4 +1,4 @@
-import { stripVTControlCharacters } from 'node:util';
+import { inspect, stripVTControlCharacters } from 'node:util';
 import type { Sql } from 'flotilla';
 import { differenceText, inspectRows, isDifference } from './difference.ts';
 import { fullStackOf } from './full-stack.ts';
@@ -79,7 +79,7 @@ export function violationIn(result: unknown): string | undefined {
 	}
 	const offenders = result.filter((one) => one !== undefined);
 	if (offenders.length === 0) return undefined;
-	const lines = offenders.slice(0, OFFENDERS_SHOWN).map(inspected);
+	const lines = offenders.slice(0, OFFENDERS_SHOWN).map((one) => inspected(one, inspectRows));
 	const others = offenders.length - lines.length;
 	return ['It is violated by:', ...lines, ...(others > 0 ? [`and ${others} more`] : [])].join('\n');
 }
@@ -118,10 +118,8 @@ function describe(error: unknown): string {
 	return typeof code === 'string' && !text.includes(code) ? `${code}: ${text}` : text;
 }
 
-function inspected(value: unknown): string {
-	return typeof value === 'string'
-		? value
-		: inspectRows(value, { depth: 2, breakLength: Infinity });
+function inspected(value: unknown, show: typeof inspectRows = inspect): string {
+	return typeof value === 'string' ? value : show(value, { depth: 2, breakLength: Infinity });
 }
 
 /** Returns the lines of an error's stack below its message; empty if there are none. */

@@ -39,8 +39,8 @@ const clocks: Readonly<Record<string, readonly [virtual: unknown, read: () => un
 	'Intl.DateTimeFormat format': ['1/2/2026', () => new Intl.DateTimeFormat().format()],
 	'Intl.DateTimeFormat called': ['1/2/2026', () => Intl.DateTimeFormat().format()],
 	'Intl.DateTimeFormat formatToParts': [
-		'1',
-		() => new Intl.DateTimeFormat('de', { month: 'numeric' }).formatToParts()[0]?.value,
+		'2026',
+		() => new Intl.DateTimeFormat('de', { year: 'numeric' }).formatToParts()[0]?.value,
 	],
 	'performance.now': [1_005, () => performance.now()],
 	'performance.now of node:perf_hooks': [1_005, () => named.now()],

@@ -82,7 +82,11 @@ test('the project runs without its development dependencies, and the health chec
 	const image = emptyDirectory('image');
 	try {
 		await must(`cp -r ${copied.join(' ')} ${image}`, directory);
-		await must(`npm ci --omit=dev --prefer-offline --no-audit --no-fund --loglevel=error`, image);
+		// `npm ci` caches other metadata than `npm install`. An older copy may lack a version that the lockfile has.
+		await must(
+			`npm ci --omit=dev --prefer-offline=false --no-audit --no-fund --loglevel=error`,
+			image,
+		);
 		const env = environmentOf(process.execPath);
 		const installed = readdirSync(join(image, 'node_modules/@flotilla')).join();
 		assert.match(installed, /server/);

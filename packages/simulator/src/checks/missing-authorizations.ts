@@ -9,6 +9,7 @@ import {
 	hasSucceeded,
 	outermostOf,
 	type RecordedStatement,
+	tableOf,
 	writesOf,
 } from '../recording/records.ts';
 import { isDenial, scalarsIn } from '../recording/values.ts';
@@ -66,10 +67,6 @@ export function missingAuthorizations({ runs, transactions }: Recording): Suspic
 		);
 		return strict === undefined ? [] : suspicionOf(call, write, String(owners[0]), strict);
 	});
-}
-
-function tableOf({ transaction, shape }: RecordedStatement): string {
-	return `${transaction.service} ${shape.target}`;
 }
 
 function callsOf(runs: readonly HandlerRun[]): readonly Call[] {

@@ -135,6 +135,11 @@ export function writesOf({ committedMs, statements }: RecordedTransaction): Reco
 	);
 }
 
+/** The table of a write, with its service: two services may use one name. */
+export function tableOf({ transaction, shape }: RecordedStatement): string {
+	return `${transaction.service} ${shape.target}`;
+}
+
 /** The writes to each table, in the order of their commits. */
 export function writesByTable(
 	transactions: readonly RecordedTransaction[],
@@ -143,12 +148,7 @@ export function writesByTable(
 	const writes = transactions
 		.flatMap(writesOf)
 		.sort((left, right) => committedMs(left) - committedMs(right) || left.order - right.order);
-	return [
-		...Map.groupBy(
-			writes,
-			({ transaction, shape }) => `${transaction.service} ${shape.target}`,
-		).values(),
-	];
+	return [...Map.groupBy(writes, tableOf).values()];
 }
 
 /** Whether a transaction has committed rows, events, jobs or signals. */

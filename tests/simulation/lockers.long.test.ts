@@ -2,6 +2,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, simulate } from '@flotilla/simulator';
+import {
+	bugs,
+	type Calls,
+	calling,
+	type Edit,
+	namesOf,
+	payByAnother,
+	racingTopUps,
+	ruleInFunction,
+	run,
+	twoLockers,
+} from './passes/runs.ts';
 
 const SEEDS_MAX = 8;
 
@@ -65,5 +77,49 @@ for (const [library, app] of Object.entries(apps)) {
 
 	test(`${library} on PostgreSQL: late writes are found, and correct upserts are not reported`, async () => {
 		await find(app, groups[1]);
+	});
+}
+
+/** Reaches all planted bugs of the app `passes` in one run, because a run on PostgreSQL is expensive. */
+const usePasses: Calls = async (world) => {
+	await payByAnother(world);
+	await calling(
+		['issue', 'ada', 'p-3'],
+		['giveBack', 'ada', 'p-3'],
+		['giveBack', 'ada', 'p-3'],
+	)(world);
+	await calling('enter', 'enter')(world);
+	await twoLockers(world);
+	await racingTopUps(world);
+};
+
+const bugsByWarning = {
+	'gates on passes@1/entered ignores that a statement changed no row': bugs.secondCount,
+	'passes@1/giveBack counts the same change twice': bugs.secondRefund,
+	'passes@1/pay lets a caller change the data of another': bugs.anyHolder,
+	'suspected missing compensation in passes@1/rentLocker': bugs.keptFee,
+	'suspected race in passes@1/expire': bugs.overlookedInSql,
+	'suspected race in passes@1/topUp': bugs.oldBalance,
+};
+
+function onPostgresWith(library: string): readonly Edit[] {
+	return [
+		[
+			"'./templates.ts';",
+			`'./${library}.ts'; import { onPostgres } from '../postgres/on-postgres.ts';`,
+		],
+		["app('passes', [gates, passes])", "onPostgres(app('passes', [gates, passes]))"],
+	];
+}
+
+for (const library of Object.keys(apps)) {
+	test(`${library} on PostgreSQL: bugs about owners, amounts and timers are found`, async () => {
+		const edits = [...onPostgresWith(library), ...Object.values(bugsByWarning)];
+		assert.deepEqual(namesOf(await run(usePasses, edits)).sort(), Object.keys(bugsByWarning));
+	});
+
+	test(`${library} on PostgreSQL: correct owners, amounts and timers are not reported`, async () => {
+		const edits = [...onPostgresWith(library), ...ruleInFunction];
+		assert.deepEqual(namesOf(await run(usePasses, edits)), []);
 	});
 }

@@ -1,12 +1,12 @@
 // A correct app whose rows have owners, prices and timers. Tests plant a bug by replacing a piece of this file.
-import { app, type Reader, service, type Writer } from 'flotilla';
-import { z } from 'zod';
+import { app, service, type Writer } from 'flotilla';
 import { Gates, Passes } from './contracts.ts';
+import { store } from './templates.ts';
 
 const gateTables = `
 	create table badges (id text primary key, state text not null);
 	create table entries (guest_id text not null, pass_id text not null, primary key (guest_id, pass_id));
-	create table guests (id text primary key, passes bigint not null);
+	create table guests (id text primary key, passes bigint not null, level text);
 	create table lockers (id text primary key, holder text);
 	insert into lockers values ('locker-1', null)`;
 
@@ -25,25 +25,21 @@ const gates = service(Gates, gateOptions, ({ tx }) => ({
 	on: {
 		passes: {
 			entered: async ({ passId, guestId }, { t }) => {
-				const { changes } =
-					await t.run`insert into entries values (${guestId}, ${passId}) on conflict do nothing`;
+				const changes = await store.addEntry(t, guestId, passId);
 				if (changes === 0) return;
-				await t.run`
-					insert into guests values (${guestId}, 1)
-					on conflict (id) do update set passes = guests.passes + 1`;
+				await store.countPass(t, guestId);
 			},
 			issued: ({ passId }, { t }) => t.run`insert into badges values (${passId}, 'blank')`,
-			paid: ({ passId }, { t }) =>
-				t.run`update badges set state = 'valid' where id = ${passId} and state = 'blank'`,
-			returned: ({ passId }, { t }) =>
-				t.run`update badges set state = 'invalid' where id = ${passId} and state = 'valid'`,
+			paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),
+			returned: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'valid', to: 'invalid' }),
 		},
 	},
 }));
 
+// A query library keeps the case of a name such as `netBalance`.
 const passTables = `
 	create table passes (id text primary key, holder text not null, state text not null, price bigint not null);
-	create table wallets (holder text primary key, balance bigint not null, busy_with text);
+	create table wallets (holder text primary key, "netBalance" bigint not null, busy_with text);
 	create table receipts (amount bigint not null);
 	insert into wallets values ('ada', 100, null)`;
 
@@ -53,17 +49,11 @@ const options = {
 };
 
 const SETTLED = 'paid';
-const Pass = z.object({ holder: z.string(), state: z.string(), price: z.int() });
-const Wallet = z.object({ balance: z.int() });
-const load = (t: Reader, id: string) => t.first(Pass)`select * from passes where id = ${id}`;
-
-async function setState(t: Writer, id: string, state: string): Promise<void> {
-	await t.run`update passes set state = ${state} where id = ${id}`;
-}
+const { load, setState } = store;
 
 async function credit(t: Writer, holder: string, amount: number): Promise<void> {
-	const { balance } = await t.one(Wallet)`select balance from wallets where holder = ${holder}`;
-	await t.run`update wallets set balance = ${balance + amount} where holder = ${holder}`;
+	const { balance } = await store.wallet(t, holder);
+	await store.setBalance(t, holder, balance + amount);
 }
 
 const passes = service(Passes, options, ({ tx, read, saga, call }) => ({
@@ -77,7 +67,7 @@ const passes = service(Passes, options, ({ tx, read, saga, call }) => ({
 		ping: () => {},
 		issue: ({ id }, { principal }) =>
 			tx(async (t) => {
-				await t.run`insert into passes values (${id}, ${principal.subject}, 'unpaid', 30)`;
+				await store.addPass(t, id, principal.subject);
 				t.emit.issued({ passId: id, guestId: principal.subject });
 				t.enqueue.self.expire({ id }, { delayMs: 2_000 });
 			}),
@@ -109,12 +99,8 @@ const passes = service(Passes, options, ({ tx, read, saga, call }) => ({
 		enter: ({ id }) => tx((t) => t.emit.entered({ passId: id, guestId: 'guest-1', gate: 'north' })),
 		rentLocker: ({ id }, { errors }) =>
 			saga(async (s) => {
-				const setBusy = async (t: Writer, by: string | null) => {
-					await t.run`update wallets set busy_with = ${by} where holder = ${'ada'}`;
-				};
-				const charge = async (t: Writer, fee: number) => {
-					await t.run`update wallets set balance = balance - ${fee} where holder = ${'ada'}`;
-				};
+				const setBusy = (t: Writer, by: string | null) => store.setBusy(t, 'ada', by);
+				const charge = (t: Writer, fee: number) => store.charge(t, 'ada', fee);
 				await s.tx('begin', (t) => setBusy(t, id), { compensate: (_, t) => setBusy(t, null) });
 				await s.tx('charge', (t) => charge(t, 5), { compensate: (_, t) => charge(t, -5) });
 				const locker = await s.step('occupy', () => call.gates.try.occupy({ id }));
@@ -123,16 +109,14 @@ const passes = service(Passes, options, ({ tx, read, saga, call }) => ({
 			}),
 		topUp: ({ id: { length: amount } }) =>
 			saga(async (s) => {
-				const look = (t: Reader) =>
-					t.one(Wallet)`select balance from wallets where holder = ${'ada'}`;
-				const before = await s.tx('look', look);
+				const before = await s.tx('look', (t) => store.wallet(t, 'ada'));
 				if (before.balance > 500) return;
 				await s.step('ask', () => call.gates.ping());
 				await s.tx('add', async (t) => {
-					const current = await look(t);
+					const current = await store.wallet(t, 'ada');
 					if (current.balance > 500) return;
-					await t.run`insert into receipts values (${amount})`;
-					await t.run`update wallets set balance = ${current.balance + amount} where holder = ${'ada'}`;
+					await store.addReceipt(t, amount);
+					await store.setBalance(t, 'ada', current.balance + amount);
 				});
 			}),
 		remindLater: ({ id }) =>

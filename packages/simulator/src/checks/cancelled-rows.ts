@@ -1,4 +1,4 @@
-import { assignedValue } from '../recording/assignments.ts';
+import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -58,7 +58,7 @@ function cancellationOf(
 			const state = String(assignedValue(write, column));
 			if (
 				isCancelled(state) &&
-				(row ? row.rows?.[0]?.[column] === state : concernSameRows(late, write))
+				(row ? returnedValue(row, column) === state : concernSameRows(late, write))
 			)
 				return { write, column, state };
 			replaced.add(column);

@@ -1,4 +1,4 @@
-import { assignedValue } from '../recording/assignments.ts';
+import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 import { isQuantity } from '../recording/values.ts';
@@ -21,9 +21,9 @@ export function countersOf({ shape }: RecordedStatement): readonly string[] {
 
 /** The amounts above 1 by which a write may have moved a counter, in SQL or by adding to a number that it has read. */
 export function movesOf(write: RecordedStatement): readonly number[] {
-	const [before = {}] = readBefore(write)?.rows ?? [];
+	const read = readBefore(write);
 	const computed = write.shape.assigned.flatMap((column) => {
-		const [old, now] = [before[column], assignedValue(write, column)];
+		const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];
 		return isQuantity(old) && isQuantity(now) && !COUNTS_CALLS.test(column) ? now - old : [];
 	});
 	const operands = countersOf(write).length > 0 ? write.statement.values.filter(isQuantity) : [];

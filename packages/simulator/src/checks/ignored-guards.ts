@@ -1,4 +1,6 @@
+import type { SqlValue } from 'flotilla/engine';
 import { assignedValue } from '../recording/assignments.ts';
+import { type Binding, bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -105,7 +107,7 @@ function isTotalOf(counter: RecordedStatement, insert: RecordedStatement): boole
 	if (counter.shape.target === insert.shape.target || counter.order < insert.order) return false;
 	// It may count the rows of another insert, as it counts messages and not their authors.
 	if (writesOf(insert.transaction).some((one) => one !== insert && addsRow(one))) return false;
-	const [own, counted] = [insert.statement.values, counter.statement.values];
+	const [own, counted] = [insert.statement.values, variablesOf(counter)];
 	const isOwnId = ([name, value]: readonly [string, unknown]): boolean =>
 		isKeyColumn(name) &&
 		own.some((one) => one === value || (typeof one === 'string' && one.endsWith(`${value}`))) &&
@@ -115,6 +117,16 @@ function isTotalOf(counter: RecordedStatement, insert: RecordedStatement): boole
 		counted.every((value) => value === 1 || own.includes(value)) &&
 		Object.entries(insert.transaction.run?.input ?? {}).some(isOwnId)
 	);
+}
+
+/** The parameters of a counter without the constants of its first row, which a query library passes as parameters too. */
+function variablesOf({ statement, shape, original }: RecordedStatement): readonly SqlValue[] {
+	const [, key = ''] = / on conflict ?\((.*?)\)/.exec(shape.text) ?? [];
+	const mayBeConstant = ({ role, column, value }: Binding): boolean =>
+		role === 'inserted' && !mentions(key, column.toLowerCase()) && (value === 0 || isState(value));
+	return bindingsOf(statement)
+		.filter((binding) => !(original.isRaw && mayBeConstant(binding)))
+		.map(({ value }) => value);
 }
 
 /** The update with which a timer frees something, after it has tried to expire its holder. */

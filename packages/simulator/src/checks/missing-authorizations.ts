@@ -12,7 +12,7 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isDenial, scalarsIn } from '../recording/values.ts';
+import { isDenial, isStateColumn, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The call of a signed-in client, with the statements of its handler and of its steps. */
@@ -28,9 +28,11 @@ interface Call {
 const AUDIT_COLUMN =
 	/^(?!claimed|taken|assigned|accepted|reserved|held|locked|booked|bought)\w+by$/i;
 
-const STATE_COLUMN = /status|state|stage|phase/;
 const SET_BY_ANYBODY = /flag|report|review|dispute/i;
 const SECRET_COLUMN = /token|secret|code|hash/;
+
+/** As in `mayEdit(principal, row)`, but not in the parameters `{ principal, errors }`. */
+const PRINCIPAL_AS_ARGUMENT = /\bprincipal\s*(?:,[^{}]*)?\)/;
 
 /**
  * Finds commands that let a user change the state of somebody else's row, although another operation with the same scope
@@ -90,7 +92,7 @@ function changeOf({ run, statements }: Call): RecordedStatement | undefined {
 	if (write === undefined || !hasSucceeded(run) || !namesRows(write)) return undefined;
 	const { verb, assigned } = write.shape;
 	const setsState = assigned
-		.filter((column) => STATE_COLUMN.test(column))
+		.filter(isStateColumn)
 		.map((column) => assignedValue(write, column))
 		.some((value) => typeof value === 'string' && !SET_BY_ANYBODY.test(value));
 	return verb === 'delete' || (verb === 'update' && setsState) ? write : undefined;
@@ -114,7 +116,7 @@ function mayHaveDecided(
 			return cells.some(([column, value]) => {
 				if (!subjects.has(value)) return false;
 				// Nothing shows which columns the caller of a query library uses.
-				if (used === undefined) return mayCompare;
+				if (used === undefined) return mayCompare || PRINCIPAL_AS_ARGUMENT.test(code);
 				return used.has(column) && (mayCompare || !passedOn.includes(value));
 			});
 		});

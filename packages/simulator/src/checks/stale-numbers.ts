@@ -1,6 +1,6 @@
 import type { SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
-import { assignedValue } from '../recording/assignments.ts';
+import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { numberOr } from '../recording/common-form.ts';
 import { outermostOf, type RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -42,7 +42,7 @@ export function addsToOldNumber(
 	]);
 	return write.shape.assigned.some((column) => {
 		const value = assignedValue(write, column);
-		const [before, now] = [old, current].map(({ rows }) => rows?.[0]?.[column]);
+		const [before, now] = [old, current].map((read) => returnedValue(read, column));
 		if (!isQuantity(value) || !isQuantity(before) || !isQuantity(now)) return false;
 		const follows = (base: number) => value === base || amounts.includes(Math.abs(value - base));
 		// From 0, adding an amount looks like storing it.

@@ -35,7 +35,7 @@ export function staleTimers({ transactions }: Recording): Suspicion[] {
 			return write.shape.assigned.flatMap((column) => {
 				const [late] = changesOf([write], column);
 				const missed = late && missedBy(late, changesOf(earlier, column), cause);
-				return missed && overlooks(run, column, missed.state) && !conditionHas(write, missed.state)
+				return missed && overlooks(write, column, missed.state)
 					? suspicionOf(cause, missed, late)
 					: [];
 			});
@@ -66,17 +66,24 @@ function missedBy(late: Change, changes: readonly Change[], cause: Action): Chan
 	return wasSentBack || TIMED_OUT.test(late.state) ? last : undefined;
 }
 
-/** Whether a handler compares a column only with literals, none of which is this state. A helper or a constant may have it. */
-function overlooks({ handler }: HandlerRun, column: string, state: string): boolean {
+/** Whether a job checks a column only for known states, none of which is this one. A helper or a constant may have it. */
+function overlooks(write: RecordedStatement, column: string, state: string): boolean {
+	if (conditionHas(write, state)) return false;
 	const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
-	const code = plain(String(handler));
+	const code = plain(String(write.transaction.run?.handler));
 	const comparisons = new RegExp(`${plain(column)}\\s*(?:[!=]==|!=|<>|not in \\()\\s*(\\S)`, 'g');
 	const operands = [...code.matchAll(comparisons)].map(([, first]) => first);
 	return (
-		operands.length > 0 &&
+		(operands.length > 0 || excludesStates(write, column)) &&
 		operands.every((first) => first === "'" || first === '"') &&
 		!code.includes(plain(state))
 	);
+}
+
+/** The code of a query library has no operator to search for, but its statement shows the states that it skips. */
+function excludesStates(write: RecordedStatement, column: string): boolean {
+	const exclusion = new RegExp(`\\b${column} ?(?:<>|!=|not in\\b)`);
+	return [readBefore(write), write].some((one) => exclusion.test(one?.shape.condition ?? ''));
 }
 
 function suspicionOf(cause: Action, missed: Change, { write, state }: Change): Suspicion {

@@ -33,6 +33,15 @@ export function assignedValue(
 	return /\d/.test(word) ? Number(word) : CONSTANTS[word.toLowerCase()];
 }
 
+/**
+ * Returns the value of a column in the first row of a result.
+ *
+ * @param column One of `shape.assigned`. It is in lower case, whereas a row keeps the case of a quoted name.
+ */
+export function returnedValue({ rows }: Pick<RecordedStatement, 'rows'>, column: string): unknown {
+	return Object.entries(rows?.[0] ?? {}).find(([name]) => name.toLowerCase() === column)?.[1];
+}
+
 /** Whether two statements are known to set a column to the same value. */
 export function assignSameValue(
 	left: RecordedStatement,

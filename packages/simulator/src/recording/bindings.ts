@@ -11,6 +11,8 @@ interface Use {
 	readonly role: 'inserted' | 'assigned' | 'selecting';
 	/** The column that it is inserted into, or that stands before its `=` or `in`. Empty if that is unknown. */
 	readonly column: string;
+	/** The column that stands before its `<>`, `!=` or `not in`. */
+	readonly excludedFrom?: string | undefined;
 }
 
 export interface Binding extends Use {
@@ -42,15 +44,18 @@ function usesOf(strings: readonly string[]): readonly Use[] {
 		const role = firstCondition >= 0 && index >= firstCondition ? 'selecting' : 'assigned';
 		if (column !== undefined) found.push({ role: 'inserted', column });
 		else if (last !== undefined && before.trim() === ',') found.push(last);
-		else found.push({ role, column: columnBetween(before, parts[index + 1] ?? '') });
+		else found.push({ role, ...columnsBetween(before, parts[index + 1] ?? '') });
 	}
 	return found;
 }
 
-/** Returns the column that equals a parameter. A parameter that is only an operand has none. */
-function columnBetween(before: string, after: string): string {
-	if (/^ ?[-+*/%|]/.test(after)) return '';
-	return /\b(?!not )(\w+)(?: ?= ?| in ?\( ?)(?:cast\()?$/i.exec(before)?.[1] ?? '';
+const EQUALS = /\b(?!not )(\w+)(?: ?= ?| in ?\( ?)(?:cast\()?$/i;
+const DIFFERS = /(\w+)(?: ?(?:<>|!=) ?| not in ?\( ?)(?:cast\()?$/i;
+
+/** Returns the column that equals a parameter, or differs from it. A parameter that is only an operand has none. */
+function columnsBetween(before: string, after: string): Omit<Use, 'role'> {
+	if (/^ ?[-+*/%|]/.test(after)) return { column: '' };
+	return { column: EQUALS.exec(before)?.[1] ?? '', excludedFrom: DIFFERS.exec(before)?.[1] };
 }
 
 /** Returns the column of each parameter after `values`, if an insert names its columns. */

@@ -38,6 +38,9 @@ const pairs = [
 	['update t set a = {x} where seat = {3}', 'insert into t (seat, n) values ({4}, {3})', false],
 	['update t set v = {3} where id = {7} and v = {2}', 'update t set v = {9} where id = {7}', true],
 	['update t set n = {1} where id = {7} and n >= {2}', 'delete from t where id = {7}', true],
+	['delete from t where id = {a} and state = {new}', 'update t set n = {1} where id = {a}', true],
+	['delete from t where id = {a} and "state" <> {x}', 'update t set n = {1} where id = {a}', true],
+	['delete from t where state = {new}', 'update t set n = {1} where id = {a}', false],
 	['delete from t where at < {2025-01-01}', 'insert into t (at) values ({2026-01-01})', false],
 ] as const;
 

@@ -1,6 +1,7 @@
 import { type Binding, bindingsOf } from './bindings.ts';
 import type { RecordedStatement } from './records.ts';
 import { mentions } from './sql-shape.ts';
+import { isState, isStateColumn } from './values.ts';
 
 const LENGTH_MAX = 200;
 
@@ -103,8 +104,7 @@ function columnKeysOf(recorded: RecordedStatement): readonly Binding[] {
 function keysOf({ statement, shape }: RecordedStatement): readonly Binding[] {
 	const bindings = bindingsOf(statement);
 	const [, conflict] = / on conflict ?\((.*?)\) do update/.exec(shape.text) ?? [];
-	if (conflict === undefined)
-		return shape.condition === '' ? bindings : bindings.filter(({ role }) => role === 'selecting');
+	if (conflict === undefined) return shape.condition === '' ? bindings : conditionKeysIn(bindings);
 	const keys = bindings.filter(
 		({ role, column }) => role === 'inserted' && mentions(conflict, column.toLowerCase()),
 	);
@@ -113,6 +113,15 @@ function keysOf({ statement, shape }: RecordedStatement): readonly Binding[] {
 	return bindings
 		.filter((one) => identifiersOfBinding(one).length > 0)
 		.slice(0, conflict.split(',').length);
+}
+
+/** A query library passes even a constant state as a parameter. Beside a key, that says nothing about which row is meant. */
+function conditionKeysIn(bindings: readonly Binding[]): readonly Binding[] {
+	const selecting = bindings.filter(({ role }) => role === 'selecting');
+	const keys = selecting.filter(
+		({ column, excludedFrom, value }) => !(isStateColumn(excludedFrom ?? column) && isState(value)),
+	);
+	return keys.some((key) => identifiersOfBinding(key).length > 0) ? keys : selecting;
 }
 
 function identifiersOfBinding({ value, column }: Binding): readonly string[] {

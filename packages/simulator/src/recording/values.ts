@@ -16,6 +16,11 @@ export function isState(value: unknown): boolean {
 	);
 }
 
+/** Whether the name of a column suggests that it has the state of its row. */
+export function isStateColumn(name: string): boolean {
+	return /status|state|stage|phase/i.test(name);
+}
+
 const CANCELLED =
 	/^(?:cancell?ed|void(?:ed)?|deleted|removed|revoked|withdrawn|terminated|aborted|refunded|rejected|closed|archived|purged|expired|erased|anonymi[sz]ed|redacted)$/i;
 

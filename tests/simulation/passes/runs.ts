@@ -1,0 +1,86 @@
+// Runs the app with pieces of its source replaced.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { Passes } from './contracts.ts';
+
+export type Edit = readonly [original: string, replacement: string];
+export type Calls = (world: World) => Promise<unknown>;
+type Operation = Exclude<keyof typeof Passes.definition.commands, 'ping' | 'remind'> | 'get';
+
+const app = import.meta.resolve('./app.ts');
+const files = [app, import.meta.resolve('./contracts.ts'), import.meta.resolve('./templates.ts')];
+const exclude = ['get', 'issue', 'pay', 'takeOver'].map((name) => `passes.${name}`);
+
+function sourcesAfter(edits: readonly Edit[]): ReadonlyMap<string, string> {
+	const sources = new Map(files.map((url) => [url, readFileSync(new URL(url), 'utf8')]));
+	for (const [original, replacement] of edits) {
+		const count = [...sources.values()].join().split(original).length - 1;
+		assert.equal(count, 1, `The app has '${original}' once.`);
+		for (const [url, source] of sources) sources.set(url, source.replace(original, replacement));
+	}
+	return sources;
+}
+
+export function run(
+	calls: Calls,
+	edits: readonly Edit[] = [],
+	more: Partial<SimulateOptions> = {},
+): Promise<Report> {
+	const replacements = sourcesAfter(edits);
+	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
+	return simulate(app, { ...options, replacements, ...more }, async (world) => {
+		await calls(world);
+		// Only a workload switches the checks on.
+		await world.runWorkload({ calls: 1, exclude });
+	});
+}
+
+export function namesOf({ failures, warnings }: Report): string[] {
+	return [...failures, ...warnings].map(({ name }) => name);
+}
+
+/** Calls operations one after another, by default as `ada` about `p-1`. */
+export function calling(
+	...calls: readonly (Operation | readonly [Operation, string, string?])[]
+): Calls {
+	return async (world) => {
+		for (const call of calls) {
+			const [name, subject = 'ada', id = 'p-1'] = typeof call === 'string' ? [call] : call;
+			const principal = { subject, issuer: 'test', scopes: ['guest', 'clerk'] };
+			await world.client(Passes, { principal }).try[name]({ id });
+		}
+	};
+}
+
+export const payByAnother: Calls = async (world) => {
+	// Only a workload watches which columns a handler uses.
+	await world.runWorkload({ calls: 1, exclude });
+	await calling('issue', ['get', 'grace'], ['pay', 'grace'])(world);
+};
+
+export const twoLockers: Calls = calling('rentLocker', ['rentLocker', 'ada', 'p-2']);
+
+export const racingTopUps: Calls = (world) =>
+	Promise.all(['abc', 'abcdefgh'].map((id) => calling(['topUp', 'ada', id])(world)));
+
+export const bugs = {
+	anyHolder: ['own?.holder !== principal.subject', 'own === undefined'],
+	overlookedState: ["due?.state !== 'unpaid'", "due?.state === 'returned'"],
+	overlookedInSql: [
+		"if (due?.state !== 'unpaid') return;\n\t\t\t\tawait setState(t, id, 'expired');",
+		"await store.expireUnless(t, id, 'returned');",
+	],
+	secondRefund: [" || pass.state === 'returned'", ''],
+	secondCount: ['if (changes === 0) return;', ''],
+	oldBalance: ['current.balance + amount', 'before.balance + amount'],
+	keptFee: [', { compensate: (_, t) => charge(t, -5) }', ''],
+	ignoredError: ['if (!locker.ok) throw errors.noLocker({});', ''],
+} as const satisfies Record<string, Edit>;
+
+/** A correct rule that admits other users, and that the text of the handler does not show. */
+export const ruleInFunction: readonly Edit[] = [
+	['own?.holder !== principal.subject', '!mayPay(own, principal)'],
+	['const SETTLED', 'const mayPay = (pass, user) => pass.holder !== user.subject; const SETTLED'],
+	['guestId: own.holder', "guestId: 'guest-1'"],
+];

@@ -1,0 +1,279 @@
+// Each case resembles a bug of passes.test.ts except in the one thing for which its check stays silent.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Passes } from './passes/contracts.ts';
+import {
+	bugs,
+	type Calls,
+	calling,
+	type Edit,
+	namesOf,
+	payByAnother,
+	racingTopUps,
+	ruleInFunction,
+	run,
+	twoLockers,
+} from './passes/runs.ts';
+
+type Idioms = Readonly<Record<string, readonly Edit[]>>;
+
+function acceptIdioms(calls: Calls, common: readonly Edit[], idioms: Idioms): void {
+	for (const [idiom, edits] of Object.entries(idioms)) {
+		test(`${idiom} is no problem`, async () =>
+			assert.deepEqual(namesOf(await run(calls, [...common, ...edits])), []));
+	}
+}
+
+const before = (original: string, code: string): Edit => [original, `${code} ${original}`];
+const after = (original: string, code: string): Edit => [original, `${original} ${code}`];
+
+/** The code that runs a statement, in which `:name` is a parameter. */
+const sql = (text: string): string =>
+	`await t.run\`${text.replaceAll(/:([\w.]+)/g, (_, name) => `\${${name}}`)}\`;`;
+
+const migrating = (text: string): Edit => after("values ('ada', 100, null)", `; ${text}`);
+
+const importOfZod = before('const gateTables', "import { z } from 'zod';");
+
+// Owners
+
+const payment = 'await setState(t, id, SETTLED);';
+const holderRule = 'own?.holder !== principal.subject';
+
+acceptIdioms(calling('issue', ['get', 'grace'], ['takeOver', 'grace']), [], {
+	'a caller who takes over a row': [
+		['takeOver: ofGuest', 'takeOver: { ...ofGuest, errors: { forbidden: Empty } }'],
+	],
+});
+
+acceptIdioms(calling('issue', ['pay', 'grace']), [bugs.anyHolder], {
+	'a scope whose callers are all equal': [],
+});
+
+acceptIdioms(calling('issue', ['get', 'grace'], 'pay'), [bugs.anyHolder], {
+	'a change by the owner without a query': [['own = await load(t, id)', "own = { holder: '' }"]],
+});
+
+acceptIdioms(payByAnother, [], {
+	'another rule about the holder': [[holderRule, '!own || own.holder === principal.subject']],
+	'a rule about scopes': [[holderRule, "!own || !principal.scopes.includes('guest')"]],
+	'a rule about claims': [[holderRule, '!own || principal.claims?.isBanned']],
+	'a rule in a function': ruleInFunction,
+});
+
+acceptIdioms(payByAnother, [bugs.anyHolder], {
+	'a rule in another service': [
+		[
+			'pay: ({ id }, { principal, errors }) =>',
+			'pay: async ({ id }, { errors }) => (await call.gates.ping()) ??',
+		],
+	],
+	'access by a token': [
+		migrating('create table invitations (token text)'),
+		before(payment, sql('select * from invitations where token = :id')),
+	],
+	'access by a list of members': [
+		migrating("create table members (name text); insert into members values ('grace')"),
+		importOfZod,
+		before(payment, 'await t.all(z.object({}))`select * from members`;'),
+	],
+	'a state that anybody may set': [["SETTLED = 'paid'", "SETTLED = 'flagged'"]],
+	'a change of something other than a state': [
+		migrating('alter table passes add column remark text'),
+		['into passes values', 'into passes (id, holder, state, price) values'],
+		[payment, sql("update passes set remark = 'nice' where id = :id")],
+	],
+	'an event that names the caller': [['guestId: own.holder', 'guestId: principal.subject']],
+	'a note of the caller in a command that denies nobody': [
+		migrating('create table notes (paid_by text)'),
+		after(payment, sql('insert into notes (paid_by) values (:principal.subject)')),
+		['guestId: own.holder', "guestId: 'guest-1'"],
+	],
+	'a command with a separate scope': [['pay: ofGuest', "pay: { ...ofGuest, auth: 'clerk' }"]],
+	'a row from another scope, where only another table is private': [
+		['issue: ofGuest', "issue: { ...ofGuest, auth: 'clerk' }"],
+		importOfZod,
+		['read((t) => load(t, id))', 'read((t) => t.first(z.object({}))`select holder from wallets`)'],
+	],
+});
+
+// Timers
+
+const expiry = "await setState(t, id, 'expired');";
+const timer = 't.enqueue.self.expire({ id }, { delayMs: 2_000 });';
+const dueRule = "due?.state !== 'unpaid'";
+const payingAs = (state: string): Edit => ["SETTLED = 'paid'", `SETTLED = '${state}'`];
+
+acceptIdioms(calling('issue', 'pay'), [], {
+	'a timer that names the new state': [after(dueRule, "&& due?.state !== 'paid'")],
+	'a timer that names the new state by a constant': [after(dueRule, '&& due?.state !== SETTLED')],
+	'a timer that leaves the check to a function': [
+		[dueRule, '!isDue(due)'],
+		before('const SETTLED', "const isDue = (pass) => pass.state !== 'returned';"),
+	],
+});
+
+acceptIdioms(calling('issue', 'pay'), [bugs.overlookedState], {
+	'a timer whose condition admits the new state': [
+		[expiry, sql("update passes set state = 'expired' where id = :id and state = :SETTLED")],
+	],
+	'a timer that finds the state that it was set for': [before(timer, payment)],
+	'a timer that sets the same state': [payingAs('lapsed'), [expiry, payment]],
+	'the expiry of a cancelled row': [payingAs('cancelled')],
+	'the expiry of an active row': [payingAs('active')],
+	'a timer that advances a row': [[expiry, "await setState(t, id, 'shipped');"]],
+	'a slow job without a delay': [
+		[timer, 't.enqueue.self.expire({ id });'],
+		[
+			'expire: ({ id }) =>',
+			'expire: async ({ id }) => (await new Promise((done) => setTimeout(done, 500))) ??',
+		],
+	],
+});
+
+acceptIdioms(calling('issue'), [[dueRule, "due?.state === 'expired'"]], {
+	'a timer after a change by its own trace': [before(timer, 't.enqueue.self.giveBack({ id });')],
+});
+
+// Amounts that move twice
+
+const refund = 'await credit(t, pass.holder, pass.price);';
+
+acceptIdioms(calling('issue', 'giveBack', 'giveBack'), [bugs.secondRefund], {
+	'an instalment in an ongoing state': [["id, 'returned')", "id, 'repaying')"]],
+	'an amount that equals an id of the row': [
+		['select * from passes', 'select *, 7 as plan_id from passes'],
+		[refund, 'await credit(t, pass.holder, 7);'],
+	],
+	'a move by 1 for a row that has a 1': [["'unpaid', 30", "'unpaid', 1"]],
+	'a pair of moves that cancel each other out': [
+		after(refund, 'await store.charge(t, pass.holder, pass.price);'),
+	],
+	'an amount that moves only the second time': [before(refund, "if (pass.state === 'returned')")],
+});
+
+const refundTwice: Calls = async (world) => {
+	const input = { id: 'p-1', amount: 30 };
+	await calling('issue')(world);
+	await world.client(Passes).giveBack(input);
+	await world.client(Passes).giveBack(input);
+};
+
+acceptIdioms(refundTwice, [bugs.secondRefund], {
+	'an amount from the input': [
+		['giveBack: byId', 'giveBack: { input: ById.extend({ amount: z.int() }) }'],
+		['giveBack: ({ id })', 'giveBack: ({ id, amount })'],
+		[refund, 'await credit(t, pass.holder, amount);'],
+	],
+});
+
+// Counters beside an insert that may do nothing
+
+const count = 'await store.countPass(t, guestId);';
+
+acceptIdioms(calling('enter', 'enter'), [bugs.secondCount], {
+	'a counter beside a conditional upsert': [
+		[
+			'on conflict do nothing',
+			'on conflict (guest_id, pass_id) do update set pass_id = null where false',
+		],
+	],
+	'a counter in the table of the insert': [
+		['pass_id text not null,', 'pass_id text not null, uses bigint default 0,'],
+		['into entries values', 'into entries (guest_id, pass_id) values'],
+		[count, sql('update entries set uses = uses + 1 where guest_id = :guestId')],
+	],
+	'a counter before the insert': [[count, ''], before('const changes =', count)],
+	'a counter of the rows of another insert': [
+		after(count, sql("insert into badges values (random(), 'blank')")),
+	],
+	'a counter that shares no value with the insert': [[`\${guestId}, 1,`, "'all', 1,"]],
+	'a counter of another amount': [['guests.passes + 1', `guests.passes + \${5}`]],
+	'a counter with all ids of the insert': [
+		[
+			count,
+			sql(
+				'insert into guests values (:guestId, 1, :passId) on conflict (id) do update set passes = passes + 1',
+			),
+		],
+	],
+});
+
+// Numbers that a saga reads twice
+
+const topUp = "await store.setBalance(t, 'ada', current.balance + amount);";
+
+acceptIdioms(racingTopUps, [], {
+	'a step that stores an unrelated number': [['current.balance + amount', '50 * amount']],
+	'a step that restores the earlier number': [
+		['current.balance + amount', 'current.balance === 100 ? 100 + amount : before.balance'],
+	],
+	'a sum that fits both the earlier and the current number': [
+		before(topUp, 'await store.addReceipt(t, current.balance + amount - before.balance);'),
+	],
+	'a step that stores an amount where 0 was': [
+		migrating('alter table wallets add column bid bigint default 0'),
+		['select "netBalance" from', 'select bid, bid as "netBalance" from'],
+		[topUp, sql("update wallets set bid = :amount where holder = 'ada'")],
+	],
+	'a write in the step after the second read': [
+		before(
+			"await s.step('ask'",
+			`if (amount > 3) {
+				await s.sleep('pause', 500);
+				await s.tx('look again', (t) => store.wallet(t, 'ada'));
+				return s.tx('note', (t) => store.addReceipt(t, amount));
+			}`,
+		),
+	],
+});
+
+// Errors and compensations in a saga
+
+const undoBusy = ', { compensate: (_, t) => setBusy(t, null) }';
+
+acceptIdioms(twoLockers, [bugs.ignoredError], {
+	'an ignored rate limit': [
+		['inUse: Empty', 'rateLimited: Empty'],
+		['errors.inUse', 'errors.rateLimited'],
+	],
+	'an ignored obstacle in the last step': [
+		["await s.tx('end', (t) => setBusy(t, null));", "await s.sleep('rest', 100);"],
+	],
+	'an ignored obstacle in a saga without compensations': [bugs.keptFee, [undoBusy, '']],
+});
+
+/** The saga lets the gates prepare something, and only the compensation of an earlier step calls them again. */
+function preparing(prepare: string, undo: string): readonly Edit[] {
+	return [
+		before('occupy: {', 'prepare: byId, undo: byId,'),
+		before('occupy: (', `prepare: ({ id }) => tx(async (t) => { ${prepare} }),`),
+		before('occupy: (', `undo: ({ id }) => tx(async (t) => { ${undo} }),`),
+		before(
+			'const locker =',
+			`await s.step('open', () => call.gates.ping(), { compensateWith: ({ gates }) => gates.undo({ id }) });
+			await s.step('prepare', () => call.gates.prepare({ id }));`,
+		),
+	];
+}
+
+const voidBadge = sql("insert into badges values (:id, 'void')");
+
+acceptIdioms(twoLockers, [], {
+	'a fee that the compensation of another step returns': [
+		bugs.keptFee,
+		[undoBusy, ', { compensate: (_, t) => charge(t, -5) }'],
+	],
+	'a step that also writes what another compensation resets': [
+		bugs.keptFee,
+		['(t) => charge(t, 5)', '(t) => charge(t, 5).then(() => setBusy(t, id))'],
+	],
+	'an added row that a compensation voids elsewhere': preparing(
+		sql("insert into entries values ('ada', :id)"),
+		voidBadge,
+	),
+	'a changed row that a compensation looks at': preparing(
+		sql("insert into guests values (:id, 1, 'new') on conflict (id) do update set level = 'new'"),
+		`${sql('select * from guests')} ${voidBadge}`,
+	),
+});

@@ -12,8 +12,12 @@ import { AttemptLog } from './attempt-log.ts';
 import { attemptsMigration } from './attempt-store.ts';
 import { Quarantine } from './quarantine.ts';
 
-/** A database on which processes start one after another. A process that is not closed has crashed. */
-async function open(opened: AsyncDisposableStack) {
+/**
+ * A database on which processes start one after another. A process that is not closed has crashed.
+ *
+ * @param shared Whether the database has the clock that counts, as a server does.
+ */
+async function open(opened: AsyncDisposableStack, { shared = false } = {}) {
 	const host = nodeHost();
 	const { path: directory } = opened.use(await mkdtempDisposable(join(tmpdir(), 'attempts-')));
 	const real = await host.databases.open('worker', { directory });
@@ -32,7 +36,7 @@ async function open(opened: AsyncDisposableStack) {
 	const start = () => {
 		const clock = new ManualClock();
 		const log = new AttemptLog({
-			database: { transaction },
+			database: { transaction, shared, dialect: real.dialect },
 			host: { clock, random: host.random },
 			quarantine: new Quarantine(clock),
 			maxCrashes: 3,
@@ -133,6 +137,43 @@ test('the record of a running process is waited for only a minute, and never cou
 	await assert.rejects(attempt(), { details: { notStarted: true } });
 	clock.advance(1_000);
 	assert.equal(await attempt(), 'ran');
+});
+
+test('a process whose clock is far ahead still waits for the attempt of another', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened, { shared: true });
+	await hang(start().log, 'event');
+	const { log, clock } = start();
+	clock.advance(3_600_000);
+	await assert.rejects(
+		log.run('event', async () => {}, { isRunning: () => true }),
+		{ details: { notStarted: true } },
+	);
+});
+
+test('a late end keeps the crashes that others have counted since', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const slow = start().log;
+	await hang(slow, 'job');
+	const next = start().log;
+	await assert.rejects(hang(next, 'job'), crashed(1));
+	await hang(next, 'job');
+	const last = start().log;
+	await assert.rejects(hang(last, 'job'), crashed(2));
+	await slow.close();
+	await hang(last, 'job');
+	await assert.rejects(hang(start().log, 'job'), crashed(3, true));
+});
+
+test('an end that is not written yet does not reset the crashes that others have counted', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const [slow, next] = [start().log, start().log];
+	await slow.run('event', async () => {});
+	await assert.rejects(hang(next, 'event'), crashed(1));
+	await hang(slow, 'event');
+	await assert.rejects(hang(next, 'event'), crashed(2));
 });
 
 for (const earlierCrashes of [0, 1]) {

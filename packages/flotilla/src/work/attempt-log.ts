@@ -1,4 +1,5 @@
 import { uuidV7 } from '../context/identifiers.ts';
+import { sharedNow } from '../database/shared-clock.ts';
 import { errorTable } from '../errors/error-table.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -17,7 +18,7 @@ import type { Quarantine } from './quarantine.ts';
 import { crashDelayMs, notStarted } from './retry-policy.ts';
 
 export interface AttemptLogParts {
-	readonly database: Pick<Database, 'transaction'>;
+	readonly database: Pick<Database, 'transaction' | 'shared' | 'dialect' | 'nowMs'>;
 	readonly host: Pick<Host, 'clock' | 'random' | 'onState'>;
 	readonly quarantine: Quarantine;
 	/** The number of crashes after which work has failed. */
@@ -227,32 +228,32 @@ export class AttemptLog {
 		requests: readonly Request[],
 		ends: ReadonlyMap<string, AttemptRow>,
 	): Promise<Decisions> {
-		const stored = await readAttempts(
-			session,
-			requests.map(({ work }) => work),
-		);
+		const now = sharedNow(this.#parts.database, this.#parts.host.clock);
+		const works = requests.map(({ work }) => work);
+		const stored = await readAttempts(session, works, now);
 		const rows = new Map<string, AttemptRow>();
 		const admissions = requests.map((request) => {
 			const { work } = request;
-			const found = stored.get(work);
-			// A row of this process has an unwritten end, or comes from a commit whose response was lost.
-			const isOfOther = found !== undefined && found.worker !== '' && found.worker !== this.worker;
+			const decided = rows.get(work);
 			const { row, admission } =
-				isOfOther && !rows.has(work)
-					? this.#takeOver(found, request)
-					: this.#start(rows.get(work) ?? ends.get(work) ?? found ?? noAttempt, request);
+				decided === undefined
+					? this.#decide(request, stored.get(work), ends.get(work))
+					: this.#start(decided, request);
 			if (row !== undefined) rows.set(work, row);
 			return admission;
 		});
-		const nowMs = this.#parts.host.clock.wallMs();
-		writeAttempts(
-			session,
-			new Map([...ends].filter(([work]) => !rows.has(work))),
-			nowMs,
-			this.worker,
-		);
-		writeAttempts(session, rows, nowMs);
+		const remainingEnds = new Map([...ends].filter(([work]) => !rows.has(work)));
+		writeAttempts(session, remainingEnds, now, this.worker);
+		writeAttempts(session, rows, now);
 		return { admissions, rows };
+	}
+
+	/** @param end The unwritten end of this process's last attempt. It is outdated once another process has changed the row. */
+	#decide(request: Request, stored: StoredAttempt | undefined, end?: AttemptRow): Decision {
+		// A row of this process without an end comes from a commit whose response was lost.
+		if (stored === undefined || stored.worker === this.worker)
+			return this.#start(end ?? stored ?? noAttempt, request);
+		return stored.worker === '' ? this.#start(stored, request) : this.#takeOver(stored, request);
 	}
 
 	/** Ends the attempts that may be recorded but never start. Another instance would wait for them, or count a crash. */
@@ -264,14 +265,12 @@ export class AttemptLog {
 
 	/** Decides about work whose last attempt another process has started, and not ended. */
 	#takeOver(stored: StoredAttempt, request: Request): Decision {
-		const { worker, crashes, changedAtMs } = stored;
+		const { worker, crashes, ageMs } = stored;
 		if (!request.isRunning?.(worker)) {
 			const admission = { verdict: 'crashed', crashes: crashes + 1 } as const;
 			return { row: this.#rowAfter(crashes + 1), admission };
 		}
-		// The clock of the other process may be far ahead.
-		const ageMs = Math.abs(this.#parts.host.clock.wallMs() - changedAtMs);
-		if (ageMs < elsewhereMaxMs) return { admission: { verdict: 'elsewhere', crashes } };
+		if (Math.abs(ageMs) < elsewhereMaxMs) return { admission: { verdict: 'elsewhere', crashes } };
 		return this.#start(stored, request);
 	}
 

@@ -1,7 +1,7 @@
 import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
 import { setBased } from '../database/set-based.ts';
-import { list, sql } from '../database/sql.ts';
+import { list, type Sql, sql } from '../database/sql.ts';
 import type { SqlSession } from '../host/database.ts';
 
 /** The work of a service that is being retried right now, or that was in flight during a crash. */
@@ -26,8 +26,8 @@ export interface AttemptRow {
 }
 
 export interface StoredAttempt extends AttemptRow {
-	/** By the wall clock of its writer. */
-	readonly changedAtMs: number;
+	/** The time since its last change. Negative if the clock has jumped back. */
+	readonly ageMs: number;
 }
 
 /** Work without a row. */
@@ -36,19 +36,22 @@ export const noAttempt: AttemptRow = { worker: '', crashes: 0 };
 /** Rows per statement. */
 const batchSize = 200;
 
+/** @param now See `sharedNow`. */
 export async function readAttempts(
 	session: SqlSession,
 	works: readonly string[],
+	now: Sql,
 ): Promise<Map<string, StoredAttempt>> {
 	const found = new Map<string, StoredAttempt>();
 	for (const batch of inBatches(works)) {
 		const { rows } = await session.query(sql`
-			select work, worker, crashes, changed_at_ms from flotilla_attempts where work in (${list(batch)})`);
+			select work, worker, crashes, ${now} - changed_at_ms as age_ms
+			from flotilla_attempts where work in (${list(batch)})`);
 		for (const row of rows) {
 			found.set(String(row.work), {
 				worker: String(row.worker),
 				crashes: Number(row.crashes),
-				changedAtMs: Number(row.changed_at_ms),
+				ageMs: Number(row.age_ms),
 			});
 		}
 	}
@@ -58,16 +61,16 @@ export async function readAttempts(
 /**
  * Writes rows, and deletes those that equal `noAttempt`.
  *
- * @param onlyOf A worker. The rows of attempts that others have started then stay as they are.
+ * @param now See `sharedNow`.
+ * @param onlyOf A worker. Rows that no longer record its attempt then stay as they are.
  */
 export function writeAttempts(
 	session: SqlSession,
 	rows: ReadonlyMap<string, AttemptRow>,
-	nowMs: number,
+	now: Sql,
 	onlyOf?: string,
 ): void {
-	const mayChange =
-		onlyOf === undefined ? sql`true` : sql`flotilla_attempts.worker in ('', ${onlyOf})`;
+	const mayChange = onlyOf === undefined ? sql`true` : sql`flotilla_attempts.worker = ${onlyOf}`;
 	const { ended = [], kept = [] } = Object.groupBy(rows, ([, { worker, crashes }]) =>
 		worker === '' && crashes === 0 ? 'ended' : 'kept',
 	);
@@ -77,7 +80,7 @@ export function writeAttempts(
 	}
 	for (const batch of inBatches(kept)) {
 		const values = batch.map(
-			([work, row]) => sql`(${work}, ${row.worker}, ${row.crashes}, ${nowMs})`,
+			([work, row]) => sql`(${work}, ${row.worker}, ${row.crashes}, ${now})`,
 		);
 		issue(
 			session,

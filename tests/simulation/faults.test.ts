@@ -129,8 +129,8 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 		assert.ok(reported.includes(`${machine} hears of other instances`));
 		assert.ok(reported.includes(`${machine} connects to a-former-instance:1`));
 	},
-	'clock.offset': ({ record }) => assert.match(record.text, /is -?\d+ ms ahead$/),
-	'clock.drift': ({ record }) => assert.match(record.text, /goes -?\d\.\d\d % too fast$/),
+	'clock.offset': ({ record }) => assert.match(record.text, /is \d+ ms (?:ahead|behind)$/),
+	'clock.drift': ({ record }) => assert.match(record.text, /goes \d\.\d\d % too (?:fast|slow)$/),
 	'clock.jump': ({ record }) => assert.match(record.text, /jumps by -?\d+ ms/),
 	'database.connection-lost': strikes,
 	'database.commit-unknown': strikes,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+	briefWorkload,
 	bugs,
 	type Calls,
 	calling,
@@ -68,11 +69,12 @@ for (const { warning, bug, calls, line } of cases) {
 	});
 }
 
+const keyedByGuest: Edit = [
+	"receiptId: z.string() }), key: 'passId'",
+	"receiptId: z.string() }), key: 'guestId'",
+];
+
 test('an event that overtakes the one whose state it needs is found', async () => {
-	const keyedByGuest: Edit = [
-		"receiptId: z.string() }), key: 'passId'",
-		"receiptId: z.string() }), key: 'guestId'",
-	];
 	const calls: Calls = async (world) => {
 		for (const id of ['p-1', 'p-2', 'p-3', 'p-4', 'p-5', 'p-6']) {
 			await calling(['issue', 'ada', id])(world);
@@ -86,6 +88,37 @@ test('an event that overtakes the one whose state it needs is found', async () =
 		if (warning === undefined) continue;
 		assert.match(warning.message, /returned arrived before an earlier passes@1\/paid/);
 		assert.deepEqual(namesOf(await run(calls, [], options)), []);
+		return;
+	}
+	assert.fail('No seed has found it.');
+});
+
+test('a workload lets a subscription lag, until a later event has moved its row on', async () => {
+	const skipsPaid: readonly Edit[] = [
+		[
+			"paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),",
+			`paid: async ({ passId, guestId }, { t }) => {
+				const badge = await t.first(Passes.definition.commands.pay.input)\`
+					select id from badges where id = \${passId} and state = 'blank'\`;
+				if (badge !== undefined) await store.countPass(t, guestId);
+			},`,
+		],
+		["{ from: 'valid', to: 'invalid' }", "{ from: 'blank', to: 'invalid' }"],
+	];
+	const inOrder: Calls = async (world) => {
+		for (const id of ['p-1', 'p-2', 'p-3']) {
+			await calling(['issue', 'ada', id], ['pay', 'ada', id])(world);
+			// Longer than a random delay.
+			await world.sleep(3_000);
+			await calling(['giveBack', 'ada', id])(world);
+		}
+	};
+	const calls: Calls = (world) => Promise.all([briefWorkload(world), inOrder(world)]);
+	for (let seed = 1; seed <= 12; seed++) {
+		const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
+		const [warning] = (await run(calls, [...skipsPaid, keyedByGuest], options)).warnings;
+		if (!warning?.message.includes('in a later state, and did nothing')) continue;
+		assert.deepEqual(namesOf(await run(calls, skipsPaid, options)), []);
 		return;
 	}
 	assert.fail('No seed has found it.');

@@ -22,6 +22,8 @@ function sourcesAfter(edits: readonly Edit[]): ReadonlyMap<string, string> {
 	return sources;
 }
 
+export const briefWorkload: Calls = (world) => world.runWorkload({ calls: 1, exclude });
+
 export function run(
 	calls: Calls,
 	edits: readonly Edit[] = [],
@@ -32,7 +34,7 @@ export function run(
 	return simulate(app, { ...options, replacements, ...more }, async (world) => {
 		await calls(world);
 		// Only a workload switches the checks on.
-		await world.runWorkload({ calls: 1, exclude });
+		await briefWorkload(world);
 	});
 }
 
@@ -55,7 +57,7 @@ export function calling(
 
 export const payByAnother: Calls = async (world) => {
 	// Only a workload watches which columns a handler uses.
-	await world.runWorkload({ calls: 1, exclude });
+	await briefWorkload(world);
 	await calling('issue', ['get', 'grace'], ['pay', 'grace'])(world);
 };
 

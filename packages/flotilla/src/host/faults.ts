@@ -64,4 +64,11 @@ export type FaultPoint = Extract<FaultName, `point.${string}`>;
 export interface FaultPoints {
 	/** Whether the fault happens here and now. */
 	strikes(point: FaultPoint): boolean;
+	/**
+	 * How long `point.delivery-late` delays a delivery, in milliseconds; 0 if it does not strike.
+	 *
+	 * @param subscriber The name of a service.
+	 * @param event The address of the event.
+	 */
+	deliveryDelayMs(subscriber: string, event: string): number;
 }

@@ -40,6 +40,7 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 					.filter((late) => precedes(late.cause, early.cause))
 					.flatMap((late) => [
 						...dropped(early, late),
+						...preempted(early, late),
 						...overwritten(early, late),
 						...revived(early, late),
 					]),
@@ -75,6 +76,33 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 		const outcome = `It found no matching row in '${write.shape.target}', and its change is lost.`;
 		return [suspicionOf([early, miss], [late, write], outcome)];
 	});
+}
+
+/** The late one has found no row, because the early one has already moved it on from the state that both look for. */
+function preempted(early: Delivery, late: Delivery): Suspicion[] {
+	// Only the events of one service can be given an order.
+	if (early.cause.run.service !== late.cause.run.service) return [];
+	if (early.run.address === late.run.address) return [];
+	const missed = late.transaction.statements.filter(
+		(one) => one.shape.verb === 'select' && foundNothing(one, late),
+	);
+	return missed.flatMap((miss) => {
+		const write = writesOf(early.transaction).find((one) => takesAway(one, miss));
+		if (write === undefined) return [];
+		const outcome = `The older one has found its rows of '${write.shape.target}' in a later state, and did nothing.`;
+		return [suspicionOf([early, write], [late, miss], outcome)];
+	});
+}
+
+/** Whether an update has the same condition as a query, and changes a column of it. */
+function takesAway(write: RecordedStatement, query: RecordedStatement): boolean {
+	const { verb, assigned, condition } = write.shape;
+	return (
+		verb === 'update' &&
+		query.shape.condition.startsWith(condition) &&
+		assigned.some((column) => mentions(condition, column)) &&
+		concernSameRows(write, query)
+	);
 }
 
 /** It has found no row, or not the state, that the command or the saga behind it writes only afterwards. */

@@ -3,6 +3,7 @@ import type {
 	Database,
 	Databases,
 	Dialect,
+	FaultPoints,
 	Host,
 	OpenDatabaseOptions,
 	PlatformState,
@@ -50,6 +51,8 @@ const CONNECTIONS_MAX = 10;
 
 /** The devices of all machines, which outlive processes. */
 export class SimulatedHardware {
+	/** A generated workload replaces it. */
+	aimedDelayMs: FaultPoints['deliveryDelayMs'] = () => 0;
 	readonly #options: SimulatedHardwareOptions;
 	readonly #servers = new Map<string, DatabaseMachine>();
 	readonly #storages = new Map<string, EmbeddedStorage>();
@@ -81,7 +84,7 @@ export class SimulatedHardware {
 		return {
 			clock: clockOf(kernel, process),
 			random: process.random,
-			faults: faultPointsOf(kernel, process),
+			faults: faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),
 			crypto: cryptographyOf(kernel, process),
 			disk: this.#disk(process.machine).of(process),
 			network: network.networkOf(process),

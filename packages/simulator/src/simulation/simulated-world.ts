@@ -26,6 +26,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedFaults } from '../workload/aimed-faults.ts';
 import { GuessedDoubles } from '../workload/guessed-doubles.ts';
+import { LaggingSubscriptions } from '../workload/lagging-subscriptions.ts';
 import { Workload } from '../workload/workload.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
 import { faultsByHand } from './faults-by-hand.ts';
@@ -375,6 +376,8 @@ export class SimulatedWorld implements World {
 			instancesOf: (service) => this.instances(service),
 		});
 		aimed.skewClocks();
+		const lagging = new LaggingSubscriptions(this.#kernel);
+		this.#hardware.aimedDelayMs = (subscriber, event) => lagging.delayMs(subscriber, event);
 		observer.startChecks();
 		observer.recording.onCommit = (transaction) => {
 			aimed.committed(transaction);
@@ -682,11 +685,14 @@ function drawClock({ faults, chance }: Kernel, machine: string): MachineClock {
 	const random = chance.stream(`clock of ${machine}`);
 	const offsetMs = Math.round((random.next() * 2 - 1) * OFFSET_MAX_MS);
 	const drift = (random.next() * 2 - 1) * DRIFT_MAX;
-	const ahead = (): string => `the wall clock of ${machine} is ${offsetMs} ms ahead`;
-	const fast = (): string => `the clock of ${machine} goes ${(drift * 100).toFixed(2)} % too fast`;
+	const direction = offsetMs < 0 ? 'behind' : 'ahead';
+	const wrong = (): string =>
+		`the wall clock of ${machine} is ${Math.abs(offsetMs)} ms ${direction}`;
+	const pace = `${Math.abs(drift * 100).toFixed(2)} % too ${drift < 0 ? 'slow' : 'fast'}`;
+	const drifts = (): string => `the clock of ${machine} goes ${pace}`;
 	return {
-		offsetMs: faults.strikes('clock.offset', scope, 0, 1, ahead) ? offsetMs : 0,
-		drift: faults.strikes('clock.drift', scope, 0, 1, fast) ? drift : 0,
+		offsetMs: faults.strikes('clock.offset', scope, 0, 1, wrong) ? offsetMs : 0,
+		drift: faults.strikes('clock.drift', scope, 0, 1, drifts) ? drift : 0,
 	};
 }
 

@@ -275,7 +275,8 @@ test('fault points repeat deliveries, make batches small, and leave the cursor b
 	for (const point of ['point.delivery-repeated', 'point.small-batch', 'point.cursor-unsaved']) {
 		await using world = await openWorld();
 		const seen: string[] = [];
-		await world.start(async ({ id }) => void seen.push(id), { strikes: (one) => one === point });
+		const faults = { strikes: (one: string) => one === point, deliveryDelayMs: () => 0 };
+		await world.start(async ({ id }) => void seen.push(id), faults);
 		await world.emit(['a', 'a', 'b']);
 		const expected = point === 'point.delivery-repeated' ? 6 : 3;
 		while (seen.length < expected) await world.turn();

@@ -37,9 +37,6 @@ import { Progress } from './progress.ts';
 import { moveReader } from './readers.ts';
 import { type Claim, ClaimLost, holdClaim, isInShare, moveShare } from './shares.ts';
 
-/** The delay of the fault `point.delivery-late`. */
-const LATE_MS = 1_000;
-
 /** A service that subscribes to events of another one. */
 export interface Subscriber {
 	readonly service: string;
@@ -368,7 +365,8 @@ export class ReaderQueue {
 		this.#inFlight++;
 		if (this.claim !== undefined) this.#parts.onState?.('event.shared');
 		try {
-			if (faults?.strikes('point.delivery-late') === true) await sleep(clock, LATE_MS, undefined);
+			const lateMs = faults?.deliveryDelayMs(subscriber.service, event.event) ?? 0;
+			if (lateMs > 0) await sleep(clock, lateMs, undefined);
 			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true)
 				await subscriber.deliver(event, true);

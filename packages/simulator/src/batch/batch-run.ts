@@ -22,6 +22,12 @@ interface Task {
 	readonly regression?: SavedRegression;
 }
 
+/** A run with fewer faults or another seed, which has failed. */
+interface FailedRerun {
+	readonly report: Report;
+	readonly options: SeedOptions;
+}
+
 /** See `runBatch`. */
 export class Batch {
 	readonly #options: BatchOptions;
@@ -207,6 +213,7 @@ export class Batch {
 		report: Report | undefined,
 		options: SeedOptions,
 	): Promise<void> {
+		let failed: FailedRerun | undefined;
 		if (
 			(finding.failure.kind === 'warning' ? this.#warnings : this.#findings).count >
 			limits.findingsShrunk
@@ -214,21 +221,44 @@ export class Batch {
 			finding.remark = `Only the first ${limits.findingsShrunk} findings are shrunk.`;
 		} else if (report !== undefined && this.#options.shrinkAttemptsMax !== 0) {
 			try {
-				await this.#investigate(finding, report, options);
+				await this.#investigate(finding, report, options, (rerun) => {
+					failed ??= rerun;
+				});
 			} catch (error) {
 				finding.remark = (error as Error).message;
 			}
 		}
 		this.#options.on?.found?.(finding);
+		// Otherwise the batch would pass, although it has seen a failure.
+		if (failed !== undefined && this.#findings.count === 0 && !this.#isStopped)
+			await this.#adopt(finding.simulation, failed);
+	}
+
+	/** Makes a finding of a run that has failed while a warning was being shrunk. */
+	async #adopt(simulation: SimulationName, { report, options }: FailedRerun): Promise<void> {
+		const { seed, focus } = options;
+		const { failures } = report;
+		const run = { simulation, seed, failures, ...(focus !== undefined && { focus }) };
+		const { finding } = this.#findings.add(run, failures[0] as Failure);
+		await this.#conclude(finding, report, options);
 	}
 
 	/** @throws {Error} A run failed to start. The message becomes the remark. */
-	async #investigate(finding: OpenFinding, first: Report, options: SeedOptions): Promise<void> {
+	async #investigate(
+		finding: OpenFinding,
+		first: Report,
+		options: SeedOptions,
+		onFailed: (rerun: FailedRerun) => void,
+	): Promise<void> {
 		const { file, name } = finding.simulation;
 		const rerun = async (more: Partial<SeedOptions>): Promise<Report> => {
 			const request = { kind: 'run', file, name, options: { ...options, ...more } } as const;
 			const result = await this.#pool.ask(request);
-			if (result.kind === 'ran') return result.report;
+			if (result.kind === 'ran') {
+				const { report } = result;
+				if (report.failures.length > 0) onFailed({ report, options: request.options });
+				return report;
+			}
 			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
 			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
@@ -237,12 +267,14 @@ export class Batch {
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
 		const usual = first.isGenerated ? limits.shrinkAttemptsOfWorkloads : limits.shrinkAttempts;
 		const { shrinkAttemptsMax = usual, on } = this.#options;
-		finding.investigated = await investigate(first, rerun, {
+		const investigated = await investigate(first, rerun, {
 			failure: finding.failure,
 			attemptsMax: isRepeatable && finding.regression === undefined ? shrinkAttemptsMax : 0,
 			shouldContinue: () => !this.#isStopped,
 			progress: (attempts, faults) => on?.shrinking?.(finding, attempts, faults),
 		});
+		// If shrinking has removed no fault, a replay still needs the selection of the first run.
+		finding.investigated = { ...(options.only && { only: [...options.only] }), ...investigated };
 	}
 
 	get #isStopped(): boolean {

@@ -3,6 +3,7 @@ import { platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine'
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
 import { type Handler, withHandlers } from '../recording/with-handlers.ts';
+import { declaredSteps } from './declared-steps.ts';
 
 /** A part of an app or of the platform that runs may reach. */
 export interface CoverageItem {
@@ -17,9 +18,6 @@ export interface CoverageItem {
 
 type Kind = CoverageItem['kind'];
 
-/** Finds steps with literal names in the code of a saga, also those that no run reaches. */
-const STEP = /\.(?:step|tx)\(\s*(['"])((?:(?!\1).)+)\1/g;
-
 const journals = sql`
 	select saga, operation, step, steps.state, is_undoable
 	from flotilla_saga_steps steps join flotilla_sagas sagas on sagas.id = saga order by operation, step`;
@@ -29,8 +27,10 @@ type Rows = (service: string, statement: SqlStatement) => readonly SqlRow[];
 /** Counts what one run has reached, and knows what it has not. */
 export class Coverage {
 	readonly #items = new Map<string, { kind: Kind; name: string; count: number; hint?: string }>();
-	/** The services with sagas, and the operations whose code has been searched for steps. */
-	readonly #sagas = new Map<string, Set<string>>();
+	/** The services that have run a saga. */
+	readonly #sagas = new Set<string>();
+	/** The addresses of the handlers, and of the sagas, whose code has been searched for steps. */
+	readonly #searched = { handlers: new Set<string>(), sagas: new Set<string>() };
 	/** The latest row of each step of each saga. */
 	readonly #steps = new Map<string, SqlRow>();
 	readonly #rows: Rows;
@@ -52,13 +52,19 @@ export class Coverage {
 		return { ...app, services: app.services.map(watched) };
 	}
 
-	/** Takes the code of a saga. */
+	/** Makes an app show the code of its handlers, which may have sagas that never start. Nothing may have wrapped them. */
+	searched(app: App): App {
+		const search = ({ address }: Operation, handler: Handler): Handler => {
+			this.#search(address, handler, this.#searched.handlers);
+			return handler;
+		};
+		return { ...app, services: app.services.map((service) => withHandlers(service, search)) };
+	}
+
+	/** Takes the function of a saga that starts, which may be outside of its handler. */
 	saga({ service, address }: Operation, code: unknown): void {
-		const searched = getOrAdd(this.#sagas, service, () => new Set());
-		if (searched.has(address)) return;
-		searched.add(address);
-		for (const [, , name = ''] of String(code).matchAll(STEP))
-			this.#add('step', stepName(address, name), 0);
+		this.#sagas.add(service);
+		this.#search(address, code, this.#searched.sagas);
 	}
 
 	hint(address: string, hint: string): void {
@@ -67,7 +73,7 @@ export class Coverage {
 
 	/** Notes which steps have run. Call it before time skips, because the journals of old sagas are deleted. */
 	readJournals(): void {
-		for (const service of this.#sagas.keys()) {
+		for (const service of this.#sagas) {
 			try {
 				for (const row of this.#rows(service, journals))
 					this.#steps.set(`${service} ${row.saga} ${row.step}`, row);
@@ -87,8 +93,24 @@ export class Coverage {
 		return [...this.#items.values()];
 	}
 
+	#search(address: string, code: unknown, searched: Set<string>): void {
+		if (searched.has(address)) return;
+		searched.add(address);
+		for (const { name, isCompensable } of declaredSteps(String(code))) {
+			this.#add('step', `${address}:${name}`, 0);
+			if (isCompensable) this.#add('compensation', `${address}:${name}`, 0);
+		}
+	}
+
+	/** Steps in a loop count as one, also if their names have a number or an id. */
+	#nameOf(address: string, step: string): string {
+		const name = step.replace(/#\d+$/, '');
+		const isLiteral = this.#items.has(`step ${address}:${name}`);
+		return `${address}:${isLiteral ? name : name.replaceAll(/\S*\d\S*/g, '…')}`;
+	}
+
 	#addStep({ operation, step, state, is_undoable: isCompensable }: SqlRow): void {
-		const name = stepName(String(operation), String(step));
+		const name = this.#nameOf(String(operation), String(step));
 		this.#add('step', name, 1);
 		// Stored spelling
 		if (Number(isCompensable) === 1 || state === 'undone')
@@ -122,11 +144,6 @@ export class Coverage {
 		item.count += count;
 		return item;
 	}
-}
-
-/** Steps in a loop count as one. */
-function stepName(address: string, step: string): string {
-	return `${address}:${step.replace(/#\d+$/, '').replaceAll(/\S*\d\S*/g, '…')}`;
 }
 
 /** Reports how the first value of a stream turns out, without delaying it. */

@@ -61,10 +61,10 @@ test('the text says what was wrong, what it takes, and what happened, faults in 
         4.5 ms  process.pause: orders-1 stalls
 
   What happened:
-        1.0 ms  A  orders-1                    ▶ orders@1/place {"note":"<script>"}
-        2.0 ms  A  orders-1  src/orders.ts:12    select "c2120256…83c8" → no rows
-        4.5 ms     orders-1                    ⚡ process.pause: orders-1 stalls
-        6.0 ms  A  orders-1                      commit`,
+        1.0 ms  A  orders-1                         ▶ orders@1/place {"note":"<script>"}
+        2.0 ms  A  orders-1  shop/src/orders.ts:12    select "c2120256…83c8" → no rows
+        4.5 ms     orders-1                         ⚡ process.pause: orders-1 stalls
+        6.0 ms  A  orders-1                           commit`,
 	);
 });
 

@@ -5,6 +5,9 @@ import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './t
 /** The room that the text of a step keeps in a narrow terminal. */
 const TEXT_MIN = 50;
 
+/** A terminal can open only a whole path, but a longer one would leave no room for the text. */
+const PLACE_MAX = 44;
+
 /** The share of a shortened line that its end keeps. */
 const END_SHARE = 0.45;
 
@@ -59,7 +62,8 @@ function linesOf(timeline: readonly Moment[], lineLength: number): readonly stri
 /** Such as `src/orders.ts:42`, or with a called function `src/orders.ts:42 › store.ts:7`. */
 function placeOf({ source, caller }: Moment): string {
 	if (source === undefined) return '';
-	const place = (caller ?? source).place.replace(/^.*\/(?=[^/]*\/)/, '');
+	const whole = (caller ?? source).place;
+	const place = whole.length <= PLACE_MAX ? whole : whole.replace(/^.*\/(?=[^/]*\/)/, '…/');
 	if (caller === undefined) return place;
 	const file = source.place.replace(/\d+$/, '');
 	const inner = caller.place.startsWith(file)

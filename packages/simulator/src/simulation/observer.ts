@@ -65,7 +65,7 @@ export class Observer {
 	watched(app: App, process: Pick<RecordedProcess, 'machine' | 'currentContext'>): App {
 		const { recording, coverage } = this;
 		const onSaga = coverage.saga.bind(coverage);
-		return coverage.watched(recordedApp(app, { ...process, recording, onSaga }));
+		return coverage.watched(recordedApp(coverage.searched(app), { ...process, recording, onSaga }));
 	}
 
 	/** Evaluates a check of the scenario, and remembers the rows that it reads. */

@@ -69,7 +69,9 @@ function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
 	if (!last.isSaga && last.end !== undefined) return [];
 	const steps = attempts.flatMap(({ actions }) => actions.flatMap(({ effects }) => effects));
 	const done = steps.findLast(hasResponded);
-	const text = `${last.isSaga ? 'the saga ' : ''}${last.name} has made no progress since`;
+	const text = last.isSaga
+		? `the saga ${last.name} has completed no step since`
+		: `${last.name} has made no progress since`;
 	const atMs = done?.transactions.at(-1)?.committedMs ?? done?.end?.atMs ?? first.startMs;
 	return [{ run: done ?? first, atMs, text }];
 }

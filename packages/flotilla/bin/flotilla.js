@@ -4,9 +4,9 @@
 // newer Node that npm has installed, or says which version is required.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import module from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { useCompileCache } from './compile-cache.js';
 
 const OLDEST_NODE = 24;
 const COMMANDS = ['@flotilla/cli', '@flotilla/server/cli'];
@@ -16,7 +16,8 @@ const SOURCES = '--conditions=flotilla-src';
 const here = fileURLToPath(import.meta.url);
 // npm links workspaces, so the real path shows whether this is a checkout. Published packages may
 // contain sources, too.
-const isCheckout = !/[\\/]node_modules[\\/]/.test(here);
+const [installedIn] = /^.*?[\\/]node_modules(?=[\\/])/.exec(here) ?? [];
+const isCheckout = installedIn === undefined;
 const hasCondition =
 	process.execArgv.includes(SOURCES) || (process.env.NODE_OPTIONS ?? '').includes(SOURCES);
 const isModern = Number.parseInt(process.versions.node, 10) >= OLDEST_NODE;
@@ -27,10 +28,8 @@ else
 	startAgain(isModern ? process.execPath : (nodeAbove(dirname(here)) ?? nodeAbove(process.cwd())));
 
 async function runCommands() {
-	// Compiling takes half the time of a short command. Worker threads find the cache by its
-	// variable.
-	module.enableCompileCache();
-	process.env.NODE_COMPILE_CACHE ??= module.getCompileCacheDir() ?? '';
+	// Compiling takes half the time of a short command.
+	useCompileCache(installedIn ?? join(here, '../../../../node_modules'));
 	const commands = COMMANDS.find(isInstalled);
 	if (commands === undefined) {
 		fail(

@@ -42,3 +42,8 @@ test('every code of the table has whole sentences, an effect and an HTTP status 
 		assert.equal(new FlotillaError(code as ErrorCode, 'X.').code, code);
 	}
 });
+
+test('a message does not end with a remedy that only refers to the message', () => {
+	const { message } = new FlotillaError('FLOTILLA_SIM_INVALID', 'Correct the syntax.');
+	assert.equal(message, 'FLOTILLA_SIM_INVALID: Correct the syntax.');
+});

@@ -3,6 +3,9 @@ import { type ErrorCode, errorTable } from './error-table.ts';
 
 export type { Effect };
 
+/** The remedy of the codes whose messages have their own. It helps only in the reference. */
+const SEE_MESSAGE = 'Fix the problem described in the message.';
+
 /**
  * An error of the platform. Recognise it with `isFlotillaError` or by `code`, never by
  * `instanceof`: two copies of this module may live in one process.
@@ -24,7 +27,8 @@ export class FlotillaError extends CodedError {
 		} = {},
 	) {
 		const { remedy, effect } = errorTable[code];
-		super(code, `${message} ${remedy}`, { ...options, effect: options.effect ?? effect });
+		const text = remedy === SEE_MESSAGE ? message : `${message} ${remedy}`;
+		super(code, text, { ...options, effect: options.effect ?? effect });
 	}
 }
 

@@ -108,9 +108,11 @@ export class Batch {
 	}
 
 	#add(file: string, names: readonly string[]): void {
-		if (names.length === 0) throw invalid(file, 'it exports no simulation, and no app by default');
+		if (names.length === 0)
+			throw invalid(file, 'it exports no simulation, and no app by default. Export one');
 		const twice = names.find((name, index) => names.indexOf(name) !== index);
-		if (twice !== undefined) throw invalid(file, `it exports two simulations named '${twice}'`);
+		if (twice !== undefined)
+			throw invalid(file, `it exports two simulations named '${twice}'. Rename one`);
 		this.#simulations.push(...names.map((name) => ({ file, name })));
 	}
 
@@ -301,7 +303,8 @@ function replaysOf(
 			regression,
 		}));
 	} catch (error) {
-		throw new FlotillaError('FLOTILLA_SIM_INVALID', (error as Error).message);
+		const problem = (error as Error).message.replace(/\.$/, '');
+		throw new FlotillaError('FLOTILLA_SIM_INVALID', `${problem}. Correct or delete the file.`);
 	}
 }
 

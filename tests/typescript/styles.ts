@@ -70,6 +70,29 @@ export const styles: Readonly<Record<string, Style>> = {
 		'index.ts': `import { Order } from './a.ts';\n// Order\nclass A { Order: Order = \`Order\`; }\n${ok}`,
 		'a.ts': 'export type Order = string;',
 	},
+	'type-named-like-a-value': {
+		'index.ts': `import './method';\nimport './local';\nimport './parameter';\nimport './own';\n${ok}`,
+		'method.ts':
+			"import { User } from './a';\nexport const all = { User(one: User) { return one; } };",
+		'local.ts': "import { User } from './a';\nexport function f() { const User = 2; return User; }",
+		'parameter.ts':
+			"import { User } from './a';\nexport const f = ({ User }: { User: User }) => User;",
+		'own.ts': 'interface User {}\nfunction f() { const User = 2; }\nexport { User, f };',
+		'a.ts': 'export interface User {}',
+	},
+	'type-as-default-export': {
+		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'value'")}`,
+		'barrel.ts': `import { one } from './a'; import Shape from './a';
+			export { default as User } from './user';
+			export { default as value } from './value';
+			export { Shape };
+			export default Shape;
+			one();`,
+		'user.ts': "import { User } from './a'\nexport default User\n",
+		'value.ts': "import { one } from './a';\nexport default one;",
+		'a.ts':
+			'export interface User {}\nexport default interface Shape {}\nexport const one = () => 1;',
+	},
 	'type-export': {
 		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'Both,b,c,renamed'")}`,
 		'barrel.ts': `export { Order, a as renamed, Both, b, c, Deep as Far } from './a';
@@ -163,6 +186,27 @@ export const failures: Readonly<Record<string, Failure>> = {
 		{ 'index.ts': "\nimport 'gone';" },
 		/index\.ts:2: Error: Cannot find package 'gone'\.\n.*\nInstall the package/,
 	],
+	'missing-alias': [
+		{ 'index.ts': "\nimport '@/gone';" },
+		/index\.ts:2: .*'@\/gone': it matches '@\/\*' .* no file .*nowhere\/gone or .*src\/gone\.\n.*\nCorrect the import or/,
+	],
+	declarations: [
+		{ 'index.ts': "export * from './a.js';", 'a.d.ts': 'export type A = 1;' },
+		/index\.ts:1: .*a\.d\.ts is a declaration file.*\n.*\n.*`export type \*`/,
+	],
+	'throw-no-error': [
+		{ 'index.ts': 'throw Object.create(null);' },
+		/null prototype.* was thrown\. Throw an Error/,
+	],
+	'throw-no-message': [
+		{ 'index.ts': 'throw Object.assign(new Error(), { message: null });' },
+		/index\.ts:1: Error: null/,
+	],
+	accessor: [
+		{ 'index.ts': 'export class A {\n\taccessor b = 1;\n}' },
+		/index\.ts:2: SyntaxError: .*\n.*\n`accessor` fields are not supported/,
+	],
+	'jsx-as-js': [{ 'index.ts': "import './a.js';", 'a.tsx': '' }, /a\.tsx.*\.tsx .*not supported/s],
 	'missing-export': [
 		{ 'index.ts': `${ENUM}import { b } from './a';\nb();`, 'a.ts': 'export {};' },
 		/index\.ts:4: SyntaxError: .* export named 'b'\.\n.*\nCorrect the name/,

@@ -176,6 +176,26 @@ for (const command of [['run'], ['up'], ['contract', 'export', 'openapi'], ['sim
 	});
 }
 
+for (const args of ['run waits.ts', 'sim waits.ts', 'sim waits.sim.ts --jobs 1']) {
+	test(`flotilla ${args} names the module whose top-level await never settles`, async () => {
+		writeFiles(cwd, {
+			'waits.ts': 'await new Promise(() => {});\nexport {};',
+			'waits.sim.ts': `import { simulation } from '@flotilla/simulator';
+				export default simulation('waits', import.meta.resolve('./waits.ts'), {}, () => {});`,
+		});
+		const { code, stderr } = await flotilla(cwd, ...args.split(' '));
+		assert.notEqual(code, 0);
+		assert.match(stderr, /^FLOTILLA_\w+: .*waits\.ts cannot be .*top-level `await`.*\n$/);
+		assert.doesNotMatch(stderr, /described in the message/);
+	});
+}
+
+test('a module that throws null gets its explanation and no excerpt of Node', async () => {
+	writeFiles(cwd, { 'null.ts': 'throw null;\nexport {};' });
+	const { stderr } = await flotilla(cwd, 'run', 'null.ts');
+	assert.match(stderr, /^FLOTILLA_MODULE_FAILED: null\.ts cannot be loaded: null was thrown/);
+});
+
 test('the transform is loaded only for a module that needs it, and only until it is cached', async () => {
 	writeFiles(cwd, {
 		'plain/a.ts':

@@ -1,5 +1,6 @@
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import { placeOfSyntaxError } from './engine-syntax.ts';
 import { readText } from './files.ts';
 import { PLACE, type Place } from './placed-error.ts';
@@ -7,6 +8,11 @@ import { isSource } from './sources.ts';
 
 /** Remedies by the name and message of the error, and the line below them. The first match counts. */
 const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
+	[
+		/is a declaration file/,
+		'Write `import type`, `export type` or `export type *`, or build the missing JavaScript.',
+	],
+	[/in 'paths' of tsconfig/, 'Correct the import or the alias, or create or build the file.'],
 	[/Cannot find package/, "Install the package, or add the name to 'paths' in tsconfig.json."],
 	[/Cannot find module|Directory import/, 'Correct the import, or create or build the file.'],
 	[
@@ -18,6 +24,14 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 		/Invalid or unexpected token\n.*@\w/,
 		'Decorators are not supported: call the function instead, or compile the module first.',
 	],
+	[
+		/^SyntaxError.*\n.*\baccessor\s+[#\w$]/,
+		'`accessor` fields are not supported: write a plain field, or a getter and a setter.',
+	],
+	[
+		/Unknown file extension "\.[jt]sx"/,
+		'.tsx and .jsx are not supported: name a file without JSX .ts, or compile it first.',
+	],
 	[/Unknown file extension/, 'Only TypeScript without JSX, JavaScript and JSON can be imported.'],
 	[
 		/is not defined in ES module scope|(?:module|exports) is not defined\n/,
@@ -28,6 +42,10 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 		'Node takes the file for CommonJS: name it .mjs or .ts, or set "type": "module" in package.json.',
 	],
 	[/before initialization/, 'If modules import each other, move what both need into a third one.'],
+	[
+		/`await` .* never settles/,
+		'Look for a promise that nothing resolves, or an `await import()` in an import cycle.',
+	],
 ];
 
 const FRAME = /^\s+at (?:.*? \()?(?:async )?(file:\S+?|\/.+?|[A-Z]:\\.+?):(\d+):\d+\)?$/gm;
@@ -41,14 +59,19 @@ const QUOTE_LENGTH_MAX = 160;
 /**
  * Says why an import has failed, without a stack: the place as `file:line`, the error, the line, and what to do.
  *
- * @param options.quote Whether to quote the line. Default: `true`.
+ * @param options.quote Whether to quote the line, or the properties of a thrown object. Default: `true`.
  */
 export function explainLoadFailure(
 	error: unknown,
 	{ quote = true }: { quote?: boolean } = {},
 ): string {
-	if (!(error instanceof Error)) return `${String(error)} was thrown. Throw an Error to see where.`;
-	const problem = `${error.name}: ${error.message.trim()}`.replace(/ imported from .*|\.$/g, '');
+	if (!(error instanceof Error)) {
+		return `${textOf(error, quote)} was thrown. Throw an Error to see where.`;
+	}
+	const problem = `${error.name}: ${textOf(error.message, quote).trim()}`.replace(
+		/ imported from .*|\.$/g,
+		'',
+	);
 	const [place, ...callers] = findPlaces(error);
 	const line = place === undefined ? '' : textAt(place);
 	const [, known] = REMEDIES.find(([one]) => one.test(`${problem}\n${line}`)) ?? [];
@@ -57,6 +80,13 @@ export function explainLoadFailure(
 	const calls = callers.length === 0 ? '' : ` (called from ${callers.map(shown).join(', ')})`;
 	const between = quote && line !== '' ? `\n    ${line.slice(0, QUOTE_LENGTH_MAX)}\n` : ' ';
 	return `${shown(place)}${calls}: ${problem}.${between}${remedy}`;
+}
+
+/** `String` would run code of the value, and fails for an object without a prototype. */
+function textOf(value: unknown, quote: boolean): string {
+	if (typeof value === 'string') return value;
+	const options = { depth: quote ? 0 : -1, customInspect: false, breakLength: Infinity };
+	return inspect(value, options).slice(0, QUOTE_LENGTH_MAX);
 }
 
 function usualRemedy({ name, stack = '' }: Error): string {

@@ -4,4 +4,5 @@ export { compile } from './compile.ts';
 export { explainLoadFailure, placesOf } from './explain.ts';
 export { aliasesOf, findFile } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';
+export { importEntry, unlessStalled } from './import-entry.ts';
 export { consultedPaths, isSource } from './sources.ts';

@@ -13,6 +13,14 @@ test('an import that the code does not use may be of a type', () => {
 	);
 });
 
+test('an import that a type mentions may be of a type, unless only a value can stand there', () => {
+	const mayLinkTypes = (type: string): boolean => {
+		const code = "import { a } from './a.ts'; a(); let b";
+		return outlineOf(code, `${code}: ${type}`).mayLinkTypes;
+	};
+	assert.deepEqual(['a', 'typeof a', 'a.infer<B>'].map(mayLinkTypes), [true, false, false]);
+});
+
 test('exports are found with their origins', () => {
 	const found = outline(
 		"export const a = 1; export { b as c } from './b.ts'; export * from './d.ts';",

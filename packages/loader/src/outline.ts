@@ -9,7 +9,7 @@ export interface Reexport {
 	/** The name in the other module. */
 	readonly original: string;
 	readonly from: string;
-	/** The entries of the lists in braces that mention it. */
+	/** The entries of imports and exports that mention it. */
 	readonly entries: readonly Range[];
 }
 
@@ -26,13 +26,15 @@ export interface Outline {
 	 * Whether an import or export may be of a type without saying so. In doubt it is `true`, which only costs time.
 	 */
 	readonly mayLinkTypes: boolean;
+	/** The number of its import statements, imported names and exported names. */
+	readonly linkCount: number;
 	/** The variables of CommonJS that it uses and does not declare. */
 	readonly commonJsNames: readonly string[];
 	/** Whether it has no `import` or `export` statement, and uses what CommonJS has instead. */
 	readonly isCommonJs: boolean;
 }
 
-/** `original as name` in a list, or a default or namespace import. */
+/** `original as name` in a list, a default or namespace import, or `export default name`. */
 interface Entry {
 	readonly name: string;
 	readonly original: string;
@@ -51,12 +53,14 @@ const ENTRY = pattern(String.raw`(NAME|\*)(?:\s*\bas\s+(NAME))?\s*,?`);
 const DECLARATION = String.raw`(?:async\s+)?(?:function\b(?:\s*\*)?|(?:class|const|let|var)\b)\s*(NAME|[{\[][^=]*)`;
 const DECLARED = pattern(String.raw`\b${DECLARATION}`);
 const EXPORTED = pattern(String.raw`\bexport\s*(?:(default)\b|\*\s*as\s+(NAME)|${DECLARATION})`);
-const EXPORTED_BY_DEFAULT = pattern(String.raw`\bexport\s+default\s+(NAME)`);
+const EXPORTED_BY_DEFAULT = pattern(String.raw`\bexport\s+default\s+(NAME)(?=[^\S\n]*(?:[;\n]|$))`);
 const TYPE = pattern(
 	String.raw`\b(?:(default)\s+interface|(?:interface|type|namespace)\s+(NAME)(?:\s+as\s+(NAME))?|export\s+type\s*(\{[^}]*))`,
 );
 /** A name that is no property, as in `a.name`. The lookahead keeps it from looking back at each of many spaces. */
 const VARIABLE = pattern(String.raw`(?=\S)(?<![\p{ID_Continue}$#]|[^.]\.\s*)(NAME)`);
+/** A name, with what makes it a value or a namespace even in a type: `typeof a`, `z.infer`. */
+const MENTION = pattern(String.raw`(?:typeof\s+)?NAME\.?`);
 
 /**
  * @param code The JavaScript of a module.
@@ -65,28 +69,33 @@ const VARIABLE = pattern(String.raw`(?=\S)(?<![\p{ID_Continue}$#]|[^.]\.\s*)(NAM
 export function outlineOf(code: string, source: string): Outline {
 	const masked = mask(code);
 	const imports = entriesOf(IMPORT, masked, code);
-	const listed = entriesOf(EXPORT_LIST, masked, code);
+	const listed = [...entriesOf(EXPORT_LIST, masked, code), ...defaultEntriesOf(masked)];
 	const reexports = listed.flatMap((entry) => reexportOf(entry, imports) ?? []);
 	const own = listed.filter(({ name }) => !reexports.some((one) => one.name === name));
 	const types = namesIn(mask(source), TYPE);
 	const declared = new Set(namesIn(masked, DECLARED));
 	const used = variablesIn(masked, source);
-	const exportsType = [
-		...own.map(({ original }) => original),
-		...namesIn(masked, EXPORTED_BY_DEFAULT),
-	].some((name) => types.includes(name) && !declared.has(name));
-	const importsType = [...masked.matchAll(IMPORT)].some(([, clause = '']) => !/\w/.test(clause));
+	const erased = erasedNames(code, source);
+	// Only the transform knows the scopes, so a name that may have two meanings counts as a type.
+	const mayBeType = ({ name }: Entry): boolean =>
+		!used.has(name) || erased.has(name) || declared.has(name);
+	const clauses = [...masked.matchAll(IMPORT)].map(([, clause = '']) => clause);
+	const importsType = imports.some(mayBeType) || clauses.some((clause) => !/\w/.test(clause));
+	const exportsType = own.some(({ original }) => types.includes(original));
+	const exported = new Set([...namesIn(masked, EXPORTED), ...own.map(({ name }) => name)]);
+	const values = [...exported].filter((name) => !reexports.some((one) => one.name === name));
 	const isFree = (name: string): boolean =>
 		used.has(name) &&
 		!declared.has(name) &&
 		!imports.some((one) => one.name === name) &&
 		!masked.includes(`typeof ${name}`);
 	return {
-		values: [...namesIn(masked, EXPORTED), ...own.map(({ name }) => name)],
+		values,
 		types,
 		reexports,
 		stars: [...masked.matchAll(EXPORT_STAR)].map((found) => textOf(found, 1, code) ?? ''),
-		mayLinkTypes: exportsType || importsType || imports.some(({ name }) => !used.has(name)),
+		mayLinkTypes: importsType || exportsType,
+		linkCount: clauses.length + imports.length + values.length + reexports.length,
 		commonJsNames: ['__dirname', '__filename', 'require'].filter(isFree),
 		isCommonJs:
 			!used.has('export') &&
@@ -101,12 +110,20 @@ function entriesOf(statement: RegExp, masked: string, code: string): readonly En
 		const [offset = 0] = found.indices?.[1] ?? [];
 		return [...clause.matchAll(ENTRY)].map(({ 0: text, 1: first = '', 2: alias, index }) => ({
 			name: alias ?? first,
-			// Only entries in braces can be removed.
-			original: clause.lastIndexOf('{', index) === -1 ? '*' : first,
+			original: first === '*' || clause.lastIndexOf('{', index) !== -1 ? first : 'default',
 			range: [offset + index, offset + index + text.length],
 			from: textOf(found, 2, code),
 		}));
 	});
+}
+
+function defaultEntriesOf(masked: string): readonly Entry[] {
+	return [...masked.matchAll(EXPORTED_BY_DEFAULT)].map(({ 0: text, 1: original = '', index }) => ({
+		name: 'default',
+		original,
+		range: [index, index + text.length],
+		from: undefined,
+	}));
 }
 
 function reexportOf(entry: Entry, imports: readonly Entry[]): Reexport | undefined {
@@ -118,7 +135,16 @@ function reexportOf(entry: Entry, imports: readonly Entry[]): Reexport | undefin
 	return { name, original: imported.original, from: imported.from, entries };
 }
 
-/** Returns the names that the code certainly uses. Keys and fields, as in `{ name: 1 }`, do not count. */
+/** Returns the names that occur in types: the source mentions them more often than the code. */
+function erasedNames(code: string, source: string): ReadonlySet<string> {
+	const mentionsIn = (text: string) => Map.groupBy(text.match(MENTION) ?? [], (name) => name);
+	const [before, after] = [mentionsIn(source), mentionsIn(code)];
+	return new Set(
+		before.keys().filter((name) => before.get(name)?.length !== after.get(name)?.length),
+	);
+}
+
+/** Returns the names that the code uses or declares. Keys and fields, as in `{ name: 1 }`, do not count. */
 function variablesIn(masked: string, source: string): ReadonlySet<string> {
 	const body = masked.replaceAll(IMPORT, (statement) => ' '.repeat(statement.length));
 	// Without its type, a field looks like a variable. Stripping keeps positions, so the source shows the difference.

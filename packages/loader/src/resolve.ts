@@ -1,11 +1,21 @@
 import type { ResolveFnOutput, ResolveHookSync } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { readText } from './files.ts';
-import { aliasesOf, findFile, isPath, spellingsOf } from './find-file.ts';
+import {
+	aliasesOf,
+	findDeclarations,
+	findFile,
+	isPath,
+	matchOf,
+	spellingsOf,
+} from './find-file.ts';
 import { lineAt, placed } from './placed-error.ts';
 import { consultedPaths, isSource } from './sources.ts';
+import { compilerOptionsOf } from './tsconfig.ts';
 
 const NOT_FOUND = ['ERR_MODULE_NOT_FOUND', 'ERR_UNSUPPORTED_DIR_IMPORT', 'MODULE_NOT_FOUND'];
+/** Node rejects aliases such as `@domain` and `#domain` without looking for a package. */
+const NO_PACKAGE = ['ERR_INVALID_MODULE_SPECIFIER', 'ERR_PACKAGE_IMPORT_NOT_DEFINED'];
 const IMPORTED = /\b(?:from|import|require)\s*(?:\(\s*)?['"`]([^'"`\n]+)/g;
 
 /**
@@ -33,10 +43,38 @@ export const resolveImport: ResolveHookSync = (specifier, context, next) => {
 		if (file !== undefined && !meansDirectory) return take(file, missed?.search);
 		if (!isOfUser) throw error;
 		for (const path of [...aliases, ...paths].flatMap(spellingsOf)) consultedPaths.publish(path);
+		const reason = reasonOfMiss(specifier, importer, [...aliases, ...paths]);
+		const failure = withReason(error as Error, specifier, reason);
 		const line = lineOfImport(specifier, importer);
-		throw line === undefined ? error : placed(error as Error, importer, line);
+		throw line === undefined ? failure : placed(failure, importer, line);
 	}
 };
+
+/** Says why none of the paths has a module, if the loader knows more than Node. */
+function reasonOfMiss(
+	specifier: string,
+	importer: string,
+	paths: readonly string[],
+): string | undefined {
+	const declarations = findDeclarations(paths);
+	if (declarations !== undefined) return `${declarations} is a declaration file, which has no code`;
+	if (isPath(specifier) || paths.length === 0) return undefined;
+	// `*` also matches the name of each package.
+	const { pattern = '*' } = matchOf(specifier, compilerOptionsOf(importer)) ?? {};
+	if (pattern === '*') return undefined;
+	return `it matches '${pattern}' in 'paths' of tsconfig.json, but there is no file ${paths.join(' or ')}`;
+}
+
+/** Keeps the code, by which apps recognise a missing optional module. */
+function withReason(
+	error: NodeJS.ErrnoException,
+	specifier: string,
+	reason: string | undefined,
+): Error {
+	const { code = '' } = error;
+	if (reason === undefined || ![...NOT_FOUND, ...NO_PACKAGE].includes(code)) return error;
+	return Object.assign(new Error(`Cannot find module '${specifier}': ${reason}`), { code });
+}
 
 /** Returns the URL that Node did not find. It may be in a package, or come from `imports` of package.json. */
 function missedBy(error: unknown, specifier: string, importer: string): URL | undefined {

@@ -24,7 +24,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 1;
+const VERSION = 2;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -39,10 +39,19 @@ export function translate(url: string, source: string): Translation {
 		nativeClassProperties: useDefineForClassFields ?? !/^es(?:.|201.|202[01])$/i.test(target ?? ''),
 	};
 	const input = JSON.stringify([VERSION, options, source]);
-	return cached(url, input, () => stripped(source, options) ?? transformed(url, source, options));
+	return cached(url, input, () => translated(url, source, options));
 }
 
-function stripped(source: string, options: TransformOptions): Translation | undefined {
+/** Prefers the stripped code, which needs no source map. */
+function translated(url: string, source: string, options: TransformOptions): Translation {
+	const plain = stripped(source);
+	if (plain === undefined) return transformed(url, source, options);
+	if (options.verbatimModuleSyntax || !plain.outline.mayLinkTypes) return plain;
+	const full = transformed(url, source, options);
+	return full.outline.linkCount === plain.outline.linkCount ? plain : full;
+}
+
+function stripped(source: string): Translation | undefined {
 	let code: string;
 	try {
 		code = stripTypes(source);
@@ -50,8 +59,7 @@ function stripped(source: string, options: TransformOptions): Translation | unde
 		// The transform accepts more, and names the line of an error.
 		return undefined;
 	}
-	const outline = outlineOf(code, source);
-	return outline.mayLinkTypes && !options.verbatimModuleSyntax ? undefined : { code, outline };
+	return { code, outline: outlineOf(code, source) };
 }
 
 /** Strips types without the experimental warning: Node itself does so for every TypeScript file. */

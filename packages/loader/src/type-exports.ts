@@ -7,7 +7,7 @@ import type { Outline } from './outline.ts';
 import { isSource, isTypeScript } from './sources.ts';
 import { type Translation, translate } from './translate.ts';
 
-const EMPTY_LIST = /^[ \t]*(?:import|export)\s*\{\s*\}\s*from\s*(['"]).*?\1/gm;
+const EMPTY_LIST = /(?<=^|;)[ \t]*(?:import|export)\s*(?:\{\s*\}\s*)?from\s*(['"]).*?\1/gm;
 
 /**
  * Blanks the types in `export { Order } from './order'`. A transform of one file cannot distinguish them from values, so this

@@ -12,7 +12,7 @@ export async function importConfigFile(file: string, version?: string): Promise<
 	if (!existsSync(file)) {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no file ${file}.`);
 	}
-	const { explainLoadFailure, installLoader } = await import('@flotilla/loader');
+	const { explainLoadFailure, importEntry, installLoader } = await import('@flotilla/loader');
 	installLoader();
 	try {
 		// Node.js caches modules by their URL, and the targets of symbolic links.
@@ -20,8 +20,7 @@ export async function importConfigFile(file: string, version?: string): Promise<
 			version === undefined
 				? pathToFileURL(file).href
 				: `${pathToFileURL(realpathSync(file))}?${version}`;
-		const module: { readonly default?: unknown } = await import(url);
-		return module.default;
+		return (await importEntry(url)).default;
 	} catch (cause) {
 		// The message may be logged, and the line may have a secret.
 		const message = `${file} cannot be read: ${explainLoadFailure(cause, { quote: false })}`;

@@ -14,10 +14,12 @@ export async function importModule(
 	version?: string,
 ): Promise<Readonly<Record<string, unknown>>> {
 	// A process that gets its app as a value needs no loader.
-	const { explainLoadFailure, installLoader, placesOf } = await import('@flotilla/loader');
+	const { explainLoadFailure, importEntry, installLoader, placesOf } = await import(
+		'@flotilla/loader'
+	);
 	installLoader();
 	try {
-		return await import(pathToFileURL(path) + (version === undefined ? '' : `?${version}`));
+		return await importEntry(pathToFileURL(path) + (version === undefined ? '' : `?${version}`));
 	} catch (cause) {
 		if (!isFlotillaError(cause)) {
 			const message = `${shownPath(path)} cannot be loaded: ${explainLoadFailure(cause)}`;

@@ -2,8 +2,9 @@
 // seeds.
 import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
-import { explainLoadFailure, installLoader } from '@flotilla/loader';
+import { explainLoadFailure, importEntry, installLoader } from '@flotilla/loader';
 import { runSeed } from '../findings/seeds.ts';
+import { withUnreferencedPort } from '../modules/parent-port.ts';
 import {
 	generatedName,
 	isSimulation,
@@ -42,12 +43,13 @@ async function responseTo(request: Request): Promise<Outcome> {
 }
 
 async function simulationsOf(file: string): Promise<readonly Simulation[]> {
-	const module = await import(file).catch((cause) => {
+	const module = await withUnreferencedPort(importEntry(file)).catch((cause) => {
 		throw new TypeError(explainLoadFailure(cause), { cause });
 	});
 	// A module may export simulations in arrays, and one under two names.
 	const simulations = [...new Set(Object.values(module).flat().filter(isSimulation))];
-	if (simulations.length > 0 || module.default?.['~flotilla'] !== 'app') return simulations;
+	const exported = module.default as { readonly '~flotilla'?: unknown } | undefined;
+	if (simulations.length > 0 || exported?.['~flotilla'] !== 'app') return simulations;
 	return [
 		simulation(generatedName, file, { rerunTransactions: 0.25 }, (world) => world.runWorkload()),
 	];

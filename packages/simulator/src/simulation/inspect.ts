@@ -1,3 +1,4 @@
+import { explainLoadFailure, unlessStalled } from '@flotilla/loader';
 import type { App } from 'flotilla';
 import { type DriveOptions, drive } from '../drive/drive.ts';
 import { uninterrupted } from '../drive/interruption.ts';
@@ -5,6 +6,7 @@ import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { inspectApp } from '../machine/machine-app.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
+import { withUnreferencedPort } from '../modules/parent-port.ts';
 
 /**
  * Loads the app to read its definition. Stops an endless loop at the top of a module.
@@ -36,6 +38,14 @@ async function attempt(
 	});
 	const end = await drive(kernel, () => isSettled, options);
 	if (end.kind === 'interrupted') return undefined;
+	if (end.kind === 'idle') await untilSettled(appUrl, loading);
 	if (end.kind !== 'failed') return await (loading as Promise<App>);
 	throw new TypeError(`${appUrl} cannot be imported: ${messageOf(end.failure.error)}`);
+}
+
+/** No simulated event is left, so only real work of this thread can still finish the import. */
+async function untilSettled(appUrl: string, loading: Promise<App> | undefined): Promise<void> {
+	await withUnreferencedPort(unlessStalled(Promise.allSettled([loading]))).catch((cause) => {
+		throw new TypeError(`${appUrl} cannot be imported: ${explainLoadFailure(cause)}`, { cause });
+	});
 }

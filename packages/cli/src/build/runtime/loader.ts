@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
+import { inspect } from 'node:util';
 import { importMetaOf } from './import-meta.ts';
 import { MANIFEST, type Manifest } from './manifest.ts';
 
@@ -31,8 +32,12 @@ export function installLoader(): void {
 	});
 }
 
+export function importEntry(url: string): Promise<unknown> {
+	return import(url);
+}
+
 export function explainLoadFailure(error: unknown): string {
-	if (!(error instanceof Error)) return String(error);
+	if (!(error instanceof Error)) return `${inspect(error, { depth: -1 })} was thrown.`;
 	if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') return `${error.stack}`;
 	return `${error.message}. A build has only the app and the configuration that \`flotilla build\` got.`;
 }

@@ -40,12 +40,18 @@ export interface EngineTransaction {
 	enter(): boolean;
 	/** Rolls back what the engine shows of it. The next `enter` repeats the statements that had succeeded. */
 	leave(): void;
-	execute(statement: SqlStatement): SqlResult;
+	execute(statement: SqlStatement): Executed;
 	/** Runs a statement that creates a savepoint, releases it, or returns to it. */
 	savepoint(sql: string): void;
 	script(sql: string): void;
 	/** Commits, or prepares under an id. `leave` follows. If it throws, nothing was committed. */
 	commit(preparedAs: string | undefined): void;
+}
+
+/** The result of a statement, and its rows as JSON. */
+export interface Executed {
+	readonly result: SqlResult;
+	readonly rows: string;
 }
 
 /** The access of a transaction. */

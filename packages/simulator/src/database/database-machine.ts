@@ -21,6 +21,7 @@ import {
 	type DatabaseEngine,
 	type EngineSurroundings,
 	type EngineTransaction,
+	type Executed,
 	lockedOut,
 } from './database-engine.ts';
 import {
@@ -372,18 +373,18 @@ export class DatabaseMachine {
 			session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
 			return;
 		}
-		let result: SqlResult;
+		let executed: Executed;
 		try {
-			result = open.execute(statement);
+			executed = open.execute(statement);
 		} catch (error) {
 			this.#options.onStatement(statement);
 			this.#fail(session, error);
 			return;
 		}
+		const { result, rows } = executed;
 		this.#options.onStatement(statement, result.changes);
 		session.executed.push(statement);
 		if (open.holdsLock) this.#holder = session;
-		const rows = JSON.stringify(result.rows);
 		// The request is part of the hash since it arrived.
 		this.#options.kernel.note(this.name, 'sql', rows, () => `${text()} → ${rows.slice(0, 120)}`);
 		const tookMs = STATEMENT_MS + ROW_MS * result.rows.length;

@@ -33,7 +33,7 @@ async function open(context: TestContext, tables: string, seed = 1) {
 		};
 		return {
 			transaction,
-			run: (text: string) => enter().execute(statementOf(text)).rows,
+			run: (text: string) => enter().execute(statementOf(text)).result.rows,
 			script: (text: string) => enter().script(text),
 			commit: (preparedAs?: string) => enter().commit(preparedAs),
 		};

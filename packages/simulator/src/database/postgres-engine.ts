@@ -14,6 +14,7 @@ import {
 	type DatabaseEngine,
 	type EngineSurroundings,
 	type EngineTransaction,
+	type Executed,
 	lockedOut,
 } from './database-engine.ts';
 import { Sequences, sequenceFunctions, type TakenNumbers } from './sequences.ts';
@@ -178,7 +179,7 @@ export class PostgresEngine implements DatabaseEngine {
 		return again === step.text;
 	}
 
-	#execute(transaction: Transaction, statement: SqlStatement): SqlResult {
+	#execute(transaction: Transaction, statement: SqlStatement): Executed {
 		const { access, steps } = transaction;
 		const run = () => this.#server.execute(statement);
 		const { result: outcome, taken } =
@@ -187,7 +188,7 @@ export class PostgresEngine implements DatabaseEngine {
 				: { result: this.#sequences.unwatched(run), taken: undefined };
 		steps.push({ atMs: this.#server.nowMs, statement, text: outcome.text, taken });
 		if (access === 'write') transaction.holdsLock ||= this.#finds(hasAdvisoryLock);
-		return outcome.result;
+		return { result: outcome.result, rows: JSON.stringify(outcome.result.rows) };
 	}
 
 	#script({ steps }: Transaction, script: string): void {

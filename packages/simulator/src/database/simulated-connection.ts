@@ -7,8 +7,8 @@ import type {
 	SqlStatement,
 	TransactionStart,
 } from 'flotilla/engine';
-import { hashOf } from '../kernel/chance.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
+import type { Traced } from '../kernel/trace.ts';
 import type { Channel } from '../network/channel.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import {
@@ -17,6 +17,7 @@ import {
 	databaseMachineName,
 	type Request,
 } from './database-protocol.ts';
+import { digestOf } from './statement-digest.ts';
 import { statementInWords } from './statement-text.ts';
 
 /** A connection of a process to a database machine. Replies come in the order of the requests. */
@@ -64,10 +65,8 @@ export class SimulatedConnection implements ServerConnection {
 
 	async execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
 		if (start !== undefined) this.#onlyReads = start.readOnly;
-		const text = digestOf(statement.strings);
-		const values = JSON.stringify(statement.values);
-		const request = { type: 'run', start, statement } as const;
-		const asked = this.#ask(request, `${text.hash} ${values}`, text.length + values.length);
+		const { hash, length } = digestOf(statement);
+		const asked = this.#ask({ type: 'run', start, statement }, hash, length);
 		if (start?.endsAtOnce) this.#notify({ type: 'end' });
 		const result = await asked;
 		return (result as Extract<DatabaseReply, { type: 'result' }>).result;
@@ -158,7 +157,7 @@ export class SimulatedConnection implements ServerConnection {
 		this.#lose();
 	}
 
-	#ask(request: Request, digest?: string, length?: number): Promise<DatabaseReply> {
+	#ask(request: Request, digest?: Traced, length?: number): Promise<DatabaseReply> {
 		if (this.#isLost) {
 			return Promise.reject(unavailable(this.#database, 'the connection was lost'));
 		}
@@ -174,7 +173,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	/** `digest` is everything that the hash must cover, `length` that of the text on the wire. */
-	#notify(request: Request, digest: string = request.type, length = digest.length): void {
+	#notify(request: Request, digest: Traced = request.type, length = String(digest).length): void {
 		if (this.#isLost) return;
 		this.#channel.send({
 			payload: request,
@@ -201,21 +200,6 @@ export class SimulatedConnection implements ServerConnection {
 function unavailable(database: string, reason: string): FlotillaError {
 	const message = `Database ${database} is unavailable: ${reason}.`;
 	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
-}
-
-/** Cached, because the same few statements run repeatedly. */
-const digests = new WeakMap<
-	readonly string[],
-	{ readonly hash: number; readonly length: number }
->();
-
-function digestOf(strings: readonly string[]): { readonly hash: number; readonly length: number } {
-	const known = digests.get(strings);
-	if (known !== undefined) return known;
-	const text = strings.join('?');
-	const digest = { hash: hashOf(text), length: text.length };
-	digests.set(strings, digest);
-	return digest;
 }
 
 function describe(request: Request): string {

@@ -13,6 +13,7 @@ import {
 	type DatabaseEngine,
 	type EngineSurroundings,
 	type EngineTransaction,
+	type Executed,
 	lockedOut,
 } from './database-engine.ts';
 import { withOpaqueParameters } from './opaque-parameters.ts';
@@ -157,21 +158,22 @@ export class SqliteEngine implements DatabaseEngine {
 			try {
 				const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
 				const again = ids === undefined ? run() : this.#open.rowIds.takeAgain(ids, run);
-				return again.changes === changes && JSON.stringify(again.rows) === rows;
+				return again.changes === changes && rowsText(again) === rows;
 			} catch {
 				return false;
 			}
 		});
 	}
 
-	#execute({ access, steps }: Transaction, statement: SqlStatement): SqlResult {
+	#execute({ access, steps }: Transaction, statement: SqlStatement): Executed {
 		const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
 		const { result, ids } =
 			access === 'write'
 				? this.#open.rowIds.take(statement, run)
 				: { result: run(), ids: undefined };
-		steps.push({ statement, changes: result.changes, rows: JSON.stringify(result.rows), ids });
-		return result;
+		const rows = rowsText(result);
+		steps.push({ statement, changes: result.changes, rows, ids });
+		return { result, rows };
 	}
 
 	#commit(transaction: Transaction, preparedAs: string | undefined): void {
@@ -242,6 +244,10 @@ interface StatementStep {
 	/** As JSON. */
 	readonly rows: string;
 	readonly ids: TakenIds | undefined;
+}
+
+function rowsText({ rows }: SqlResult): string {
+	return rows.length === 0 ? '[]' : JSON.stringify(rows);
 }
 
 /** Whether a commit of the transaction would be visible to others. */

@@ -29,14 +29,17 @@ function prepared(directory) {
 	}
 }
 
-/** The file `origin` has the path of the cache, and the time of the last check as its modification time. */
-function emptyIfUnfit(directory) {
+/**
+ * Empties a cache that is too large, or that has been moved. Its file `origin` has the path of the cache, and the time
+ * of the last check of its size as its modification time.
+ */
+export function emptyIfUnfit(directory, checkEveryMs = CHECK_EVERY_MS) {
 	const origin = join(directory, 'origin');
 	const checkedMs = statSync(origin, { throwIfNoEntry: false })?.mtimeMs;
 	if (checkedMs !== undefined) {
 		// The code of a moved cache would report the old paths in stack traces.
 		const isInPlace = readFileSync(origin, 'utf8') === directory;
-		if (isInPlace && Math.abs(Date.now() - checkedMs) < CHECK_EVERY_MS) return;
+		if (isInPlace && Math.abs(Date.now() - checkedMs) < checkEveryMs) return;
 		if (!isInPlace || sizeBytesOf(directory) > SIZE_MAX_BYTES) {
 			rmSync(directory, { recursive: true, force: true });
 		}

@@ -29,6 +29,19 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	}
 });
 
+test('an emitter prepares the log for all of its readers in the same round trips', async (t) => {
+	const { failures, entries } = await simulate(shop, { ...options, instances: 1 }, async () => {});
+	assert.deepEqual(failures, []);
+	const { length: roundTrips } = entries.filter(
+		({ kind, text }) =>
+			kind === 'message' &&
+			text.startsWith('orders-1 → db-orders') &&
+			/ (?:into|update|from) flotilla_(?:readers|start_points|schema_versions)\b/.test(text),
+	);
+	t.diagnostic(`${roundTrips} round trips`);
+	assert.ok(roundTrips > 0 && roundTrips <= 36, `${roundTrips} round trips`);
+});
+
 test('an event makes one of three instances read the log, and the cursors follow within a poll', async (t) => {
 	const [events, seconds] = [20, 10];
 	let fromMs = 0;

@@ -51,11 +51,13 @@ export async function alignCursor(
 		returning ${newestPosition} as head`);
 	const head = Number(rows[0]?.head);
 	const backfills: Backfill[] = [];
-	for (const event of events.filter((one) => !cursorEvents.includes(one))) {
-		const cursor = { position, events: cursorEvents };
-		if (head === 0) await removeStartPoints(session, { reader, event });
-		else backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
-	}
+	const added = events.filter((one) => !cursorEvents.includes(one));
+	const cursor = { position, events: cursorEvents };
+	if (head === 0)
+		await Promise.all(added.map((event) => removeStartPoints(session, { reader, event })));
+	else
+		for (const event of added)
+			backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
 	const hasChanged = events.join() !== cursorEvents.join();
 	const start = claim
 		? await claimShare(session, reader, claim, { position, hasChanged })

@@ -41,21 +41,36 @@ export async function expectSubscriptions(
 	{ events, declared }: { events: readonly string[]; declared: readonly DeclaredReader[] },
 	nowMs: number,
 ): Promise<boolean> {
-	const remote: string[] = [];
-	let hasChanged = false;
-	for (const { reader, events: subscribed } of await listWithDeclared(session, declared, nowMs)) {
-		const own = declared.find((one) => one.reader === reader);
-		if (own?.isRemote && subscribed !== undefined) remote.push(reader);
-		const row = await lockReader(session, reader);
-		if (row === undefined) continue;
-		const unknown = await keepUnknown(session, { reader, row, events }, nowMs);
-		const expected = unknown.filter((event) => own?.known.includes(event));
-		if (expected.length === 0 || Object.keys(row.renewals).length === 0) continue;
-		await subscribeInAdvance(session, { reader, row, events: expected }, nowMs);
-		hasChanged = true;
-	}
-	await markStart(session, remote, nowMs);
-	return hasChanged;
+	const readers = await listWithDeclared(session, declared, nowMs);
+	// Instances that start together wait for these locks, so all readers share each round trip.
+	const rows = await Promise.all(readers.map(({ reader }) => lockReader(session, reader)));
+	const declarationOf = (name: string) => declared.find(({ reader }) => reader === name);
+	const remote = readers
+		.filter((one) => declarationOf(one.reader)?.isRemote && one.events !== undefined)
+		.map(({ reader }) => reader);
+	const expecting = readers.flatMap(({ reader }, index) => {
+		const [row, known = []] = [rows[index], declarationOf(reader)?.known];
+		return row === undefined ? [] : expectOfReader(session, { reader, row, events }, known, nowMs);
+	});
+	const [changes] = await Promise.all([Promise.all(expecting), markStart(session, remote, nowMs)]);
+	return changes.includes(true);
+}
+
+/**
+ * @param known The events in the contract that the app gives to the reader.
+ * @returns Whether its subscriptions may have changed.
+ */
+async function expectOfReader(
+	session: SqlSession,
+	locked: EventsOfReader,
+	known: readonly string[],
+	nowMs: number,
+): Promise<boolean> {
+	const unknown = await keepUnknown(session, locked, nowMs);
+	const expected = unknown.filter((event) => known.includes(event));
+	if (expected.length === 0 || Object.keys(locked.row.renewals).length === 0) return false;
+	await subscribeInAdvance(session, { ...locked, events: expected }, nowMs);
+	return true;
 }
 
 /** Lists the readers, after adding the declared ones that are missing. */
@@ -69,8 +84,11 @@ async function listWithDeclared(
 		.map(({ reader }) => reader)
 		.filter((name) => !readers.some(({ reader }) => reader === name));
 	if (missing.length === 0) return readers;
-	await declareReaders(session, missing, nowMs);
-	return listReaders(session);
+	const [, all] = await Promise.all([
+		declareReaders(session, missing, nowMs),
+		listReaders(session),
+	]);
+	return all;
 }
 
 /**

@@ -67,8 +67,9 @@ export async function declareReaders(
 	readers: readonly string[],
 	nowMs: number,
 ): Promise<void> {
-	for (const reader of readers)
-		await addReader(session, { reader, position: newestPosition }, nowMs);
+	await Promise.all(
+		readers.map((reader) => addReader(session, { reader, position: newestPosition }, nowMs)),
+	);
 }
 
 async function addReader(
@@ -109,8 +110,9 @@ async function lockOrAddReader(
 ): Promise<ReaderRow> {
 	const row = await lockReader(session, reader);
 	if (row !== undefined) return row;
-	await addReader(session, { reader, position: firstCursor(nowMs) }, nowMs);
-	return (await lockReader(session, reader)) as ReaderRow;
+	const adding = addReader(session, { reader, position: firstCursor(nowMs) }, nowMs);
+	const [, added] = await Promise.all([adding, lockReader(session, reader)]);
+	return added as ReaderRow;
 }
 
 /** @param renewedAtMs The time, if the reader has renewed them itself. */
@@ -145,11 +147,13 @@ export async function renewReader(
 	const kept = others.filter(([, atMs]) => atMs >= nowMs - eventLimits.subscriptionTtlMs);
 	const expired = others.filter((one) => !kept.includes(one)).map(([event]) => event);
 	const added = events.filter((event) => !(event in row.renewals));
-	// The cursor may move on before the dispatcher hears of a new subscription.
-	await addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs);
-	await Promise.all(declined.map((event) => decline(session, reader, event)));
-	// The version that subscribes may come back, or may not have come yet.
-	await addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs);
+	await Promise.all([
+		// The cursor may move on before the dispatcher hears of a new subscription.
+		addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs),
+		...declined.map((event) => decline(session, reader, event)),
+		// The version that subscribes may come back, or may not have come yet.
+		addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs),
+	]);
 	for (const event of expired) await setParkedAside(session, reader, event);
 	// Keys may have waited for this version.
 	if (learned.length > 0) await retryParked(session, reader);

@@ -47,8 +47,11 @@ export async function checkSchemaVersions(
 		}
 		return types.filter((type) => schemaVersionOf(type) > (recorded.get(patternOf(type)) ?? 0));
 	});
-	if (changed.length > 0)
-		await database.transaction((session) => record(session, changed), 'read-committed');
+	if (changed.length === 0) return;
+	await database.transaction(
+		(session) => Promise.all(changed.map((type) => record(session, type))),
+		'read-committed',
+	);
 }
 
 async function readRecorded(session: SqlSession): Promise<Recorded> {
@@ -58,15 +61,13 @@ async function readRecorded(session: SqlSession): Promise<Recorded> {
 	return new Map(rows.map((row) => [String(row.address), Number(row.newest_version)]));
 }
 
-async function record(session: SqlSession, types: readonly LoggedType[]): Promise<void> {
-	for (const type of types) {
-		const version = schemaVersionOf(type);
-		await session.query(sql`
-			insert into flotilla_schema_versions (address, first_version, newest_version)
-			values (${patternOf(type)}, ${version}, ${version})
-			on conflict (address) do update set newest_version = excluded.newest_version
-			where flotilla_schema_versions.newest_version < excluded.newest_version`);
-	}
+async function record(session: SqlSession, type: LoggedType): Promise<void> {
+	const version = schemaVersionOf(type);
+	await session.query(sql`
+		insert into flotilla_schema_versions (address, first_version, newest_version)
+		values (${patternOf(type)}, ${version}, ${version})
+		on conflict (address) do update set newest_version = excluded.newest_version
+		where flotilla_schema_versions.newest_version < excluded.newest_version`);
 }
 
 /** Checks the newest unversioned events, so that an ambiguity stops the deployment instead of a later read. */

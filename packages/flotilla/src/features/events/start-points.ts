@@ -40,15 +40,14 @@ export async function markStart(
 	nowMs: number,
 ): Promise<void> {
 	const untilMs = nowMs + eventLimits.subscriptionTtlMs;
-	await Promise.all(
-		[wildcard, ...readers].map((reader) =>
-			insert(session, { reader, event: wildcard, position: newestPosition }, untilMs),
-		),
+	const inserts = [wildcard, ...readers].map((reader) =>
+		insert(session, { reader, event: wildcard, position: newestPosition }, untilMs),
 	);
 	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
-	await session.query(sql`
+	const extension = session.query(sql`
 		update flotilla_start_points set until_ms = ${nowMs + eventLimits.backfillRetentionMs}
 		where reader = ${wildcard} and position = 0 and ${newestPosition} = 0`);
+	await Promise.all([...inserts, extension]);
 }
 
 async function insert(session: SqlSession, point: StartPoint, untilMs: number): Promise<void> {

@@ -3,7 +3,7 @@ import type { SqlStatement, SqlValue } from 'flotilla/engine';
 import { hashOf } from '../kernel/chance.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 
-/** What the trace and the network need to know about a statement. */
+/** A statement in the view of the trace and the network. */
 export interface Digest {
 	readonly hash: number;
 	/** Its approximate size on the wire. */

@@ -34,7 +34,7 @@ function start(sum: string, ...args: string[]) {
 		writeFileSync(join(root.path, '.saving'), text);
 		renameSync(join(root.path, '.saving'), join(root.path, path));
 	};
-	for (const name of ['test.mjs', 'testing']) {
+	for (const name of ['test.mjs', 'testing', '../packages/flotilla/bin/compile-cache.js']) {
 		const filter = (path: string) => !path.endsWith('.test.ts');
 		cpSync(join(import.meta.dirname, name), join(root.path, 'scripts', name), {
 			recursive: true,

@@ -93,36 +93,47 @@ test('an event that overtakes the one whose state it needs is found', async () =
 	assert.fail('No seed has found it.');
 });
 
-test('a workload lets a subscription lag, until a later event has moved its row on', async () => {
-	const skipsPaid: readonly Edit[] = [
-		[
-			"paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),",
-			`paid: async ({ passId, guestId }, { t }) => {
-				const badge = await t.first(Passes.definition.commands.pay.input)\`
-					select id from badges where id = \${passId} and state = 'blank'\`;
-				if (badge !== undefined) await store.countPass(t, guestId);
-			},`,
-		],
-		["{ from: 'valid', to: 'invalid' }", "{ from: 'blank', to: 'invalid' }"],
-	];
-	const inOrder: Calls = async (world) => {
-		for (const id of ['p-1', 'p-2', 'p-3']) {
-			await calling(['issue', 'ada', id], ['pay', 'ada', id])(world);
-			// Longer than a random delay.
-			await world.sleep(3_000);
-			await calling(['giveBack', 'ada', id])(world);
-		}
-	};
-	const calls: Calls = (world) => Promise.all([briefWorkload(world), inOrder(world)]);
-	for (let seed = 1; seed <= 12; seed++) {
-		const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
-		const [warning] = (await run(calls, [...skipsPaid, keyedByGuest], options)).warnings;
-		if (!warning?.message.includes('in a later state, and did nothing')) continue;
-		assert.deepEqual(namesOf(await run(calls, skipsPaid, options)), []);
-		return;
+const countsBlankBadges: Edit = [
+	"paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),",
+	`paid: async ({ passId, guestId }, { t }) => {
+		const badge = await t.first(Passes.definition.commands.pay.input)\`
+			select id from badges where id = \${passId} and state = 'blank'\`;
+		if (badge !== undefined) await store.countPass(t, guestId);
+	},`,
+];
+
+/** The statement of the later event, by a part of the warning that it causes. */
+const laterWrites = {
+	'in a later state': "store.moveBadge(t, passId, { from: 'blank', to: 'invalid' })",
+	deleted: `t.run\`delete from badges where id = \${passId}\``,
+};
+
+const returnsAfterAWhile: Calls = async (world) => {
+	for (const id of ['p-1', 'p-2', 'p-3']) {
+		await calling(['issue', 'ada', id], ['pay', 'ada', id])(world);
+		// Longer than a random delay.
+		await world.sleep(3_000);
+		await calling(['giveBack', 'ada', id])(world);
 	}
-	assert.fail('No seed has found it.');
-});
+};
+
+for (const [outcome, write] of Object.entries(laterWrites)) {
+	test(`a workload lets a subscription lag, until its event finds its row ${outcome}`, async () => {
+		const edits: readonly Edit[] = [
+			countsBlankBadges,
+			["store.moveBadge(t, passId, { from: 'valid', to: 'invalid' })", write],
+		];
+		const calls: Calls = (world) => Promise.all([briefWorkload(world), returnsAfterAWhile(world)]);
+		for (let seed = 1; seed <= 20; seed++) {
+			const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
+			const [warning] = (await run(calls, [...edits, keyedByGuest], options)).warnings;
+			if (!warning?.message.includes(`of 'badges' ${outcome}`)) continue;
+			assert.deepEqual(namesOf(await run(calls, edits, options)), []);
+			return;
+		}
+		assert.fail('No seed has found it.');
+	});
+}
 
 test('a job that waits for a slow clock by enqueuing itself does not keep a workload busy', async () => {
 	const report = await run(async (world) => {

@@ -206,6 +206,8 @@ export class Batch {
 			if (regression?.found?.name === failure.name) finding.hasComeBack = true;
 			if (isNew) fresh.push(finding);
 		}
+		// Stuck work is slow to shrink, and a warning of its run often names the cause.
+		if (fresh[0]?.failure.kind === 'eventually') fresh.push(fresh.shift() as OpenFinding);
 		for (const finding of fresh) await this.#conclude(finding, run.report, options);
 	}
 

@@ -41,6 +41,7 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 					.flatMap((late) => [
 						...dropped(early, late),
 						...preempted(early, late),
+						...orphaned(early, late, own),
 						...overwritten(early, late),
 						...revived(early, late),
 					]),
@@ -80,9 +81,7 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 
 /** The late one has found no row, because the early one has already moved it on from the state that both look for. */
 function preempted(early: Delivery, late: Delivery): Suspicion[] {
-	// Only the events of one service can be given an order.
-	if (early.cause.run.service !== late.cause.run.service) return [];
-	if (early.run.address === late.run.address) return [];
+	if (!areStagesOfOneSender(early, late)) return [];
 	const missed = late.transaction.statements.filter(
 		(one) => one.shape.verb === 'select' && foundNothing(one, late),
 	);
@@ -92,6 +91,46 @@ function preempted(early: Delivery, late: Delivery): Suspicion[] {
 		const outcome = `The older one has found its rows of '${write.shape.target}' in a later state, and did nothing.`;
 		return [suspicionOf([early, write], [late, miss], outcome)];
 	});
+}
+
+/** The early one has deleted a row, without which the late one skips its writes to other tables. */
+function orphaned(early: Delivery, late: Delivery, all: readonly Delivery[]): Suspicion[] {
+	if (!areStagesOfOneSender(early, late)) return [];
+	const earlyWrites = writesOf(early.transaction);
+	return late.transaction.statements.flatMap((miss) => {
+		if (hasFoundRows(miss) || miss.shape.verb === 'insert' || !namesRows(miss)) return [];
+		const deletion = earlyWrites.find(
+			(one) => one.shape.verb === 'delete' && concernSameRows(one, miss),
+		);
+		if (deletion === undefined || tablesWrittenAfter(miss).length > 0) return [];
+		const skipped = all
+			.flatMap(({ run, transaction }) => (run.name === late.run.name ? transaction.statements : []))
+			.filter((one) => one.shape === miss.shape && hasFoundRows(one))
+			.flatMap(tablesWrittenAfter)
+			.find((table) => !miss.shape.tables.includes(table) && !deletesFrom(earlyWrites, table));
+		if (skipped === undefined) return [];
+		const outcome = `The older one has found its row of '${deletion.shape.target}' deleted, and skipped its change of '${skipped}'.`;
+		return [suspicionOf([early, deletion], [late, miss], outcome)];
+	});
+}
+
+/** Only the events of one service can be given an order. */
+function areStagesOfOneSender(early: Delivery, late: Delivery): boolean {
+	return (
+		early.cause.run.service === late.cause.run.service && early.run.address !== late.run.address
+	);
+}
+
+function hasFoundRows({ shape, rows, changes }: RecordedStatement): boolean {
+	return shape.verb === 'select' ? rows?.length !== 0 : changes !== 0;
+}
+
+function tablesWrittenAfter({ transaction, order }: RecordedStatement): readonly string[] {
+	return writesOf(transaction).flatMap((one) => (one.order > order ? `${one.shape.target}` : []));
+}
+
+function deletesFrom(writes: readonly RecordedStatement[], table: string): boolean {
+	return writes.some(({ shape }) => shape.verb === 'delete' && shape.target === table);
 }
 
 /** Whether an update has the same condition as a query, and changes a column of it. */

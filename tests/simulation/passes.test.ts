@@ -129,6 +129,12 @@ for (const [outcome, write] of Object.entries(laterWrites)) {
 			const [warning] = (await run(calls, [...edits, keyedByGuest], options)).warnings;
 			if (!warning?.message.includes(`of 'badges' ${outcome}`)) continue;
 			assert.deepEqual(namesOf(await run(calls, edits, options)), []);
+			// The event would have found no row in either order.
+			const otherState: Edit = ["and state = 'blank'", "and state = 'gold'"];
+			assert.deepEqual(
+				namesOf(await run(calls, [...edits, keyedByGuest, otherState], options)),
+				[],
+			);
 			return;
 		}
 		assert.fail('No seed has found it.');

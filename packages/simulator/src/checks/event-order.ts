@@ -1,4 +1,9 @@
-import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
+import {
+	assignedValue,
+	assignSameValue,
+	conditionHas,
+	conditionStringsOf,
+} from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -81,7 +86,7 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 
 /** The late one has found no row, because the early one has already moved it on from the state that both look for. */
 function preempted(early: Delivery, late: Delivery): Suspicion[] {
-	if (!areStagesOfOneSender(early, late)) return [];
+	if (!areDifferentEventsOfOneService(early, late)) return [];
 	const missed = late.transaction.statements.filter(
 		(one) => one.shape.verb === 'select' && foundNothing(one, late),
 	);
@@ -95,7 +100,7 @@ function preempted(early: Delivery, late: Delivery): Suspicion[] {
 
 /** The early one has deleted a row, without which the late one skips its writes to other tables. */
 function orphaned(early: Delivery, late: Delivery, all: readonly Delivery[]): Suspicion[] {
-	if (!areStagesOfOneSender(early, late)) return [];
+	if (!areDifferentEventsOfOneService(early, late)) return [];
 	const earlyWrites = writesOf(early.transaction);
 	return late.transaction.statements.flatMap((miss) => {
 		if (hasFoundRows(miss) || miss.shape.verb === 'insert' || !namesRows(miss)) return [];
@@ -115,7 +120,7 @@ function orphaned(early: Delivery, late: Delivery, all: readonly Delivery[]): Su
 }
 
 /** Only the events of one service can be given an order. */
-function areStagesOfOneSender(early: Delivery, late: Delivery): boolean {
+function areDifferentEventsOfOneService(early: Delivery, late: Delivery): boolean {
 	return (
 		early.cause.run.service === late.cause.run.service && early.run.address !== late.run.address
 	);
@@ -139,6 +144,7 @@ function takesAway(write: RecordedStatement, query: RecordedStatement): boolean 
 	return (
 		verb === 'update' &&
 		query.shape.condition.startsWith(condition) &&
+		conditionStringsOf(write).every((text) => conditionHas(query, text)) &&
 		assigned.some((column) => mentions(condition, column)) &&
 		concernSameRows(write, query)
 	);

@@ -57,9 +57,17 @@ export function conditionHas(
 	{ statement }: Pick<RecordedStatement, 'statement'>,
 	text: string,
 ): boolean {
+	return conditionStringsOf({ statement }).includes(text);
+}
+
+/** The strings in the condition of a statement, whether they are parameters or literals. */
+export function conditionStringsOf({
+	statement,
+}: Pick<RecordedStatement, 'statement'>): readonly string[] {
 	const [, ...conditions] = statement.strings.join('?').split(/\bwhere\b/i);
-	return (
-		conditions.some((condition) => condition.includes(`'${text}'`)) ||
-		bindingsOf(statement).some(({ role, value }) => role === 'selecting' && value === text)
+	const literals = conditions.flatMap((condition) => condition.match(/'[^']*'/g) ?? []);
+	const parameters = bindingsOf(statement).flatMap(({ role, value }) =>
+		role === 'selecting' && typeof value === 'string' ? value : [],
 	);
+	return [...literals.map((literal) => literal.slice(1, -1)), ...parameters];
 }

@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { SqlStatement, SqlValue } from 'flotilla/engine';
 import { hashOf } from '../kernel/chance.ts';
 import { getOrAdd } from '../kernel/collections.ts';
+import { NATIVE_LENGTH } from '../kernel/trace.ts';
 
 /** A statement in the view of the trace and the network. */
 export interface Digest {
@@ -12,9 +13,6 @@ export interface Digest {
 
 /** Cached, because the same few statements run repeatedly. */
 const templates = new WeakMap<readonly string[], Digest>();
-
-/** Beyond this length, a native checksum is faster than a loop. */
-const NATIVE_LENGTH = 48;
 
 /** Hashes each value by itself. Most large ones are JSON, and escaping them once more would cost more than the hash. */
 export function digestOf({ strings, values }: SqlStatement): Digest {

@@ -106,7 +106,7 @@ export class Trace {
 }
 
 /** Beyond this length, a native checksum is faster than a loop. */
-const NATIVE_LENGTH = 48;
+export const NATIVE_LENGTH = 48;
 
 const CHECKPOINT_EVERY = 1_000;
 

@@ -18,6 +18,7 @@ export class Moves {
 	readonly #memory: Memory;
 	readonly #transitions: Transitions;
 	readonly #matches = new WeakMap<Entity, Map<Target, readonly Match[]>>();
+	readonly #moves = new WeakMap<Entity, ReadonlyMap<string, Move>>();
 
 	constructor(targets: readonly Target[], memory: Memory, transitions: Transitions) {
 		this.#commands = targets.filter(({ operation }) => operation.kind === 'command');
@@ -41,7 +42,7 @@ export class Moves {
 	/** The best move for each transition that is possible now, and the newest of equal ones. */
 	open(): readonly Move[] {
 		const best = new Map<string, { readonly move: Move; readonly prospect: number }>();
-		for (const move of this.#memory.entities.flatMap((entity) => this.about(entity, true))) {
+		for (const move of this.#distinct()) {
 			const prospect = this.prospectOf(move);
 			if (prospect === undefined) continue;
 			const key = this.transitionsOf(move).join();
@@ -77,6 +78,28 @@ export class Moves {
 				: [],
 		);
 		return own.length > 0 ? own : [target.operation.address];
+	}
+
+	/** The newest move for each command and its ids. Most entities only repeat the ids of others. */
+	#distinct(): Iterable<Move> {
+		const newest = new Map<string, Move>();
+		for (const entity of this.#memory.entities) {
+			for (const [key, move] of this.#byIds(entity)) {
+				newest.delete(key);
+				newest.set(key, move);
+			}
+		}
+		return newest.values();
+	}
+
+	#byIds(entity: Entity): ReadonlyMap<string, Move> {
+		const keyOf = (move: Move): string =>
+			JSON.stringify([move.target.operation.address, this.#idsOf(move)]);
+		return getOrAdd(
+			this.#moves,
+			entity,
+			() => new Map(this.about(entity, true).map((move) => [keyOf(move), move])),
+		);
 	}
 
 	#transitionOf({ operation }: Target, { field, value }: Match): Transition {

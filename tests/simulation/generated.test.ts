@@ -215,7 +215,6 @@ test('a change of an unused column, a checked state and a cache that expires are
 
 test('calls are aimed at the moment between the read and the write of a job', async () => {
 	let found = 0;
-	// About every second seed finds it.
 	for (let seed = 1; seed <= 24 && found < 12; seed++) {
 		const { warnings } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
 		if (warnings[0]?.name === 'suspected race in bank@1/reportIfFunded') found++;

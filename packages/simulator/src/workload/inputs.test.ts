@@ -16,9 +16,9 @@ function operationOf(name: string, input: z.ZodType): Operation {
 function inputsOf(
 	operation: Operation,
 	memory = new Memory([]),
-	count = 100,
+	{ count = 100, seed = 1 } = {},
 ): readonly Record<string, unknown>[] {
-	const inputs = new Inputs(new Choices(new Chance(1).stream('test')), 1);
+	const inputs = new Inputs(new Choices(new Chance(seed).stream('test')), 1);
 	const material = {
 		entities: memory.entities,
 		anchor: undefined,
@@ -142,7 +142,7 @@ for (const [name, schema] of Object.entries(schemas)) {
 test('an input is cut short if its schema has only huge values, or no finite one', () => {
 	const Endless: z.ZodType = z.lazy(() => z.object({ a: Endless, b: Endless, c: Endless }));
 	for (const value of [Endless, z.array(z.string().min(500_000)).min(5_000)]) {
-		const [input] = inputsOf(operationOf('use', z.object({ value })), new Memory([]), 1);
+		const [input] = inputsOf(operationOf('use', z.object({ value })), new Memory([]), { count: 1 });
 		assert.ok(JSON.stringify(input).length < 2_000_000);
 	}
 });
@@ -161,4 +161,28 @@ test('most inputs name what earlier responses have named, with the version that 
 	const fitting = inputs.filter(({ roomId, version }) => roomId === `made-${version}`);
 	assert.ok(fitting.length >= 30, `${fitting.length} of 100`);
 	assert.ok(inputs.some(({ roomId }) => /^room-\d+$/.test(String(roomId))));
+});
+
+test('an enum mostly has the value that belongs to the id beside it', () => {
+	const memory = new Memory([]);
+	const operation = operationOf('createRoom', z.object({}));
+	memory.add({ operation, principal: undefined, input: {}, output: { id: 'made', wing: 'e' } });
+	const wing = z.enum(['a', 'b', 'c', 'd', 'e', 'f']);
+	const inputs = inputsOf(operationOf('book', z.object({ wing, roomId: z.string() })), memory);
+	const wings = inputs.filter(({ roomId }) => roomId === 'made').map((input) => input.wing);
+	assert.ok(wings.filter((one) => one === 'e').length > wings.length / 2, wings.join());
+	assert.ok(new Set(wings).size > 3);
+});
+
+test('a supply is tight in some runs, and lasts for many calls in others', () => {
+	const medianOf = (name: string, seed: number): number =>
+		inputsOf(operationOf(name, z.object({ amount: z.int().min(1) })), new Memory([]), { seed })
+			.map(({ amount }) => Number(amount))
+			.sort((left, right) => left - right)[50] as number;
+	for (const name of ['topUp', 'createBudget']) {
+		const ratios = [1, 2, 3, 4, 5, 6, 7, 8].map(
+			(seed) => medianOf(name, seed) / medianOf('pay', seed),
+		);
+		assert.ok(Math.min(...ratios) < 2 && Math.max(...ratios) > 5, `${name}: ${ratios}`);
+	}
 });

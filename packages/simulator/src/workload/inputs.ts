@@ -1,9 +1,10 @@
 import { type Operation, resolveReference } from 'flotilla/gateway';
+import { isStateColumn } from '../recording/values.ts';
 import type { Choices, Weighted } from './choices.ts';
 import type { Entity, Scalar } from './entity.ts';
 import { fits, Literals, type Schema } from './literals.ts';
 import type { Stage } from './memory.ts';
-import { affinityOf, type Field, isKey, topicOf, wordsOf } from './names.ts';
+import { affinityOf, type Field, isKey, supplies, thingOf, topicOf, wordsOf } from './names.ts';
 
 /** The material for one input. */
 export interface Material {
@@ -79,7 +80,7 @@ export class Inputs {
 		const schema = resolved(typeof given === 'object' ? given : {}, draft.operation);
 		const { anyOf = schema.oneOf, allOf, examples = [], type = 'string' } = schema;
 		if ('const' in schema) return schema.const;
-		if (schema.enum !== undefined) return choices.pick(schema.enum);
+		if (schema.enum !== undefined) return this.#member(schema.enum, field, draft);
 		if (examples.length > 0 && choices.chance(0.7)) return choices.pick(examples);
 		if (anyOf !== undefined) {
 			const ends = depth < DEPTH_MAX ? [] : anyOf.filter((one) => !hasReference(one));
@@ -116,12 +117,35 @@ export class Inputs {
 		if (names.length === 0 && propertyNames !== undefined && depth < DEPTH_MAX) {
 			names.push(String(this.#value(propertyNames, outer, draft, depth + 1)));
 		}
-		return Object.fromEntries(
-			names.map((name) => [
-				name,
-				this.#value(properties[name] ?? rest, { name, topic }, draft, depth + 1),
-			]),
+		// The other fields choose the anchor, which an enum may then follow.
+		const isEnum = (name: string): number => Number(properties[name]?.enum !== undefined);
+		const values = new Map(
+			names
+				.toSorted((left, right) => isEnum(left) - isEnum(right))
+				.map((name) => [
+					name,
+					this.#value(properties[name] ?? rest, { name, topic }, draft, depth + 1),
+				]),
 		);
+		return Object.fromEntries(names.map((name) => [name, values.get(name)]));
+	}
+
+	/** An enum may be part of a key, or have to match, like the site of some stock or the currency of an account. */
+	#member(members: readonly unknown[], field: Field, { anchor, operation, used }: Draft): unknown {
+		const [, known] =
+			anchor?.fields
+				.entries()
+				.find(([name, value]) => thingOf({ name }) === thingOf(field) && members.includes(value)) ??
+			[];
+		if (known === undefined || used.has(known) || isStateColumn(field.name))
+			return this.#choices.pick(members);
+		const source = this.#choices.learned(`${operation.address} ${field.name}`, [
+			['anchor', 1.5],
+			['any', 1],
+		]);
+		if (source === 'any') return this.#choices.pick(members);
+		used.add(known);
+		return known;
 	}
 
 	#array(schema: Schema, field: Field, draft: Draft, depth: number): readonly unknown[] {
@@ -171,7 +195,8 @@ export class Inputs {
 		if (source === 'guess') return this.#known(question, guesses, draft);
 		if (source === 'subject') return choices.pick(subjects);
 		if (isString) return this.#literals.string(field, schema, source === 'rare');
-		return this.#literals.number(field, schema, source === 'rare' ? 'large' : 'small');
+		if (source === 'rare') return this.#literals.number(field, schema, 'large');
+		return this.#literals.number(field, schema, supplies(draft.operation) ? 'supply' : 'small');
 	}
 
 	/** Chooses among the histories of ids, such as an order that was paid and not yet shipped, however many ids have each. */

@@ -44,6 +44,9 @@ const TIME = /At(?:Ms)?$|^(?:at|from|to|until|since|start|end|due|time)Ms$|times
 const BIRTH = /birth|born|^dob$/i;
 const ADULT_HOURS = 30 * 365 * 24;
 const LIMIT = /limit|budget|balance|credit/i;
+const PRICE = /price|fee|cost|rate/i;
+const QUANTITY = /quantity|qty|units|count$|pieces/i;
+const SUPPLY_SCALES = [1, 10, 100];
 const CAPACITY = /capacity|seats|slots|spots|places|copies|stock|^max/i;
 /** Handlers may loop over other numbers. */
 const LARGE_COUNT = 1_000;
@@ -83,7 +86,8 @@ export class Literals {
 		this.#isScarce = choices.chance(0.35);
 	}
 
-	number({ name }: Field, schema: Schema, size: 'small' | 'large'): number {
+	/** @param size A `supply` is small in some runs, and lasts for many small amounts in the others. */
+	number({ name }: Field, schema: Schema, size: 'small' | 'supply' | 'large'): number {
 		const [least, most] = rangeOf(schema);
 		const timeMs = hoursAhead(1 + Math.floor(this.#choices.below(6)) / 2);
 		if (TIME.test(name) && timeMs >= least && timeMs <= most) return timeMs;
@@ -92,10 +96,16 @@ export class Literals {
 		if (size === 'large')
 			return Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
 		if (this.#isScarce && CAPACITY.test(name) && least <= 1 && most >= 1 && step === 1) return 1;
-		const scale = getOrAdd(this.#scales, name, () =>
-			this.#choices.pick(LIMIT.test(name) ? [1, 10, 100] : [1]),
+		const isSupply =
+			(size === 'supply' && (isMoney || QUANTITY.test(name)) && !PRICE.test(name)) ||
+			(isMoney && LIMIT.test(name));
+		const scale = isSupply
+			? getOrAdd(this.#scales, name, () => this.#choices.pick(SUPPLY_SCALES))
+			: 1;
+		const unit = Math.min(
+			(isMoney ? this.#moneyUnit : 1) * scale,
+			Math.max(1, Math.floor(most / 5)),
 		);
-		const unit = isMoney ? Math.min(this.#moneyUnit * scale, Math.max(1, Math.floor(most / 5))) : 1;
 		const value = this.#choices.pick(least === 0 ? [0, ...SMALL, ...SMALL] : SMALL) * unit * step;
 		return Math.min(most, value < least ? least + value - unit * step : value);
 	}

@@ -39,7 +39,18 @@ export function ends(operation: Operation): boolean {
 }
 
 const ENDING =
-	/^(?:cancel|close|void|reject|decline|revoke|terminate|archive|deactivate|suspend|retire|abort|unsubscribe)$/;
+	/^(?:cancel|close|void|reject|decline|revoke|terminate|archive|deactivate|suspend|retire|abort|unsubscribe|block|ban|disable|freeze|discontinue|unpublish)$/;
+
+/** Whether the name of a command suggests that later ones use up its amounts, as after `topUp` or `createBudget`. */
+export function supplies(operation: Operation): boolean {
+	const name = wordsOf(operation.name).join(' ');
+	const [thing = ''] = topicOf(operation);
+	return SUPPLYING.test(name) || (CREATING.test(name) && SUPPLY.test(thing));
+}
+
+const SUPPLYING = /^(?:top ?up|deposit|fund|credit|recharge|grant|(?:re)?stock|replenish|refill)\b/;
+const CREATING = /^(?:create|open|add|set|issue|buy|load|receive)\b/;
+const SUPPLY = /^(?:budget|account|wallet|fund|credit|balance|allowance|quota|stock|inventory)$/;
 
 /** A field of an input or a response. */
 export interface Field {

@@ -32,8 +32,12 @@ export interface Plan extends PlannedCall {
 const INPUT_ATTEMPTS = 20;
 /** Deleting or cancelling mostly succeeds, and ends all other calls about the data. Each run has one of these shares for it. */
 const ENDING_SHARES = [0.15, 0.35, 0.8];
+/** The surplus up to which such a command has its full weight. At the end of a long process it is rare enough. */
+const FREE_ENDINGS = 0.2;
 /** On average. */
 const OTHER_RIVALS = 1.5;
+/** The same for a job, which no user can call as its own rival. */
+const ONLY_RIVALS = 2.5;
 /** The share of the calls that go where the least is known. */
 const EXPLORING_SHARE = 0.65;
 /** After this many successes without a failure, further rivals of a command only spread the calls over more rows. */
@@ -42,6 +46,8 @@ const UNCONTESTED = 6;
 const DENIAL_WEIGHT = 1 / 3;
 /** A command keeps this share of its weight although no known id suits it. Its ids may have other names. */
 const UNPROMISING_SHARE = 0.1;
+/** How far a command may be ahead of the average before its weight is halved. */
+const SUCCESSES_GRANTED = 4;
 const FOCUS_WEIGHT = 5;
 /** About the weight of a command after ten successes. */
 const STOP_WEIGHT = 1.5;
@@ -65,6 +71,8 @@ export class Planner {
 	readonly #failures = new Map<Target, number>();
 	/** The commands that have succeeded without a known id, each with the transition of that call. */
 	readonly #beginnings = new Map<Target, Transition>();
+	readonly #commands: number;
+	#commandSuccesses = 0;
 	#keys = 0;
 
 	constructor(
@@ -76,6 +84,7 @@ export class Planner {
 		const [focused, part] = host.focus?.split(':') ?? [];
 		this.#host = host;
 		this.#choices = choices;
+		this.#commands = targets.filter(({ operation }) => operation.kind === 'command').length || 1;
 		this.#memory = new Memory(targets.map(({ operation }) => operation));
 		this.#moves = new Moves(targets, this.#memory, this.#transitions);
 		this.#permissions = new Permissions(choices);
@@ -140,7 +149,8 @@ export class Planner {
 	 */
 	targetAbout(entity: Entity, isRival = false): Target | undefined {
 		const mayEnd = isRival || this.#choices.chance(this.#endingShare);
-		return this.#oneOf(this.#moves.about(entity, mayEnd))?.target;
+		const moves = this.#moves.about(entity, true);
+		return this.#oneOf(moves.filter(({ target }) => mayEnd || !this.#isRationed(target)))?.target;
 	}
 
 	changed(changes: readonly StateChange[]): void {
@@ -171,11 +181,10 @@ export class Planner {
 		if (entities.length === 0) return [];
 		const entity = this.#choices.recent(entities);
 		const moves = this.#moves.about({ ...entity, fields: keysOf(entity) }, true);
+		const isSame = ({ target }: Move): boolean => target.operation.address === address;
+		const others = moves.some(isSame) ? OTHER_RIVALS : ONLY_RIVALS;
 		return moves
-			.filter(
-				({ target }) =>
-					target.operation.address === address || this.#choices.chance(OTHER_RIVALS / moves.length),
-			)
+			.filter((move) => isSame(move) || this.#choices.chance(others / moves.length))
 			.flatMap(({ target }) => this.plan(target, entity) ?? [])
 			.map((plan) => ({ ...plan, learn: () => {} }));
 	}
@@ -259,6 +268,7 @@ export class Planner {
 		if (outcome.kind === 'declared')
 			this.#rejected(plan, isDenial(outcome.code) ? DENIAL_WEIGHT : 1);
 		if (hasFailed) return undefined;
+		if (operation.kind === 'command') this.#commandSuccesses++;
 		const output = outcome.kind === 'result' ? outcome.value : undefined;
 		const entity = this.#memory.add({
 			operation,
@@ -334,7 +344,18 @@ export class Planner {
 	}
 
 	#shareOf(target: Target): number {
-		return (this.#weights.get(target) as number) * (ends(target.operation) ? this.#endingShare : 1);
+		const share = this.#isRationed(target) ? this.#endingShare : 1;
+		return ((this.#weights.get(target) as number) * share) / (1 + this.#surplusOf(target) ** 2);
+	}
+
+	#isRationed(target: Target): boolean {
+		return ends(target.operation) && this.#surplusOf(target) >= FREE_ENDINGS;
+	}
+
+	/** Above 1 if a command has had more than its share of the successes. The first steps of a process always seem promising. */
+	#surplusOf(target: Target): number {
+		const mean = this.#commandSuccesses / this.#commands;
+		return (this.#successes.get(target) ?? 0) / (SUCCESSES_GRANTED + mean);
 	}
 
 	#validInput(target: Target, generate: () => Generated): Generated | undefined {

@@ -13,6 +13,10 @@ export interface SourceLine {
 	readonly line: number;
 }
 
+interface Frame extends SourceLine {
+	readonly isInNamedFunction: boolean;
+}
+
 export function captureCallSite(): CallSite {
 	const site = {};
 	Error.captureStackTrace(site, captureCallSite);
@@ -22,18 +26,23 @@ export function captureCallSite(): CallSite {
 /** Query libraries put many frames between a handler and its statement. */
 const FRAMES_MAX = 100;
 
-const FRAME = /(?:\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
+const FRAME =
+	/(at (?:async )?[\w$.#]+ \(|\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
 
 /** `packages/` in the repository of Flotilla, and `node_modules/` elsewhere. */
 const packages = new URL('../../', import.meta.resolve('flotilla')).href;
 
 /** Returns the lines of the app in a stack, from the inside out. It also takes an error. */
-export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
+export function linesOf(site: CallSite | undefined): readonly Frame[] {
 	const { stackTraceLimit } = Error;
 	Error.stackTraceLimit = FRAMES_MAX;
 	try {
 		return [...fullStackOf(site).matchAll(FRAME)]
-			.map(([, file = '', line]) => ({ url: new URL(file, 'file:').href, line: Number(line) }))
+			.map(([, before = '', file = '', line]) => ({
+				url: new URL(file, 'file:').href,
+				line: Number(line),
+				isInNamedFunction: before.endsWith(' ('),
+			}))
 			.filter(({ url }) => isOfApp(url));
 	} finally {
 		Error.stackTraceLimit = stackTraceLimit;
@@ -42,16 +51,17 @@ export function linesOf(site: CallSite | undefined): readonly SourceLine[] {
 
 /** Lines this close belong to the same expression. */
 const NEAR = 2;
-/** The call of `tx` is usually this close above its statements. */
+/** The call of `tx` is usually this close above the statements of its callback. */
 const FAR = 12;
 
 /** Returns the innermost line of the app, and the line that has called its function if that is elsewhere. */
 export function lineAndCallerOf(sites: readonly (CallSite | undefined)[]): readonly SourceLine[] {
 	const [line, ...outer] = sites.flatMap(linesOf);
 	if (line === undefined) return [];
+	const above = line.isInNamedFunction ? NEAR : FAR;
 	const caller = outer.find(
 		({ url, line: number }) =>
-			url !== line.url || number > line.line + NEAR || number < line.line - FAR,
+			url !== line.url || number > line.line + NEAR || number < line.line - above,
 	);
 	return caller === undefined ? [line] : [line, caller];
 }

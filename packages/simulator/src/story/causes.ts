@@ -6,6 +6,7 @@ import {
 	isKeyColumn,
 	namesRows,
 	parametersOf,
+	readBefore,
 } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -105,6 +106,8 @@ interface Subject {
 	readonly tables: ReadonlySet<string>;
 	/** Empty for any. */
 	readonly ids: readonly string[];
+	/** How many writes have the `id` of the failing row. Its owner must not outweigh it by being written less often. */
+	readonly ownCount: number;
 }
 
 function subjectOf(clues: Clues, history: History): Subject {
@@ -123,8 +126,11 @@ function subjectOf(clues: Clues, history: History): Subject {
 		[...queries.flatMap(parametersOf), ...few.flatMap(({ rows }) => identifiersIn(rows))],
 		own.flatMap(identifiersOf),
 	];
-	const ids = candidates.map((some) => history.rarest(some)).find(({ length }) => length > 0);
-	return { tables: new Set(tables), ids: ids ?? [] };
+	const ownCount = history.countOfOwnIdIn(message);
+	const ids = candidates
+		.map((some) => history.rarest(some, ownCount))
+		.find(({ length }) => length > 0);
+	return { tables: new Set(tables), ids: ids ?? [], ownCount };
 }
 
 function asRead({ transaction, statement, rows = [] }: RecordedStatement): CheckRead {
@@ -169,11 +175,17 @@ class History {
 		return named.some((id) => ids.includes(id)) ? named.filter((id) => ids.includes(id)) : named;
 	}
 
+	countOfOwnIdIn(message: string): number {
+		const [, id = ''] = /\bid"?: ?['"]?([^'",\s}]+)/.exec(message) ?? [];
+		return this.#countOf(id);
+	}
+
 	/** Leaves out identifiers that nothing has written, and those that many rows share, such as a status or a tenant. */
-	rarest(ids: readonly string[]): readonly string[] {
+	rarest(ids: readonly string[], ownCount: number): readonly string[] {
 		const written = [...new Set(ids)].filter((id) => this.#countOf(id) > 0);
 		const least = Math.min(...written.map((id) => this.#countOf(id)));
-		return written.filter((id) => this.#countOf(id) <= 4 * least + WRITERS_MAX).slice(0, 4);
+		const most = Math.max(ownCount, 4 * least + WRITERS_MAX);
+		return written.filter((id) => this.#countOf(id) <= most).slice(0, 4);
 	}
 
 	/**
@@ -272,10 +284,13 @@ class History {
 			: tables.has(`${transaction.service} ${shape.target}`);
 	}
 
-	/** Rare identifiers weigh more. */
-	#scoreOf(write: RecordedStatement, { ids }: Subject): number {
+	/** Rare identifiers weigh more. A write may name its row by another key, so those that it has read there count half. */
+	#scoreOf(write: RecordedStatement, { ids, ownCount }: Subject): number {
 		const own = identifiersOf(write);
-		return Math.max(0, ...ids.filter((id) => own.includes(id)).map((id) => 1 / this.#countOf(id)));
+		const rows = write.shape.isPlatform ? [] : readBefore(write)?.rows;
+		const ofRow = rows?.length === 1 ? identifiersIn(rows) : [];
+		const shareOf = (id: string): number => (own.includes(id) ? 1 : Number(ofRow.includes(id)) / 2);
+		return Math.max(0, ...ids.map((id) => shareOf(id) / Math.max(ownCount, this.#countOf(id))));
 	}
 
 	#countOf(id: string): number {

@@ -1,0 +1,53 @@
+// A story must find the writers of the failing row, however a check names that row.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Report } from '@flotilla/simulator';
+import { calling, type Edit, run } from './passes/runs.ts';
+
+const stepsOf = ({ stories }: Report) => Object.values(stories)[0] ?? [];
+
+function assertShows(report: Report, text: string): void {
+	const story = stepsOf(report)
+		.map((step) => step.text)
+		.join('\n');
+	assert.ok(story.includes(text), story);
+}
+
+test('the owner of a busy row does not displace the row itself', async () => {
+	const report = await run(
+		async (world) => {
+			await calling(['issue', 'grace'])(world);
+			for (let count = 0; count < 20; count++) await calling(['pay', 'grace'])(world);
+			world.eventually(
+				'nothing is paid',
+				() => world.rows('passes')`select id, holder as owner_id from passes`,
+			);
+		},
+		[['const own = await load(t, id);', 'const own = { holder: principal.subject };']],
+	);
+	assertShows(report, 'passes@1/pay');
+});
+
+test('a write that names the row by another key is part of the story', async () => {
+	const report = await run(async (world) => {
+		await calling(['issue', 'guest-7'], ['pay', 'guest-7'])(world);
+		world.eventually('nothing is paid', () => world.rows('passes')`select holder from passes`);
+	});
+	assertShows(report, 'passes@1/pay');
+});
+
+test('a statement in a function shows its caller, also one just above it', async () => {
+	const inFunction: Edit = [
+		'await store.addPass(t, id, principal.subject);',
+		`await add();\n\n\nfunction add() { return t.run\`insert into passes values ('p-1', 'ada', 'paid', 1)\`; }`,
+	];
+	const report = await run(
+		async (world) => {
+			world.always('there is no pass', 'passes', 'select * from passes');
+			await calling('issue')(world);
+		},
+		[inFunction],
+	);
+	const insert = stepsOf(report).find(({ kind }) => kind === 'statement');
+	assert.equal(insert?.caller?.code, 'await add();');
+});

@@ -6,8 +6,8 @@ export const limits = {
 	jobsUnlessSaid: 8,
 	/** How long the worker thread of a run may compute or wait before it counts as hung. A pause of the process does not count. */
 	hangAfterMs: 120_000,
-	/** Bytes of a worker thread's heap, including garbage, above which the thread is replaced. */
-	workerHeapBytes: 256_000_000,
+	/** Bytes of a worker thread's heap above which the thread is replaced. Garbage alone reaches 300 MB between two collections. */
+	workerHeapBytes: 400_000_000,
 	/** Default number of runs to shrink a finding. */
 	shrinkAttempts: 150,
 	/** The same for a generated workload, whose runs are longer. */

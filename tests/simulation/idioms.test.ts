@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Passes } from './passes/contracts.ts';
 import {
+	asCancellation,
+	bothEndings,
 	bugs,
 	type Calls,
 	calling,
@@ -276,4 +278,29 @@ acceptIdioms(twoLockers, [], {
 		sql("insert into guests values (:id, 1, 'new') on conflict (id) do update set level = 'new'"),
 		`${sql('select * from guests')} ${voidBadge}`,
 	),
+});
+
+// Releases
+
+const lapse = "await setState(t, id, 'expired');";
+const payBack = 'await credit(t, pass.holder, pass.price);';
+
+acceptIdioms(bothEndings, [asCancellation], {
+	'a release by another statement': [after(lapse, "await store.charge(t, 'ada', -30);")],
+	'a release in a later job': [after(lapse, 't.enqueue.self.giveBack({ id }, { delayMs: 500 });')],
+	'a counter of cancellations': [
+		migrating('alter table wallets add column cancellations bigint default 0'),
+		[payBack, sql('update wallets set cancellations = cancellations + 1')],
+	],
+	'a note for only one way to end': [[payBack, 'await store.addReceipt(t, 0);']],
+});
+
+acceptIdioms(calling('issue', 'pay', 'giveBack', ['issue', 'ada', 'p-2']), [asCancellation], {
+	'an end before anything was held': [],
+});
+
+acceptIdioms(calling('issue', 'giveBack', 'pay'), [asCancellation], {
+	'a revival that acquires again': [after(payment, "await store.charge(t, 'ada', 30);")],
+	'a revival as a draft': [["SETTLED = 'paid'", "SETTLED = 'draft'"]],
+	'a revival of a row that has released nothing': [[payBack, '']],
 });

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, simulate } from '@flotilla/simulator';
 import {
+	asCancellation,
+	bothEndings,
 	bugs,
 	type Calls,
 	calling,
@@ -116,6 +118,14 @@ for (const library of Object.keys(apps)) {
 	test(`${library} on PostgreSQL: bugs about owners, amounts and timers are found`, async () => {
 		const edits = [...onPostgresWith(library), ...Object.values(bugsByWarning)];
 		assert.deepEqual(namesOf(await run(usePasses, edits)).sort(), Object.keys(bugsByWarning));
+	});
+
+	test(`${library} on PostgreSQL: bugs about releases are found`, async () => {
+		const calls: Calls = (world) => bothEndings(world).then(() => calling('pay')(world));
+		assert.deepEqual(namesOf(await run(calls, [...onPostgresWith(library), asCancellation])), [
+			'suspected missing release in passes@1/expire',
+			'passes@1/pay continues with a row that has ended',
+		]);
 	});
 
 	test(`${library} on PostgreSQL: correct owners, amounts and timers are not reported`, async () => {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+	asCancellation,
+	bothEndings,
 	briefWorkload,
 	bugs,
 	type Calls,
@@ -57,6 +59,18 @@ const cases: readonly { warning: string; bug: Edit; calls: Calls; line: string }
 		calls: twoLockers,
 		line: 'const locker =',
 	},
+	{
+		warning: 'suspected missing release in passes@1/expire',
+		bug: asCancellation,
+		calls: bothEndings,
+		line: "setState(t, id, 'expired')",
+	},
+	{
+		warning: 'passes@1/pay continues with a row that has ended',
+		bug: asCancellation,
+		calls: calling('issue', 'giveBack', 'pay'),
+		line: 'const own = await load',
+	},
 ];
 
 for (const { warning, bug, calls, line } of cases) {
@@ -68,6 +82,70 @@ for (const { warning, bug, calls, line } of cases) {
 		assert.deepEqual(namesOf(await run(calls)), []);
 	});
 }
+
+test('a cancellation that releases nothing in a later state is found', async () => {
+	const calls = calling(
+		'issue',
+		'giveBack',
+		...(['issue', 'pay', 'giveBack'] as const).map((name) => [name, 'ada', 'p-2'] as const),
+	);
+	const refund = 'await credit(t, pass.holder, pass.price);';
+	const skips: Edit = [
+		refund,
+		`if (pass.state === 'paid') return setState(t, id, 'void'); ${refund}`,
+	];
+	assert.deepEqual(namesOf(await run(calls, [asCancellation, skips])), [
+		'suspected missing release in passes@1/giveBack',
+	]);
+	const spends: Edit = [
+		'await setState(t, id, SETTLED);',
+		"await setState(t, id, SETTLED); await credit(t, 'ada', -5);",
+	];
+	assert.deepEqual(namesOf(await run(calls, [asCancellation, skips, spends])), []);
+});
+
+test('an error of any name shows that rows have owners, if only the owner was compared', async () => {
+	const edits = (condition: string): readonly Edit[] => [
+		bugs.anyHolder,
+		[
+			'takeOver: ({ id }, { principal }) =>\n\t\t\ttx(async (t) => {',
+			`takeOver: ({ id }, { principal, errors }) => tx(async (t) => {
+				const row = await load(t, id);
+				if (${condition}) throw errors.noPass({});`,
+		],
+	];
+	const calls: Calls = async (world) => {
+		await briefWorkload(world);
+		await calling('issue', ['takeOver', 'grace'], ['pay', 'grace'])(world);
+	};
+	assert.deepEqual(namesOf(await run(calls, edits('row.holder !== principal.subject'))), [
+		'passes@1/pay lets a caller change the data of another',
+	]);
+	assert.deepEqual(namesOf(await run(calls, edits('row.holder !== undefined'))), []);
+});
+
+test('a column of a row that a step returns counts only if the saga names it', async () => {
+	const edits = (check: string): readonly Edit[] => [
+		["(t) => store.wallet(t, 'ada'));", "(t) => load(t, 'p-1'));"],
+		['if (before.balance > 500) return;', `if (${check}) return; await s.sleep('pause', 500);`],
+		[
+			"const current = await store.wallet(t, 'ada');",
+			"const current = { balance: (await load(t, 'p-1')).price };",
+		],
+	];
+	const calls: Calls = async (world) => {
+		await briefWorkload(world);
+		await calling('issue')(world);
+		await Promise.all([
+			calling('topUp')(world),
+			world.sleep(200).then(() => calling('pay')(world)),
+		]);
+	};
+	assert.deepEqual(namesOf(await run(calls, edits('before.price > 500'))), []);
+	assert.deepEqual(namesOf(await run(calls, edits("before.state === 'paid'"))), [
+		'suspected race in passes@1/topUp',
+	]);
+});
 
 const keyedByGuest: Edit = [
 	"receiptId: z.string() }), key: 'passId'",

@@ -4,7 +4,7 @@ import { z } from 'zod';
 const Empty = z.object({});
 const ById = z.object({ id: z.string() });
 const byId = { input: ById };
-const ofGuest = { ...byId, errors: { notFound: Empty }, auth: 'guest' } as const;
+const ofGuest = { ...byId, errors: { notFound: Empty, noPass: Empty }, auth: 'guest' } as const;
 const OfPass = z.object({ passId: z.string(), guestId: z.string() });
 
 export const Gates = contract('gates', {

@@ -80,6 +80,12 @@ export const bugs = {
 	ignoredError: ['if (!locker.ok) throw errors.noLocker({});', ''],
 } as const satisfies Record<string, Edit>;
 
+/** Makes `giveBack` a cancellation, which refunds the price. `expire` does not, and `pay` accepts a cancelled pass. */
+export const asCancellation: Edit = ["setState(t, id, 'returned')", "setState(t, id, 'cancelled')"];
+
+/** Gives one pass back, and lets another one expire. */
+export const bothEndings: Calls = calling('issue', 'giveBack', ['issue', 'ada', 'p-2']);
+
 /** A correct rule that admits other users, and that the text of the handler does not show. */
 export const ruleInFunction: readonly Edit[] = [
 	['own?.holder !== principal.subject', '!mayPay(own, principal)'],

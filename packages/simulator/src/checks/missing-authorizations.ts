@@ -12,6 +12,7 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
+import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isDenial, isStateColumn, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -175,15 +176,29 @@ function rejectsOtherUser(
 	subjects: ReadonlySet<unknown>,
 ): boolean {
 	const error = errorOf(run.end);
-	if (!isDeclaredError(error) || !(isDenial(error.code) || /not_?found|unknown/i.test(error.code)))
-		return false;
 	const last = statements.at(-1);
-	if (last === undefined) return false;
+	if (!isDeclaredError(error) || last === undefined) return false;
+	const isNamedSo = isDenial(error.code) || /not_?found|unknown/i.test(error.code);
+	if (!isNamedSo && !comparesOnlyOwner(run, last, subjects)) return false;
 	const values = scalarsIn(last.rows);
 	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
 	return bindingsOf(last.statement).some(
 		({ role, value }) => role === 'selecting' && value === caller,
 	);
+}
+
+/** Then the name of the error does not matter. One such as `taken` only says that the row has an owner at all. */
+function comparesOnlyOwner(
+	{ handler }: HandlerRun,
+	{ rows = [], used }: RecordedStatement,
+	subjects: ReadonlySet<unknown>,
+): boolean {
+	const [only, ...others] = rows.flatMap(Object.entries).filter(([column]) => used?.has(column));
+	if (only === undefined || others.length > 0 || !subjects.has(only[1])) return false;
+	const comparison = new RegExp(
+		`\\.${RegExp.escape(fieldKeyOf(only[0]))}\\s*!==?(?!=|\\s*(?:null|undefined))`,
+	);
+	return comparison.test(fieldKeyOf(String(handler)));
 }
 
 function suspicionOf(

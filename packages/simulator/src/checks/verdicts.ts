@@ -15,6 +15,7 @@ import { impureTransactions } from './impure-transactions.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { missingAuthorizations } from './missing-authorizations.ts';
+import { missingReleases } from './missing-releases.ts';
 import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
@@ -23,6 +24,7 @@ import { staleCaches } from './stale-caches.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
+import { usesAfterRelease } from './uses-after-release.ts';
 
 /**
  * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss.
@@ -45,6 +47,8 @@ export function suspicionsOf(
 					...partialEffects(recording),
 					...abandonedSteps(recording),
 					...idleCompensations(recording),
+					...missingReleases(recording),
+					...usesAfterRelease(recording),
 				]
 			: []),
 		...needlessCompensations(recording),

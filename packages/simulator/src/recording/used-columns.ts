@@ -9,14 +9,25 @@ export function fieldKeyOf(name: string): string {
 /** Notes which fields of decoded rows a handler reads. `select *` returns many that no decision depends on. */
 export class UsedColumns {
 	readonly #used = new Set<string>();
+	readonly #usedLate = new Set<string>();
 
-	/** Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns. */
-	static watch(schema: unknown, decoded: unknown): UsedColumns | undefined {
+	/**
+	 * Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns.
+	 *
+	 * @param hasReturned Whether the handler that has sent the query has returned.
+	 */
+	static watch(
+		schema: unknown,
+		decoded: unknown,
+		hasReturned = (): boolean => false,
+	): UsedColumns | undefined {
 		const rows: readonly unknown[] = Array.isArray(decoded) ? decoded : [decoded];
 		const fields = fieldsOf(schema);
 		if (fields === undefined || rows.length === 0 || !rows.every(isWatchable)) return undefined;
 		const columns = new UsedColumns();
-		for (const row of rows) watchFields(row, (name) => columns.#used.add(fieldKeyOf(name)));
+		const note = (name: string) =>
+			(hasReturned() ? columns.#usedLate : columns.#used).add(fieldKeyOf(name));
+		for (const row of rows) watchFields(row, note);
 		// An optional field is absent for a null, so no accessor sees that the handler checks it.
 		for (const name of fields) {
 			if (!rows.every((row) => name in row)) columns.#used.add(fieldKeyOf(name));
@@ -25,6 +36,11 @@ export class UsedColumns {
 	}
 
 	has(column: string): boolean {
+		return this.hasBeforeReturn(column) || this.#usedLate.has(fieldKeyOf(column));
+	}
+
+	/** Afterwards the platform reads all fields of a result, to store it or to send it. */
+	hasBeforeReturn(column: string): boolean {
 		return this.#used.has(fieldKeyOf(column));
 	}
 

@@ -186,3 +186,15 @@ test('a supply is tight in some runs, and lasts for many calls in others', () =>
 		assert.ok(Math.min(...ratios) < 2 && Math.max(...ratios) > 5, `${name}: ${ratios}`);
 	}
 });
+
+test('the code of one thing is rarely used as that of another', () => {
+	const memory = new Memory([]);
+	const operation = operationOf('create', z.object({}));
+	memory.add({ operation, principal: undefined, input: {}, output: { doorCode: 'of-door' } });
+	const countOf = (name: string): number =>
+		inputsOf(operationOf('use', z.object({ [name]: z.string() })), memory).filter(
+			(input) => input[name] === 'of-door',
+		).length;
+	assert.ok(countOf('promoCode') < 40);
+	for (const name of ['doorCode', 'code', 'fromCode']) assert.ok(countOf(name) > 60, name);
+});

@@ -3,7 +3,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import type { Choices } from './choices.ts';
 import type { Scalar } from './entity.ts';
-import { type Field, wordsOf } from './names.ts';
+import { type Field, keyedThingOf, thingOf } from './names.ts';
 
 /** The keywords of JSON Schema that a workload uses. */
 export interface Schema {
@@ -112,7 +112,7 @@ export class Literals {
 
 	/** @param isNew Whether it should differ from all earlier ones. */
 	string(field: Field, schema: Schema, isNew: boolean): string {
-		const word = wordsOf(field.name).findLast((one) => one !== 'id') ?? field.topic[0] ?? 'id';
+		const word = keyedThingOf(field) ?? thingOf(field) ?? field.topic[0] ?? 'id';
 		const number = isNew
 			? (this.#counts.get(word) ?? FEW) + 1
 			: 1 + Math.floor(this.#choices.below(FEW));

@@ -97,8 +97,23 @@ export function affinityOf(wanted: Field, known: Field): number {
 	if (left === undefined)
 		return wanted.topic.includes(right as string) ? 8 : 0.3 * Number(isKey(known.name));
 	if (right === undefined) return known.topic.includes(left) ? 10 : isKey(wanted.name) ? 1 : 0.1;
+	if (left === right && areKeysOfOthers(wanted, known)) return 1;
 	if (left === right) return wordsOf(wanted.name).join() === wordsOf(known.name).join() ? 10 : 6;
 	return isKey(wanted.name) && isKey(known.name) ? 0.2 : 0;
+}
+
+/** Such as `orderCode` and `deliveryCode`. */
+function areKeysOfOthers(one: Field, other: Field): boolean {
+	const [left, right] = [keyedThingOf(one), keyedThingOf(other)];
+	return left !== undefined && right !== undefined && left !== right;
+}
+
+/** Words that give the role of a thing instead of its kind. */
+const ROLE = /^(?:source|target|origin|destination|parent|old|new|other)$/;
+
+/** `order` for `orderCode`; `undefined` for `code` and `fromCode`. */
+export function keyedThingOf({ name }: Field): string | undefined {
+	return wordsOf(name).findLast((word) => !KEY_WORDS.has(word) && !ROLE.test(word));
 }
 
 /** `account` for `toAccountId`; `undefined` for `id`. */

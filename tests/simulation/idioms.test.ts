@@ -288,6 +288,7 @@ const payBack = 'await credit(t, pass.holder, pass.price);';
 acceptIdioms(bothEndings, [asCancellation], {
 	'a release by another statement': [after(lapse, "await store.charge(t, 'ada', -30);")],
 	'a release in a later job': [after(lapse, 't.enqueue.self.giveBack({ id }, { delayMs: 500 });')],
+	'a row that takes over': [after(lapse, "await store.addPass(t, 'p-next', 'grace');")],
 	'a counter of cancellations': [
 		migrating('alter table wallets add column cancellations bigint default 0'),
 		[payBack, sql('update wallets set cancellations = cancellations + 1')],

@@ -1,5 +1,6 @@
+import { assignSameValue } from '../recording/assignments.ts';
 import type { Recording } from '../recording/recording.ts';
-import { type RecordedStatement, writesByTable } from '../recording/records.ts';
+import { type RecordedStatement, writesByTable, writesOf } from '../recording/records.ts';
 import { type StateWrite, statesByRow } from '../recording/row-states.ts';
 import { isCalledOff, Releases } from './releases.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -52,6 +53,7 @@ function deviates(ending: Ending, model: Ending, releases: Releases): boolean {
 	if (change.run.actions.some(({ kind }) => kind === 'other' || kind === 'fetch')) return false;
 	return (
 		holdsAsMuch(ending, model, releases) &&
+		!handsOver(change) &&
 		!isReportOf(change, model.released) &&
 		!releases.isTouchedBy(change, model.released) &&
 		!releases.isMadeElsewhere(change, model.released)
@@ -66,6 +68,13 @@ function holdsAsMuch({ change, earlier }: Ending, model: Ending, releases: Relea
 		since >= 0 &&
 		change.run.actions.length === 0 &&
 		!earlier.slice(since).some((one) => releases.isTouchedBy(one, model.released))
+	);
+}
+
+/** Whether another row may have taken over, as the first of a waiting list does, or a booking that replaces this one. */
+function handsOver({ write, column }: StateWrite): boolean {
+	return writesOf(write.transaction).some(
+		(other) => other.shape.target === write.shape.target && !assignSameValue(other, write, column),
 	);
 }
 

@@ -51,3 +51,23 @@ test('a statement in a function shows its caller, also one just above it', async
 	const insert = stepsOf(report).find(({ kind }) => kind === 'statement');
 	assert.equal(insert?.caller?.code, 'await add();');
 });
+
+test('the other transactions of a group commit are no part of the story', async () => {
+	const report = await run(async (world) => {
+		world.always('p-7 is not issued', 'passes', "select id from passes where id = 'p-7'");
+		await world.times(12, async (index) => {
+			await calling(['issue', 'ada', `p-${index}`])(world);
+		});
+	});
+	assertShows(report, 'p-7');
+	assert.equal(stepsOf(report).filter(({ kind }) => kind === 'start').length, 1);
+});
+
+test('a missing row is reported at its statement, without the stack of the platform', async () => {
+	const direct: Edit = [
+		'ping: () => {},\n\t\tissue',
+		'ping: () => tx((t) => t.one(Passes.definition.commands.pay.input)`select id from passes`), issue',
+	];
+	const [failure] = (await run(async () => {}, [direct])).failures;
+	assert.match(failure?.message ?? '', /^.*ROW_COUNT.*\n {2}after {2}.*app\.ts:\d+ .*$/);
+});

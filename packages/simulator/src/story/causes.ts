@@ -85,11 +85,14 @@ export function causesOf(
 		...writers.filter(({ shape }) => shape.isPlatform),
 		...(stalled === undefined ? [] : history.platformWritesAbout(stalled.run.traceId)),
 	];
+	// A commit may group the transactions of many rows.
+	const related = transactions.filter(({ run }) => !run || history.concerns(run, subject));
+	const culprits = related.some(({ run }) => run) ? related : transactions;
 	const parts = [
 		...runs,
-		...transactions.map(partOf),
+		...culprits.map(partOf),
 		...(suspect?.runs ?? []),
-		...transactions.flatMap((one) => history.writersSeenBy(one)).map(partOf),
+		...culprits.flatMap((one) => history.writersSeenBy(one)).map(partOf),
 		...(stalled === undefined ? [] : [stalled.run]),
 		...[...platformWrites, ...writers].map(({ transaction }) => partOf(transaction)),
 	];

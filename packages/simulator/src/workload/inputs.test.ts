@@ -187,7 +187,7 @@ test('a supply is tight in some runs, and lasts for many calls in others', () =>
 	}
 });
 
-test('the code of one thing is rarely used as that of another', () => {
+test('the code of one thing is only a guess for that of another', () => {
 	const memory = new Memory([]);
 	const operation = operationOf('create', z.object({}));
 	memory.add({ operation, principal: undefined, input: {}, output: { doorCode: 'of-door' } });
@@ -195,6 +195,6 @@ test('the code of one thing is rarely used as that of another', () => {
 		inputsOf(operationOf('use', z.object({ [name]: z.string() })), memory).filter(
 			(input) => input[name] === 'of-door',
 		).length;
-	assert.ok(countOf('promoCode') < 40);
+	assert.ok(countOf('promoCode') < 58);
 	for (const name of ['doorCode', 'code', 'fromCode']) assert.ok(countOf(name) > 60, name);
 });

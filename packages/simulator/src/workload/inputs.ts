@@ -41,6 +41,10 @@ interface Candidate {
 	readonly affinity: number;
 }
 
+const SIZES = [
+	['supply', 5],
+	['small', 1],
+] as const;
 const DEPTH_MAX = 6;
 /** In characters. An input is cut short there, and the hint then says that it is invalid. */
 const SIZE_MAX = 1_000_000;
@@ -48,6 +52,8 @@ const SIZE_MAX = 1_000_000;
 const VALUE_SIZE = 100;
 /** The least affinity of two names that mean the same. */
 const LIKELY = 5;
+/** The name of a field that should differ from what is known. */
+const CHANGED = /^(?:new|to|target|destination)[A-Z_]/;
 const PERSON = /user|customer|member|owner|subject|employee|person|author|assignee|manager|by$/i;
 
 /** Makes inputs from JSON Schemas, out of values of earlier calls and few new ones. */
@@ -137,7 +143,12 @@ export class Inputs {
 				.entries()
 				.find(([name, value]) => thingOf({ name }) === thingOf(field) && members.includes(value)) ??
 			[];
-		if (known === undefined || used.has(known) || isStateColumn(field.name))
+		if (
+			known === undefined ||
+			used.has(known) ||
+			isStateColumn(field.name) ||
+			CHANGED.test(field.name)
+		)
 			return this.#choices.pick(members);
 		const source = this.#choices.learned(`${operation.address} ${field.name}`, [
 			['anchor', 1.5],
@@ -196,7 +207,9 @@ export class Inputs {
 		if (source === 'subject') return choices.pick(subjects);
 		if (isString) return this.#literals.string(field, schema, source === 'rare');
 		if (source === 'rare') return this.#literals.number(field, schema, 'large');
-		return this.#literals.number(field, schema, supplies(draft.operation) ? 'supply' : 'small');
+		// A refinement or the handler may have a maximum that the schema does not show.
+		const size = supplies(draft.operation) ? choices.learned(`${question} size`, SIZES) : 'small';
+		return this.#literals.number(field, schema, size);
 	}
 
 	/** Chooses among the histories of ids, such as an order that was paid and not yet shipped, however many ids have each. */

@@ -45,7 +45,7 @@ const BIRTH = /birth|born|^dob$/i;
 const ADULT_HOURS = 30 * 365 * 24;
 const LIMIT = /limit|budget|balance|credit/i;
 const PRICE = /price|fee|cost|rate/i;
-const QUANTITY = /quantity|qty|units|count$|pieces/i;
+const QUANTITY = /quantity|qty|units|(?<!dis|ac)count$|pieces/i;
 const SUPPLY_SCALES = [1, 10, 100];
 const CAPACITY = /capacity|seats|slots|spots|places|copies|stock|^max/i;
 /** Handlers may loop over other numbers. */

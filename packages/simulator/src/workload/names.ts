@@ -97,15 +97,15 @@ export function affinityOf(wanted: Field, known: Field): number {
 	if (left === undefined)
 		return wanted.topic.includes(right as string) ? 8 : 0.3 * Number(isKey(known.name));
 	if (right === undefined) return known.topic.includes(left) ? 10 : isKey(wanted.name) ? 1 : 0.1;
-	if (left === right && areKeysOfOthers(wanted, known)) return 1;
+	if (left === right && areKeysOfOthers(wanted, known)) return 3;
 	if (left === right) return wordsOf(wanted.name).join() === wordsOf(known.name).join() ? 10 : 6;
 	return isKey(wanted.name) && isKey(known.name) ? 0.2 : 0;
 }
 
-/** Such as `orderCode` and `deliveryCode`. */
+/** Such as `orderCode` and `deliveryCode`, but not `inviteToken` and `invitationToken`. */
 function areKeysOfOthers(one: Field, other: Field): boolean {
 	const [left, right] = [keyedThingOf(one), keyedThingOf(other)];
-	return left !== undefined && right !== undefined && left !== right;
+	return left !== undefined && right !== undefined && left.slice(0, 5) !== right.slice(0, 5);
 }
 
 /** Words that give the role of a thing instead of its kind. */

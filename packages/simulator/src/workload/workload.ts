@@ -3,6 +3,7 @@ import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
+import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
 import { Choices } from './choices.ts';
 import { earlierQueries } from './earlier-queries.ts';
@@ -36,6 +37,7 @@ export class Workload {
 	readonly #planner: Planner;
 	readonly #traffic: Traffic;
 	readonly #races: AimedRaces;
+	readonly #loops: BusyLoops;
 	readonly #calls: number;
 
 	/** @throws {TypeError} An option is invalid. */
@@ -50,6 +52,7 @@ export class Workload {
 		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
 		this.#planner = planner;
 		this.#races = new AimedRaces(planner, this.#traffic);
+		this.#loops = new BusyLoops(host);
 		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
 	}
@@ -74,6 +77,7 @@ export class Workload {
 	committed(transaction: RecordedTransaction): void {
 		this.#planner.changed(unrequestedChanges(transaction));
 		this.#races.committed(transaction);
+		this.#loops.committed(transaction);
 	}
 
 	/** Registers users, and reads the data with which the app starts. */

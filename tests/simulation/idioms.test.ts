@@ -1,39 +1,15 @@
-// Each case resembles a bug of passes.test.ts except in the one thing for which its check stays silent.
-import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { Passes } from './passes/contracts.ts';
+import { acceptIdioms, after, before, migrating, sql } from './passes/idioms.ts';
 import {
-	asCancellation,
-	bothEndings,
 	bugs,
 	type Calls,
 	calling,
 	type Edit,
-	namesOf,
 	payByAnother,
 	racingTopUps,
 	ruleInFunction,
-	run,
 	twoLockers,
 } from './passes/runs.ts';
-
-type Idioms = Readonly<Record<string, readonly Edit[]>>;
-
-function acceptIdioms(calls: Calls, common: readonly Edit[], idioms: Idioms): void {
-	for (const [idiom, edits] of Object.entries(idioms)) {
-		test(`${idiom} is no problem`, async () =>
-			assert.deepEqual(namesOf(await run(calls, [...common, ...edits])), []));
-	}
-}
-
-const before = (original: string, code: string): Edit => [original, `${code} ${original}`];
-const after = (original: string, code: string): Edit => [original, `${original} ${code}`];
-
-/** The code that runs a statement, in which `:name` is a parameter. */
-const sql = (text: string): string =>
-	`await t.run\`${text.replaceAll(/:([\w.]+)/g, (_, name) => `\${${name}}`)}\`;`;
-
-const migrating = (text: string): Edit => after("values ('ada', 100, null)", `; ${text}`);
 
 const importOfZod = before('const gateTables', "import { z } from 'zod';");
 
@@ -278,30 +254,4 @@ acceptIdioms(twoLockers, [], {
 		sql("insert into guests values (:id, 1, 'new') on conflict (id) do update set level = 'new'"),
 		`${sql('select * from guests')} ${voidBadge}`,
 	),
-});
-
-// Releases
-
-const lapse = "await setState(t, id, 'expired');";
-const payBack = 'await credit(t, pass.holder, pass.price);';
-
-acceptIdioms(bothEndings, [asCancellation], {
-	'a release by another statement': [after(lapse, "await store.charge(t, 'ada', -30);")],
-	'a release in a later job': [after(lapse, 't.enqueue.self.giveBack({ id }, { delayMs: 500 });')],
-	'a row that takes over': [after(lapse, "await store.addPass(t, 'p-next', 'grace');")],
-	'a counter of cancellations': [
-		migrating('alter table wallets add column cancellations bigint default 0'),
-		[payBack, sql('update wallets set cancellations = cancellations + 1')],
-	],
-	'a note for only one way to end': [[payBack, 'await store.addReceipt(t, 0);']],
-});
-
-acceptIdioms(calling('issue', 'pay', 'giveBack', ['issue', 'ada', 'p-2']), [asCancellation], {
-	'an end before anything was held': [],
-});
-
-acceptIdioms(calling('issue', 'giveBack', 'pay'), [asCancellation], {
-	'a revival that acquires again': [after(payment, "await store.charge(t, 'ada', 30);")],
-	'a revival as a draft': [["SETTLED = 'paid'", "SETTLED = 'draft'"]],
-	'a revival of a row that has released nothing': [[payBack, '']],
 });

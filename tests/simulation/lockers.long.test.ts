@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, simulate } from '@flotilla/simulator';
 import {
-	asCancellation,
 	bothEndings,
 	bugs,
 	type Calls,
@@ -15,6 +14,7 @@ import {
 	ruleInFunction,
 	run,
 	twoLockers,
+	withDeposit,
 } from './passes/runs.ts';
 
 const SEEDS_MAX = 8;
@@ -122,7 +122,7 @@ for (const library of Object.keys(apps)) {
 
 	test(`${library} on PostgreSQL: bugs about releases are found`, async () => {
 		const calls: Calls = (world) => bothEndings(world).then(() => calling('pay')(world));
-		assert.deepEqual(namesOf(await run(calls, [...onPostgresWith(library), asCancellation])), [
+		assert.deepEqual(namesOf(await run(calls, [...onPostgresWith(library), ...withDeposit])), [
 			'suspected missing release in passes@1/expire',
 			'passes@1/pay continues with a row that has ended',
 		]);

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-	asCancellation,
-	bothEndings,
 	briefWorkload,
 	bugs,
 	type Calls,
@@ -59,18 +57,6 @@ const cases: readonly { warning: string; bug: Edit; calls: Calls; line: string }
 		calls: twoLockers,
 		line: 'const locker =',
 	},
-	{
-		warning: 'suspected missing release in passes@1/expire',
-		bug: asCancellation,
-		calls: bothEndings,
-		line: "setState(t, id, 'expired')",
-	},
-	{
-		warning: 'passes@1/pay continues with a row that has ended',
-		bug: asCancellation,
-		calls: calling('issue', 'giveBack', 'pay'),
-		line: 'const own = await load',
-	},
 ];
 
 for (const { warning, bug, calls, line } of cases) {
@@ -82,27 +68,6 @@ for (const { warning, bug, calls, line } of cases) {
 		assert.deepEqual(namesOf(await run(calls)), []);
 	});
 }
-
-test('a cancellation that releases nothing in a later state is found', async () => {
-	const calls = calling(
-		'issue',
-		'giveBack',
-		...(['issue', 'pay', 'giveBack'] as const).map((name) => [name, 'ada', 'p-2'] as const),
-	);
-	const refund = 'await credit(t, pass.holder, pass.price);';
-	const skips: Edit = [
-		refund,
-		`if (pass.state === 'paid') return setState(t, id, 'void'); ${refund}`,
-	];
-	assert.deepEqual(namesOf(await run(calls, [asCancellation, skips])), [
-		'suspected missing release in passes@1/giveBack',
-	]);
-	const spends: Edit = [
-		'await setState(t, id, SETTLED);',
-		"await setState(t, id, SETTLED); await credit(t, 'ada', -5);",
-	];
-	assert.deepEqual(namesOf(await run(calls, [asCancellation, skips, spends])), []);
-});
 
 test('an error of any name shows that rows have owners, if only the owner was compared', async () => {
 	const edits = (condition: string): readonly Edit[] => [
@@ -121,11 +86,13 @@ test('an error of any name shows that rows have owners, if only the owner was co
 	assert.deepEqual(namesOf(await run(calls, edits('row.holder !== principal.subject'))), [
 		'passes@1/pay lets a caller change the data of another',
 	]);
-	assert.deepEqual(namesOf(await run(calls, edits('row.holder !== undefined'))), []);
+	for (const other of ['undefined', 'errors.holder'])
+		assert.deepEqual(namesOf(await run(calls, edits(`row.holder !== ${other}`))), []);
 });
 
-test('a column of a row that a step returns counts only if the saga names it', async () => {
+test('a column of a row that a step returns counts only if the saga uses it', async () => {
 	const edits = (check: string): readonly Edit[] => [
+		['const SETTLED', "const isPaid = (pass) => pass.state === 'paid'; const SETTLED"],
 		["(t) => store.wallet(t, 'ada'));", "(t) => load(t, 'p-1'));"],
 		['if (before.balance > 500) return;', `if (${check}) return; await s.sleep('pause', 500);`],
 		[
@@ -142,7 +109,7 @@ test('a column of a row that a step returns counts only if the saga names it', a
 		]);
 	};
 	assert.deepEqual(namesOf(await run(calls, edits('before.price > 500'))), []);
-	assert.deepEqual(namesOf(await run(calls, edits("before.state === 'paid'"))), [
+	assert.deepEqual(namesOf(await run(calls, edits('isPaid(before)'))), [
 		'suspected race in passes@1/topUp',
 	]);
 });
@@ -226,4 +193,19 @@ test('a job that waits for a slow clock by enqueuing itself does not keep a work
 	});
 	assert.deepEqual(namesOf(report), []);
 	assert.equal(report.operations['passes@1/remind'], 2);
+});
+
+test('a job that only enqueues itself, without a delay, fails the run soon', async () => {
+	const report = await run(
+		async (world) => {
+			await briefWorkload(world);
+			await calling('issue')(world);
+			await world.sleep(20_000);
+		},
+		[["await setState(t, id, 'expired');", 't.enqueue.self.expire({ id });']],
+	);
+	assert.deepEqual(namesOf(report), ['the job passes@1/expire is no busy loop']);
+	const [story = []] = Object.values(report.stories);
+	assert.ok(story.length < 40);
+	assert.ok(story.some(({ source }) => source?.code === 't.enqueue.self.expire({ id });'));
 });

@@ -80,8 +80,11 @@ export const bugs = {
 	ignoredError: ['if (!locker.ok) throw errors.noLocker({});', ''],
 } as const satisfies Record<string, Edit>;
 
-/** Makes `giveBack` a cancellation, which refunds the price. `expire` does not, and `pay` accepts a cancelled pass. */
-export const asCancellation: Edit = ["setState(t, id, 'returned')", "setState(t, id, 'cancelled')"];
+/** `issue` takes a deposit, and `giveBack` cancels and refunds it. `expire` does not, and `pay` accepts a cancelled pass. */
+export const withDeposit: readonly Edit[] = [
+	['await store.addPass(', "await store.charge(t, 'ada', 30); await store.addPass("],
+	["setState(t, id, 'returned')", "setState(t, id, 'cancelled')"],
+];
 
 /** Gives one pass back, and lets another one expire. */
 export const bothEndings: Calls = calling('issue', 'giveBack', ['issue', 'ada', 'p-2']);

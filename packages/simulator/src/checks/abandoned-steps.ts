@@ -10,7 +10,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
-import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { isCalledOff, isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The first write of a step, or of a command that it has called. */
@@ -19,9 +19,6 @@ interface StepWrite {
 	readonly writer: HandlerRun;
 	readonly write: RecordedStatement;
 }
-
-const FAILED =
-	/^(?:\w+[_-])?(?:rejected|declined|denied|failed|aborted|abandoned|cancell?ed|withdrawn|expired|lapsed|timed[_ -]?out)$/i;
 
 /** Finds sagas that end unsuccessfully without throwing, and leave the effect of a step. `partialEffects` has those that throw. */
 export function abandonedSteps(recording: Recording): Suspicion[] {
@@ -90,9 +87,7 @@ function afterCancellation(saga: RecordedSaga): Suspicion[] {
 }
 
 function failureOf(saga: RecordedSaga): string | undefined {
-	return outcomeOf(saga)
-		.values()
-		.find((state) => FAILED.test(state));
+	return outcomeOf(saga).values().find(isCalledOff);
 }
 
 /** The last step of a saga, and the states that it has set or returned. */

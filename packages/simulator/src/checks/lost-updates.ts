@@ -13,7 +13,6 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { fieldKeyOf } from '../recording/used-columns.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -158,31 +157,11 @@ function isGuarded(
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;
 		// If the first query has not seen this statement either, another one of its commit has changed the result.
-		if (
-			!mayHaveSeen(statement, change) &&
-			mayHaveSeen(read, change) &&
-			!isOnlyJournaled(read, change)
-		)
-			return false;
+		if (!mayHaveSeen(statement, change) && mayHaveSeen(read, change)) return false;
 		if (own.some((write) => addsToOldNumber(write, read, statement))) return false;
 		if (text === read.shape.text) return true;
 		return concernSameRows(statement, change) && concernSameRows(statement, read);
 	});
-}
-
-/** The journal reads every column of a row that a step returns. The saga itself needs a column only if its code names it. */
-function isOnlyJournaled(
-	{ transaction: { run }, used }: RecordedStatement,
-	change: RecordedStatement,
-): boolean {
-	if (run?.kind !== 'step' || used === undefined) return false;
-	const code = fieldKeyOf(String(outermostOf(run).handler));
-	return (
-		code.includes('saga(') &&
-		change.shape.assigned.every(
-			(column) => !used.hasBeforeReturn(column) && !mentions(code, fieldKeyOf(column)),
-		)
-	);
 }
 
 /** `on conflict` protects only against a row with the same key, not against one that overlaps or fills the last place. */

@@ -29,6 +29,11 @@ interface Call {
 const AUDIT_COLUMN =
 	/^(?!claimed|taken|assigned|accepted|reserved|held|locked|booked|bought)\w+by$/i;
 
+/** An error that says that somebody else was faster, and not that the row is private. */
+const OCCUPIED = /already|taken|claimed|assigned|locked|held|busy|conflict|in_?use/i;
+/** `principal.subject`, or a variable that may hold it. */
+const CALLER = '(?<![.\\w])(?:[\\w.]*subject|(?!null|undefined)\\w+)(?![.?\\w])';
+
 const SET_BY_ANYBODY = /flag|report|review|dispute/i;
 const SECRET_COLUMN = /token|secret|code|hash/;
 
@@ -179,7 +184,8 @@ function rejectsOtherUser(
 	const last = statements.at(-1);
 	if (!isDeclaredError(error) || last === undefined) return false;
 	const isNamedSo = isDenial(error.code) || /not_?found|unknown/i.test(error.code);
-	if (!isNamedSo && !comparesOnlyOwner(run, last, subjects)) return false;
+	if (!isNamedSo && (OCCUPIED.test(error.code) || !comparesOnlyOwner(run, last, subjects)))
+		return false;
 	const values = scalarsIn(last.rows);
 	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
 	return bindingsOf(last.statement).some(
@@ -187,7 +193,7 @@ function rejectsOtherUser(
 	);
 }
 
-/** Then the name of the error does not matter. One such as `taken` only says that the row has an owner at all. */
+/** Whether a handler has used nothing of a row but its owner, which it compares with the caller. */
 function comparesOnlyOwner(
 	{ handler }: HandlerRun,
 	{ rows = [], used }: RecordedStatement,
@@ -195,9 +201,8 @@ function comparesOnlyOwner(
 ): boolean {
 	const [only, ...others] = rows.flatMap(Object.entries).filter(([column]) => used?.has(column));
 	if (only === undefined || others.length > 0 || !subjects.has(only[1])) return false;
-	const comparison = new RegExp(
-		`\\.${RegExp.escape(fieldKeyOf(only[0]))}\\s*!==?(?!=|\\s*(?:null|undefined))`,
-	);
+	const owner = `[\\w?]+\\.${RegExp.escape(fieldKeyOf(only[0]))}\\b`;
+	const comparison = new RegExp(`${owner} ?!==? ?${CALLER}|${CALLER} ?!==? ?${owner}`);
 	return comparison.test(fieldKeyOf(String(handler)));
 }
 

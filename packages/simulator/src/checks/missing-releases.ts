@@ -1,106 +1,124 @@
-import { assignSameValue } from '../recording/assignments.ts';
-import type { Recording } from '../recording/recording.ts';
-import { type RecordedStatement, writesByTable, writesOf } from '../recording/records.ts';
-import { type StateWrite, statesByRow } from '../recording/row-states.ts';
-import { isCalledOff, Releases } from './releases.ts';
+import { assignSameValue, returnedValue } from '../recording/assignments.ts';
+import { identifiersIn, readBefore } from '../recording/identifiers.ts';
+import { type HandlerRun, tableOf, writesOf } from '../recording/records.ts';
+import type { RowHistory, StateWrite } from '../recording/row-histories.ts';
+import { isCalledOff } from '../recording/values.ts';
+import { type Ending, type Endings, followsFrom, writesTo } from './endings.ts';
+import { type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A write that has called a row off. */
-interface Ending {
-	readonly change: StateWrite;
-	/** The earlier states of its row. */
-	readonly earlier: readonly StateWrite[];
-	readonly released: readonly RecordedStatement[];
-}
-
 /**
- * Finds a way to call a row off that releases nothing, although another way from the same state always does: `cancel` frees
- * the seat of a booking, and `expire` forgets to.
+ * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
+ * frees the seat of a booking, and `expire` forgets to.
  *
  * @see Engler et al., Bugs as Deviant Behavior, SOSP 2001
  */
-export function missingReleases(recording: Recording): Suspicion[] {
-	const releases = new Releases(recording);
-	return writesByTable(recording.transactions).flatMap((writes) => {
-		const endings = statesByRow(writes).flatMap((states) => endingsOf(states, releases));
-		const ways = [...Map.groupBy(endings, ({ change }) => wayOf(change)).values()];
-		const models = ways
-			.filter((way) => way.every(({ released }) => released.length > 0))
-			.map(([first]) => first as Ending);
-		return ways.flatMap((way) => {
-			const model = models.find((one) => way.every((ending) => deviates(ending, one, releases)));
-			return model === undefined ? [] : suspicionOf(way[0] as Ending, model);
+export function missingReleases(endings: Endings): Suspicion[] {
+	return endings.rows.flatMap((rows) => {
+		const holding = rows
+			.flatMap((row) => endings.of(row) ?? [])
+			.filter(({ acquired }) => acquired.length > 0);
+		const ways = [...Map.groupBy(holding, wayOf).values()];
+		const models = ways.filter((way) => way.every(({ released }) => released.length > 0));
+		return models.flatMap(([first]) => {
+			const model = first as Ending;
+			return ways.flatMap((way) => {
+				const suspects = way.filter((one) => isComparable(one, model));
+				const [suspect] = suspects;
+				if (suspect === undefined || !suspects.every((one) => keeps(one, model, endings)))
+					return [];
+				return isReleasedApart(rows, model, endings) ? [] : suspicionOf(suspect, model);
+			});
 		});
 	});
 }
 
-function endingsOf(states: readonly StateWrite[], releases: Releases): readonly Ending[] {
-	return states.flatMap((change, index) => {
-		const { from, to } = change;
-		if (from === undefined || isCalledOff(from) || !isCalledOff(to)) return [];
-		return { change, earlier: states.slice(0, index), released: releases.of(change) };
-	});
+function wayOf({ change: { run, state }, from }: Ending): string {
+	return `${run.name} ${from} ${state}`;
 }
 
-function wayOf({ run, column, from, to }: StateWrite): string {
-	return `${run.name} ${column} ${from} ${to}`;
+/** A late cancellation may keep a fee on purpose. It then usually still emits an event. */
+function isComparable({ from, change, acquired }: Ending, model: Ending): boolean {
+	if (from !== model.from && change.run.actions.length > 0) return false;
+	return acquired.some((held) => model.released.some((one) => reverses(one, held)));
 }
 
-function deviates(ending: Ending, model: Ending, releases: Releases): boolean {
-	const { change, released } = ending;
-	if (released.length > 0 || change.column !== model.change.column) return false;
-	// A saga that gets a signal, or another server, may release it.
-	if (change.run.actions.some(({ kind }) => kind === 'other' || kind === 'fetch')) return false;
-	return (
-		holdsAsMuch(ending, model, releases) &&
-		!handsOver(change) &&
-		!isReportOf(change, model.released) &&
-		!releases.isTouchedBy(change, model.released) &&
-		!releases.isMadeElsewhere(change, model.released)
-	);
+/** Whether nothing in the life of a row has even tried to release it. */
+function keeps({ row, change, released }: Ending, model: Ending, endings: Endings): boolean {
+	if (released.length > 0 || leavesItToOthers(change) || hadEnded(change)) return false;
+	const tables = model.released.map(({ write }) => tableOf(write));
+	const hasTried = endings
+		.writesIn(change.run.traceId)
+		.some((write) => tables.includes(tableOf(write)) && followsFrom(write, change.run));
+	return !hasTried && !endings.beside(writesTo(row)).some((one) => isReleaseOf(model, one));
 }
 
-/** Whether a row is in the state of the model, or has come from there without using up what it held. */
-function holdsAsMuch({ change, earlier }: Ending, model: Ending, releases: Releases): boolean {
-	if (change.from === model.change.from) return true;
-	const since = earlier.findLastIndex(({ from }) => from === model.change.from);
-	return (
-		since >= 0 &&
-		change.run.actions.length === 0 &&
-		!earlier.slice(since).some((one) => releases.isTouchedBy(one, model.released))
-	);
+function isReleaseOf({ released }: Ending, { resource, direction }: Movement): boolean {
+	return released.some((one) => one.resource === resource && one.direction === direction);
 }
 
-/** Whether another row may have taken over, as the first of a waiting list does, or a booking that replaces this one. */
-function handsOver({ write, column }: StateWrite): boolean {
-	return writesOf(write.transaction).some(
-		(other) => other.shape.target === write.shape.target && !assignSameValue(other, write, column),
-	);
+/** To a saga that gets a signal, to another server, or to a row that takes over, such as the first of a waiting list. */
+function leavesItToOthers({ run, write, column }: StateWrite): boolean {
+	if (run.actions.some(({ kind }) => kind === 'other' || kind === 'fetch')) return true;
+	return writesOf(write.transaction)
+		.filter(({ shape }) => shape.target === write.shape.target)
+		.some(
+			(other) =>
+				other.shape.verb === 'insert' ||
+				(other.shape.assigned.includes(column) && !assignSameValue(other, write, column)),
+		);
 }
 
-/** Whether the service that would release has caused the change, as by the event `outOfStock`. */
-function isReportOf({ run }: StateWrite, released: readonly RecordedStatement[]): boolean {
-	const sender = run.cause?.run.service;
-	return (
-		sender !== run.service && released.some(({ transaction }) => transaction.service === sender)
-	);
+/** A history lacks the updates that do not name their rows. */
+function hadEnded({ write, column }: StateWrite): boolean {
+	const read = readBefore(write);
+	return read !== undefined && isCalledOff(String(returnedValue(read, column)));
 }
 
-function suspicionOf({ change }: Ending, model: Ending): Suspicion {
-	const { run, write, from, to } = change;
-	const other = model.change;
-	const [release] = model.released as readonly [RecordedStatement];
+/** Whether the app also releases without changing the state of a row: in a schedule, or in a command for refunds. */
+function isReleasedApart(rows: readonly RowHistory[], model: Ending, endings: Endings): boolean {
+	const own = new Set(rows.flatMap(writesTo).flatMap((write) => endings.tracesOf(write)));
+	const ids = new Set(rows.flatMap(({ keys }) => keys.map(({ value }) => value)));
+	const table = model.change.write.shape.target as string;
+	const isAboutRows = ({ write: { transaction } }: Movement): boolean =>
+		isSchedule(transaction.run as HandlerRun) ||
+		identifiersIn(transaction.run?.input).some((id) => ids.has(id)) ||
+		transaction.statements.some(({ shape }) => shape.tables.includes(table));
+	return endings.traces
+		.filter((traceId) => !own.has(traceId))
+		.map((traceId) => endings.inTrace(traceId).filter(({ write }) => write.changes !== 0))
+		.some((all) =>
+			all.some(
+				// A saga that has failed only undoes its own steps.
+				(one) =>
+					isReleaseOf(model, one) && isAboutRows(one) && !all.some((other) => reverses(one, other)),
+			),
+		);
+}
+
+function isSchedule({ kind, cause, principal, input }: HandlerRun): boolean {
+	return kind === 'command' && !cause && !principal && identifiersIn(input).length === 0;
+}
+
+function suspicionOf(
+	{ change: { run, write, state }, acquired }: Ending,
+	model: Ending,
+): Suspicion {
+	const held = acquired.find((one) =>
+		model.released.some((other) => reverses(one, other)),
+	) as Movement;
+	const { write: release } = model.released.find((one) => reverses(one, held)) as Movement;
 	return {
 		check: 'partial-effect',
 		name: `suspected missing release in ${run.name}`,
-		summary: `${run.name} changed a row of '${write.shape.target}' from '${from}' to '${to}', and nothing changed '${release.shape.target}'. That always happens when ${other.run.name} changes one from '${other.from}' to '${other.to}'.`,
+		summary: `${run.name} set a row of '${write.shape.target}' to '${state}', but did not release what it holds in '${release.shape.target}'. ${model.change.run.name} does when it sets a row to '${model.change.state}'.`,
 		lines: [
+			{ role: 'acquired', sites: [held.write.site, held.write.transaction.site], isOwn: false },
 			{ role: 'ended', sites: [write.site, write.transaction.site], isOwn: true },
-			{ role: 'other way', sites: [other.write.site, other.write.transaction.site], isOwn: false },
-			{ role: 'its release', sites: [release.site, release.transaction.site], isOwn: false },
+			{ role: 'not run', sites: [release.site, release.transaction.site], isOwn: false },
 		],
-		remedy: 'Release what the row holds in every way that ends it, or emit the same event.',
-		runs: [run, release.transaction.run ?? other.run],
+		remedy: 'Release it in every handler that ends the row, or emit the same event.',
+		runs: [run, held.write.transaction.run as HandlerRun],
 		atMs: write.transaction.committedMs as number,
 	};
 }

@@ -1,8 +1,9 @@
+import { conditionHas, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
-import type { Recording } from '../recording/recording.ts';
-import { outermostOf, type RecordedStatement, writesByTable } from '../recording/records.ts';
-import { type StateWrite, statesByRow } from '../recording/row-states.ts';
-import { isCalledOff, Releases } from './releases.ts';
+import { type HandlerRun, outermostOf } from '../recording/records.ts';
+import type { StateWrite } from '../recording/row-histories.ts';
+import type { Ending, Endings } from './endings.ts';
+import { type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** States that say that something takes place. Others, such as `draft` or `archived`, may well follow a cancellation. */
@@ -13,42 +14,42 @@ const GOING_AHEAD =
  * Finds commands that go ahead with a row after it was called off and has released what it held: a revoked invitation is
  * accepted without a seat. `cancelledRows` has the events and jobs that do so.
  */
-export function usesAfterRelease(recording: Recording): Suspicion[] {
-	const releases = new Releases(recording);
-	return writesByTable(recording.transactions)
-		.flatMap(statesByRow)
-		.flatMap((states) =>
-			states.slice(1).flatMap((use, index) => {
-				const ending = states[index] as StateWrite;
-				if (!isCalledOff(ending.to) || !GOING_AHEAD.test(use.to)) return [];
-				if (!followsDirectly(use, ending) || outermostOf(use.run).cause !== undefined) return [];
-				const released = releases.of(ending);
-				const [release] = released;
-				if (release === undefined || releases.isTouchedBy(use, released)) return [];
-				return suspicionOf(ending, release, use);
-			}),
-		);
+export function usesAfterRelease(endings: Endings): Suspicion[] {
+	return endings.rows.flat().flatMap((row) => {
+		const ending = endings.of(row);
+		const use = ending && row.changes[row.changes.indexOf(ending.change) + 1];
+		if (ending === undefined || use === undefined || ending.released.length === 0) return [];
+		if (!GOING_AHEAD.test(use.state) || outermostOf(use.run).cause !== undefined) return [];
+		const acquiresAgain = endings
+			.beside([use.write])
+			.some((one) => ending.released.some((release) => reverses(one, release)));
+		return acquiresAgain || !overlooks(use, ending.change.state) ? [] : suspicionOf(ending, use);
+	});
 }
 
-/** An upsert may have renewed the row in between. That is certain if the write has passed a condition on its state. */
-function followsDirectly({ from, write, column }: StateWrite, ending: StateWrite): boolean {
-	return from === undefined ? !write.shape.condition.includes(`${column} in`) : from === ending.to;
+/** Whether a write has met a state that its code does not name. An update by another key may have replaced that state. */
+function overlooks({ write, run, column }: StateWrite, state: string): boolean {
+	const words = String(outermostOf(run).handler).split(/['"]/);
+	if (conditionHas(write, state) || words.includes(state)) return false;
+	if (new RegExp(`\\b${column} ?(?:=|in\\b)`).test(write.shape.condition)) return false;
+	const read = readBefore(write);
+	return ((read && returnedValue(read, column)) ?? state) === state;
 }
 
-function suspicionOf(ending: StateWrite, release: RecordedStatement, use: StateWrite): Suspicion {
-	const { run, write } = use;
+function suspicionOf({ change, released }: Ending, { run, write, state }: StateWrite): Suspicion {
+	const { write: release } = released[0] as Movement;
 	return {
 		check: 'ignored-condition',
 		name: `${run.name} continues with a row that has ended`,
-		summary: `${run.name} changed a row of '${write.shape.target}' from '${ending.to}' to '${use.to}'. ${ending.run.name} had released what it held in '${release.shape.target}', and nothing acquired that again.`,
+		summary: `${run.name} changed a row of '${write.shape.target}' from '${change.state}' to '${state}'. ${change.run.name} had released what it held in '${release.shape.target}', and nothing acquired that again.`,
 		lines: [
-			{ role: 'ended', sites: [ending.write.site, ending.write.transaction.site], isOwn: false },
+			{ role: 'ended', sites: [change.write.site, change.write.transaction.site], isOwn: false },
 			{ role: 'released', sites: [release.site, release.transaction.site], isOwn: false },
 			{ role: 'read', sites: [readBefore(write)?.site], isOwn: true },
 			{ role: 'continued', sites: [write.site, write.transaction.site], isOwn: true },
 		],
 		remedy: 'Check for the states in which the command applies, in the transaction that writes.',
-		runs: [run, release.transaction.run ?? ending.run],
+		runs: [run, release.transaction.run as HandlerRun],
 		atMs: write.transaction.committedMs as number,
 	};
 }

@@ -7,6 +7,7 @@ import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedWrites } from './dropped-writes.ts';
+import { Endings } from './endings.ts';
 import { eventOrder } from './event-order.ts';
 import { idleCompensations } from './idle-compensations.ts';
 import { ignoredErrors } from './ignored-errors.ts';
@@ -40,6 +41,7 @@ export function suspicionsOf(
 	isComplete: boolean,
 ): readonly Suspicion[] {
 	const { recording, lostUpdates, sources } = parts;
+	const endings = new Endings(recording);
 	return [
 		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
 		...(isComplete
@@ -47,8 +49,8 @@ export function suspicionsOf(
 					...partialEffects(recording),
 					...abandonedSteps(recording),
 					...idleCompensations(recording),
-					...missingReleases(recording),
-					...usesAfterRelease(recording),
+					...missingReleases(endings),
+					...usesAfterRelease(endings),
 				]
 			: []),
 		...needlessCompensations(recording),

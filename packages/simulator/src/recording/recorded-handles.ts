@@ -78,14 +78,21 @@ export class RecordedHandles {
 			};
 			const compensating = (result: unknown, handle: Members) =>
 				part(`compensates '${name}'`, () => (compensate as Method)(result, withHandle(handle)));
+			const stepKey = `${attempt.key} ${name} ${count}`;
+			const working = (handle: Members): unknown => {
+				const result = (work as Method)(withHandle(handle));
+				recording.stepResults.returning(stepKey, result, recording.scope.run?.transactions ?? []);
+				return result;
+			};
 			const outcome = begin(
 				name,
-				(handle: Members) => part(`in step '${name}'`, () => (work as Method)(withHandle(handle))),
+				(handle: Members) => part(`in step '${name}'`, () => working(handle)),
 				typeof compensate === 'function'
 					? { ...(options as object), compensate: compensating }
 					: options,
 			);
 			watchForUnreadError(cause, outcome);
+			recording.stepResults.arriving(stepKey, outcome);
 			return outcome;
 		};
 	}

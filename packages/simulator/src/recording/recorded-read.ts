@@ -40,11 +40,7 @@ export function withUsedColumns(t: Members, transaction: RecordedTransaction): M
 			if (statement === undefined) return decoding;
 			decoding.then(
 				(decoded) => {
-					statement.used = UsedColumns.watch(
-						schema,
-						decoded,
-						() => transaction.run?.end !== undefined,
-					);
+					statement.used = UsedColumns.watch(schema, decoded);
 				},
 				() => {},
 			);

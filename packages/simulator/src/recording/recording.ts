@@ -15,6 +15,7 @@ import {
 	type RecordedTransaction,
 } from './records.ts';
 import { shapeOf } from './sql-shape.ts';
+import { StepResults } from './step-results.ts';
 
 /** The place of the running code. */
 export interface Scope {
@@ -54,6 +55,7 @@ export class Recording {
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
+	readonly stepResults: StepResults = new StepResults();
 	/** The calls of `world.skipTime`. */
 	readonly skips: Latest<{ readonly atMs: number; readonly ms: number }> = new Latest(
 		limits.recordedRuns,

@@ -9,24 +9,20 @@ export function fieldKeyOf(name: string): string {
 /** Notes which fields of decoded rows a handler reads. `select *` returns many that no decision depends on. */
 export class UsedColumns {
 	readonly #used = new Set<string>();
-	readonly #usedLate = new Set<string>();
+	/** The row or the list; `undefined` once a step has returned it. */
+	#original: unknown;
+	#usesAll = false;
 
-	/**
-	 * Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns.
-	 *
-	 * @param hasReturned Whether the handler that has sent the query has returned.
-	 */
-	static watch(
-		schema: unknown,
-		decoded: unknown,
-		hasReturned = (): boolean => false,
-	): UsedColumns | undefined {
-		const rows: readonly unknown[] = Array.isArray(decoded) ? decoded : [decoded];
+	/** Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns. */
+	static watch(schema: unknown, decoded: unknown): UsedColumns | undefined {
+		const rows = [decoded].flat();
 		const fields = fieldsOf(schema);
 		if (fields === undefined || rows.length === 0 || !rows.every(isWatchable)) return undefined;
 		const columns = new UsedColumns();
-		const note = (name: string) =>
-			(hasReturned() ? columns.#usedLate : columns.#used).add(fieldKeyOf(name));
+		columns.#original = decoded;
+		const note = (name: string): void => {
+			if (columns.#original !== undefined) columns.#used.add(fieldKeyOf(name));
+		};
 		for (const row of rows) watchFields(row, note);
 		// An optional field is absent for a null, so no accessor sees that the handler checks it.
 		for (const name of fields) {
@@ -35,13 +31,25 @@ export class UsedColumns {
 		return columns;
 	}
 
-	has(column: string): boolean {
-		return this.hasBeforeReturn(column) || this.#usedLate.has(fieldKeyOf(column));
+	watches(value: unknown): boolean {
+		return value !== undefined && value === this.#original;
 	}
 
-	/** Afterwards the platform reads all fields of a result, to store it or to send it. */
-	hasBeforeReturn(column: string): boolean {
-		return this.#used.has(fieldKeyOf(column));
+	/** Ignores further reads of the original rows. */
+	leave(): void {
+		this.#original = undefined;
+	}
+
+	/** Also watches a copy of the rows. */
+	follow(copy: unknown): void {
+		for (const row of [copy].flat()) {
+			if (isWatchable(row)) watchFields(row, (name) => this.#used.add(fieldKeyOf(name)));
+			else this.#usesAll = true;
+		}
+	}
+
+	has(column: string): boolean {
+		return this.#usesAll || this.#used.has(fieldKeyOf(column));
 	}
 
 	/** Returns the values of the used columns. */

@@ -29,6 +29,14 @@ export function isCancelled(state: string): boolean {
 	return CANCELLED.test(state);
 }
 
+const CALLED_OFF =
+	/^(?:\w+[_-])?(?:rejected|declined|denied|failed|aborted|abandoned|cancell?ed|void(?:ed)?|revoked|withdrawn|dropped|expired|lapsed|timed[_ -]?out)$/i;
+
+/** Whether a state says that something has ended without taking place. */
+export function isCalledOff(state: string): boolean {
+	return CALLED_OFF.test(state);
+}
+
 const DENIED = /forbid|unauthori|denied|permi|not_?(?:allowed|owner|your|assign|author|member)/i;
 
 /** Whether the name of an error says that the caller lacks a permission. */

@@ -1,0 +1,64 @@
+import { assignedValue, returnedValue } from '../recording/assignments.ts';
+import { readBefore } from '../recording/identifiers.ts';
+import { type RecordedStatement, tableOf } from '../recording/records.ts';
+import { isQuantity, isStateColumn } from '../recording/values.ts';
+
+/** A change that another write can reverse. */
+export interface Movement {
+	readonly write: RecordedStatement;
+	/** A table and one of its numbers; or a table alone, whose rows are occupied and freed. */
+	readonly resource: string;
+	/** 1 raises the number or occupies a row, -1 does the opposite. */
+	readonly direction: number;
+}
+
+const FREE = /^(?:free|available|vacant|idle|released|refunded)$/i;
+const HOLDS = /(?:^|_)(?:hold|reservation|lock|lease|allocation)s?$/;
+const HOLDER = /_(?:by|id)$|holder/;
+
+/** Returns what a write moves, or would if it found its rows. */
+export function movementsOf(write: RecordedStatement): readonly Movement[] {
+	const table = tableOf(write);
+	const ofNumbers = write.shape.assigned.map((column) => ({
+		write,
+		resource: `${table} ${column}`,
+		direction: Math.sign(differenceOf(write, column)),
+	}));
+	const ofRows = { write, resource: table, direction: occupationOf(write) };
+	return [...ofNumbers, ofRows].filter(({ direction }) => Math.abs(direction) === 1);
+}
+
+export function reverses(one: Movement, other: Movement): boolean {
+	return one.resource === other.resource && one.direction !== other.direction;
+}
+
+/** Only its sign is reliable. 0 if that is unknown. */
+function differenceOf(write: RecordedStatement, column: string): number {
+	if (write.shape.incremented.includes(column)) return incrementOf(write, column);
+	const read = readBefore(write);
+	const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];
+	return isQuantity(old) && isQuantity(now) ? now - old : 0;
+}
+
+function incrementOf(
+	{ statement: { strings, values } }: RecordedStatement,
+	column: string,
+): number {
+	const text = strings.reduce((all, part, index) => `${all}?${index - 1} ${part}`);
+	const sum = new RegExp(`\\b${column}"?\\s*([-+])\\s*(?:\\?(\\d+))?`, 'i');
+	const [, operator, index] = sum.exec(text) ?? [];
+	if (operator === undefined) return 0;
+	const operand = index === undefined ? 1 : Number(values[Number(index)]);
+	return operator === '+' ? operand : -operand;
+}
+
+function occupationOf(write: RecordedStatement): number {
+	const { verb, target = '', assigned } = write.shape;
+	if (verb === 'insert') return 1;
+	if (verb === 'delete') return HOLDS.test(target) ? -1 : 0;
+	const values = assigned
+		.filter((column) => isStateColumn(column) || HOLDER.test(column))
+		.map((column) => assignedValue(write, column));
+	if (values.some((value) => value === null || FREE.test(String(value)))) return -1;
+	return Number(values.some((value) => value !== undefined));
+}

@@ -1,9 +1,21 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isDeclaredError } from 'flotilla';
 import { identifiersOf } from '../recording/identifiers.ts';
-import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	errorOf,
+	type HandlerRun,
+	outermostOf,
+	type RecordedTransaction,
+} from '../recording/records.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { Traffic } from './traffic.ts';
+
+interface AimedRacesParts {
+	readonly planner: Planner;
+	readonly traffic: Traffic;
+	readonly recording: Recording;
+}
 
 /** Long enough for a rival to commit over a slow link. */
 const DELAY_MS = 150;
@@ -19,11 +31,13 @@ const ATTEMPTS_MAX = 6;
 export class AimedRaces {
 	readonly #planner: Planner;
 	readonly #traffic: Traffic;
+	readonly #recording: Recording;
 	readonly #inScenario = AsyncLocalStorage.snapshot();
 	/** By the address of their command. Absent between rounds. */
 	#raced: Map<string, readonly HandlerRun[]> | undefined;
 
-	constructor(planner: Planner, traffic: Traffic) {
+	constructor({ planner, traffic, recording }: AimedRacesParts) {
+		this.#recording = recording;
 		this.#planner = planner;
 		this.#traffic = traffic;
 	}
@@ -67,11 +81,24 @@ export class AimedRaces {
 	 * The likeliest rival of a client's call is the same call, as after a double click. If the app rejects such a duplicate,
 	 * it takes another input from the same caller.
 	 */
-	#rivalsOf({ address, key }: HandlerRun, ids: ReadonlySet<string>): readonly Plan[] {
-		const own = this.#traffic.planOf(key);
-		const others = this.#planner.rivalsAbout(ids, address);
+	#rivalsOf(run: HandlerRun, ids: ReadonlySet<string>): readonly Plan[] {
+		const { address } = run;
+		const own = this.#callBehind(run);
+		const others = this.#planner.rivalsAbout(ids, own?.target.operation.address ?? address);
 		if (own === undefined) return others;
 		const isFirst = !this.#raced?.has(address);
 		return [isFirst ? this.#planner.twinOf(own) : this.#planner.varied(own), ...others];
+	}
+
+	/** The call of a user that waits for a run. A saga has another key than the run that has handed the call over to it. */
+	#callBehind(run: HandlerRun): Plan | undefined {
+		const outermost = outermostOf(run);
+		const { isSaga, traceId, address } = outermost;
+		const first = isSaga
+			? this.#recording.runs.findLast(
+					(one) => one.isDelegated && one.traceId === traceId && one.address === address,
+				)
+			: outermost;
+		return first && this.#traffic.planOf(first.key);
 	}
 }

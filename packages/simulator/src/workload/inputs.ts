@@ -113,12 +113,7 @@ export class Inputs {
 		const topic = [...wordsOf(outer.name), ...outer.topic];
 		const isGiven = (name: string): boolean =>
 			required.includes(name) ||
-			(depth < DEPTH_MAX &&
-				!draft.isMinimal &&
-				this.#choices.learned(`${draft.operation.address} has ${name}`, [
-					['yes', 1],
-					['no', 1],
-				]) === 'yes');
+			(depth < DEPTH_MAX && !draft.isMinimal && this.#hasOptional(name, draft));
 		const names = [...new Set([...Object.keys(properties), ...required])].filter(isGiven);
 		if (names.length === 0 && propertyNames !== undefined && depth < DEPTH_MAX) {
 			names.push(String(this.#value(propertyNames, outer, draft, depth + 1)));
@@ -134,6 +129,17 @@ export class Inputs {
 				]),
 		);
 		return Object.fromEntries(names.map((name) => [name, values.get(name)]));
+	}
+
+	/** Calls succeed more often without an optional id, such as that of a coupon. But a call about that coupon should use it. */
+	#hasOptional(name: string, { operation, anchor }: Draft): boolean {
+		const matches = anchor !== undefined && isKey(name) ? matchesOf(operation, anchor) : [];
+		if (matches.some(({ field }) => field.name === name)) return this.#choices.chance(0.75);
+		const options = [
+			['yes', 1],
+			['no', 1],
+		] as const;
+		return this.#choices.learned(`${operation.address} has ${name}`, options) === 'yes';
 	}
 
 	/** An enum may be part of a key, or have to match, like the site of some stock or the currency of an account. */

@@ -51,7 +51,7 @@ export class Workload {
 		const planner = new Planner(host, choices, this.#targets, options);
 		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
 		this.#planner = planner;
-		this.#races = new AimedRaces(planner, this.#traffic);
+		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
 		this.#loops = new BusyLoops(host);
 		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));

@@ -255,3 +255,22 @@ acceptIdioms(twoLockers, [], {
 		`${sql('select * from guests')} ${voidBadge}`,
 	),
 });
+
+acceptIdioms(calling('issue'), [], {
+	'a recurring job that computes the same fee twice, and then a higher one': [
+		before('const SETTLED', 'const fees = [30, 30, 60];'),
+		[
+			't.enqueue.self.expire({ id }, { delayMs: 2_000 });',
+			't.enqueue.self.remind({ id, atMs: 0 });',
+		],
+		["'unpaid', 30)", "'unpaid', 0)"],
+		[
+			'remind: (input) =>\n\t\t\ttx((t) => {',
+			`remind: (input) => tx(async (t) => {
+				const fee = fees[input.atMs];
+				await load(t, input.id);
+				${sql('update passes set price = :fee where id = :input.id')}
+				if (input.atMs < 2) t.enqueue.self.remind({ ...input, atMs: input.atMs + 1 });`,
+		],
+	],
+});

@@ -114,6 +114,25 @@ test('a column of a row that a step returns counts only if the saga uses it', as
 	]);
 });
 
+test('an amount that only the condition of a read checks counts as used', async () => {
+	const edits: readonly Edit[] = [
+		['const gateTables', "import { z } from 'zod'; const gateTables"],
+		[
+			'enter: ({ id }) => tx(',
+			`enter: async ({ id }) => {
+				await read((t) => t.one(z.object({ holder: z.string() }))\`select * from wallets where "netBalance" >= 5\`);
+				await new Promise((resolve) => setTimeout(resolve, 100 * id.length));
+				await tx((t) => store.charge(t, 'ada', 5));
+			}, // `,
+		],
+	];
+	const report = await run(async (world) => {
+		await briefWorkload(world);
+		await Promise.all(['a', 'abc'].map((id) => calling(['enter', 'ada', id])(world)));
+	}, edits);
+	assert.deepEqual(namesOf(report), ['suspected race in passes@1/enter']);
+});
+
 const keyedByGuest: Edit = [
 	"receiptId: z.string() }), key: 'passId'",
 	"receiptId: z.string() }), key: 'guestId'",
@@ -133,6 +152,41 @@ test('an event that overtakes the one whose state it needs is found', async () =
 		if (warning === undefined) continue;
 		assert.match(warning.message, /returned arrived before an earlier passes@1\/paid/);
 		assert.deepEqual(namesOf(await run(calls, [], options)), []);
+		return;
+	}
+	assert.fail('No seed has found it.');
+});
+
+test('an event that settles a row before an earlier one has added its amount is found', async () => {
+	const edits = (condition: string): readonly Edit[] => [
+		keyedByGuest,
+		['const gateTables', "import { z } from 'zod'; const gateTables"],
+		['state text not null);', 'state text not null, due bigint default 0);'],
+		['insert into badges values', 'insert into badges (id, state) values'],
+		[
+			"store.moveBadge(t, passId, { from: 'blank', to: 'valid' })",
+			`t.run\`update badges set due = due + 30 where id = \${passId} ${condition}\``,
+		],
+		[
+			"store.moveBadge(t, passId, { from: 'valid', to: 'invalid' })",
+			`t.one(z.object({ due: z.int() }))\`update badges set state = 'settled' where id = \${passId} returning due\`
+				.then(({ due }) => store.addEntry(t, passId, String(due)))`,
+		],
+	];
+	const calls: Calls = async (world) => {
+		const ids = ['p-1', 'p-2', 'p-3', 'p-4', 'p-5', 'p-6'];
+		for (const id of ids) await calling(['issue', 'ada', id])(world);
+		await world.sleep(1_200);
+		const returning = ids.map((id) => calling(['pay', 'ada', id], ['giveBack', 'ada', id])(world));
+		await Promise.all([briefWorkload(world), ...returning]);
+	};
+	for (let seed = 1; seed <= 8; seed++) {
+		const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
+		const [warning] = (await run(calls, edits(''), options)).warnings;
+		if (warning === undefined) continue;
+		assert.match(warning.message, /used 'badges.due' before the older one/);
+		assert.match(warning.message, /declared .* paid: .*\n.*declared .* returned: /);
+		assert.deepEqual(namesOf(await run(calls, edits("and state <> 'void'"), options)), []);
 		return;
 	}
 	assert.fail('No seed has found it.');

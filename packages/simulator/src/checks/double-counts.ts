@@ -121,10 +121,11 @@ function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
 	);
 }
 
-/** A write and those that accompany it, also in a subscriber or a job. */
+/** A write and those that accompany it, also in a subscriber or a job, unless that is the next run of the same job. */
 function companionsOf({ transaction }: RecordedStatement): readonly RecordedStatement[] {
 	const caused = transaction.actions
 		.flatMap(({ effects }) => effects)
+		.filter(({ name }) => name !== transaction.run?.name)
 		.flatMap((run) => run.transactions);
 	return [transaction, ...caused].flatMap(writesOf);
 }

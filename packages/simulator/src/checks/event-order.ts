@@ -4,7 +4,12 @@ import {
 	conditionHas,
 	conditionStringsOf,
 } from '../recording/assignments.ts';
-import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
+import {
+	concernOtherRows,
+	concernSameRows,
+	namesRows,
+	readBefore,
+} from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -16,6 +21,8 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
+import { isStateColumn } from '../recording/values.ts';
+import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The committed transaction of an event or a job. */
@@ -47,6 +54,7 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 						...dropped(early, late),
 						...preempted(early, late),
 						...orphaned(early, late, own),
+						...settledWithout(early, late),
 						...overwritten(early, late),
 						...revived(early, late),
 					]),
@@ -116,6 +124,26 @@ function orphaned(early: Delivery, late: Delivery, all: readonly Delivery[]): Su
 		if (skipped === undefined) return [];
 		const outcome = `The older one has found its row of '${deletion.shape.target}' deleted, and skipped its change of '${skipped}'.`;
 		return [suspicionOf([early, deletion], [late, miss], outcome)];
+	});
+}
+
+/** The early one has used an amount of a row and moved that row on. The late one then adds to it, without checking its state. */
+function settledWithout(early: Delivery, late: Delivery): Suspicion[] {
+	if (!areDifferentEventsOfOneService(early, late)) return [];
+	const [addition, other] = late.transaction.statements.filter(({ shape }) => !shape.isPlatform);
+	if (!addition?.changes || other !== undefined || late.transaction.actions.length > 0) return [];
+	const { text, target } = addition.shape;
+	return writesOf(early.transaction).flatMap((write) => {
+		const states = write.shape.assigned.filter(isStateColumn);
+		if (states.length === 0 || states.some((column) => mentions(text, column))) return [];
+		if (!namesRows(addition) || !concernSameRows(addition, write)) return [];
+		const read = readBefore(write) ?? write;
+		const column = countersOf(addition).find(
+			(one) => read.used?.has(one) && !write.shape.assigned.includes(one),
+		);
+		if (column === undefined) return [];
+		const outcome = `It used '${target}.${column}' before the older one had added to it.`;
+		return [suspicionOf([early, read], [late, addition], outcome)];
 	});
 }
 
@@ -277,6 +305,9 @@ function suspicionOf(
 	[late, second]: readonly [Delivery, RecordedStatement],
 	outcome: string,
 ): Suspicion {
+	const events = [late, early].flatMap(({ cause, run }) =>
+		cause.kind === 'emit' ? run.address : [],
+	);
 	return {
 		check: 'event-order',
 		name: `${early.run.name} seems to rely on the order`,
@@ -287,7 +318,7 @@ function suspicionOf(
 			{ role: 'ran first', sites: [first.site], isOwn: true },
 			{ role: 'ran second', sites: [second.site], isOwn: true },
 		],
-		...(early.cause.kind === 'emit' && { option: { address: early.run.address, name: 'key' } }),
+		options: [...new Set(events)].map((address) => ({ address, name: 'key' })),
 		remedy: 'Give both the same key, or make the handlers work in either order.',
 		runs: [late.run, early.run],
 		atMs: committedMs(late.transaction),

@@ -13,6 +13,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -132,8 +133,16 @@ function relevantChangeOf({
 	changes,
 }: Watch): RecordedStatement | undefined {
 	const used = isRepeated ? undefined : read.used;
-	const usedOf = (rows: readonly SqlRow[]) => textOf(rows.map((row) => used?.valuesOf(row) ?? row));
+	const usedOf = (rows: readonly SqlRow[]) =>
+		textOf(rows.map((row) => (used ? [used.valuesOf(row), comparedIn(read, row)] : row)));
 	return changes.find((change) => usedOf(change.result) !== usedOf(result))?.by;
+}
+
+/** The amounts that a query has compared, as in `taken < capacity`. Its row disappears only in the rare race for the last one. */
+function comparedIn({ shape: { condition } }: RecordedStatement, row: SqlRow): readonly unknown[] {
+	return Object.entries(row).filter(
+		([column, value]) => isQuantity(value) && mentions(condition, column.toLowerCase()),
+	);
 }
 
 /** Whether a transaction checks again, before or while it writes, what a statement of another one has changed. */

@@ -96,7 +96,7 @@ function repeatedWrites(
 		name: `${name} is not idempotent`,
 		summary: `${name} is declared \`idempotent\`, but a retry with the same key changed '${again.shape.target}' again.`,
 		lines: [{ role: 'written', sites: [again.site, again.transaction.site], isOwn: true }],
-		option: { address: name, name: 'idempotent' },
+		options: [{ address: name, name: 'idempotent' }],
 		remedy: 'Remove `idempotent` from the contract, so that the platform recognises retries.',
 		runs,
 		atMs: again.atMs,

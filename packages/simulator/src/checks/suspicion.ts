@@ -27,8 +27,8 @@ export interface Suspicion {
 	readonly summary: string;
 	/** The lines that take part, each with its role. A comment at any of those that are `isOwn` dismisses it. */
 	readonly lines: readonly SuspectLine[];
-	/** An option in a contract that takes part. */
-	readonly option?: ContractOption;
+	/** The options in contracts that take part. */
+	readonly options?: readonly ContractOption[];
 	readonly remedy: string;
 	/** The runs of its story. */
 	readonly runs: readonly HandlerRun[];

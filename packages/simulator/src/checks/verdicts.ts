@@ -74,13 +74,9 @@ export function suspicionsOf(
 
 /** Describes a suspicion with its lines. */
 export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
-	const { name, summary, lines, option, remedy, atMs, isCertain } = suspicion;
-	const declared =
-		option &&
-		sources.findOption(
-			option,
-			lines.flatMap(({ sites }) => sites),
-		);
+	const { name, summary, lines, options = [], remedy, atMs, isCertain } = suspicion;
+	const sites = lines.flatMap((one) => one.sites);
+	const declared = options.flatMap((option) => sources.findOption(option, sites) ?? []);
 	const rows = [
 		...lines.flatMap((one) =>
 			lineAndCallerOf(one.sites).map((line, index) => ({
@@ -88,7 +84,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 				line,
 			})),
 		),
-		...(declared === undefined ? [] : [{ role: 'declared', line: declared }]),
+		...declared.map((line) => ({ role: 'declared', line })),
 	].map(({ role, line }) => ({ role, ...sources.locationOf(line) }));
 	const width = Math.max(...rows.map(({ role }) => role.length));
 	const marked = lines

@@ -112,6 +112,13 @@ test('a column of a row that a step returns counts only if the saga uses it', as
 	assert.deepEqual(namesOf(await run(calls, edits('isPaid(before)'))), [
 		'suspected race in passes@1/topUp',
 	]);
+	const afterWrite: Edit = [
+		"await s.step('ask'",
+		"await s.tx('note', (t) => store.addReceipt(t, 0)); if (isPaid(before)) return; await s.step('ask'",
+	];
+	assert.deepEqual(namesOf(await run(calls, [...edits('false'), afterWrite])), [
+		'suspected race in passes@1/topUp',
+	]);
 });
 
 test('an amount that only the condition of a read checks counts as used', async () => {

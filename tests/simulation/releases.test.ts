@@ -46,6 +46,15 @@ acceptIdioms(bothEndings, withDeposit, {
 	'a release by another statement': [after(expiry, "await store.charge(t, 'ada', -30);")],
 	'a release in a later job': [after(expiry, 't.enqueue.self.giveBack({ id }, { delayMs: 500 });')],
 	'a row that takes over': [after(expiry, "await store.addPass(t, 'p-next', 'grace');")],
+	'a failure that is retried': [
+		after(expiry, 't.enqueue.self.remind({ id, atMs: 0 });'),
+		['if (Date.now() < input.atMs)', "return setState(t, input.id, 'paid');"],
+	],
+	'a failure in another column': [
+		migrating('alter table passes add column mail_status text'),
+		["'unpaid', 30)", "'unpaid', 30, null)"],
+		[expiry, sql("update passes set mail_status = 'failed' where id = :id")],
+	],
 	'a counter that only one ending moves': [[deposit, '']],
 	'a fee for only one ending': [[refund, "await credit(t, 'ada', -5);"]],
 	'a row that has acquired nothing': [[deposit, `if (id === 'p-1') ${deposit}`]],
@@ -74,6 +83,10 @@ test('a cancellation that does nothing else in a later state is found', async ()
 });
 
 acceptIdioms(lateCancellation, withDeposit, {
+	'a failure after the goods have left': [
+		["SETTLED = 'paid'", "SETTLED = 'shipped'"],
+		[refund, `if (pass.state === SETTLED) return setState(t, id, 'delivery_failed'); ${refund}`],
+	],
 	'a late cancellation that keeps the deposit': [[refund, `if (pass.state !== 'paid') ${refund}`]],
 });
 

@@ -133,7 +133,10 @@ function settledWithout(early: Delivery, late: Delivery): Suspicion[] {
 	const [addition, other] = late.transaction.statements.filter(({ shape }) => !shape.isPlatform);
 	if (!addition?.changes || other !== undefined || late.transaction.actions.length > 0) return [];
 	const { text, target } = addition.shape;
-	return writesOf(early.transaction).flatMap((write) => {
+	const writes = writesOf(early.transaction);
+	// Reading the amount is not enough: a spread does that too.
+	if (writes.length + early.transaction.actions.length < 2) return [];
+	return writes.flatMap((write) => {
 		const states = write.shape.assigned.filter(isStateColumn);
 		if (states.length === 0 || states.some((column) => mentions(text, column))) return [];
 		if (!namesRows(addition) || !concernSameRows(addition, write)) return [];

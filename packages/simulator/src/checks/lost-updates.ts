@@ -1,6 +1,7 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
+import { returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
@@ -13,7 +14,6 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -30,6 +30,8 @@ interface Watch {
 	readonly result: readonly SqlRow[];
 	/** The statements of others that have changed that result, each with the new one. */
 	readonly changes: { readonly by: RecordedStatement; readonly result: readonly SqlRow[] }[];
+	/** Whether its saga has written since. Only the earlier changes count then, if a later step uses their columns. */
+	hasWritten?: boolean;
 }
 
 /**
@@ -82,14 +84,12 @@ export class LostUpdates implements RecordingListener {
 		const others = (own === undefined ? transactions : transactions.slice(0, place))
 			.flatMap(writesOf)
 			.filter(({ shape }) => read.shape.tables.includes(shape.target as string));
-		if (others.length > 0) this.#noteChange(watch, others, own !== undefined);
+		if (others.length > 0 && !watch.hasWritten) this.#noteChange(watch, others, own !== undefined);
 		if (own === undefined) return false;
-		const change = relevantChangeOf(watch);
-		if (
-			change !== undefined &&
-			reliesOn(own.run as HandlerRun, watch) &&
-			!isGuarded(own, read, change)
-		) {
+		watch.hasWritten = true;
+		const change = relevantChangeOf(watch, comparedAndWritten(read, own));
+		if (change === undefined) return !command.isSaga || watch.changes.length === 0;
+		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, read, change)) {
 			this.suspicions.push(suspicionOf(watch, change, own));
 		}
 		return true;
@@ -125,24 +125,27 @@ function reliesOn(writer: HandlerRun, { read, command, repeatedIn }: Watch): boo
 	return command.isSaga === true || outermostOf(writer) === command;
 }
 
-/** The first change of the rows, or of a column that the command has used so far. */
-function relevantChangeOf({
-	read,
-	isRepeated,
-	result,
-	changes,
-}: Watch): RecordedStatement | undefined {
+/** The first change of the rows, of a column that the command has used so far, or of one of `columns`. */
+function relevantChangeOf(
+	{ read, isRepeated, result, changes }: Watch,
+	columns: readonly string[] = [],
+): RecordedStatement | undefined {
 	const used = isRepeated ? undefined : read.used;
+	const namedIn = (row: SqlRow) => columns.map((column) => returnedValue({ rows: [row] }, column));
 	const usedOf = (rows: readonly SqlRow[]) =>
-		textOf(rows.map((row) => (used ? [used.valuesOf(row), comparedIn(read, row)] : row)));
+		textOf(rows.map((row) => (used ? [used.valuesOf(row), namedIn(row)] : row)));
 	return changes.find((change) => usedOf(change.result) !== usedOf(result))?.by;
 }
 
-/** The amounts that a query has compared, as in `taken < capacity`. Its row disappears only in the rare race for the last one. */
-function comparedIn({ shape: { condition } }: RecordedStatement, row: SqlRow): readonly unknown[] {
-	return Object.entries(row).filter(
-		([column, value]) => isQuantity(value) && mentions(condition, column.toLowerCase()),
-	);
+/** The counters that a query has compared, as in `taken < capacity`. Its row disappears only in the rare race for the last unit. */
+function comparedAndWritten(
+	{ shape }: RecordedStatement,
+	own: RecordedTransaction,
+): readonly string[] {
+	const [condition = ''] = shape.condition.split(' order by ');
+	return writesOf(own)
+		.flatMap((write) => write.shape.incremented)
+		.filter((column) => mentions(condition, column));
 }
 
 /** Whether a transaction checks again, before or while it writes, what a statement of another one has changed. */

@@ -7,6 +7,9 @@ import { type Ending, type Endings, followsFrom, writesTo } from './endings.ts';
 import { type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
+/** After such a state, a failure has nothing to give back. */
+const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|return/i;
+
 /**
  * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
  * frees the seat of a booking, and `expire` forgets to.
@@ -38,14 +41,18 @@ function wayOf({ change: { run, state }, from }: Ending): string {
 }
 
 /** A late cancellation may keep a fee on purpose. It then usually still emits an event. */
-function isComparable({ from, change, acquired }: Ending, model: Ending): boolean {
-	if (from !== model.from && change.run.actions.length > 0) return false;
+function isComparable({ row, from, change, acquired }: Ending, model: Ending): boolean {
+	if (change.column !== model.change.column) return false;
+	const isUsedUp = row.changes.some(({ state }) => FULFILLED.test(state));
+	if (from !== model.from && (isUsedUp || change.run.actions.length > 0)) return false;
 	return acquired.some((held) => model.released.some((one) => reverses(one, held)));
 }
 
 /** Whether nothing in the life of a row has even tried to release it. */
 function keeps({ row, change, released }: Ending, model: Ending, endings: Endings): boolean {
 	if (released.length > 0 || leavesItToOthers(change) || hadEnded(change)) return false;
+	// A failed payment may be retried.
+	if (!isCalledOff((row.changes.at(-1) as StateWrite).state)) return false;
 	const tables = model.released.map(({ write }) => tableOf(write));
 	const hasTried = endings
 		.writesIn(change.run.traceId)

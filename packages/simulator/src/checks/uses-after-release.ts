@@ -2,6 +2,8 @@ import { conditionHas, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
 import { type HandlerRun, outermostOf } from '../recording/records.ts';
 import type { StateWrite } from '../recording/row-histories.ts';
+import { mentions } from '../recording/sql-shape.ts';
+import { fieldKeyOf } from '../recording/used-columns.ts';
 import type { Ending, Endings } from './endings.ts';
 import { type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -29,8 +31,8 @@ export function usesAfterRelease(endings: Endings): Suspicion[] {
 
 /** Whether a write has met a state that its code does not name. An update by another key may have replaced that state. */
 function overlooks({ write, run, column }: StateWrite, state: string): boolean {
-	const words = String(outermostOf(run).handler).split(/['"]/);
-	if (conditionHas(write, state) || words.includes(state)) return false;
+	const code = fieldKeyOf(String(outermostOf(run).handler));
+	if (conditionHas(write, state) || mentions(code, fieldKeyOf(state))) return false;
 	if (new RegExp(`\\b${column} ?(?:=|in\\b)`).test(write.shape.condition)) return false;
 	const read = readBefore(write);
 	return ((read && returnedValue(read, column)) ?? state) === state;

@@ -11,6 +11,7 @@ export class UsedColumns {
 	readonly #used = new Set<string>();
 	/** The row or the list; `undefined` once a step has returned it. */
 	#original: unknown;
+	#fields: readonly string[] = [];
 	#usesAll = false;
 
 	/** Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns. */
@@ -20,6 +21,7 @@ export class UsedColumns {
 		if (fields === undefined || rows.length === 0 || !rows.every(isWatchable)) return undefined;
 		const columns = new UsedColumns();
 		columns.#original = decoded;
+		columns.#fields = fields;
 		const note = (name: string): void => {
 			if (columns.#original !== undefined) columns.#used.add(fieldKeyOf(name));
 		};
@@ -40,10 +42,11 @@ export class UsedColumns {
 		this.#original = undefined;
 	}
 
-	/** Also watches a copy of the rows. */
+	/** Also watches a copy of the rows. If a schema has renamed their fields, every column counts. */
 	follow(copy: unknown): void {
 		for (const row of [copy].flat()) {
-			if (isWatchable(row)) watchFields(row, (name) => this.#used.add(fieldKeyOf(name)));
+			if (isWatchable(row) && Object.keys(row).every((name) => this.#fields.includes(name)))
+				watchFields(row, (name) => this.#used.add(fieldKeyOf(name)));
 			else this.#usesAll = true;
 		}
 	}

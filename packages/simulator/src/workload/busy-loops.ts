@@ -11,7 +11,7 @@ import type { WorkloadWorld } from './workload-world.ts';
 /** For all jobs of one command in a run. */
 const REPETITIONS_MAX = 2_000;
 /** A handler that takes this long has waited by itself. */
-const PAUSE_MS = 100;
+const DELAY_MIN_MS = 100;
 
 /** Fails a run whose jobs only enqueue themselves, without a delay. Waiting for them to drain would take minutes to simulate. */
 export class BusyLoops {
@@ -26,7 +26,7 @@ export class BusyLoops {
 	committed(transaction: RecordedTransaction): void {
 		const { run } = transaction;
 		if (run === undefined || !onlyEnqueuesItself(run) || writesOf(transaction).length > 0) return;
-		if ((transaction.committedMs as number) - run.startMs >= PAUSE_MS) return;
+		if ((transaction.committedMs as number) - run.startMs >= DELAY_MIN_MS) return;
 		const loop = getOrAdd(this.#loops, run.address, () => ({ first: run, repetitions: 0 }));
 		if (++loop.repetitions !== REPETITIONS_MAX) return;
 		this.#host.fail('always', `the job ${run.address} is no busy loop`, {

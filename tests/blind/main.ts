@@ -1,9 +1,10 @@
-// `npm run soak -- blind`: plants each bug of bugs.ts and later-bugs.ts, and prints the table of docs/reference/bug-bank.md.
-// It fails if an app without a bug is not clean, or if fewer bugs of bugs.ts are found than REQUIRED.
+// `npm run soak -- blind`: plants each bug of this directory, and prints the table of docs/reference/bug-bank.md.
+// It fails if an app without a bug is not clean, or if fewer bugs of a set of 20 are found than REQUIRED.
 // Arguments select bugs or apps by name. --print shows the findings. --quick neither shrinks them nor runs the correct apps.
 import { parseArgs } from 'node:util';
 import { findingText, runBatch } from '@flotilla/simulator';
 import { type Bug, bugs } from './bugs.ts';
+import { heldOutBugs } from './held-out-bugs.ts';
 import { batchOf, type Entry, hunt } from './hunt.ts';
 import { laterBugs } from './later-bugs.ts';
 
@@ -13,7 +14,7 @@ const { values, positionals } = parseArgs({
 	options: { print: { type: 'boolean' }, quick: { type: 'boolean' } },
 	allowPositionals: true,
 });
-const chosen = [...bugs, ...laterBugs].filter(
+const chosen = [...bugs, ...laterBugs, ...heldOutBugs].filter(
 	({ name, app }) =>
 		positionals.length === 0 || positionals.some((one) => one === name || one === app),
 );
@@ -32,20 +33,28 @@ for (const app of values.quick ? [] : new Set(chosen.map((bug) => bug.app))) {
 console.log(
 	'\n| bug | kind | found with | as | CPU | names the line |\n|---|---|---|---|---:|---|',
 );
-const found = { withNothing: 0, withInvariants: 0, withTheirLine: 0 };
+const sets = Object.entries({ 'bugs.ts': bugs, 'held-out-bugs.ts': heldOutBugs }).map(
+	([file, members]) => ({
+		file,
+		members,
+		found: { withNothing: 0, withInvariants: 0, withTheirLine: 0 },
+	}),
+);
 for (const bug of chosen) {
 	const alone = await rowOf(bug, 'app.ts');
 	const row = alone ?? (await rowOf(bug, 'invariants.sim.ts'));
 	console.log(`| ${bug.name} | ${bug.kind} | ${row?.text ?? '**missed** | | |'} |`);
-	if (!bugs.includes(bug)) continue;
+	const { found } = sets.find(({ members }) => members.includes(bug)) ?? {};
+	if (found === undefined) continue;
 	if (alone) found.withNothing++;
 	if (row) found.withInvariants++;
 	if (row?.namesLine) found.withTheirLine++;
 }
 
 if (falseAlarms.length > 0) process.exitCode = 1;
-if (!values.quick && bugs.every((bug) => chosen.includes(bug))) {
-	console.log('\nOf the bugs of bugs.ts, found:', found, 'required:', REQUIRED);
+for (const { file, members, found } of sets) {
+	if (values.quick || !members.every((bug) => chosen.includes(bug))) continue;
+	console.log(`\nOf the bugs of ${file}, found:`, found, 'required:', REQUIRED);
 	const ways = Object.keys(REQUIRED) as (keyof typeof REQUIRED)[];
 	if (ways.some((way) => found[way] < REQUIRED[way])) process.exitCode = 1;
 }

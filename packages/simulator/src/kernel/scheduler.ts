@@ -1,3 +1,5 @@
+import { before, EventHeap, type Ordered } from './event-heap.ts';
+
 /** A scheduled event. */
 export interface Scheduled {
 	/** Cancels the event. Does nothing if it has already run. */
@@ -12,11 +14,12 @@ export interface Owner {
 	readonly pausedUntilMs: number;
 }
 
-class Entry implements Scheduled {
+/** The delay up to which an event counts as soon. Messages and turns take less, and most timers more. */
+const SOON_MS = 20;
+
+class Entry implements Ordered, Scheduled {
 	atMs: number;
-	/** The time of the event without the pause of its owner. */
 	readonly dueMs: number;
-	/** A random priority, which decides the order of simultaneous events. */
 	readonly priority: number;
 	readonly sequence: number;
 	readonly owner: Owner | undefined;
@@ -47,7 +50,9 @@ class Entry implements Scheduled {
  * occur in different orders.
  */
 export class Scheduler {
-	readonly #heap: Entry[] = [];
+	/** Nine of ten events run soon. In a heap of their own they need not pass thousands of timeouts. */
+	readonly #soon = new EventHeap<Entry>();
+	readonly #later = new EventHeap<Entry>();
 	readonly #drawPriority: () => number;
 	#sequence = 0;
 	#nowMs = 0;
@@ -64,7 +69,7 @@ export class Scheduler {
 
 	/** The time of the next event; `undefined` if there is none. */
 	get nextMs(): number | undefined {
-		return this.#heap[0]?.atMs;
+		return this.#nextHeap().first?.atMs;
 	}
 
 	/**
@@ -83,7 +88,7 @@ export class Scheduler {
 	/** Removes the next event and advances the time; `undefined` if there is none. */
 	next(): (() => void) | undefined {
 		for (;;) {
-			const entry = this.#pop();
+			const entry = this.#nextHeap().pop();
 			if (entry === undefined) return undefined;
 			const { run, owner } = entry;
 			if (run === undefined || owner?.alive === false) continue;
@@ -100,50 +105,23 @@ export class Scheduler {
 
 	/** Makes the postponed events of an owner due now, in their original order. */
 	resumed(owner: Owner): void {
-		for (const entry of this.#heap.splice(0)) {
+		for (const entry of [...this.#soon.takeAll(), ...this.#later.takeAll()]) {
 			if (entry.owner === owner) entry.atMs = Math.max(entry.dueMs, this.#nowMs);
 			this.#push(entry);
 		}
 	}
 
 	#push(entry: Entry): void {
-		const heap = this.#heap;
-		let index = heap.push(entry) - 1;
-		while (index > 0) {
-			const above = (index - 1) >> 1;
-			if (!before(entry, heap[above] as Entry)) break;
-			heap[index] = heap[above] as Entry;
-			index = above;
-		}
-		heap[index] = entry;
+		(entry.atMs - this.#nowMs <= SOON_MS ? this.#soon : this.#later).push(entry);
 	}
 
-	#pop(): Entry | undefined {
-		const heap = this.#heap;
-		const first = heap[0];
-		const last = heap.pop();
-		if (first === undefined || last === undefined || first === last) return first;
-		let index = 0;
-		for (;;) {
-			let below = index * 2 + 1;
-			if (below >= heap.length) break;
-			if (below + 1 < heap.length && before(heap[below + 1] as Entry, heap[below] as Entry))
-				below++;
-			if (!before(heap[below] as Entry, last)) break;
-			heap[index] = heap[below] as Entry;
-			index = below;
-		}
-		heap[index] = last;
-		return first;
+	/** The heap with the next event. */
+	#nextHeap(): EventHeap<Entry> {
+		const soon = this.#soon.first;
+		const later = this.#later.first;
+		const isLater = soon === undefined || (later !== undefined && before(later, soon));
+		return isLater ? this.#later : this.#soon;
 	}
-}
-
-function before(left: Entry, right: Entry): boolean {
-	if (left.atMs !== right.atMs) return left.atMs < right.atMs;
-	// Postponed events of a paused owner keep their original order.
-	if (left.dueMs !== right.dueMs) return left.dueMs < right.dueMs;
-	if (left.priority !== right.priority) return left.priority < right.priority;
-	return left.sequence < right.sequence;
 }
 
 /** The precision of event times. */

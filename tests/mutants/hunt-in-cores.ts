@@ -3,7 +3,7 @@ import { cpSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { simulateCores } from '@flotilla/simulator';
+import { simulateCores } from '@flotilla/simulator/cores';
 import { type Found, type Mutant, replacementsOf } from './mutant.ts';
 
 const sources = fileURLToPath(new URL('../../packages/protocols/src', import.meta.url));

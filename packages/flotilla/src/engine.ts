@@ -115,7 +115,15 @@ export { eitherRegistry, serviceName } from './host/registry.ts';
 export { checkTokens, namesFile, type Tokens, tokensOf } from './host/secrets.ts';
 export { type PlatformState, type PlatformStateEntry, platformStates } from './host/states.ts';
 export { isTypedText, type TextKind, type TypedText, typedText } from './host/typed-text.ts';
-export { defaultLimits, type Limits } from './limits.ts';
+// The limits, for packages that check a configuration without loading the runtime.
+export {
+	defaultLimits,
+	type LimitDefinition,
+	type Limits,
+	type LimitTable,
+	type LimitValues,
+	limitTable,
+} from './limits.ts';
 export { bindError } from './node/bind.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';
@@ -131,6 +139,7 @@ export { connectingTls, listeningTls } from './node/tls-options.ts';
 export { makeDataDirectory } from './run/data-directory.ts';
 // The token of a fleet, for the tools of operators.
 export { withToken } from './run/fleet-token.ts';
+export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 export { bareMessage } from './transport/error-body.ts';

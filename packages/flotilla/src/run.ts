@@ -5,13 +5,7 @@ export type { ReplayVerdict } from './features/sagas/replay-check.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';
-export {
-	type LimitDefinition,
-	type Limits,
-	type LimitTable,
-	type LimitValues,
-	limitTable,
-} from './limits.ts';
+export type { Limits } from './limits.ts';
 export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
@@ -26,7 +20,6 @@ export {
 	openAppDatabases,
 	type PlannedDatabase,
 } from './run/migrate-app.ts';
-export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
 export { checkData, checkOptions, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';

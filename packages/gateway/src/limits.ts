@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/run';
+import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/engine';
 
 const ownLimits = {
 	bodyBytes: {

@@ -1,6 +1,6 @@
 // For @flotilla/cli: loads and starts the app of a project. Not a stable interface.
 
-export { runLimitsOf, stopTimeoutOf } from './config/limits.ts';
+export { stopTimeoutOf } from './config/limits.ts';
 export { loadPolicy } from './mesh/load-policy.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
 export { warnOfConnectionTotal } from './project/connection-total.ts';
@@ -19,7 +19,6 @@ export {
 	serveOf,
 	WAYS_OUT,
 } from './project/process-groups.ts';
-export { readSettings } from './project/project-settings.ts';
 export { type LoadedProject, runProject } from './project/run-project.ts';
 export { directoriesOf } from './serve/data-directory.ts';
 export { verifierOf } from './serve/gateway-rules.ts';

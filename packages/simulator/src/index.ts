@@ -9,7 +9,6 @@ export type {
 	SimulationName,
 } from './batch/results.ts';
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
-export { type CoresOptions, type CoresReport, simulateCores } from './cores/simulate-cores.ts';
 export type { CoverageItem } from './coverage/coverage.ts';
 export { type Finding, type InvestigateOptions, investigate } from './findings/investigate.ts';
 export { findingPage } from './findings/page.ts';

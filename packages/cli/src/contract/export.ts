@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
-import { findContracts, lockPath, readLock, readSettings } from '@flotilla/server/project';
+import { exitCodes, findProject, readSettings, UsageError } from '@flotilla/server/cli';
+import { findContracts, lockPath, readLock } from '@flotilla/server/project';
 import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,

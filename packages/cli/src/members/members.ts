@@ -8,10 +8,11 @@ import {
 	printable,
 	printRows,
 	projectOf,
+	readSettings,
 	table,
 	UsageError,
 } from '@flotilla/server/cli';
-import { findContracts, readSettings } from '@flotilla/server/project';
+import { findContracts } from '@flotilla/server/project';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, secretReader, withToken } from 'flotilla/engine';
 import {

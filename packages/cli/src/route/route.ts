@@ -1,6 +1,6 @@
 import { findRoute } from '@flotilla/gateway';
-import { details, exitCodes, findProject, UsageError } from '@flotilla/server/cli';
-import { findContracts, readSettings } from '@flotilla/server/project';
+import { details, exitCodes, findProject, readSettings, UsageError } from '@flotilla/server/cli';
+import { findContracts } from '@flotilla/server/project';
 import { basePathOf } from 'flotilla/gateway';
 
 interface Asked {

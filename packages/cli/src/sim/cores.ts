@@ -1,6 +1,7 @@
 import { paxos, pbft, raft } from '@flotilla/protocols';
 import { exitCodes, UsageError } from '@flotilla/server/cli';
-import { type SequenceStep, simulateCores, toSvg } from '@flotilla/simulator';
+import { type SequenceStep, toSvg } from '@flotilla/simulator';
+import { simulateCores } from '@flotilla/simulator/cores';
 import { type SimArguments, seedsOf } from './request.ts';
 
 const PROTOCOLS = { raft, paxos, pbft };

@@ -4,13 +4,12 @@ import {
 	findProject,
 	Interruption,
 	projectAround,
+	readSettings,
+	runLimitsOf,
 	UsageError,
 } from '@flotilla/server/cli';
-import { readSettings, runLimitsOf } from '@flotilla/server/project';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
-import { showCap } from './cap/demo.ts';
-import { runCores } from './cores.ts';
 import { JsonLines } from './json-lines.ts';
 import { type Configured, requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
@@ -22,10 +21,12 @@ import type { View } from './view.ts';
 export async function runSim(path: string, typed: SimArguments): Promise<number> {
 	if (typed.demo !== undefined) {
 		if (path !== '.') throw new UsageError(`--demo has its own services: leave out ${path}.`);
+		const { showCap } = await import('./cap/demo.ts');
 		return showCap(typed);
 	}
 	if (typed.cores !== undefined) {
 		if (path !== '.') throw new UsageError(`--cores runs no services: leave out ${path}.`);
+		const { runCores } = await import('./cores.ts');
 		return runCores(typed.cores, typed);
 	}
 	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { DatabaseUnderTest } from '@flotilla/conformance';
-import { type Limits, resolveLimits } from 'flotilla/run';
+import { resolveLimits } from 'flotilla/engine';
+import type { Limits } from 'flotilla/run';
 import connect from 'postgres';
 import { type PostgresLayout, type PostgresOptions, postgres } from './postgres-databases.ts';
 

@@ -1,11 +1,6 @@
 import { type GatewayLimits, gatewayLimitTable } from '@flotilla/gateway/limits';
-import {
-	type Limits,
-	type LimitTable,
-	limitTable,
-	resolveLimits,
-	shutdownTimeoutMs,
-} from 'flotilla/run';
+import { type LimitTable, limitTable, resolveLimits, shutdownTimeoutMs } from 'flotilla/engine';
+import type { Limits } from 'flotilla/run';
 import type { Config } from './config.ts';
 
 /** Selects the configured limits that `run()` takes. */

@@ -1,5 +1,9 @@
-import { connectionShortage, peakConnections, type ServerCapacity } from 'flotilla/engine';
-import { resolveLimits } from 'flotilla/run';
+import {
+	connectionShortage,
+	peakConnections,
+	resolveLimits,
+	type ServerCapacity,
+} from 'flotilla/engine';
 import { runLimitsOf } from '../config/limits.ts';
 import { databasesOf } from '../serve/database.ts';
 import { warn } from '../terminal/warn.ts';

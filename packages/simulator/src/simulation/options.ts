@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import type { App } from 'flotilla';
-import { platformStates } from 'flotilla/engine';
-import { type RunOptions, resolveLimits } from 'flotilla/run';
+import { platformStates, resolveLimits } from 'flotilla/engine';
+import type { RunOptions } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
 
 /** The URL of a module whose default export is the app; or two versions that run in one fleet. */

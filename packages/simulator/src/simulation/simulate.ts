@@ -2,7 +2,6 @@ import { uninterrupted } from '../drive/interruption.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type AppUrl, checkOptions, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
-import { runOnce } from './run.ts';
 
 /**
  * Runs the unchanged services of an app in a simulated world whose network, machines, disks and
@@ -28,9 +27,11 @@ export async function simulate(
 ): Promise<Report> {
 	checkOptions(options);
 	// Runs one simulation at a time, because they use the globals of the thread.
-	const report = turn.then(() =>
-		uninterrupted((patience) => runOnce(app, { ...options, patience }, scenario)),
-	);
+	const report = turn.then(async () => {
+		// On demand, because the thread that leads a batch imports this package and simulates nothing.
+		const { runOnce } = await import('./run.ts');
+		return await uninterrupted((patience) => runOnce(app, { ...options, patience }, scenario));
+	});
 	turn = report.then(
 		() => {},
 		() => {},

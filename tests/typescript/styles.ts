@@ -51,6 +51,11 @@ export const styles: Readonly<Record<string, Style>> = {
 	'parameter-property': {
 		'index.ts': `class A { b = this.a + 1; constructor(private a: number) {} }${check('new A(1).b === 2')}`,
 	},
+	'only-import-equals': {
+		'package.json': '{ "type": "module" }',
+		'index.ts': `import './a';\n${ok}`,
+		'a.ts': "import path = require('node:path');\npath.join('a');",
+	},
 	'angle-cast': { 'index.ts': "export default <string>'ok';" },
 	'type-import': {
 		'index.ts': `import { Order, Line, total } from './a';

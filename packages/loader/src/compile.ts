@@ -24,13 +24,14 @@ const COMMONJS_VALUES: Readonly<Record<string, string>> = {
 /**
  * Makes the JavaScript that runs for a TypeScript module. Turns source maps on if it needs one.
  *
+ * @param mustBeModule Whether it runs as an ES module even if it looks like CommonJS, as with only `import a = require('a')`.
  * @throws {SyntaxError}
  */
-export function compile(urlWithQuery: string, source: string): Compiled {
+export function compile(urlWithQuery: string, source: string, mustBeModule = false): Compiled {
 	const url = urlWithQuery.replace(/[?#].*/, '');
 	const translation = translate(url, source);
 	const { map, outline } = translation;
-	const { isCommonJs } = outline;
+	const isCommonJs = outline.isCommonJs && !mustBeModule;
 	let { code } = translation;
 	if (!compilerOptionsOf(url).verbatimModuleSyntax) code = withoutTypeExports(url, translation);
 	if (!isCommonJs) code = withCommonJsNames(code, outline.commonJsNames);

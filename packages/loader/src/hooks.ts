@@ -28,7 +28,7 @@ export function installLoader(): void {
  * @throws {SyntaxError}
  */
 export function toJavaScript(url: string, source: string): string {
-	return isSource(url) ? compile(url, source).code : stripTypes(source);
+	return isSource(url) ? compile(url, source, true).code : stripTypes(source);
 }
 
 const resolve: ResolveHookSync = (specifier, context, next) => {
@@ -56,8 +56,8 @@ const load: LoadHookSync = (url, context, next) => {
 	const loaded = next(url, { ...context, format: 'module-typescript' });
 	// Another loader, such as tsx, has compiled it.
 	if (loaded.format !== 'module-typescript') return loaded;
-	const { code, isCommonJs, isOnlyStripped } = compile(url, textOf(loaded));
-	const format = isCommonJs && !mustBeModule ? 'commonjs' : 'module';
+	const { code, isCommonJs, isOnlyStripped } = compile(url, textOf(loaded), mustBeModule);
+	const format = isCommonJs ? 'commonjs' : 'module';
 	// Node strips no types in node_modules.
 	const isLeftToNode = isOnlyStripped && !isInstalled(url);
 	return isLeftToNode ? { ...loaded, format: `${format}-typescript` } : { format, source: code };

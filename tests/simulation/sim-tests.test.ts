@@ -43,7 +43,7 @@ export const broken = simulation('broken', import.meta.resolve('./app.ts'), opti
 const tests = `
 import { simTest, simTests } from '@flotilla/simulator';
 import { sound } from './counter.sim.ts';
-simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 2 });
+simTests(import.meta.resolve('./counter.sim.js'), { seeds: 2 });
 simTest(sound, { seeds: [7], regressions: import.meta.resolve('./regressions/') });
 `;
 
@@ -77,6 +77,7 @@ test('the simulations of a file and their saved findings are tests; a failure ha
 		assert.match(stdout, /^ {4}ok \d - sound$/m);
 		assert.match(stdout, /^ok \d - sound$/m);
 		assert.match(stdout, /not ok \d - broken/);
+		assert.match(stdout, /^not ok \d - counter\.sim\.ts$/m, 'it names the real file');
 		assert.match(stdout, /always: few are added/);
 		assert.match(stdout, /It takes no fault at all/);
 		assert.match(stdout, /seed 99/, 'the saved finding is replayed first');

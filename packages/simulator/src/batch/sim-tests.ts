@@ -1,6 +1,7 @@
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { findFile } from '@flotilla/loader';
 import { seedsFrom } from '../findings/sim-test.ts';
 import { NO_TIMEOUT, runningVitest, type Vitest } from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
@@ -36,16 +37,18 @@ const SHRINK_ATTEMPTS = 60;
  */
 export function simTests(file: string, options: SimTestsOptions = {}): void {
 	const { seeds = 10, jobs, forMs } = options;
+	// A project may write `.js` or no extension. The commands that a failure prints need the real file.
+	const path = findFile([fileURLToPath(file)]) ?? fileURLToPath(file);
+	const title = basename(path);
 	const batch: BatchOptions = {
-		files: [file],
+		files: [pathToFileURL(path).href],
 		seeds: seedsFrom(seeds),
 		regressions: true,
-		on: progressLines(basename(fileURLToPath(file))),
+		on: progressLines(title),
 		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),
 		...(forMs !== undefined && { options: { forMs } }),
 	};
-	const title = basename(fileURLToPath(file));
 	const vitest = runningVitest();
 	if (vitest === undefined) registerInNode(title, batch);
 	else registerInVitest(title, batch, vitest);

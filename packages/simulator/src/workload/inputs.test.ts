@@ -16,9 +16,10 @@ function operationOf(name: string, input: z.ZodType): Operation {
 function inputsOf(
 	operation: Operation,
 	memory = new Memory([]),
-	{ count = 100, seed = 1 } = {},
+	{ count = 100, seed = 1, isFocused = false } = {},
 ): readonly Record<string, unknown>[] {
-	const inputs = new Inputs(new Choices(new Chance(seed).stream('test')), 1);
+	const choices = new Choices(new Chance(seed).stream('test'));
+	const inputs = new Inputs(choices, 1, isFocused ? operation.address : undefined);
 	const material = {
 		entities: memory.entities,
 		anchor: undefined,
@@ -197,4 +198,16 @@ test('the code of one thing is only a guess for that of another', () => {
 		).length;
 	assert.ok(countOf('promoCode') < 58);
 	for (const name of ['doorCode', 'code', 'fromCode']) assert.ok(countOf(name) > 60, name);
+});
+
+test('a focused operation gets the maxima of its schema, except for numbers over which it may loop', () => {
+	const upTo = (most: number) => z.int().min(1).max(most);
+	const fields = { weight: upTo(90_000), amount: upTo(5e7), seats: upTo(90_000), nights: z.int() };
+	const operation = operationOf('ship', z.object(fields));
+	const largestOf = (isFocused: boolean) => {
+		const inputs = inputsOf(operation, new Memory([]), { count: 300, isFocused });
+		return Object.keys(fields).map((name) => Math.max(...inputs.map((one) => Number(one[name]))));
+	};
+	assert.deepEqual(largestOf(true), [90_000, 5e7, 1_000, 1_000]);
+	assert.deepEqual(largestOf(false), [1_000, 1e6, 1_000, 1_000]);
 });

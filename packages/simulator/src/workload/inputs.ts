@@ -62,11 +62,14 @@ export class Inputs {
 	readonly #literals: Literals;
 	/** The weight of large numbers, against 10 for small ones. */
 	readonly #largeWeight: number;
+	readonly #focused: string | undefined;
 
-	constructor(choices: Choices, largeWeight: number) {
+	/** @param focused The address of an operation that also gets the largest numbers that its schema allows. */
+	constructor(choices: Choices, largeWeight: number, focused?: string) {
 		this.#choices = choices;
 		this.#literals = new Literals(choices);
 		this.#largeWeight = largeWeight;
+		this.#focused = focused;
 	}
 
 	/** The result may still fail a refinement of the schema. */
@@ -212,7 +215,10 @@ export class Inputs {
 		if (source === 'guess') return this.#known(question, guesses, draft);
 		if (source === 'subject') return choices.pick(subjects);
 		if (isString) return this.#literals.string(field, schema, source === 'rare');
-		if (source === 'rare') return this.#literals.number(field, schema, 'large');
+		if (source === 'rare') {
+			const isFocused = draft.operation.address === this.#focused;
+			return this.#literals.number(field, schema, isFocused ? 'extreme' : 'large');
+		}
 		// A refinement or the handler may have a maximum that the schema does not show.
 		const size = supplies(draft.operation) ? choices.learned(`${question} size`, SIZES) : 'small';
 		return this.#literals.number(field, schema, size);

@@ -51,9 +51,17 @@ const CAPACITY = /capacity|seats|slots|spots|places|copies|stock|^max/i;
 /** Handlers may loop over other numbers. */
 const LARGE_COUNT = 1_000;
 const LARGE_AMOUNT = 1_000_000;
+/** A higher maximum is that of a type, such as `z.int32()`, and not one that the author has chosen. */
+const CHOSEN_MAX = 1_000_000_000;
 /** Published test numbers, whose check digits are right. */
 const CARDS = ['4242424242424242', '4111111111111111', '5555555555554444'];
 const IBANS = ['DE89370400440532013000', 'GB82WEST12345698765432', 'NL91ABNA0417164300'];
+
+/**
+ * A `supply` is small in some runs, and lasts for many small amounts in the others. An `extreme` number is a large one, or
+ * the maximum of its schema.
+ */
+type Size = 'small' | 'supply' | 'large' | 'extreme';
 
 /** Whether a remembered value fits a schema. */
 export function fits(value: Scalar, schema: Schema, type: string): boolean {
@@ -86,15 +94,18 @@ export class Literals {
 		this.#isScarce = choices.chance(0.35);
 	}
 
-	/** @param size A `supply` is small in some runs, and lasts for many small amounts in the others. */
-	number({ name }: Field, schema: Schema, size: 'small' | 'supply' | 'large'): number {
+	number({ name }: Field, schema: Schema, size: Size): number {
 		const [least, most] = rangeOf(schema);
 		const timeMs = hoursAhead(1 + Math.floor(this.#choices.below(6)) / 2);
 		if (TIME.test(name) && timeMs >= least && timeMs <= most) return timeMs;
 		const isMoney = MONEY.test(name) && most > 100;
 		const step = schema.multipleOf ?? 1;
-		if (size === 'large')
-			return Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
+		if (size === 'large' || size === 'extreme') {
+			const large = Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
+			const isCount = QUANTITY.test(name) || CAPACITY.test(name);
+			const mayBeMost = size === 'extreme' && !isCount && most > large && most <= CHOSEN_MAX;
+			return mayBeMost && this.#choices.chance(0.5) ? most : large;
+		}
 		if (this.#isScarce && CAPACITY.test(name) && least <= 1 && most >= 1 && step === 1) return 1;
 		const isSupply =
 			(size === 'supply' && (isMoney || QUANTITY.test(name)) && !PRICE.test(name)) ||

@@ -89,7 +89,10 @@ export class Planner {
 		this.#moves = new Moves(targets, this.#memory, this.#transitions);
 		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
-		this.#inputs = new Inputs(choices, part === undefined ? choices.pick([0.3, 1]) : 4);
+		this.#inputs =
+			part === undefined
+				? new Inputs(choices, choices.pick([0.3, 1]))
+				: new Inputs(choices, 4, focused);
 		this.#principals = new Principals(choices, options.principals);
 		this.#endingShare = choices.pick(ENDING_SHARES);
 		const weightOf = ({ operation: { kind, address } }: Target): number =>

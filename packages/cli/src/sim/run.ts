@@ -37,6 +37,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
+		if (typed.focus !== undefined) requireKnown(typed.focus, result);
 		return interruption.exitCode ?? exitCodeOf(result, typed);
 	} catch (error) {
 		view.abandoned?.();
@@ -80,6 +81,18 @@ function requireRolled(
 		'A scenario needs the fault process.stop or process.crash, and must still call when the new version starts. A shorter --for starts it earlier.';
 	if (rolled.length === 0) throw new UsageError(text);
 	view.output?.(`${text}\n`);
+}
+
+/** Only runs know the steps of a saga, so this comes last. @throws {UsageError} The operation has no such part. */
+function requireKnown(focus: string, { coverage, findings, isStopped }: BatchResult): void {
+	const [address, part] = focus.split(':');
+	if (part === undefined || findings.length > 0 || isStopped) return;
+	const names = coverage.map(({ name }) => name).filter((name) => name.startsWith(`${address}:`));
+	if (names.includes(focus)) return;
+	const known = names.length === 0 ? 'It has none' : `There are: ${[...new Set(names)].join(', ')}`;
+	throw new UsageError(
+		`--focus ${focus} is neither a declared error nor a known step of ${address}. ${known}.`,
+	);
 }
 
 function exitCodeOf(

@@ -6,6 +6,7 @@ const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, tit
 	['error', 'declared errors', 'Errors that were never thrown'],
 	['step', 'saga steps', 'Steps that never ran'],
 	['compensation', 'compensations', 'Compensations that never ran'],
+	['timer', 'timers', 'Jobs and sagas that always had another timer, so their end was not tested'],
 	['state', 'states of the platform', 'States that were never reached'],
 ];
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { ended, inDirectory, simulationOf, startWith } from './testing-command.ts';
 
-/** Writes the URLs of the modules that each thread loads to a file of its own. */
+/** Writes the URLs of the modules that each thread loads to a separate file. */
 const COUNTER = `
 import { appendFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';

@@ -20,7 +20,7 @@ export function countersOf({ shape }: RecordedStatement): readonly string[] {
 }
 
 /** The amounts above 1 by which a write may have moved a counter, in SQL or by adding to a number that it has read. */
-export function movesOf(write: RecordedStatement): readonly number[] {
+export function amountsOf(write: RecordedStatement): readonly number[] {
 	const read = readBefore(write);
 	const computed = write.shape.assigned.flatMap((column) => {
 		const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];

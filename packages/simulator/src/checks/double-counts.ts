@@ -15,7 +15,7 @@ import {
 } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
-import { addsRow, countersOf, movesOf } from './counters.ts';
+import { addsRow, amountsOf, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -57,7 +57,7 @@ function movedAgain(
 		.map(([, value]) => value);
 	const moveOf = (write: RecordedStatement) => {
 		const moves = companionsOf(write).filter((one) =>
-			movesOf(one).some((by) => amounts.includes(by)),
+			amountsOf(one).some((by) => amounts.includes(by)),
 		);
 		// Two in one table may cancel each other out.
 		return moves.find(

@@ -50,7 +50,7 @@ class Entry implements Ordered, Scheduled {
  * occur in different orders.
  */
 export class Scheduler {
-	/** Nine of ten events run soon. In a heap of their own they need not pass thousands of timeouts. */
+	/** Most events run soon. In a separate heap they need not pass thousands of timeouts. */
 	readonly #soon = new EventHeap<Entry>();
 	readonly #later = new EventHeap<Entry>();
 	readonly #drawPriority: () => number;

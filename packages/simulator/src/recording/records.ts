@@ -182,6 +182,11 @@ export function hasResponded({ end }: HandlerRun): boolean {
 	return end !== undefined && ('result' in end || isDeclaredError(end.error));
 }
 
+/** Whether the handler has run again for the same cause. A transaction that runs again takes its actions with it. */
+export function isSuperseded(run: HandlerRun): boolean {
+	return (run.cause?.effects.findLast(({ key }) => key === run.key) ?? run) !== run;
+}
+
 /** Whether a run has used neither its database nor another service. */
 export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
 	return transactions.length + actions.length === 0;

@@ -10,7 +10,7 @@ import { type RecordedProcess, recordedApp } from '../recording/recorded-service
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
-import { type Clues, causesOf } from '../story/causes.ts';
+import { type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withRejectedStatement } from '../story/rejected-statement.ts';
 import { storyOf } from '../story/story.ts';
@@ -141,13 +141,9 @@ export class Observer {
 				storyOf(causesOf(clues, recording, others), recording, sources);
 			return Object.fromEntries([
 				...given.map((one) => [keyOfFailure(one), story(this.#cluesOf(one), suspicions)]),
-				...reported.map(({ runs, atMs }, index) => [
+				...reported.map((suspicion, index) => [
 					keyOfFailure(found[index] as Failure),
-					storyOf(
-						{ parts: runs, platformWrites: new Set(), stalled: undefined, untilMs: atMs },
-						recording,
-						sources,
-					),
+					storyOf(causesOfSuspicion(suspicion, recording), recording, sources),
 				]),
 			]);
 		};

@@ -367,6 +367,7 @@ export class SimulatedWorld implements World {
 				this.fail(kind, name, message);
 			},
 			hint: (address, text) => observer.coverage.hint(address, text),
+			timersEnded: (address, haveEnded) => observer.coverage.timersEnded(address, haveEnded),
 		};
 		const running = new Workload(host, workload);
 		this.#guesses = guesses;

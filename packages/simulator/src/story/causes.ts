@@ -11,6 +11,7 @@ import {
 import type { Recording } from '../recording/recording.ts';
 import {
 	type HandlerRun,
+	outermostOf,
 	type RecordedStatement,
 	type RecordedTransaction,
 	writesOf,
@@ -32,6 +33,8 @@ export interface Clues {
 	readonly transactions?: readonly RecordedTransaction[];
 	/** Whether it is something that did not happen. */
 	readonly isLate?: boolean;
+	/** The handlers that are known to have work due: see `Stalled`. Other work may be waiting on purpose. */
+	readonly stuck?: ReadonlySet<string>;
 }
 
 /** The parts of a recording that explain a failure. */
@@ -49,6 +52,7 @@ export interface Causes {
 const WRITERS_MAX = 8;
 /** If a commit has broken an invariant, the cause is among the very last. */
 const WRITERS_AT_COMMIT = 4;
+const WRITERS_OF_SUSPICION = 2;
 const PLATFORM_WRITES_MAX = 8;
 /** A result with more rows does not say which of them matters. */
 const ROWS_OF_INTEREST = 4;
@@ -64,7 +68,10 @@ export function causesOf(
 	const named = subjectOf(clues, history);
 	const isAbout = ({ traceId }: HandlerRun): boolean =>
 		named.ids.length === 0 || history.traceMentions(traceId, named.ids);
-	const stalled = isLate ? stalledWork(recording).find(({ run }) => isAbout(run)) : undefined;
+	const unfinished = isLate ? stalledWork(recording) : [];
+	const due = unfinished.filter(({ handler }) => clues.stuck?.has(handler));
+	const stalled =
+		due.find(({ run }) => isAbout(run)) ?? due[0] ?? unfinished.find(({ run }) => isAbout(run));
 	// Unless a check has read rows, those of the last attempt are the ones that may block the work.
 	const attempt =
 		stalled && reads.length + runs.length === 0
@@ -97,6 +104,19 @@ export function causesOf(
 		...[...platformWrites, ...writers].map(({ transaction }) => partOf(transaction)),
 	];
 	return { parts: [...new Set(parts)], platformWrites: new Set(platformWrites), stalled };
+}
+
+/** Takes the runs of a suspicion, and adds those that have changed what they read while they were in progress. */
+export function causesOfSuspicion({ runs, atMs }: Suspicion, recording: Recording): Causes {
+	const history = new History(recording);
+	const sinceMs = Math.min(...runs.map((run) => outermostOf(run).startMs));
+	const writers = runs
+		.flatMap(({ transactions }) => transactions)
+		.flatMap((transaction) => history.writersSeenBy(transaction))
+		.filter(({ committedMs = 0 }) => committedMs >= sinceMs && committedMs <= atMs);
+	const others = [...new Set(writers.map(partOf))].slice(-WRITERS_OF_SUSPICION);
+	const parts = [...new Set([...runs, ...others])];
+	return { parts, platformWrites: new Set(), stalled: undefined, untilMs: atMs };
 }
 
 function partOf(transaction: RecordedTransaction): HandlerRun | RecordedTransaction {

@@ -9,6 +9,8 @@ import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
 
 /** Work that has begun and not ended. */
 export interface Stalled {
+	/** The address of its command, or the name of its subscribing service. */
+	readonly handler: string;
 	/** Its last run, or the run that has asked for it. */
 	readonly run: HandlerRun;
 	/** When it last made progress. */
@@ -26,10 +28,22 @@ export function stalledWork(recording: Recording): readonly Stalled[] {
 			.flatMap(({ family }) => family),
 	);
 	const others = runs.filter((run) => !ended.has(run));
+	const actions = withoutDuplicates(committed.flatMap((transaction) => transaction.actions));
 	return [
-		...committed.flatMap(({ actions }) => actions.flatMap((one) => undelivered(one, recording))),
+		...actions.flatMap((action) => undelivered(action, recording)),
 		...[...Map.groupBy(others, ({ key }) => key).values()].flatMap(unfinished),
 	].sort((left, right) => left.atMs - right.atMs);
+}
+
+/** Leaves out the jobs and sagas that have never begun because another one with their key or id has. */
+function withoutDuplicates(actions: readonly Action[]): readonly Action[] {
+	const keyOf = ({ target, options }: Action): string | undefined => {
+		const { id, jobKey = id } = (options ?? {}) as { id?: string; jobKey?: string };
+		return jobKey === undefined ? undefined : `${target} ${jobKey}`;
+	};
+	const begun = new Set(actions.filter(({ effects }) => effects.length > 0).map(keyOf));
+	begun.delete(undefined);
+	return actions.filter((action) => action.effects.length > 0 || !begun.has(keyOf(action)));
 }
 
 /** The handler of a cancelled saga never returns. Only a compensation can still be stuck. */
@@ -44,7 +58,8 @@ function hasEndedByCancellation({ cancellation, last, related }: RecordedSaga): 
 
 function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
 	const { kind, target, effects, run, transaction } = action;
-	const stalled = (text: string, attempts: readonly HandlerRun[]): Stalled => ({
+	const stalled = (handler: string, text: string, attempts: readonly HandlerRun[]): Stalled => ({
+		handler,
 		run: attempts[0] ?? run,
 		atMs: attempts[0]?.end?.atMs ?? (transaction?.committedMs as number),
 		text: attempts.length > 1 ? `${text} in ${attempts.length} attempts` : text,
@@ -53,13 +68,13 @@ function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
 		return [...(subscribers.get(target) ?? [])].flatMap((service) => {
 			const attempts = effects.filter((one) => one.service === service);
 			const isDone = attempts.some((one) => one.transactions[0]?.committedMs !== undefined);
-			return isDone ? [] : [stalled(`${service} has never processed ${target}`, attempts)];
+			return isDone ? [] : [stalled(service, `${service} has never processed ${target}`, attempts)];
 		});
 	}
 	const isDue = kind === 'start saga' || enqueuesAtOnce(action);
 	if (!isDue || effects.some((one) => one.isSaga || one.isDelegated || hasResponded(one)))
 		return [];
-	return [stalled(`${target} has never completed`, effects)];
+	return [stalled(target, `${target} has never completed`, effects)];
 }
 
 function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
@@ -73,5 +88,5 @@ function unfinished(attempts: readonly HandlerRun[]): Stalled[] {
 		? `the saga ${last.name} has completed no step since`
 		: `${last.name} has made no progress since`;
 	const atMs = done?.transactions.at(-1)?.committedMs ?? done?.end?.atMs ?? first.startMs;
-	return [{ run: done ?? first, atMs, text }];
+	return [{ handler: last.address, run: done ?? first, atMs, text }];
 }

@@ -8,6 +8,7 @@ import {
 	type Action,
 	type Ending,
 	type HandlerRun,
+	isSuperseded,
 	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
@@ -184,7 +185,7 @@ class StepWriter {
 		if (!isRun(part)) return this.#ofTransaction(part);
 		const { kind, machine, traceId, transactions, actions, end } = part;
 		// Its transaction has run the handler again, or a saga has taken over.
-		const isRerun = kind === 'subscriber' || (kind === 'step' && isRepeatedStep(part));
+		const isRerun = kind === 'subscriber' || (kind === 'step' && isSuperseded(part));
 		if ((isRerun && transactions.length === 0) || part.isDelegated) {
 			return transactions.flatMap((transaction) => this.#ofTransaction(transaction));
 		}
@@ -316,10 +317,6 @@ function shownMs({ atMs, order, transaction }: RecordedStatement | Action): numb
 	);
 	const end = transaction?.committedMs === undefined ? transaction?.run?.end : undefined;
 	return Math.max(atMs, Math.min(ran?.ranMs ?? 0, end?.atMs ?? Infinity));
-}
-
-function isRepeatedStep(run: HandlerRun): boolean {
-	return (run.cause?.effects.findLast(({ key }) => key === run.key) ?? run) !== run;
 }
 
 /** The first write of an earlier run of the function, if the last one has none. Variables may have outlived it. */

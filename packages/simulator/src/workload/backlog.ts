@@ -18,10 +18,19 @@ import type { World } from '../scenario/scenario.ts';
 export interface Backlog {
 	/** The work that is due, in words. */
 	readonly due: readonly string[];
-	/** When delayed jobs and sagas continue, in milliseconds since 1970, the earliest first. */
-	readonly timersMs: readonly number[];
-	/** The same for schedules, which never end. */
+	/** The addresses of its jobs and sagas, and the names of its subscribing services. */
+	readonly handlers: ReadonlySet<string>;
+	/** The delayed jobs and the sleeping sagas, the earliest first. */
+	readonly timers: readonly Timer[];
+	/** When schedules run next, in milliseconds since 1970, the earliest first. They never end. */
 	readonly schedulesMs: readonly number[];
+}
+
+export interface Timer {
+	/** The address of the job or the saga. */
+	readonly command: string;
+	/** When it continues, in milliseconds since 1970. */
+	readonly atMs: number;
 }
 
 const TIMEOUT_MS = 2_000;
@@ -51,15 +60,14 @@ export async function backlogOf(
 	]);
 	const nowMs = Date.now();
 	const waiting = sagas.filter((saga) => isWaiting(saga, nowMs));
-	for (const { service, reader, waiting: count, failedKeys, backloggedKeys } of readers) {
-		if (count + failedKeys + backloggedKeys > 0)
-			due.push(`${reader} has events of ${service} to process`);
-	}
-	for (const job of dueJobs(jobs, waiting)) due.push(`the job ${job.command} is ${stateOf(job)}`);
-	for (const saga of sagas) {
-		if (!waiting.includes(saga))
-			due.push(`the saga ${saga.command} ${saga.id} is ${stateOf(saga)}`);
-	}
+	const behind = readers.filter((one) => one.waiting + one.failedKeys + one.backloggedKeys > 0);
+	const readyJobs = dueJobs(jobs, waiting);
+	const readySagas = sagas.filter((saga) => !waiting.includes(saga));
+	for (const { service, reader } of behind)
+		due.push(`${reader} has events of ${service} to process`);
+	for (const job of readyJobs) due.push(`the job ${job.command} is ${stateOf(job)}`);
+	for (const saga of readySagas)
+		due.push(`the saga ${saga.command} ${saga.id} is ${stateOf(saga)}`);
 	for (const { service, id } of prepared)
 		due.push(`the transaction ${id} of ${service} is in doubt`);
 	for (const { projection, state, lagPositions } of projections) {
@@ -67,13 +75,27 @@ export async function backlogOf(
 			due.push(`the projection ${projection} is behind`);
 	}
 	const delayed = jobs.filter(({ state }) => state === 'delayed');
-	const timesOf = (some: readonly JobSummary[]) => some.map(({ dueAtMs }) => dueAtMs);
-	const wakesMs = waiting.flatMap(({ wakeAtMs }) => wakeAtMs ?? []);
 	return {
 		due: [...new Set(due)],
-		timersMs: ascending([...timesOf(delayed.filter((job) => !isSchedule(job))), ...wakesMs]),
-		schedulesMs: ascending(timesOf(delayed.filter(isSchedule))),
+		handlers: new Set([
+			...behind.map(({ reader }) => reader),
+			...[...readyJobs, ...readySagas].map(({ command }) => command),
+		]),
+		timers: timersOf(
+			delayed.filter((job) => !isSchedule(job)),
+			waiting,
+		),
+		schedulesMs: timersOf(delayed.filter(isSchedule), []).map(({ atMs }) => atMs),
 	};
+}
+
+function timersOf(jobs: readonly JobSummary[], sagas: readonly SagaSummary[]): readonly Timer[] {
+	return [
+		...jobs.map(({ command, dueAtMs }) => ({ command, atMs: dueAtMs })),
+		...sagas.flatMap(({ command, wakeAtMs: atMs }) =>
+			atMs === undefined ? [] : { command, atMs },
+		),
+	].sort((left, right) => left.atMs - right.atMs);
 }
 
 /** A saga may wait for a signal that never comes. */
@@ -104,8 +126,4 @@ function isSchedule({ id }: JobSummary): boolean {
 
 function stateOf({ state, error }: JobSummary | SagaSummary): string {
 	return error === '' ? state : `${state}: ${error.split('\n', 1)[0]}`;
-}
-
-function ascending(numbers: readonly number[]): readonly number[] {
-	return numbers.toSorted((left, right) => left - right);
 }

@@ -23,4 +23,6 @@ export interface WorkloadWorld {
 	fail(kind: FailureKind, name: string, clues: Clues): void;
 	/** Says why an operation may never have succeeded. */
 	hint(address: string, text: string): void;
+	/** Says whether the delayed jobs or the sleeping sagas of a command have all ended. */
+	timersEnded(address: string, haveEnded: boolean): void;
 }

@@ -2,7 +2,7 @@ import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
-import { type Backlog, backlogOf } from './backlog.ts';
+import { type Backlog, backlogOf, type Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
 import { Choices } from './choices.ts';
@@ -21,6 +21,9 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 /** How often the end of a run skips to the last timer. A saga may sleep in a loop. */
 const LAST_SKIPS = 4;
+/** Some runs continue, for the reminders of a month or the instalments of three years. Work that never ends makes that slow. */
+const LAST_SKIPS_MAX = 40;
+const PATIENT_SHARE = 0.25;
 /** The time without a handler after which the backlog is worth asking for. */
 const QUIET_MS = 300;
 const BACKLOG_WITHIN_MS = 10_000;
@@ -91,9 +94,9 @@ export class Workload {
 	}
 
 	/** Often skips to just before a timer, so that the next calls race with it. */
-	#passTime({ timersMs, schedulesMs }: Backlog): void {
+	#passTime({ timers, schedulesMs }: Backlog): void {
 		const choices = this.#choices;
-		const timesMs = [...timersMs.slice(0, 8), ...schedulesMs];
+		const timesMs = [...timers.slice(0, 8).map(({ atMs }) => atMs), ...schedulesMs];
 		const untilTimerMs =
 			timesMs.length === 0 ? 0 : choices.pick(timesMs) - Date.now() - choices.below(500);
 		const ms = choices.weighted([
@@ -120,16 +123,27 @@ export class Workload {
 		for (const call of cached.flatMap(({ calls }) => calls)) await sendTwice(call);
 	}
 
+	/** Skips to the last timer until none is left. The coverage says which work has not ended. */
 	async #runOutTimers(): Promise<void> {
-		let { timersMs, schedulesMs } = await this.#drain();
-		for (let skips = 0; skips < LAST_SKIPS; skips++) {
+		const commands = new Set<string>();
+		let { timers, schedulesMs } = await this.#drain();
+		for (let skips = 0; ; skips++) {
+			for (const { command } of timers) commands.add(command);
 			// A schedule usually looks for data that has expired.
 			const leastMs = skips === 0 && schedulesMs.length > 0 ? 40 * DAY_MS : 0;
-			const ms = Math.max(leastMs, ...timersMs.map((atMs) => atMs - Date.now()));
-			if (ms <= 0) return;
+			const ms = Math.max(leastMs, (timers.at(-1)?.atMs ?? 0) - Date.now());
+			if (ms <= 0 || skips === LAST_SKIPS_MAX) break;
+			if (skips === LAST_SKIPS && !this.#isPatientWith(timers)) break;
 			this.#host.world.skipTime(ms);
-			({ timersMs, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
+			({ timers, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
 		}
+		const waiting = new Set(timers.map(({ command }) => command));
+		for (const command of commands) this.#host.timersEnded(command, !waiting.has(command));
+	}
+
+	#isPatientWith(timers: readonly Timer[]): boolean {
+		const isFocused = timers.some(({ command }) => command === this.#host.focus?.split(':')[0]);
+		return isFocused || this.#choices.chance(PATIENT_SHARE);
 	}
 
 	async #drainWithRaces(): Promise<Backlog> {
@@ -152,6 +166,7 @@ export class Workload {
 			if (world.nowMs() - sinceMs >= host.settleMs) {
 				host.fail('eventually', 'all events, jobs and sagas drain', {
 					message: text,
+					stuck: backlog.handlers,
 					isLate: true,
 				});
 			}

@@ -1,4 +1,5 @@
 // Work that causes more work. Each public command begins one chain; some of those never end.
+import { setTimeout } from 'node:timers/promises';
 import { app, contract, FlotillaError, service } from 'flotilla';
 import { z } from 'zod';
 
@@ -18,12 +19,22 @@ export const Chains = contract('chains', {
 		pass: link,
 		restart: begins,
 		again: link,
+		poll: begins,
+		overdue: begins,
+		due: link,
 		countDown: { input: Link, auth: 'user' },
 		tick: link,
 		remind: begins,
 		reminder: link,
-		subscribe: begins,
+		subscribe: { input: Link, auth: 'user' },
+		backOff: begins,
+		retry: link,
+		mail: begins,
+		send: { input: ById },
 		renew: link,
+		spin: begins,
+		watch: begins,
+		fill: { ...begins, timeoutMs: 60_000 },
 		block: begins,
 		blocked: { input: ById },
 		pause: begins,
@@ -34,12 +45,17 @@ export const Chains = contract('chains', {
 
 const options = {
 	needs: { self: Chains },
-	migrations: [{ name: '0001', sql: 'create table marks (id text primary key)' }],
+	migrations: [
+		{
+			name: '0001',
+			sql: `create table marks (id text primary key); create table seats (mark text)`,
+		},
+	],
 };
 
 const next = ({ id, count }: z.infer<typeof Link>) => ({ id, count: count + 1 });
 
-const chains = service(Chains, options, ({ tx, saga }) => ({
+const chains = service(Chains, options, ({ tx, read, saga }) => ({
 	commands: {
 		ping: () => {},
 		split: ({ id }) => tx((t) => t.emit.halved({ id, count: 0 })),
@@ -47,7 +63,13 @@ const chains = service(Chains, options, ({ tx, saga }) => ({
 		pass: (input) => tx((t) => t.emit.passed(input)),
 		restart: ({ id }) => tx(async (t) => void (await t.startSaga.again({ id, count: 0 }))),
 		again: (input) =>
-			saga((s) => s.tx('again', async (t) => void (await t.startSaga.again(next(input))))),
+			saga(async (s) => {
+				if (input.count < 0) return s.continueAsNew(input);
+				await s.tx('again', async (t) => void (await t.startSaga.again(next(input))));
+			}),
+		poll: ({ id }) => tx(async (t) => void (await t.startSaga.again({ id, count: -1 }))),
+		overdue: ({ id }) => tx((t) => t.enqueue.self.due({ id, count: 0 })),
+		due: (input) => tx((t) => t.enqueue.self.due(input, { at: new Date(input.count) })),
 		countDown: (input) => tx((t) => t.enqueue.self.tick(input)),
 		// Never reaches 0 from below.
 		tick: ({ id, count }) =>
@@ -60,8 +82,37 @@ const chains = service(Chains, options, ({ tx, saga }) => ({
 				if (input.count < 12) t.enqueue.self.reminder(next(input), { delayMs: DAY_MS });
 				else await t.run`delete from misspelled`;
 			}),
-		subscribe: ({ id }) => tx((t) => t.enqueue.self.renew({ id, count: 1 })),
-		renew: (input) => tx((t) => t.enqueue.self.renew(next(input), { delayMs: 30 * DAY_MS })),
+		subscribe: (input) => tx((t) => t.enqueue.self.renew(input, { delayMs: 30 * DAY_MS })),
+		// Ends only with a count of 0.
+		renew: (input) =>
+			tx((t) => {
+				if (input.count > 0) t.enqueue.self.renew(input, { delayMs: 30 * DAY_MS });
+			}),
+		backOff: ({ id }) => tx((t) => t.enqueue.self.retry({ id, count: 0 })),
+		retry: (input) =>
+			tx((t) => t.enqueue.self.retry(next(input), { delayMs: 60_000 * 2 ** input.count })),
+		mail: ({ id }) => tx((t) => t.enqueue.self.send({ id }, { delayMs: 100 })),
+		send: () => {
+			throw new FlotillaError('FLOTILLA_OVERLOADED', 'The mail server is busy.');
+		},
+		spin: ({ id }) =>
+			tx(async (t) => {
+				while (!(await t.first(ById)`select id from marks`))
+					await t.run`delete from marks where id = ${id}`;
+			}),
+		watch: async ({ id }) => {
+			while (!(await read((t) => t.first(ById)`select id from marks where id = ${id}`)));
+		},
+		// Its loops repeat statements too, but they end.
+		fill: async ({ id }) => {
+			const find = () => read((t) => t.first(ById)`select id from marks where id = ${id}`);
+			await Promise.all(Array.from({ length: 300 }, find));
+			for (let polls = 0; polls < 300 && !(await find()); polls++) await setTimeout(2);
+			await tx(async (t) => {
+				for (let seats = 0; seats < 300; seats++) await t.run`insert into seats values (${id})`;
+			});
+			for (const _ of await read((t) => t.all(ById)`select mark as id from seats`)) await find();
+		},
 		block: ({ id }) => tx(async (t) => void (await t.startSaga.blocked({ id }, { id }))),
 		blocked: ({ id }) =>
 			saga(async (s) => {

@@ -37,7 +37,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
-		if (typed.focus !== undefined) requireKnown(typed.focus, result);
+		if (typed.focus !== undefined) remarkOnFocus(typed.focus, result, view);
 		return interruption.exitCode ?? exitCodeOf(result, typed);
 	} catch (error) {
 		view.abandoned?.();
@@ -83,15 +83,14 @@ function requireRolled(
 	view.output?.(`${text}\n`);
 }
 
-/** Only runs know the steps of a saga, so this comes last. @throws {UsageError} The operation has no such part. */
-function requireKnown(focus: string, { coverage, findings, isStopped }: BatchResult): void {
+/** A typo is no error, because a step in a function of the app is unknown until it has run. */
+function remarkOnFocus(focus: string, { coverage }: BatchResult, view: View): void {
 	const [address, part] = focus.split(':');
-	if (part === undefined || findings.length > 0 || isStopped) return;
 	const names = coverage.map(({ name }) => name).filter((name) => name.startsWith(`${address}:`));
-	if (names.includes(focus)) return;
-	const known = names.length === 0 ? 'It has none' : `There are: ${[...new Set(names)].join(', ')}`;
-	throw new UsageError(
-		`--focus ${focus} is neither a declared error nor a known step of ${address}. ${known}.`,
+	if (part === undefined || names.includes(focus)) return;
+	const known = names.length === 0 ? '' : ` It has: ${[...new Set(names)].join(', ')}.`;
+	view.output?.(
+		`--focus ${focus} is neither a declared error nor a known step of ${address}.${known}\n`,
 	);
 }
 

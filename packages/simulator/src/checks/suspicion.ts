@@ -13,7 +13,8 @@ export type CheckName =
 	| 'missing-authorization'
 	| 'unknown-outcome'
 	| 'nondeterministic-saga'
-	| 'impure-transaction';
+	| 'impure-transaction'
+	| 'busy-loop';
 
 /** A pattern in a recording that is usually a bug. */
 export interface Suspicion {

@@ -103,7 +103,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	return { kind: isCertain ? 'always' : 'warning', name, message, atMs, ...(place && { place }) };
 }
 
-function isDismissed(suspicion: Suspicion, sources: Sources): boolean {
+export function isDismissed(suspicion: Suspicion, sources: Sources): boolean {
 	return suspicion.lines
 		.filter(({ isOwn }) => isOwn)
 		.flatMap(({ sites }) => sites.flatMap(linesOf))

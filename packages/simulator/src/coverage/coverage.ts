@@ -8,8 +8,8 @@ import { declaredSteps } from './declared-steps.ts';
 /** A part of an app or of the platform that runs may reach. */
 export interface CoverageItem {
 	/**
-	 * An `operation` counts when it succeeds, an `error` when its handler throws it, and a `timer` when the delayed jobs or
-	 * sleeping sagas of a command have all ended. A `state` is one of `platformStates`.
+	 * An `operation` counts when it succeeds, an `error` when its handler throws it, and a `timer` when a delayed job or
+	 * a sleeping saga has ended without a further timer. A `state` is one of `platformStates`.
 	 */
 	readonly kind: 'operation' | 'error' | 'step' | 'compensation' | 'timer' | 'state';
 	/** `orders@1/place`; with the name of an error or a step, `orders@1/place:outOfStock`; or `saga.taken-over`. */
@@ -74,10 +74,8 @@ export class Coverage {
 		this.#add('operation', address, 0).hint = hint;
 	}
 
-	timersEnded(address: string, haveEnded: boolean): void {
-		this.#add('timer', address, Number(haveEnded));
-		if (!haveEnded)
-			this.hint(address, 'it has begun, and was still waiting for a timer in the end');
+	timersEnded(address: string, count: number): void {
+		this.#add('timer', address, count);
 	}
 
 	/** Notes which steps have run. Call it before time skips, because the journals of old sagas are deleted. */

@@ -53,6 +53,7 @@ export class RecordedHandles {
 			...s,
 			step: this.#step(s.step as Method, attempt, (handle) => handle),
 			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
+			continueAsNew: this.#acting('start saga', attempt.address, s.continueAsNew),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
 			wait: this.#acting('wait', WAITS, s.wait),
 		};

@@ -51,6 +51,10 @@ export class Recording {
 	onCommit: ((transaction: RecordedTransaction) => void) | undefined;
 	/** Also for a workload. Takes the finished `read` of a command, and returns a delay for its result in milliseconds. */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
+	/** Also for a workload. Takes each run of a handler before it begins. */
+	onRun: ((run: HandlerRun) => void) | undefined;
+	/** Also for a workload. Takes each statement of the app that has returned. */
+	onResult: ((statement: RecordedStatement) => void) | undefined;
 	/** The subscribing services, by the address of the event. */
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
@@ -111,6 +115,7 @@ export class Recording {
 		this.activity++;
 		this.#runs.add(run);
 		run.cause?.effects.push(run);
+		this.onRun?.(run);
 		// The platform opens the transaction of a subscriber or a step, and calls the handler in it.
 		const transaction =
 			run.kind === 'query' || run.kind === 'command' ? undefined : this.scope.transaction;
@@ -128,7 +133,8 @@ export class Recording {
 		const { run, transaction } = this.scope;
 		if (run === undefined) return undefined;
 		const [site, atMs, order] = [captureCallSite(), this.#kernel.nowMs, this.#order++];
-		const action: Action = { ...given, run, transaction, site, atMs, order, effects: [] };
+		const wallMs = Date.now();
+		const action: Action = { ...given, run, transaction, site, atMs, wallMs, order, effects: [] };
 		run.actions.push(action);
 		transaction?.actions.push(action);
 		getOrAdd(this.#causes, `${run.traceId} ${action.target}`, () => []).push(action);
@@ -254,6 +260,7 @@ export class Recording {
 		// Reading a lazy result would make its function run again.
 		if (result.isLazy !== true) recorded.changes ??= result.changes;
 		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);
+		if (!recorded.shape.isPlatform) this.onResult?.(recorded);
 	}
 }
 

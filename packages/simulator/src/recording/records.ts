@@ -61,6 +61,8 @@ export interface Action {
 	readonly transaction: RecordedTransaction | undefined;
 	readonly site: CallSite;
 	readonly atMs: number;
+	/** The wall clock of its machine then. */
+	readonly wallMs: number;
 	/** Grows with each action and statement of a simulation. */
 	readonly order: number;
 	/** The runs that it has caused. */

@@ -2,10 +2,10 @@ import type { App } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { LostUpdates } from '../checks/lost-updates.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
-import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
+import { failureOf, isDismissed, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
 import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
-import type { Kernel } from '../kernel/kernel.ts';
+import { type Kernel, runOutside } from '../kernel/kernel.ts';
 import { type RecordedProcess, recordedApp } from '../recording/recorded-service.ts';
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
@@ -88,6 +88,15 @@ export class Observer {
 	/** Takes what is known about a failure at its moment. Only the first one counts. */
 	explain(clues: Omit<Clues, 'message'>): void {
 		this.#clues ??= clues;
+	}
+
+	/** Describes a suspicion that has come up during the run; `undefined` if a comment dismisses it. */
+	failureOf(suspicion: Suspicion): Failure | undefined {
+		// It reads files, which a process may not.
+		return runOutside(() => {
+			const sources = new Sources(this.#parts.options.replacements);
+			return isDismissed(suspicion, sources) ? undefined : failureOf(suspicion, sources);
+		});
 	}
 
 	warn(name: string, message: string): void {

@@ -366,8 +366,14 @@ export class SimulatedWorld implements World {
 				observer.explain(clues);
 				this.fail(kind, name, message);
 			},
+			failFor: (suspicion) => {
+				const failure = observer.failureOf(suspicion);
+				if (failure === undefined) return false;
+				host.fail(failure.kind, failure.name, { message: failure.message, runs: suspicion.runs });
+				return true;
+			},
 			hint: (address, text) => observer.coverage.hint(address, text),
-			timersEnded: (address, haveEnded) => observer.coverage.timersEnded(address, haveEnded),
+			timersEnded: (address, count) => observer.coverage.timersEnded(address, count),
 		};
 		const running = new Workload(host, workload);
 		this.#guesses = guesses;

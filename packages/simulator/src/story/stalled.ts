@@ -71,7 +71,7 @@ function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
 			return isDone ? [] : [stalled(service, `${service} has never processed ${target}`, attempts)];
 		});
 	}
-	const isDue = kind === 'start saga' || enqueuesAtOnce(action);
+	const isDue = kind === 'start saga' || enqueuesAtOnce(action) || effects.length > 0;
 	if (!isDue || effects.some((one) => one.isSaga || one.isDelegated || hasResponded(one)))
 		return [];
 	return [stalled(target, `${target} has never completed`, effects)];

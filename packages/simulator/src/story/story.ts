@@ -42,8 +42,8 @@ export interface StoryStep {
 
 /** The steps of a story, unless its most important handler alone has more. */
 const STEPS_MAX = 60;
-/** The statements of one transaction that a story shows, if a loop has issued more. */
-const STATEMENTS_MAX = 10;
+/** The statements of one transaction that a story shows, and the transactions and actions of one run, if a loop has made more. */
+const LOOP_MAX = 10;
 const TEXT_MAX = 400;
 
 type Part = HandlerRun | RecordedTransaction;
@@ -192,8 +192,8 @@ class StepWriter {
 		const own = actions.filter((action) => action.kind !== 'step');
 		return [
 			this.#ofStart(part),
-			...transactions.flatMap((transaction) => this.#ofTransaction(transaction)),
-			...own.map((action) => this.#ofAction(action)),
+			...firstAndLast(transactions).flatMap((transaction) => this.#ofTransaction(transaction)),
+			...firstAndLast(own).map((action) => this.#ofAction(action)),
 			...(end === undefined || isSilent(part, end) ? [] : [this.#ofEnd(part, end)]),
 		].map((step) => ({ ...step, machine, traceId }));
 	}
@@ -258,7 +258,7 @@ class StepWriter {
 		const { service, machine, run, committedMs, statements } = transaction;
 		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
-		const some = shown.length > STATEMENTS_MAX ? [...shown.slice(0, 5), ...shown.slice(-5)] : shown;
+		const some = firstAndLast(shown);
 		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
@@ -305,6 +305,11 @@ class StepWriter {
 		const [source, caller] = lineAndCallerOf(sites).map((line) => this.#sources.locationOf(line));
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
+}
+
+function firstAndLast<T>(items: readonly T[]): readonly T[] {
+	if (items.length <= LOOP_MAX) return items;
+	return [...items.slice(0, LOOP_MAX / 2), ...items.slice(-LOOP_MAX / 2)];
 }
 
 /**

@@ -20,6 +20,8 @@ export interface Backlog {
 	readonly due: readonly string[];
 	/** The addresses of its jobs and sagas, and the names of its subscribing services. */
 	readonly handlers: ReadonlySet<string>;
+	/** The addresses of the sagas that wait for a signal or a timer. */
+	readonly waiting: ReadonlySet<string>;
 	/** The delayed jobs and the sleeping sagas, the earliest first. */
 	readonly timers: readonly Timer[];
 	/** When schedules run next, in milliseconds since 1970, the earliest first. They never end. */
@@ -34,6 +36,8 @@ export interface Timer {
 }
 
 const TIMEOUT_MS = 2_000;
+/** A timer that is further away means never, like that of a saga that waits for a signal without a timeout. */
+const NEVER_MS = 100 * 365 * 86_400_000;
 
 /** Asks the operator API. A process that does not respond counts as due work. */
 export async function backlogOf(
@@ -81,6 +85,7 @@ export async function backlogOf(
 			...behind.map(({ reader }) => reader),
 			...[...readyJobs, ...readySagas].map(({ command }) => command),
 		]),
+		waiting: new Set(waiting.flatMap(({ state, command }) => (state === 'waiting' ? command : []))),
 		timers: timersOf(
 			delayed.filter((job) => !isSchedule(job)),
 			waiting,
@@ -95,7 +100,9 @@ function timersOf(jobs: readonly JobSummary[], sagas: readonly SagaSummary[]): r
 		...sagas.flatMap(({ command, wakeAtMs: atMs }) =>
 			atMs === undefined ? [] : { command, atMs },
 		),
-	].sort((left, right) => left.atMs - right.atMs);
+	]
+		.filter(({ atMs }) => atMs < Date.now() + NEVER_MS)
+		.sort((left, right) => left.atMs - right.atMs);
 }
 
 /** A saga may wait for a signal that never comes. */

@@ -1,19 +1,22 @@
+import type { Suspicion } from '../checks/suspicion.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import {
 	type Action,
+	dueMsOf,
 	enqueuesAtOnce,
 	type HandlerRun,
 	hasSucceeded,
 	isSuperseded,
-	outermostOf,
-	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
+import { LARGE_COUNT } from './literals.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
-/** For one handler in a run. It is twice the largest count that a workload generates. */
-const REPETITIONS_MAX = 2_000;
+/** For one handler in a run. */
+const REPETITIONS_MAX = 2 * LARGE_COUNT;
+/** A loop over the days of a year is shorter, although all calls may be in the middle of it. */
+const LONGEST_MIN = 400;
 /** A handler that takes this long has waited by itself. */
 const DELAY_MIN_MS = 100;
 /** The most actions by which a handler is known to cause itself. */
@@ -30,6 +33,9 @@ interface Loop {
 	readonly first: HandlerRun;
 	repetitions: number;
 	readonly byTrace: Map<string, number>;
+	/** Whether one of its handlers has been seen to end it. */
+	hasExit: boolean;
+	isDismissed: boolean;
 }
 
 /**
@@ -40,30 +46,36 @@ export class BusyLoops {
 	readonly #host: WorkloadWorld;
 	/** By the name of the handler. */
 	readonly #loops = new Map<string, Loop>();
-	/** A run may commit several transactions. */
-	readonly #counted = new WeakSet<HandlerRun>();
 
 	constructor(host: WorkloadWorld) {
 		this.#host = host;
 	}
 
-	committed(transaction: RecordedTransaction): void {
-		const run = transaction.run && outermostOf(transaction.run);
-		if (run === undefined || this.#counted.has(run)) return;
-		this.#counted.add(run);
-		const cycle = cycleOf(run);
+	began(run: HandlerRun): void {
+		const cycle = isFirstAttempt(run) ? cycleOf(run) : undefined;
 		if (cycle === undefined) return;
 		const loop = getOrAdd(this.#loops, run.name, () => ({
 			first: run,
 			repetitions: 0,
 			byTrace: new Map(),
+			hasExit: false,
+			isDismissed: false,
 		}));
-		const ofTrace = (loop.byTrace.get(run.traceId) ?? 0) + 1;
-		loop.byTrace.set(run.traceId, ofTrace);
-		// Many calls may each begin a loop that ends, so their sum counts only if nothing suggests an end.
-		const isEndless =
-			++loop.repetitions % REPETITIONS_MAX === 0 && (isIdle(run) || !this.#hasExit(cycle));
-		if (isEndless || ofTrace === REPETITIONS_MAX) this.#fail(loop, cycle);
+		const length = (loop.byTrace.get(run.traceId) ?? 0) + 1;
+		loop.byTrace.set(run.traceId, length);
+		loop.repetitions++;
+		if (loop.isDismissed || !this.#isEndless(loop, cycle, length)) return;
+		loop.isDismissed = !this.#host.failFor(suspicionOf(loop, cycle));
+	}
+
+	/** Many calls may each begin a loop that ends, so their sum counts only if nothing suggests an end. */
+	#isEndless(loop: Loop, cycle: readonly Action[], length: number): boolean {
+		if (length >= REPETITIONS_MAX) return true;
+		if (loop.repetitions < REPETITIONS_MAX) return false;
+		if (cycle.every(isIdle)) return true;
+		if (length < LONGEST_MIN || loop.hasExit) return false;
+		loop.hasExit = this.#hasExit(cycle);
+		return !loop.hasExit;
 	}
 
 	/** Whether a handler of the cycle has ever succeeded without its action. */
@@ -79,17 +91,13 @@ export class BusyLoops {
 				),
 		);
 	}
+}
 
-	#fail({ first, repetitions }: Loop, cycle: readonly Action[]): void {
-		const { kind } = first.cause as Action;
-		const others = new Set(cycle.map(({ run }) => outermostOf(run).name));
-		others.delete(first.name);
-		const through = others.size === 0 ? '' : ` through ${[...others].join(', ')}`;
-		this.#host.fail('always', `the ${NOUNS[kind]} ${first.name} is no busy loop`, {
-			message: `${first.name} has caused itself ${repetitions} times${through}, without a delay. End the loop, or continue it by a job with a \`delayMs\`.`,
-			runs: [first],
-		});
-	}
+/** Only work that no caller waits for counts: the platform limits the depth of calls. */
+function isFirstAttempt(run: HandlerRun): boolean {
+	const { cause, key } = run;
+	if (cause === undefined || NOUNS[cause.kind] === undefined) return false;
+	return cause.effects.find((one) => one.key === key) === run;
 }
 
 /** The actions that lead from an earlier run of the same handler to this one without a delay, the last first. */
@@ -104,14 +112,30 @@ function cycleOf({ name, cause }: HandlerRun): readonly Action[] | undefined {
 }
 
 function isDelayed(action: Action): boolean {
-	const { kind, run, atMs, order } = action;
-	if (kind === 'enqueue' && !enqueuesAtOnce(action)) return true;
+	const { kind, run, atMs, wallMs, order } = action;
+	const isInPast = (dueMsOf(action) ?? Infinity) <= wallMs;
+	if (kind === 'enqueue' && !enqueuesAtOnce(action) && !isInPast) return true;
 	const hasWaited = run.actions.some((one) => one.kind === 'wait' && one.order < order);
 	return hasWaited || atMs - run.startMs >= DELAY_MIN_MS;
 }
 
-/** Whether a run has only passed its own input on. */
-function isIdle({ actions: [only, other], input, transactions }: HandlerRun): boolean {
-	if (only === undefined || other !== undefined) return false;
-	return textOf(only.input) === textOf(input) && transactions.flatMap(writesOf).length === 0;
+/** Whether the run of an action has only passed its own input on. */
+function isIdle({ input, run }: Action): boolean {
+	const hasWritten = run.transactions.flatMap(writesOf).length > 0;
+	return run.actions.length === 1 && !hasWritten && textOf(input) === textOf(run.input);
+}
+
+function suspicionOf({ first, repetitions }: Loop, cycle: readonly Action[]): Suspicion {
+	const { name, cause, startMs } = first;
+	const asynchronous = cycle.filter(({ kind }) => NOUNS[kind] !== undefined).reverse();
+	return {
+		check: 'busy-loop',
+		name: `the ${NOUNS[(cause as Action).kind]} ${name} is no busy loop`,
+		isCertain: true,
+		summary: `${name} has caused itself ${repetitions} times without a delay.`,
+		lines: asynchronous.map(({ site }) => ({ role: 'continued', sites: [site], isOwn: true })),
+		remedy: 'End the loop, or continue it by a job with a `delayMs`.',
+		runs: [first],
+		atMs: startMs,
+	};
 }

@@ -202,7 +202,7 @@ test('the code of one thing is only a guess for that of another', () => {
 
 test('a focused operation gets the maxima of its schema, except for numbers over which it may loop', () => {
 	const upTo = (most: number) => z.int().min(1).max(most);
-	const fields = { weight: upTo(90_000), amount: upTo(5e7), seats: upTo(90_000), nights: z.int() };
+	const fields = { weight: upTo(90_000), amount: upTo(5e7), pages: upTo(90_000), height: z.int() };
 	const operation = operationOf('ship', z.object(fields));
 	const largestOf = (isFocused: boolean) => {
 		const inputs = inputsOf(operation, new Memory([]), { count: 300, isFocused });

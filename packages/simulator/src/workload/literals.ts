@@ -49,7 +49,7 @@ const QUANTITY = /quantity|qty|units|(?<!dis|ac)count$|pieces/i;
 const SUPPLY_SCALES = [1, 10, 100];
 const CAPACITY = /capacity|seats|slots|spots|places|copies|stock|^max/i;
 /** Handlers may loop over other numbers. */
-const LARGE_COUNT = 1_000;
+export const LARGE_COUNT = 1_000;
 const LARGE_AMOUNT = 1_000_000;
 /** A higher maximum is that of a type, such as `z.int32()`, and not one that the author has chosen. */
 const CHOSEN_MAX = 1_000_000_000;
@@ -102,7 +102,9 @@ export class Literals {
 		const step = schema.multipleOf ?? 1;
 		if (size === 'large' || size === 'extreme') {
 			const large = Math.max(least, Math.min(most, isMoney ? LARGE_AMOUNT : LARGE_COUNT));
-			const isCount = QUANTITY.test(name) || CAPACITY.test(name);
+			// A plural, such as `pages` or `nights`, usually counts things too.
+			const isCount =
+				QUANTITY.test(name) || CAPACITY.test(name) || (!isMoney && name.endsWith('s'));
 			const mayBeMost = size === 'extreme' && !isCount && most > large && most <= CHOSEN_MAX;
 			return mayBeMost && this.#choices.chance(0.5) ? most : large;
 		}

@@ -1,4 +1,5 @@
 import type { App } from 'flotilla';
+import type { Suspicion } from '../checks/suspicion.ts';
 import type { FailureKind } from '../kernel/assertions.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
@@ -21,8 +22,10 @@ export interface WorkloadWorld {
 	/** Whether a handler has failed because of a server that has no double, so that its work cannot end. */
 	lacksDouble(): boolean;
 	fail(kind: FailureKind, name: string, clues: Clues): void;
+	/** Fails the run, unless a comment in the app dismisses the suspicion. @returns Whether it has. */
+	failFor(suspicion: Suspicion): boolean;
 	/** Says why an operation may never have succeeded. */
 	hint(address: string, text: string): void;
-	/** Says whether the delayed jobs or the sleeping sagas of a command have all ended. */
-	timersEnded(address: string, haveEnded: boolean): void;
+	/** Counts the delayed jobs or sleeping sagas of a command that have ended without a further timer. */
+	timersEnded(address: string, count: number): void;
 }

@@ -11,6 +11,7 @@ import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
 import { checkRebuilds } from './rebuilds.ts';
 import { unrequestedChanges } from './state-changes.ts';
+import { StatementLoops } from './statement-loops.ts';
 import { shortNameOf, type Target, targetsOf } from './targets.ts';
 import { Traffic } from './traffic.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -23,6 +24,8 @@ const DAY_MS = 24 * HOUR_MS;
 const LAST_SKIPS = 4;
 /** Some runs continue, for the reminders of a month or the instalments of three years. Work that never ends makes that slow. */
 const LAST_SKIPS_MAX = 40;
+/** An exponential backoff would otherwise lead them centuries ahead. */
+const PATIENCE_MS = 4 * 365 * DAY_MS;
 const PATIENT_SHARE = 0.25;
 /** The time without a handler after which the backlog is worth asking for. */
 const QUIET_MS = 300;
@@ -30,6 +33,7 @@ const BACKLOG_WITHIN_MS = 10_000;
 const POLL_EVERY_MS = 1_500;
 /** How often a backlog may change without ending, each time for `settleMs`. */
 const EXTENSIONS_MAX = 5;
+const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
 /** Implements `world.runWorkload`: rounds of concurrent calls with time in between, and then the checks. */
 export class Workload {
@@ -40,8 +44,9 @@ export class Workload {
 	readonly #planner: Planner;
 	readonly #traffic: Traffic;
 	readonly #races: AimedRaces;
-	readonly #loops: BusyLoops;
 	readonly #calls: number;
+	/** Those of the last drain, by command. */
+	#timers: ReadonlyMap<string, readonly Timer[]> = new Map();
 
 	/** @throws {TypeError} An option is invalid. */
 	constructor(host: WorkloadWorld, options: WorkloadOptions) {
@@ -55,7 +60,6 @@ export class Workload {
 		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
 		this.#planner = planner;
 		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
-		this.#loops = new BusyLoops(host);
 		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
 	}
@@ -63,6 +67,10 @@ export class Workload {
 	async run(): Promise<void> {
 		const { world, recording } = this.#host;
 		recording.onRead = (run, snapshot) => this.#races.read(run, snapshot);
+		const busyLoops = new BusyLoops(this.#host);
+		recording.onRun = (run) => busyLoops.began(run);
+		const statementLoops = new StatementLoops(this.#host);
+		recording.onResult = (statement) => statementLoops.returned(statement);
 		this.#hintAtOthers();
 		await this.#explore();
 		for (let round = 1; round <= ROUNDS; round++) {
@@ -80,7 +88,6 @@ export class Workload {
 	committed(transaction: RecordedTransaction): void {
 		this.#planner.changed(unrequestedChanges(transaction));
 		this.#races.committed(transaction);
-		this.#loops.committed(transaction);
 	}
 
 	/** Registers users, and reads the data with which the app starts. */
@@ -123,22 +130,27 @@ export class Workload {
 		for (const call of cached.flatMap(({ calls }) => calls)) await sendTwice(call);
 	}
 
-	/** Skips to the last timer until none is left. The coverage says which work has not ended. */
+	/** Skips to the last timer until none is left. */
 	async #runOutTimers(): Promise<void> {
-		const commands = new Set<string>();
+		const untilMs = Date.now() + PATIENCE_MS;
 		let { timers, schedulesMs } = await this.#drain();
-		for (let skips = 0; ; skips++) {
-			for (const { command } of timers) commands.add(command);
+		for (let skips = 0; skips < LAST_SKIPS_MAX; skips++) {
 			// A schedule usually looks for data that has expired.
 			const leastMs = skips === 0 && schedulesMs.length > 0 ? 40 * DAY_MS : 0;
 			const ms = Math.max(leastMs, (timers.at(-1)?.atMs ?? 0) - Date.now());
-			if (ms <= 0 || skips === LAST_SKIPS_MAX) break;
-			if (skips === LAST_SKIPS && !this.#isPatientWith(timers)) break;
+			if (ms <= 0 || (skips >= LAST_SKIPS && Date.now() + ms > untilMs)) return;
+			if (skips === LAST_SKIPS && !this.#isPatientWith(timers)) return;
 			this.#host.world.skipTime(ms);
 			({ timers, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
 		}
-		const waiting = new Set(timers.map(({ command }) => command));
-		for (const command of commands) this.#host.timersEnded(command, !waiting.has(command));
+	}
+
+	/** Some work of a command has ended if it has fewer timers than after the last drain. */
+	#countEndedTimers({ timers }: Backlog): void {
+		const left = Map.groupBy(timers, ({ command }) => command);
+		for (const [command, { length }] of this.#timers)
+			this.#host.timersEnded(command, Math.max(0, length - (left.get(command)?.length ?? 0)));
+		this.#timers = left;
 	}
 
 	#isPatientWith(timers: readonly Timer[]): boolean {
@@ -158,7 +170,11 @@ export class Workload {
 		let [lastText, sinceMs, changes] = ['', world.nowMs(), 0];
 		for (;;) {
 			const backlog = await this.#backlog();
-			if (backlog.due.length === 0 || host.lacksDouble()) return backlog;
+			if (backlog.due.length === 0 || host.lacksDouble()) {
+				this.#countEndedTimers(backlog);
+				for (const address of backlog.waiting) host.hint(address, WAITING_HINT);
+				return backlog;
+			}
 			const text = backlog.due.slice(0, 5).join('\n');
 			if (!host.isHealed() || (text !== lastText && changes++ < EXTENSIONS_MAX)) {
 				[lastText, sinceMs] = [text, world.nowMs()];

@@ -1,5 +1,6 @@
 // The end of a workload must not pass over work that never ends, nor take minutes to notice it.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type Report, type SimulateOptions, simulate } from '@flotilla/simulator';
 import type { Client } from 'flotilla';
@@ -33,25 +34,50 @@ function storyOf({ stories }: Report): string {
 const loops = [
 	['split', /^the subscriber chains on chains@1\/halved is/, 't.emit.halved({ ...next(data)'],
 	['relay', /^the (?:job|subscriber) .*chains@1\/pass/, 't.enqueue.self.pass(next(data))'],
+	['overdue', /^the job chains@1\/due is/, '{ at: new Date(input.count) }'],
 	['restart', /^the saga chains@1\/again is/, 't.startSaga.again(next(input))'],
+	['poll', /^the saga chains@1\/again is/, 's.continueAsNew(input)'],
 ] as const;
 
 for (const [command, name, line] of loops) {
 	test(`the endless loop of '${command}' fails the run soon, at its line`, async () => {
 		const report = await run((client) =>
-			Promise.all([...'abcdefgh'].map((id) => client[command]({ id }))),
+			Promise.all([...'abcd'].map((id) => client[command]({ id }))),
 		);
 		assert.match(namesOf(report).join(), name);
-		assert.match(report.failures[0]?.message ?? '', /has caused itself 2000 times/);
-		assert.ok(storyOf(report).includes(line), storyOf(report));
+		const message = report.failures[0]?.message ?? '';
+		assert.ok(message.includes('itself 2000 times') && message.includes(line), message);
 	});
 }
+
+test('a handler that only repeats its statements fails the run, in one transaction or in many', async () => {
+	for (const command of ['spin', 'watch'] as const) {
+		const report = await run((client) => client[command]({ id: 'a' }));
+		assert.deepEqual(namesOf(report), [`the handler chains@1/${command} is no busy loop`]);
+		const story = storyOf(report);
+		assert.ok(story.includes('while (!(await') && story.split('\n').length < 20, story);
+	}
+	assert.deepEqual(namesOf(await run((client) => client.fill({ id: 'a' }))), []);
+});
 
 test('a loop that has an exit fails only if one call keeps it going', async () => {
 	const countDown = (counts: readonly number[]) =>
 		run((client) => Promise.all(counts.map((count) => client.countDown({ id: 'a', count }))));
 	assert.deepEqual(namesOf(await countDown([2, 750, 750, 750])), []);
+	assert.deepEqual(namesOf(await countDown([365, 365, 365, 365, 365, 365])), []);
 	assert.deepEqual(namesOf(await countDown([2, -1])), ['the job chains@1/tick is no busy loop']);
+});
+
+test('a comment dismisses a long loop that ends', async () => {
+	const source = readFileSync(new URL(app), 'utf8').replace(
+		'if (count !== 0)',
+		'// flotilla-ignore busy-loop: it counts down\nif (count !== 0)',
+	);
+	const replacements = new Map([[app, source]]);
+	const report = await run((client) => client.countDown({ id: 'a', count: 2_010 }), {
+		replacements,
+	});
+	assert.deepEqual(namesOf(report), []);
 });
 
 test('some seeds follow a long chain of delayed jobs to its end', async () => {
@@ -61,14 +87,45 @@ test('some seeds follow a long chain of delayed jobs to its end', async () => {
 	assert.match(found.join(), /chains@1\/reminder/);
 });
 
-test('the coverage names the delayed work that was still waiting at the end', async () => {
-	const timersOf = ({ coverage }: Report) =>
-		coverage.filter(({ kind }) => kind === 'timer').map(({ name, count }) => [name, count]);
-	const endless = await run((client) => client.subscribe({ id: 'a' }));
-	assert.deepEqual(namesOf(endless), []);
-	assert.deepEqual(timersOf(endless), [['chains@1/renew', 0]]);
-	const focused = await run((client) => client.remind({ id: 'a' }), { focus: 'chains@1/reminder' });
-	assert.match(namesOf(focused).join(), /chains@1\/reminder/);
+test('the coverage names the delayed work that has never ended', async () => {
+	const timersAfter = async (counts: readonly number[]) => {
+		const report = await run(
+			async (client) => {
+				for (const count of counts) await client.subscribe({ id: 'a', count });
+			},
+			{ seed: 2 },
+		);
+		assert.deepEqual(namesOf(report), []);
+		return report.coverage.filter(({ kind }) => kind === 'timer');
+	};
+	const item = { kind: 'timer', name: 'chains@1/renew' };
+	assert.deepEqual(await timersAfter([1]), [{ ...item, count: 0 }]);
+	assert.deepEqual(await timersAfter([0, 1]), [{ ...item, count: 1 }]);
+});
+
+test('a focus follows the timers of its command, but not for decades', async () => {
+	const reminded = await run((client) => client.remind({ id: 'a' }), {
+		focus: 'chains@1/reminder',
+	});
+	assert.match(namesOf(reminded).join(), /chains@1\/reminder/);
+	const retried = await run((client) => client.backOff({ id: 'a' }), { focus: 'chains@1/retry' });
+	assert.deepEqual(namesOf(retried), []);
+});
+
+test('a saga may wait for a signal without a timeout', async () => {
+	const report = await run((client) => client.pause({ id: 'a' }));
+	assert.deepEqual(namesOf(report), []);
+	assert.ok(!report.coverage.some(({ kind }) => kind === 'timer'));
+	const paused = report.coverage.find(({ name }) => name === 'chains@1/paused');
+	assert.match(paused?.hint ?? '', /kept waiting for a signal/);
+});
+
+test('the story of a stuck job shows its attempts, also if it had a delay', async () => {
+	const report = await run(
+		(client) => Promise.all([client.pause({ id: 'b' }), client.mail({ id: 'a' })]),
+		{ settleMs: 5_000 },
+	);
+	assert.match(storyOf(report), /chains@1\/send fails with .*The mail server is busy/);
 });
 
 test('the story of a stuck saga shows its step, not a repeated start or a saga that waits on purpose', async () => {

@@ -15,7 +15,6 @@ export { addressOf } from './config/address.ts';
 export { fileVersion } from './config/file-version.ts';
 export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
 export { followSecret } from './config/follow-secret.ts';
-export { runLimitsOf } from './config/limits.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
 export { linesOf } from './lines.ts';
@@ -29,7 +28,6 @@ export {
 	projectOf,
 	upwards,
 } from './project/project.ts';
-export { readSettings } from './project/project-settings.ts';
 export {
 	DEVELOPER_TOKEN_FILE,
 	describeRunning,

@@ -25,6 +25,7 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/server/admin',
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
+	'@flotilla/server/settings',
 ]);
 
 /**

@@ -8,11 +8,11 @@ import {
 	type Project,
 	packageDirectoryOf,
 	projectOf,
-	readSettings,
 	shownPath,
 	UsageError,
 	warn,
 } from '@flotilla/server/cli';
+import { readSettings } from '@flotilla/server/settings';
 import { isFlotillaError } from 'flotilla';
 import { isInside } from './layout.ts';
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { exitCodes, findProject, readSettings, UsageError } from '@flotilla/server/cli';
+import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { findContracts, lockPath, readLock } from '@flotilla/server/project';
+import { readSettings } from '@flotilla/server/settings';
 import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,

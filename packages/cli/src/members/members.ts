@@ -8,11 +8,11 @@ import {
 	printable,
 	printRows,
 	projectOf,
-	readSettings,
 	table,
 	UsageError,
 } from '@flotilla/server/cli';
 import { findContracts } from '@flotilla/server/project';
+import { readSettings } from '@flotilla/server/settings';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, secretReader, withToken } from 'flotilla/engine';
 import {

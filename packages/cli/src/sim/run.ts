@@ -4,10 +4,9 @@ import {
 	findProject,
 	Interruption,
 	projectAround,
-	readSettings,
-	runLimitsOf,
 	UsageError,
 } from '@flotilla/server/cli';
+import { readSettings, runLimitsOf } from '@flotilla/server/settings';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
 import { JsonLines } from './json-lines.ts';

@@ -57,7 +57,8 @@ test('a handler that only repeats its statements fails the run, in one transacti
 		const story = storyOf(report);
 		assert.ok(story.includes('while (!(await') && story.split('\n').length < 20, story);
 	}
-	assert.deepEqual(namesOf(await run((client) => client.fill({ id: 'a' }))), []);
+	for (const instances of [1, 'one process'] as const)
+		assert.deepEqual(namesOf(await run((client) => client.fill({ id: 'a' }), { instances })), []);
 });
 
 test('a loop that has an exit fails only if one call keeps it going', async () => {

@@ -53,10 +53,10 @@ export class StatementLoops {
 		issued.rowsMax = Math.max(issued.rowsMax, recorded.rows?.length ?? 0);
 		if (++issued.count <= UNWATCHED) return;
 		const text = textOf([recorded.shape.text, recorded.statement.values, recorded.rows]);
-		const delayMs = recorded.atMs - issued.lastResultMs;
+		const isAtOnce = recorded.atMs - issued.lastResultMs < DELAY_MIN_MS;
 		// Statements that are sent together do not depend on each other's results.
-		const isAtOnce = delayMs >= 0 && delayMs < DELAY_MIN_MS;
-		const isRepeated = isAtOnce && issued.texts.has(text) && !accumulates(recorded);
+		const isLast = recorded === run.transactions.at(-1)?.statements.at(-1);
+		const isRepeated = isAtOnce && isLast && issued.texts.has(text) && !accumulates(recorded);
 		issued.repetitions = isRepeated ? issued.repetitions + 1 : 0;
 		issued.texts.add(text);
 		issued.lastResultMs = this.#host.world.nowMs();

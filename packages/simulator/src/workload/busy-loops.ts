@@ -16,7 +16,7 @@ import type { WorkloadWorld } from './workload-world.ts';
 /** For one handler in a run. */
 const REPETITIONS_MAX = 2 * LARGE_COUNT;
 /** A loop over the days of a year is shorter, although all calls may be in the middle of it. */
-const LONGEST_MIN = 400;
+const ENDLESS_LENGTH_MIN = 400;
 /** A handler that takes this long has waited by itself. */
 const DELAY_MIN_MS = 100;
 /** The most actions by which a handler is known to cause itself. */
@@ -52,7 +52,7 @@ export class BusyLoops {
 	}
 
 	began(run: HandlerRun): void {
-		const cycle = isFirstAttempt(run) ? cycleOf(run) : undefined;
+		const cycle = beginsBackgroundWork(run) ? cycleOf(run) : undefined;
 		if (cycle === undefined) return;
 		const loop = getOrAdd(this.#loops, run.name, () => ({
 			first: run,
@@ -73,7 +73,7 @@ export class BusyLoops {
 		if (length >= REPETITIONS_MAX) return true;
 		if (loop.repetitions < REPETITIONS_MAX) return false;
 		if (cycle.every(isIdle)) return true;
-		if (length < LONGEST_MIN || loop.hasExit) return false;
+		if (length < ENDLESS_LENGTH_MIN || loop.hasExit) return false;
 		loop.hasExit = this.#hasExit(cycle);
 		return !loop.hasExit;
 	}
@@ -93,8 +93,8 @@ export class BusyLoops {
 	}
 }
 
-/** Only work that no caller waits for counts: the platform limits the depth of calls. */
-function isFirstAttempt(run: HandlerRun): boolean {
+/** A retry is no repetition, and the platform limits the depth of calls. */
+function beginsBackgroundWork(run: HandlerRun): boolean {
 	const { cause, key } = run;
 	if (cause === undefined || NOUNS[cause.kind] === undefined) return false;
 	return cause.effects.find((one) => one.key === key) === run;

@@ -13,7 +13,7 @@ const REPETITIONS_MAX = 200;
 /** Further repetitions for each item over which a handler may be looping. */
 const REPETITIONS_PER_ITEM = 4;
 /** A longer time between a result and the next statement is a sleep or a call. */
-const DELAY_MIN_MS = 1;
+const GAP_MIN_MS = 1;
 
 /** The statements of one run of a handler. */
 interface Issued {
@@ -53,13 +53,14 @@ export class StatementLoops {
 		issued.rowsMax = Math.max(issued.rowsMax, recorded.rows?.length ?? 0);
 		if (++issued.count <= UNWATCHED) return;
 		const text = textOf([recorded.shape.text, recorded.statement.values, recorded.rows]);
-		const isAtOnce = recorded.atMs - issued.lastResultMs < DELAY_MIN_MS;
+		const isAtOnce = recorded.atMs - issued.lastResultMs < GAP_MIN_MS;
 		// Statements that are sent together do not depend on each other's results.
 		const isLast = recorded === run.transactions.at(-1)?.statements.at(-1);
 		const isRepeated = isAtOnce && isLast && issued.texts.has(text) && !accumulates(recorded);
 		issued.repetitions = isRepeated ? issued.repetitions + 1 : 0;
 		issued.texts.add(text);
 		issued.lastResultMs = this.#host.world.nowMs();
+		if (issued.repetitions < REPETITIONS_MAX) return;
 		const items = Math.max(issued.rowsMax, ...countsIn(run.input));
 		if (issued.repetitions < REPETITIONS_MAX + REPETITIONS_PER_ITEM * items) return;
 		if (!this.#host.failFor(suspicionOf(run, recorded, issued))) this.#dismissed.add(run.name);

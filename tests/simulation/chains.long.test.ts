@@ -142,3 +142,11 @@ test('the story of a stuck saga shows its step, not a repeated start or a saga t
 	assert.match(story, /in step 'ask' fails with .*The other side is busy/);
 	assert.doesNotMatch(story, /chains@1\/pause|never completed/);
 });
+
+test('the story of a suspect shows the call that has changed its row in the meantime', async () => {
+	const report = await run((client) =>
+		Promise.all([client.try.book({ id: 'a' }), client.close({ id: 'a' })]),
+	);
+	assert.deepEqual(namesOf(report), ['chains@1/book fails, but leaves writes']);
+	assert.match(storyOf(report), /update halls set count = 0/);
+});

@@ -35,6 +35,9 @@ export const Chains = contract('chains', {
 		spin: begins,
 		watch: begins,
 		fill: { ...begins, timeoutMs: 60_000 },
+		book: { ...begins, errors: { isClosed: ById } },
+		seat: { input: ById },
+		close: begins,
 		block: begins,
 		blocked: { input: ById },
 		pause: begins,
@@ -48,14 +51,15 @@ const options = {
 	migrations: [
 		{
 			name: '0001',
-			sql: `create table marks (id text primary key); create table seats (mark text)`,
+			sql: `create table marks (id text primary key); create table seats (mark text);
+		create table halls (id text primary key, count bigint not null); insert into halls values ('a', 1)`,
 		},
 	],
 };
 
 const next = ({ id, count }: z.infer<typeof Link>) => ({ id, count: count + 1 });
 
-const chains = service(Chains, options, ({ tx, read, saga }) => ({
+const chains = service(Chains, options, ({ tx, read, saga, call }) => ({
 	commands: {
 		ping: () => {},
 		split: ({ id }) => tx((t) => t.emit.halved({ id, count: 0 })),
@@ -112,6 +116,18 @@ const chains = service(Chains, options, ({ tx, read, saga }) => ({
 				for (let seats = 0; seats < 300; seats++) await t.run`insert into seats values (${id})`;
 			});
 			for (const _ of await read((t) => t.all(ById)`select mark as id from seats`)) await find();
+		},
+		// Leaves its seat behind if the hall closes in the meantime.
+		book: async ({ id }, { errors }) => {
+			await call.self.seat({ id });
+			await setTimeout(500);
+			const hall = await read((t) => t.one(Link)`select * from halls where id = ${id}`);
+			if (hall.count === 0) throw errors.isClosed({ id });
+		},
+		seat: ({ id }) => tx(async (t) => void (await t.run`insert into seats values (${id})`)),
+		close: async ({ id }) => {
+			await setTimeout(250);
+			await tx((t) => t.run`update halls set count = 0 where id = ${id}`);
 		},
 		block: ({ id }) => tx(async (t) => void (await t.startSaga.blocked({ id }, { id }))),
 		blocked: ({ id }) =>

@@ -93,6 +93,7 @@ test('later seeds are steered to what earlier ones have missed, and --focus repe
 		assert.deepEqual([code, /'focus' is 'nonsense'/.test(stderr)], [2, true]);
 		const mistyped = ['--seed', '1', '--shrink-attempts', '0', '--focus', 'counter@1/add:Full'];
 		const typo = await flotilla(directory, 'sim', '--faults', 'none', ...mistyped);
+		assert.equal(typo.code, 0);
 		assert.match(typo.stderr, /add:Full is neither .* It has: counter@1\/add:full\./);
 	});
 });

@@ -41,10 +41,10 @@ function getter(port: number, localAddress: string, path: string): () => Promise
 
 async function assertCalmBesideFlood(port: number, flooding: () => Promise<Verdict>) {
 	const calmly = (path: string) =>
-		openLoop([{ seconds, perSecond: 4 }], getter(port, '127.0.0.2', path));
+		openLoop([{ seconds, perSecond: 2 }], getter(port, '127.0.0.2', path));
 	assert.equal(await flooding(), 'succeeded');
 	const [flood, ...calm] = await Promise.all([
-		openLoop([{ seconds, perSecond: 150 }], flooding),
+		openLoop([{ seconds, perSecond: 60 }], flooding),
 		calmly('/v1/grind'),
 		calmly('/health/live'),
 	]);

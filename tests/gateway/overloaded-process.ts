@@ -18,11 +18,17 @@ const Mill = contract('mill', {
 	},
 });
 
-/** Blocks for 20 ms of real time, so the capacity is at most 50 a second on every machine. */
-function grind(): string {
-	Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+/** Blocks for some real time, which limits the capacity alike on every machine. */
+function block(ms: number): string {
+	Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 	return 'flour';
 }
+
+/**
+ * Allows 20 calls a second. With a higher capacity, a flood has so many requests that a process with a fraction of a
+ * core spends all its time on rejecting them.
+ */
+const grind = () => block(50);
 
 const [role, dataDir = '', port] = process.argv.slice(2) as [Role, string?, string?];
 const host = '127.0.0.1';
@@ -33,8 +39,8 @@ const transport = {
 };
 // `sift` takes its time in a later turn of the event loop, in a batch with others.
 const mill = service(Mill, { migrations: [] }, ({ read }) => ({
-	queries: { grind, weigh: grind, sift: () => read(grind) },
-	commands: { mix: () => void grind() },
+	queries: { grind, weigh: () => block(20), sift: () => read(grind) },
+	commands: { mix: () => void block(20) },
 }));
 const fleet = await run(app('mills', [mill]), {
 	dataDir,

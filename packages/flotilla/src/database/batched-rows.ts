@@ -1,7 +1,7 @@
 import type { BatchedRows, Dialect } from '../host/database.ts';
 import { type Sql, sql } from './sql.ts';
 
-/** Lets the engine replace an insert by a row of a batch. */
+/** Lets the engine replace a write by a row of a batch. */
 export function batched<Row>(statement: Sql, batch: BatchedRows<Row>): Sql {
 	return Object.assign(statement, { batch });
 }

@@ -43,6 +43,7 @@ function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R>
 			hasSchema,
 			isWrite: !hasSchema,
 			batch: whole.batch,
+			batchKey: whole.batchKey,
 		});
 		return reading(issued, (result) => read(result, strings));
 	};

@@ -223,7 +223,7 @@ export interface SqlStatement {
 	 * commits only if they were right, and otherwise runs the function again.
 	 */
 	readonly expectedRow?: SqlRow | undefined;
-	/** The rows that it inserts. Instead of running it, the engine may write them later, together with others. */
+	/** The rows that it writes. Instead of running it, the engine may write them later, together with others. */
 	readonly batch?: BatchedRows | undefined;
 	/** The only key of batched rows that it reads or changes, if it names their table. By default it may use any. */
 	readonly batchKey?: string | undefined;
@@ -237,7 +237,7 @@ export interface SavepointOperation {
 	readonly depth: number;
 }
 
-/** Rows of the platform that one statement can insert for all transactions that share a commit. */
+/** Rows of the platform that one statement can write for all transactions that share a commit. */
 export interface BatchedRows<Row = unknown> {
 	readonly kind: BatchKind<Row>;
 	readonly rows: readonly Row[];
@@ -245,15 +245,20 @@ export interface BatchedRows<Row = unknown> {
 	readonly key?: string;
 }
 
-/** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate. */
+/** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate, or be conditional. */
 export interface BatchKind<Row = unknown> {
 	/** Matches the statements before which the rows must be written. */
 	readonly tables: RegExp;
-	/** Inserts rows. */
-	insert(rows: readonly Row[], dialect: Dialect): SqlStatement;
+	/** Inserts or updates rows. */
+	write(rows: readonly Row[], dialect: Dialect): SqlStatement;
 	/**
-	 * Replaces `insert` directly before the COMMIT, after all other kinds, even if no rows are left. Such a kind is always
-	 * batched. A prepared transaction uses `insert`.
+	 * Whether `write` skips the rows that do not meet a condition. The engine then commits only if it has changed as many rows
+	 * as it got, and otherwise runs the functions again with their original statements.
+	 */
+	readonly isConditional?: boolean;
+	/**
+	 * Replaces `write` directly before the COMMIT, after all other kinds, even if no rows are left. Such a kind is always
+	 * batched. A prepared transaction uses `write`.
 	 */
 	insertLast?(rows: readonly Row[], dialect: Dialect): readonly SqlStatement[];
 	/** Gets the result of each statement of `insertLast`. */

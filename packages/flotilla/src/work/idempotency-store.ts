@@ -229,7 +229,7 @@ const recordRows = rowSource<RecordRow>({
 const newRecords: BatchKind<RecordRow> = {
 	// Mentions have a foreign key.
 	tables: /flotilla_once|flotilla_mentions/,
-	insert: (rows, dialect) => sql`
+	write: (rows, dialect) => sql`
 		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
 		select scope, ${scopeVersion}, key, digest, outcome, result, expiry from ${recordRows(rows, dialect)}`,
 };
@@ -237,8 +237,8 @@ const newRecords: BatchKind<RecordRow> = {
 const finalRecords: BatchKind<RecordRow> = {
 	tables: newRecords.tables,
 	// Without `where`, SQLite would take `on` for a join condition.
-	insert: (rows, dialect) =>
-		sql`${newRecords.insert(rows, dialect) as Sql} where true ${replacing} excluded.expires_at_ms`,
+	write: (rows, dialect) =>
+		sql`${newRecords.write(rows, dialect) as Sql} where true ${replacing} excluded.expires_at_ms`,
 };
 
 /**

@@ -5,10 +5,10 @@ import { databaseLimits } from '../limits.ts';
 import { sql } from '../sql.ts';
 import { DeferredRows } from './deferred-rows.ts';
 
-const insert = (rows: readonly unknown[]) => sql`insert ${rows.join()}`;
+const write = (rows: readonly unknown[]) => sql`insert ${rows.join()}`;
 const kinds: Readonly<Record<string, BatchKind>> = {
-	'at any time': { tables: /flotilla_test/, insert },
-	last: { tables: /flotilla_test/, insert, insertLast: (rows) => [insert(rows)] },
+	'at any time': { tables: /flotilla_test/, write },
+	last: { tables: /flotilla_test/, write, insertLast: (rows) => [write(rows)] },
 };
 
 for (const [name, kind] of Object.entries(kinds)) {

@@ -13,6 +13,8 @@ import { platformTextOf } from './statement-traits.ts';
 export interface BatchWrite {
 	readonly statement: SqlStatement;
 	readonly onResult?: (result: SqlResult) => void;
+	/** The number of rows that it must change, or else the transaction must not commit. */
+	readonly requiredChanges?: number | undefined;
 }
 
 interface Entry {
@@ -85,25 +87,33 @@ export class DeferredRows {
 				(batchKey === undefined || key === undefined || key === batchKey) &&
 				kind.tables.test(text),
 		);
-		return kindsOf(needed).flatMap((kind) => this.#insert(kind));
+		return kindsOf(needed).flatMap((kind) => this.#write(kind));
+	}
+
+	/** The writes whose results decide whether the transaction may commit. They come before all others that are left. */
+	conditional(): readonly BatchWrite[] {
+		return kindsOf(this.#entries).flatMap((kind) => (kind.isConditional ? this.#write(kind) : []));
 	}
 
 	/** The writes that must precede PREPARE TRANSACTION. */
 	beforePrepare(): readonly BatchWrite[] {
-		return kindsOf(this.#entries).flatMap((kind) => this.#insert(kind));
+		return kindsOf(this.#entries).flatMap((kind) => this.#write(kind));
 	}
 
 	/** The writes that must directly precede COMMIT. */
 	beforeCommit(): readonly BatchWrite[] {
 		const kinds = kindsOf(this.#entries);
 		return [
-			...kinds.flatMap((kind) => (kind.insertLast === undefined ? this.#insert(kind) : [])),
+			...kinds.flatMap((kind) => (kind.insertLast === undefined ? this.#write(kind) : [])),
 			...kinds.flatMap((kind) => (kind.insertLast === undefined ? [] : this.#insertLast(kind))),
 		];
 	}
 
-	#insert(kind: BatchKind): readonly BatchWrite[] {
-		return this.#take(kind).map((rows) => ({ statement: kind.insert(rows, this.#dialect) }));
+	#write(kind: BatchKind): readonly BatchWrite[] {
+		return this.#take(kind).map((rows) => ({
+			statement: kind.write(rows, this.#dialect),
+			requiredChanges: kind.isConditional ? rows.length : undefined,
+		}));
 	}
 
 	#insertLast(kind: BatchKind): readonly BatchWrite[] {

@@ -15,7 +15,7 @@ import { rejectUnportableValues } from '../portable-statement.ts';
 import { isConflict } from '../retry-on-conflict.ts';
 import { isRejection, type RunOutcome } from '../session-run.ts';
 import { type BatchWrite, DeferredRows } from './deferred-rows.ts';
-import type { GroupConnection } from './group-connection.ts';
+import type { GroupConnection, Origin } from './group-connection.ts';
 import { type GroupPolicy, type GroupProgress, groupLimits } from './group-policy.ts';
 import {
 	type FailedGroup,
@@ -31,7 +31,8 @@ import { LazyResult } from './lazy-result.ts';
 import { beginsWithWrite, outlivesFunction } from './statement-traits.ts';
 import type { WriteHistory } from './write-history.ts';
 
-const oneInsert: SqlResult = { rows: [], changes: 1 };
+const oneChange: SqlResult = { rows: [], changes: 1 };
+const ofBatch: Origin = { member: undefined, wasAssumed: true };
 
 /** A transaction that runs in a group. */
 export interface Member {
@@ -172,6 +173,7 @@ export class TransactionGroup {
 	async #commit(preparedAs: string | undefined): Promise<Failure | undefined> {
 		const { clock, history } = this.#parts;
 		const connection = this.#connection;
+		if (connection.failure === undefined) this.#write(this.#rows.conditional());
 		if (this.#hasPredicted) await connection.settled();
 		if (connection.failure !== undefined) {
 			await connection.rollBack();
@@ -242,7 +244,7 @@ export class TransactionGroup {
 		const { batch, strings, savepoint, expectedRow } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
 			this.#rows.add(batch, statement.values);
-			return oneInsert;
+			return oneChange;
 		}
 		if (this.#isShared && (outlivesFunction(strings) || this.#isOverdue(run))) {
 			throw interrupt(run, 'alone');
@@ -409,9 +411,18 @@ export class TransactionGroup {
 	}
 
 	#write(writes: readonly BatchWrite[]): void {
-		for (const { statement, onResult } of writes) {
-			void this.#connection.execute(statement, { member: undefined, wasAssumed: true }, onResult);
+		for (const { statement, onResult, requiredChanges } of writes) {
+			const check = requiredChanges === undefined ? undefined : this.#require(requiredChanges);
+			void this.#connection.execute(statement, ofBatch, check ?? onResult);
 		}
+	}
+
+	/** Returns the check of a conditional batch. Which of its rows was skipped shows when each function waits for its own statement. */
+	#require(changes: number): (result: SqlResult) => void {
+		this.#hasPredicted = true;
+		return (result) => {
+			if (result.changes !== changes) this.#connection.fail({ error: skippedRow(), ...ofBatch });
+		};
 	}
 }
 
@@ -437,6 +448,14 @@ function wrongAssumption({ index }: MemberRun, problem: string): Failure {
 		`A transaction in a group ${problem}.`,
 	);
 	return { error, member: index, wasAssumed: true };
+}
+
+/** No caller gets this error either. */
+function skippedRow(): FlotillaError {
+	return new FlotillaError(
+		'FLOTILLA_DATABASE_STATEMENT',
+		'A row of a batch did not meet its condition.',
+	);
 }
 
 function unknownChanges(): FlotillaError {

@@ -80,7 +80,7 @@ const headRows = rowSource<HeadRow>({
 const movedHeads: BatchKind<HeadRow> = {
 	tables: /flotilla_streams/,
 	// Without `where`, SQLite would take `on` for a join condition.
-	insert: (rows, dialect) => sql`
+	write: (rows, dialect) => sql`
 		insert into flotilla_streams (stream, version, hash, at_ms)
 		select stream, version, hash, at_ms from ${headRows(rows, dialect)} where true ${replacingHead}`,
 };

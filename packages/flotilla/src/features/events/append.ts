@@ -136,7 +136,7 @@ function selectRows(position: Sql, rows: readonly Appended[], dialect: Dialect):
 
 const newEvents: BatchKind<Appended> = {
 	tables: /flotilla_log/,
-	insert: (rows, dialect) => sql`${intoLog} ${selectRows(pending, rows, dialect)}`,
+	write: (rows, dialect) => sql`${intoLog} ${selectRows(pending, rows, dialect)}`,
 	insertLast(rows, dialect) {
 		if (rows.length === 0) return [numbering[dialect]];
 		if (dialect === 'postgres') {

@@ -111,7 +111,7 @@ const jobRows = rowSource<JobRow>({
 
 const newJobs: BatchKind<JobRow> = {
 	tables: /flotilla_jobs/,
-	insert: (rows, dialect) => sql`
+	write: (rows, dialect) => sql`
 		${intoJobs}
 		select id, service, operation, ordering_key, input, context, idempotency_key, priority, state,
 			coalesce(at_ms, ${serverNow(dialect)} + after_ms), 0, '', sent_at_ms, schema_version, retry,

@@ -1,4 +1,4 @@
-import { batched, rowSource } from '../../database/batched-rows.ts';
+import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
 import type { Writer } from '../../database/session.ts';
 import { setBased } from '../../database/set-based.ts';
 import { serverNow } from '../../database/shared-clock.ts';
@@ -7,6 +7,7 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Changes, Entry } from './journal.ts';
 import type { NextInput, Progress, Rejection } from './saga.ts';
+import { asFence } from './saga-fence.ts';
 import { type SagaState, stepStateOf, storedState } from './stored-names.ts';
 import type { Suspension } from './waits.ts';
 
@@ -77,9 +78,13 @@ export async function writeSaga(
 ): Promise<void> {
 	const { entries, taken, next, now } = changes;
 	const change = next === undefined ? sql`` : sql`, ${nextColumns(next, now)}`;
-	const written = await t.run`
+	const update = sql`
 		update flotilla_sagas set changed_at_ms = ${now} ${change}
 		where id = ${id} and owner = ${owner} and epoch = ${epoch}`;
+	// A batched update locks the saga only at the end, still before its entries, but after its signals.
+	const isBatched = next === undefined && taken.length === 0;
+	const written =
+		await t.run`${isBatched ? asFence(update, { id, owner, epoch }) : forKey(id, update)}`;
 	if (written.changes === 0) throw lostSaga(id);
 	if (taken.length > 0) {
 		await t.run`delete from flotilla_saga_signals where saga = ${id} and number in (${list(taken)})`;
@@ -193,7 +198,7 @@ const entryRows = rowSource<EntryRow>({
 const journalEntries: BatchKind<EntryRow> = {
 	tables: /flotilla_saga_steps/,
 	// Without `where`, SQLite would take `on` for a join condition.
-	insert: (rows, dialect) => sql`
+	write: (rows, dialect) => sql`
 		${intoJournal}
 		select saga, step, state, result, is_undoable, number, schema_version, compensation, ${serverNow(dialect)}
 		from ${entryRows(rows, dialect)} where true ${replacingEntry}`,

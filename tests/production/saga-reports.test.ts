@@ -28,7 +28,8 @@ async function begin(replay: Replay, codes: Readonly<Record<string, Code>>) {
 		async resting() {
 			for (let polls = 0; polls < 1_000; polls++) {
 				const saga = await show();
-				const isDue = (saga?.wakeAtMs ?? 0) <= replay.clock.wallMs();
+				const isEndless = saga?.state === 'waiting' && saga.wakeAtMs === undefined;
+				const isDue = !isEndless && (saga?.wakeAtMs ?? 0) <= replay.clock.wallMs();
 				const resumes = saga?.isOpen && saga.state !== 'failed';
 				if (saga !== undefined && !(resumes && isDue)) return saga;
 				replay.clock.advance(20);
@@ -53,6 +54,24 @@ test('signals do not use up the attempts of a step before its delay is over', as
 		await saga.resting();
 	}
 	assert.deepEqual([runs, (await saga.show())?.state], [1, 'retrying']);
+});
+
+test('only a saga that resumes by itself says when', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s) {
+			await s.wait('reply', z.string());
+			await s.wait('receipt', z.string(), { timeoutMs: dayMs });
+		},
+	});
+	assert.equal((await saga.resting()).wakeAtMs, undefined);
+	const repliedAtMs = replay.clock.wallMs();
+	await saga.signal('reply', 'yes');
+	const { wakeAtMs = 0 } = await saga.resting();
+	assert.ok(wakeAtMs >= repliedAtMs + dayMs && wakeAtMs <= replay.clock.wallMs() + dayMs);
+	await saga.signal('receipt', 'thanks');
+	const ended = await saga.resting();
+	assert.deepEqual([ended.state, ended.wakeAtMs], ['completed', undefined]);
 });
 
 // https://github.com/inngest/inngest/issues/2016: a step whose result could not be stored ran again and again.

@@ -36,7 +36,7 @@ export interface Timer {
 }
 
 const TIMEOUT_MS = 2_000;
-/** A timer that is further away means never, like that of a saga that waits for a signal without a timeout. */
+/** A timer that is further away means never, like that of a subscription that ends in the year 9999. */
 const NEVER_MS = 100 * 365 * 86_400_000;
 
 /** Asks the operator API. A process that does not respond counts as due work. */

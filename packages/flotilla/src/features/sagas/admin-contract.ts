@@ -35,6 +35,7 @@ export interface SagaSummary {
 	readonly reason?: string | undefined;
 	/** False once it has ended. */
 	readonly isOpen: boolean;
+	/** When it resumes by itself; 0 if at once. Absent while it runs or waits without a timeout, and once it has failed or ended. */
 	readonly wakeAtMs?: number | undefined;
 	/** The number of failed attempts. */
 	readonly attempts: number;

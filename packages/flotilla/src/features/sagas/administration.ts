@@ -121,7 +121,7 @@ function changeOne(
 }
 
 const columns = sql`id, operation, state, ${shownState} as shown, outcome, attempts, error,
-	wake_at_ms, began_at_ms, changed_at_ms`;
+	owner, wake_at_ms, began_at_ms, changed_at_ms`;
 
 /** Each page reads the table. An index by time would spare operators that, at the cost of every saga. */
 function listSagas(
@@ -205,12 +205,19 @@ function described(row: SqlRow): SagaSummary {
 		state: row.shown as SagaSummary['state'],
 		reason: reasonOf(String(row.outcome)),
 		isOpen: row.state !== 'ended',
-		wakeAtMs: Number(row.wake_at_ms) || undefined,
+		wakeAtMs: wakeTimeOf(row),
 		attempts: Number(row.attempts),
 		error: String(row.error),
 		beganAtMs: Number(row.began_at_ms),
 		changedAtMs: Number(row.changed_at_ms),
 	};
+}
+
+/** The column also counts the retention of sagas that have ended or are expected. */
+function wakeTimeOf({ state, owner, wake_at_ms }: SqlRow): number | undefined {
+	const resumes = owner === '' && ['running', 'sleeping', 'undoing'].includes(String(state));
+	const atMs = Number(wake_at_ms);
+	return resumes && atMs < Number.MAX_SAFE_INTEGER ? atMs : undefined;
 }
 
 function reasonOf(outcome: string): string | undefined {

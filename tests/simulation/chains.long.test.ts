@@ -26,6 +26,10 @@ function run(
 
 const namesOf = ({ failures }: Report) => failures.map(({ name }) => name);
 
+function countOf({ coverage }: Report, kind: string, name: string): number | undefined {
+	return coverage.find((item) => item.kind === kind && item.name === name)?.count;
+}
+
 function storyOf({ stories }: Report): string {
 	const [steps = []] = Object.values(stories);
 	return steps.map(({ text, source }) => `${text} ${source?.code}`).join('\n');
@@ -37,6 +41,8 @@ const loops = [
 	['overdue', /^the job chains@1\/due is/, '{ at: new Date(input.count) }'],
 	['restart', /^the saga chains@1\/again is/, 't.startSaga.again(next(input))'],
 	['poll', /^the saga chains@1\/again is/, 's.continueAsNew(input)'],
+	['oversleep', /^the saga chains@1\/late is/, 's.continueAsNew(deadline)'],
+	['overwait', /^the saga chains@1\/late is/, 's.continueAsNew(deadline)'],
 ] as const;
 
 for (const [command, name, line] of loops) {
@@ -67,6 +73,13 @@ test('a loop that has an exit fails only if one call keeps it going', async () =
 	assert.deepEqual(namesOf(await countDown([2, 750, 750, 750])), []);
 	assert.deepEqual(namesOf(await countDown([365, 365, 365, 365, 365, 365])), []);
 	assert.deepEqual(namesOf(await countDown([2, -1])), ['the job chains@1/tick is no busy loop']);
+});
+
+test('a declared error is an exit of a loop, too', async () => {
+	const report = await run((client) =>
+		Promise.all([2, 750, 750, 750].map((count) => client.search({ id: 'a', count }))),
+	);
+	assert.deepEqual(namesOf(report), []);
 });
 
 test('a comment dismisses a long loop that ends', async () => {
@@ -119,6 +132,17 @@ test('a saga may wait for a signal without a timeout', async () => {
 	assert.ok(!report.coverage.some(({ kind }) => kind === 'timer'));
 	const paused = report.coverage.find(({ name }) => name === 'chains@1/paused');
 	assert.match(paused?.hint ?? '', /kept waiting for a signal/);
+});
+
+test('jobs and sagas may wait for a saga that they have called', async () => {
+	const report = await run((client) => client.order({ id: 'a' }));
+	assert.deepEqual(namesOf(report), []);
+	assert.equal(countOf(report, 'operation', 'chains@1/relayed'), 1);
+});
+
+test('the coverage has the steps of a journal that `continueAsNew` has deleted', async () => {
+	const report = await run((client) => client.collect({ id: 'a' }));
+	assert.equal(countOf(report, 'step', 'chains@1/collected:count'), 1);
 });
 
 test('the story of a stuck job shows its attempts, also if it had a delay', async () => {

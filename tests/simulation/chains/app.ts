@@ -42,6 +42,16 @@ export const Chains = contract('chains', {
 		blocked: { input: ById },
 		pause: begins,
 		paused: { input: ById },
+		oversleep: begins,
+		overwait: begins,
+		late: link,
+		search: { input: Link, auth: 'user' },
+		probe: { input: Link, errors: { exhausted: ById } },
+		order: begins,
+		relayed: link,
+		shipped: link,
+		collect: begins,
+		collected: link,
 	},
 	events: { halved: event, passed: event },
 });
@@ -139,6 +149,39 @@ const chains = service(Chains, options, ({ tx, read, saga, call }) => ({
 			}),
 		pause: ({ id }) => tx(async (t) => void (await t.startSaga.paused({ id }))),
 		paused: () => saga(async (s) => void (await s.wait('resume', ById))),
+		oversleep: ({ id }) => tx(async (t) => void (await t.startSaga.late({ id, count: 0 }))),
+		overwait: ({ id }) => tx(async (t) => void (await t.startSaga.late({ id, count: 1 }))),
+		// Forgets to move its deadline, which has passed.
+		late: (deadline) =>
+			saga(async (s) => {
+				const timeoutMs = deadline.count - Date.now();
+				if (deadline.count === 0) await s.sleep('until', timeoutMs);
+				else await s.waitForAny({ paid: ById, cancelled: ById }, { timeoutMs });
+				return s.continueAsNew(deadline);
+			}),
+		search: (input) => tx(async (t) => void (await t.startSaga.probe(input))),
+		probe: ({ id, count }, { errors }) =>
+			saga(async (s) => {
+				if (count === 0) throw errors.exhausted({ id });
+				return s.continueAsNew({ id, count: count - 1 });
+			}),
+		order: ({ id }) => tx((t) => t.enqueue.self.relayed({ id, count: 0 })),
+		// Its calls time out for three days, while the last saga waits.
+		relayed: (input) =>
+			saga(async (s) => {
+				await s.step('ship', () => call.self.shipped(input));
+			}),
+		shipped: (input) =>
+			saga(async (s) => {
+				await s.step('collect', () => call.self.collected(input));
+			}),
+		collect: ({ id }) => tx(async (t) => void (await t.startSaga.collected({ id, count: -1 }))),
+		collected: (input) =>
+			saga(async (s) => {
+				if (input.count === 0) return void (await s.wait('came', ById, { timeoutMs: 3 * DAY_MS }));
+				await s.step('count', () => {});
+				return s.continueAsNew(next(input));
+			}),
 	},
 	on: {
 		self: {

@@ -2,6 +2,7 @@ import { type App, isDeclaredError, type Service, sql } from 'flotilla';
 import { platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
+import type { Members, Method } from '../recording/members.ts';
 import { type Handler, withHandlers } from '../recording/with-handlers.ts';
 import { declaredSteps } from './declared-steps.ts';
 
@@ -64,10 +65,11 @@ export class Coverage {
 		return { ...app, services: app.services.map((service) => withHandlers(service, search)) };
 	}
 
-	/** Takes the function of a saga that starts, which may be outside of its handler. */
-	saga({ service, address }: Operation, code: unknown): void {
+	/** Takes the function of a saga that starts, which may be outside of its handler. Returns a wrapper for its handle. */
+	saga({ service, address }: Operation, code: unknown): (s: Members) => Members {
 		this.#sagas.add(service);
 		this.#search(address, code, this.#searched.sagas);
+		return (s) => withLastSteps(s, (step) => this.#add('step', this.#nameOf(address, step), 1));
 	}
 
 	hint(address: string, hint: string): void {
@@ -151,6 +153,22 @@ export class Coverage {
 		item.count += count;
 		return item;
 	}
+}
+
+/** Reports the steps of an attempt that continues as new, which deletes its journal. */
+function withLastSteps(s: Members, report: (step: string) => void): Members {
+	const steps: string[] = [];
+	const noting =
+		(method: unknown) =>
+		(name: string, ...others: readonly unknown[]) => {
+			steps.push(name);
+			return (method as Method)(name, ...others);
+		};
+	const continueAsNew = (input: unknown) => {
+		for (const step of steps.splice(0)) report(step);
+		return (s.continueAsNew as Method)(input);
+	};
+	return { ...s, step: noting(s.step), tx: noting(s.tx), continueAsNew };
 }
 
 /** Reports how the first value of a stream turns out, without delaying it. */

@@ -1,12 +1,10 @@
 import type { Contract, Service } from 'flotilla';
 import { mapped } from '../kernel/collections.ts';
-import type { Members } from './members.ts';
+import type { Members, Method } from './members.ts';
 import { withUsedColumns } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
 import { type Action, CANCELS, COMPENSATED, type HandlerRun, SIGNALS, WAITS } from './records.ts';
 import { watchForUnreadError } from './unread-errors.ts';
-
-type Method = (...values: readonly unknown[]) => unknown;
 
 /** Wraps the clients, the transactions and the sagas of a service, so that their use is recorded as actions. */
 export class RecordedHandles {
@@ -55,7 +53,11 @@ export class RecordedHandles {
 			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
 			continueAsNew: this.#acting('start saga', attempt.address, s.continueAsNew),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
-			wait: this.#acting('wait', WAITS, s.wait),
+			wait: this.#acting('wait', WAITS, s.wait, (name, _schema, options) => [name, options]),
+			waitForAny: this.#acting('wait', WAITS, s.waitForAny, (schemas, options) => [
+				Object.keys(schemas ?? {}),
+				options,
+			]),
 		};
 	}
 
@@ -112,24 +114,21 @@ export class RecordedHandles {
 		});
 	}
 
-	#acting(kind: Action['kind'], target: string, method: unknown): Method {
+	/** @param recorded Returns the input and the options of the action, if they are not the first two arguments. */
+	#acting(
+		kind: Action['kind'],
+		target: string,
+		method: unknown,
+		recorded?: (...values: readonly unknown[]) => readonly unknown[],
+	): Method {
 		return (...values) => {
-			const [input, options] = values;
+			const [input, options] = recorded?.(...values) ?? values;
 			const perform = () => (method as Method)(...values);
-			const action = this.#recording.act({
-				kind,
-				target,
-				input,
-				options: isSchema(options) ? undefined : options,
-			});
+			const action = this.#recording.act({ kind, target, input, options });
 			if (action === undefined) return perform();
 			const outcome = this.#recording.ending(action, perform);
 			if (kind === 'call') watchForUnreadError(action, outcome);
 			return outcome;
 		};
 	}
-}
-
-function isSchema(value: unknown): boolean {
-	return value instanceof Object && '~standard' in value;
 }

@@ -26,8 +26,8 @@ export interface RecordedProcess {
 	readonly machine: string;
 	/** `currentContext` of the process's copy of the platform. */
 	readonly currentContext: typeof currentContext;
-	/** Gets the code of each attempt of a saga, also while the recording is off. */
-	readonly onSaga: (operation: Operation, code: unknown) => void;
+	/** Gets the code of each attempt of a saga, also while the recording is off. Returns a wrapper for its handle. */
+	readonly onSaga: (operation: Operation, code: unknown) => (s: Members) => Members;
 }
 
 /** Wraps an app so that its handlers and their actions report to a recording, while that is on. */
@@ -82,12 +82,13 @@ class RecordedService {
 			read: opening(recordedRead(read as Open, recording), (t) => t),
 			saga: (work: (s: Members) => unknown) => {
 				const { operation } = (this.#process.currentContext() ?? {}) as { operation?: Operation };
-				if (operation !== undefined) this.#process.onSaga(operation, work);
+				const watched = operation && this.#process.onSaga(operation, work);
 				const { run } = recording.scope;
-				const begin = saga as (work: (s: Members) => unknown) => unknown;
-				if (run === undefined) return begin(work);
-				if (!run.isSaga) run.isDelegated = true;
-				return begin((s) => work(this.#handles.saga(s, run)));
+				if (run !== undefined && !run.isSaga) run.isDelegated = true;
+				return (saga as (work: (s: Members) => unknown) => unknown)((given) => {
+					const s = watched?.(given) ?? given;
+					return work(run === undefined ? s : this.#handles.saga(s, run));
+				});
 			},
 		});
 	}

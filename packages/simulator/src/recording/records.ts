@@ -55,7 +55,7 @@ export interface Action {
 	/** An address, or the name of a step, or the method and the URL of a request. */
 	readonly target: string;
 	readonly input: unknown;
-	/** The options of a job, or the idempotency key of a request. */
+	/** The options of a job or a wait, the milliseconds of a sleep, or the idempotency key of a request. */
 	readonly options?: unknown;
 	readonly run: HandlerRun;
 	readonly transaction: RecordedTransaction | undefined;
@@ -75,7 +75,7 @@ export interface Action {
 /** The `options` of a step that has a compensation. */
 export const COMPENSATED = 'with a compensation';
 
-/** The `target` of `s.wait`. */
+/** The `target` of `s.wait` and `s.waitForAny`. */
 export const WAITS = 'waits for';
 
 /** The `target` of `t.signal`. */
@@ -179,8 +179,8 @@ export function hasSucceeded({ end }: HandlerRun): boolean {
 	return end !== undefined && 'result' in end;
 }
 
-/** Whether a run has ended with a result or a declared error. */
-export function hasResponded({ end }: HandlerRun): boolean {
+/** Whether a run or a call has ended with a result or a declared error. */
+export function hasResponded({ end }: HandlerRun | Action): boolean {
 	return end !== undefined && ('result' in end || isDeclaredError(end.error));
 }
 
@@ -198,6 +198,13 @@ export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
 export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };
 	return kind === 'enqueue' && !delayMs && at === undefined;
+}
+
+/** Whether an action lets a saga sleep or wait, unless its time has passed already. */
+export function waitsForLater({ kind, options }: Action): boolean {
+	if (kind !== 'wait') return false;
+	const { timeoutMs = Infinity } = (options ?? {}) as { readonly timeoutMs?: number };
+	return (typeof options === 'number' ? options : timeoutMs) > 0;
 }
 
 /** The `at` of a job, in milliseconds since 1970. */

@@ -12,7 +12,9 @@ import {
 	TransactionsAdmin,
 } from 'flotilla/admin';
 import { messageOf } from '../kernel/assertions.ts';
+import type { Recording } from '../recording/recording.ts';
 import type { World } from '../scenario/scenario.ts';
+import { withCallingSagas } from './calling-sagas.ts';
 
 /** The work that an app has yet to do. */
 export interface Backlog {
@@ -42,7 +44,7 @@ const NEVER_MS = 100 * 365 * 86_400_000;
 /** Asks the operator API. A process that does not respond counts as due work. */
 export async function backlogOf(
 	world: World,
-	{ hasProjections }: { hasProjections: boolean },
+	{ hasProjections, recording }: { hasProjections: boolean; recording: Recording },
 ): Promise<Backlog> {
 	const due: string[] = [];
 	const list = async <Item>(query: (options: AdminCallOptions) => Promise<AdminPage<Item>>) => {
@@ -65,8 +67,9 @@ export async function backlogOf(
 	const nowMs = Date.now();
 	const waiting = sagas.filter((saga) => isWaiting(saga, nowMs));
 	const behind = readers.filter((one) => one.waiting + one.failedKeys + one.backloggedKeys > 0);
-	const readyJobs = dueJobs(jobs, waiting);
-	const readySagas = sagas.filter((saga) => !waiting.includes(saga));
+	const blocked = withCallingSagas(waiting, sagas, recording);
+	const readyJobs = dueJobs(jobs, blocked);
+	const readySagas = sagas.filter((saga) => !blocked.includes(saga));
 	for (const { service, reader } of behind)
 		due.push(`${reader} has events of ${service} to process`);
 	for (const job of readyJobs) due.push(`the job ${job.command} is ${stateOf(job)}`);

@@ -6,8 +6,9 @@ import {
 	dueMsOf,
 	enqueuesAtOnce,
 	type HandlerRun,
-	hasSucceeded,
+	hasResponded,
 	isSuperseded,
+	waitsForLater,
 	writesOf,
 } from '../recording/records.ts';
 import { LARGE_COUNT } from './literals.ts';
@@ -78,11 +79,11 @@ export class BusyLoops {
 		return !loop.hasExit;
 	}
 
-	/** Whether a handler of the cycle has ever succeeded without its action. */
+	/** Whether a handler of the cycle has ever responded without its action. */
 	#hasExit(cycle: readonly Action[]): boolean {
 		return this.#host.recording.runs.some(
 			(run) =>
-				hasSucceeded(run) &&
+				hasResponded(run) &&
 				!run.isDelegated &&
 				!isSuperseded(run) &&
 				cycle.some(
@@ -115,7 +116,11 @@ function isDelayed(action: Action): boolean {
 	const { kind, run, atMs, wallMs, order } = action;
 	const isInPast = (dueMsOf(action) ?? Infinity) <= wallMs;
 	if (kind === 'enqueue' && !enqueuesAtOnce(action) && !isInPast) return true;
-	const hasWaited = run.actions.some((one) => one.kind === 'wait' && one.order < order);
+	// A replay computes the time until a deadline again, when that has passed.
+	const attempts = run.cause?.effects.filter(({ key }) => key === run.key) ?? [run];
+	const hasWaited = attempts.some(({ actions }) =>
+		actions.some((one) => one.order < order && waitsForLater(one)),
+	);
 	return hasWaited || atMs - run.startMs >= DELAY_MIN_MS;
 }
 

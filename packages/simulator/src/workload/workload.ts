@@ -198,7 +198,7 @@ export class Workload {
 			this.#host.progressed(BACKLOG_WITHIN_MS);
 			await this.#quiet();
 			const { activity } = recording;
-			const backlog = await backlogOf(world, { hasProjections });
+			const backlog = await backlogOf(world, { hasProjections, recording });
 			// A frequent schedule may never leave it alone.
 			if (backlog.due.length > 0 || recording.activity === activity || attempts === 3)
 				return backlog;

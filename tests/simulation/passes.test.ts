@@ -270,3 +270,66 @@ test('a job that only enqueues itself, without a delay, fails the run soon', asy
 	assert.ok(story.length < 40);
 	assert.ok(story.some(({ source }) => source?.code === 't.enqueue.self.expire({ id });'));
 });
+
+test('a repeated transfer counts twice, unless its two sides change one number', async () => {
+	const moving = (from: string): readonly Edit[] => [
+		bugs.secondRefund,
+		["values ('ada', 100, null)", "values ('ada', 100, null), ('shop', 100, null)"],
+		[
+			'await credit(t, pass.holder, pass.price);',
+			`await store.charge(t, '${from}', pass.price); await store.charge(t, pass.holder, -pass.price);`,
+		],
+	];
+	const calls = calling('issue', 'pay', 'giveBack', 'giveBack');
+	assert.deepEqual(namesOf(await run(calls, moving('shop'))), [
+		'passes@1/giveBack counts the same change twice',
+	]);
+	assert.deepEqual(namesOf(await run(calls, moving('ada'))), []);
+});
+
+test('a timer may apply to a row that has returned to the state of its insert', async () => {
+	const reopens: Edit = [
+		'await setState(t, id, SETTLED);',
+		"await setState(t, id, SETTLED); await setState(t, id, 'unpaid');",
+	];
+	assert.deepEqual(
+		namesOf(await run(calling('issue', 'pay'), [bugs.overlookedState, reopens])),
+		[],
+	);
+});
+
+test('a timer that has postponed itself may apply to the state of the insert, too', async () => {
+	const edits: readonly Edit[] = [
+		[
+			"if (due?.state !== 'unpaid') return;",
+			"if (due?.state === 'paid') return t.enqueue.self.expire({ id }, { delayMs: 2_000 });",
+		],
+		["state = 'taken', holder", "state = 'unpaid', holder"],
+	];
+	const calls: Calls = async (world) => {
+		await calling('issue', 'pay')(world);
+		await world.sleep(3_000);
+		await calling('takeOver')(world);
+	};
+	assert.deepEqual(namesOf(await run(calls, edits)), []);
+});
+
+test("an id that happens to be the caller's name does not show that rows have owners", async () => {
+	const calls: Calls = async (world) => {
+		await briefWorkload(world);
+		await calling('issue', ['get', 'grace', 'grace'], ['pay', 'grace'])(world);
+	};
+	assert.deepEqual(namesOf(await run(calls, [bugs.anyHolder])), []);
+});
+
+test('a story marks the replay with which a saga compensates', async () => {
+	const { stories } = await run(twoLockers, [bugs.keptFee]);
+	const [story = []] = Object.values(stories);
+	const starts = story.filter(({ text }) =>
+		text.endsWith('passes@1/rentLocker {"id":"p-2"} by ada'),
+	);
+	assert.deepEqual(
+		starts.map(({ text }) => text.split(' passes@1')[0]),
+		['saga', 'replays the saga'],
+	);
+});

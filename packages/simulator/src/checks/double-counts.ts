@@ -59,10 +59,7 @@ function movedAgain(
 		const moves = companionsOf(write).filter((one) =>
 			amountsOf(one).some((by) => amounts.includes(by)),
 		);
-		// Two in one table may cancel each other out.
-		return moves.find(
-			({ shape }) => moves.filter((one) => one.shape.target === shape.target).length === 1,
-		);
+		return moves.find((move) => !moves.some((other) => mayCancel(move, other)));
 	};
 	const move = moveOf(again);
 	return move && moveOf(first)?.shape.text === move.shape.text ? move : undefined;
@@ -130,17 +127,26 @@ function companionsOf({ transaction }: RecordedStatement): readonly RecordedStat
 	return [transaction, ...caused].flatMap(writesOf);
 }
 
-/** The increments that accompany a write. Two in one table may cancel each other out. */
+/** The increments that accompany a write. */
 function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
 	const counts = companionsOf(write).filter((one) => countersOf(one).length > 0);
 	// An upsert often only keeps the latest of many things whose amounts add up.
 	const amount = write.shape.verb === 'insert' ? BY_ONE : ONE_AMOUNT;
 	return counts.filter(
-		({ shape, statement }) =>
-			amount.test(shape.text) &&
-			!statement.values.includes(0) &&
-			counts.filter((other) => other.shape.target === shape.target).length === 1,
+		(count) =>
+			amount.test(count.shape.text) &&
+			!count.statement.values.includes(0) &&
+			!counts.some((other) => mayCancel(count, other)),
 	);
+}
+
+/** Whether two writes may change the same number, as when a ticket moves from an agent to the same one. A transfer does not. */
+function mayCancel(one: RecordedStatement, other: RecordedStatement): boolean {
+	if (one === other || one.shape.target !== other.shape.target) return false;
+	if (!one.shape.assigned.some((column) => other.shape.assigned.includes(column))) return false;
+	const isVague = (write: RecordedStatement): boolean =>
+		write.shape.tables.length > 1 || !namesRows(write);
+	return [one, other].some(isVague) || concernSameRows(one, other) || concernSameRows(other, one);
 }
 
 function mayAffect(other: RecordedStatement, write: RecordedStatement): boolean {

@@ -70,10 +70,10 @@ export function missingAuthorizations({ runs, transactions }: Recording): Suspic
 		);
 		if (owners.length === 0 || owners.includes(call.caller)) return [];
 		const isPersonal = creation !== undefined && isOwnRowOf(creation, call.run.operation?.auth);
-		const strict = strictCalls.find(
-			(other) => isSibling(other, call) && (isPersonal || sharesTable(other, write)),
-		);
-		return strict === undefined ? [] : suspicionOf(call, write, String(owners[0]), strict);
+		const siblings = strictCalls.filter((other) => isSibling(other, call));
+		const strict =
+			siblings.find((other) => sharesTable(other, write)) ?? (isPersonal ? siblings[0] : undefined);
+		return strict === undefined ? [] : suspicionOf(call, write, owners, strict);
 	});
 }
 
@@ -188,6 +188,8 @@ function rejectsOtherUser(
 		return false;
 	const values = scalarsIn(last.rows);
 	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
+	// A workload also sends the names of users as ids.
+	if (scalarsIn(run.input).includes(caller)) return false;
 	return bindingsOf(last.statement).some(
 		({ role, value }) => role === 'selecting' && value === caller,
 	);
@@ -209,14 +211,15 @@ function comparesOnlyOwner(
 function suspicionOf(
 	{ run, caller, statements }: Call,
 	write: RecordedStatement,
-	owner: string,
+	owners: readonly unknown[],
 	strict: Call,
 ): Suspicion {
 	const read = statements.find((one) => one.order < write.order && concernSameRows(write, one));
+	const names = [...new Set(owners)].map((owner) => `'${owner}'`).join(' and ');
 	return {
 		check: 'missing-authorization',
 		name: `${run.name} lets a caller change the data of another`,
-		summary: `${run.name} let '${caller}' change a row of '${write.shape.target}' that belongs to '${owner}'. ${strict.run.name} has the same scope, and rejects such a caller.`,
+		summary: `${run.name} let '${caller}' change a row of '${write.shape.target}' that belongs to ${names}. ${strict.run.name} has the same scope, and rejects such a caller.`,
 		lines: [
 			{ role: 'read', sites: [read?.site], isOwn: true },
 			{ role: 'changed', sites: [write.site, write.transaction.site], isOwn: true },

@@ -34,7 +34,7 @@ export function staleTimers({ transactions }: Recording): Suspicion[] {
 			const earlier = writes.slice(0, index).filter((other) => concernSameRows(write, other));
 			return write.shape.assigned.flatMap((column) => {
 				const [late] = changesOf([write], column);
-				const missed = late && missedBy(late, changesOf(earlier, column), cause);
+				const missed = late && missedBy(late, { earlier, column }, cause);
 				return missed && overlooks(write, column, missed.state)
 					? suspicionOf(cause, missed, late)
 					: [];
@@ -51,19 +51,42 @@ function changesOf(writes: readonly RecordedStatement[], column: string): readon
 }
 
 /** Returns the change since the job was enqueued, unless the job's own change may well follow it. */
-function missedBy(late: Change, changes: readonly Change[], cause: Action): Change | undefined {
-	const enqueuedMs = cause.transaction?.committedMs ?? cause.atMs;
-	const known = changes.filter(
-		({ write }) => (write.transaction.committedMs as number) <= enqueuedMs,
-	);
+function missedBy(
+	late: Change,
+	{ earlier, column }: { readonly earlier: readonly RecordedStatement[]; readonly column: string },
+	cause: Action,
+): Change | undefined {
+	const changes = changesOf(earlier, column);
+	const known = changesUntil(cause, changes);
 	const last = changes.at(-1);
 	if (last === undefined || known.includes(last)) return undefined;
 	if (last.write.transaction.run?.traceId === cause.run.traceId) return undefined;
 	if (last.state === late.state || last.state === known.at(-1)?.state) return undefined;
+	const beganWithInsert = changesUntil(firstEnqueueOf(cause), changes).length === 0;
+	if (beganWithInsert && earlier.some((write) => inserts(write, last.state))) return undefined;
 	if (isCancelled(last.state)) return isCancelled(late.state) ? undefined : last;
 	if (/^active$/i.test(last.state) && /expire|lapse/i.test(late.state)) return undefined;
 	const wasSentBack = known.some(({ state }) => state === last.state);
 	return wasSentBack || TIMED_OUT.test(late.state) ? last : undefined;
+}
+
+function changesUntil(enqueue: Action, changes: readonly Change[]): readonly Change[] {
+	const enqueuedMs = enqueue.transaction?.committedMs ?? enqueue.atMs;
+	return changes.filter(({ write }) => (write.transaction.committedMs as number) <= enqueuedMs);
+}
+
+/** A job may postpone itself while its row is busy. */
+function firstEnqueueOf(enqueue: Action): Action {
+	let first = enqueue;
+	while (first.run.address === first.target && first.run.cause?.kind === 'enqueue')
+		first = first.run.cause;
+	return first;
+}
+
+/** An insert need not name its columns, so any of its values counts. */
+function inserts({ shape, statement }: RecordedStatement, state: string): boolean {
+	const isLiteral = statement.strings.some((part) => part.includes(`'${state}'`));
+	return shape.verb === 'insert' && (isLiteral || statement.values.includes(state));
 }
 
 /** Whether a job checks a column only for known states, none of which is this one. A helper or a constant may have it. */

@@ -41,6 +41,23 @@ export function sagasOf({ runs }: Recording): RecordedSaga[] {
 	});
 }
 
+/** The attempts of sagas that continue a journal, as after a wait, a failure or the decision to compensate. */
+export function replaysOf({ runs }: Recording): ReadonlySet<HandlerRun> {
+	const bySaga = Map.groupBy(
+		runs.filter(({ isSaga }) => isSaga),
+		({ key }) => key,
+	);
+	// `continueAsNew` begins another journal under the same key.
+	const replays = [...bySaga.values()].flatMap((attempts) =>
+		attempts
+			.slice(1)
+			.filter(
+				({ cause }, index) => cause?.kind !== 'start saga' || cause === attempts[index]?.cause,
+			),
+	);
+	return new Set(replays);
+}
+
 function isCommittedMessage({ target, transaction }: Action): boolean {
 	return (target === SIGNALS || target === CANCELS) && transaction?.committedMs !== undefined;
 }

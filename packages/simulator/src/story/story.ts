@@ -15,6 +15,7 @@ import {
 	WAITS,
 	writesOf,
 } from '../recording/records.ts';
+import { replaysOf } from '../recording/sagas.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
 import { isTimeOfChange } from '../recording/sql-shape.ts';
 import type { Causes } from './causes.ts';
@@ -51,7 +52,12 @@ type Step = Omit<StoryStep, 'trace'> & { readonly traceId: string; readonly orde
 
 /** Turns causes into steps: first the handlers themselves with their callers, then the rest of their traces. */
 export function storyOf(causes: Causes, recording: Recording, sources: Sources): StoryStep[] {
-	const writer = new StepWriter(causes.platformWrites, updatedColumns(causes, recording), sources);
+	const writer = new StepWriter({
+		platformWrites: causes.platformWrites,
+		updated: updatedColumns(causes, recording),
+		replays: replaysOf(recording),
+		sources,
+	});
 	const byTrace = Map.groupBy(recording.runs, ({ traceId }) => traceId);
 	const traceOf = (part: Part): readonly Part[] =>
 		isRun(part)
@@ -166,19 +172,18 @@ const VERBS: Readonly<Record<Action['kind'], string>> = {
 	fetch: 'sends ',
 };
 
-class StepWriter {
-	readonly #platformWrites: ReadonlySet<RecordedStatement>;
-	readonly #updated: UpdatedColumns;
-	readonly #sources: Sources;
+interface StepWriterParts {
+	readonly platformWrites: ReadonlySet<RecordedStatement>;
+	readonly updated: UpdatedColumns;
+	readonly replays: ReadonlySet<HandlerRun>;
+	readonly sources: Sources;
+}
 
-	constructor(
-		platformWrites: ReadonlySet<RecordedStatement>,
-		updated: UpdatedColumns,
-		sources: Sources,
-	) {
-		this.#updated = updated;
-		this.#platformWrites = platformWrites;
-		this.#sources = sources;
+class StepWriter {
+	readonly #parts: StepWriterParts;
+
+	constructor(parts: StepWriterParts) {
+		this.#parts = parts;
 	}
 
 	stepsOf(part: Part): readonly Step[] {
@@ -203,13 +208,14 @@ class StepWriter {
 		const tenant = principal?.tenant === undefined ? '' : ` of ${principal.tenant}`;
 		const by =
 			cause === undefined && principal !== undefined ? ` by ${principal.subject}${tenant}` : '';
+		const saga = this.#parts.replays.has(run) ? 'replays the saga ' : 'saga ';
 		return {
 			kind: 'start',
 			atMs: startMs,
 			order: run.kind === 'step' ? -1 : -2,
 			machine,
 			traceId,
-			text: cut(`${run.isSaga ? 'saga ' : ''}${name} ${textOf(input)}`.trim() + by),
+			text: cut(`${run.isSaga ? saga : ''}${name} ${textOf(input)}`.trim() + by),
 			...(run.kind !== 'step' && { peer: cause?.run.machine ?? 'client' }),
 			...(run.kind === 'step' && this.#source(cause?.site)),
 		};
@@ -266,7 +272,7 @@ class StepWriter {
 			const result =
 				recorded === dropped
 					? 'only in an earlier run, rolled back'
-					: resultOf(recorded, this.#updated);
+					: resultOf(recorded, this.#parts.updated);
 			const source = this.#source(site, transaction.site);
 			return {
 				...common,
@@ -297,12 +303,14 @@ class StepWriter {
 	/** An aggregate keeps the data of the app in the log. */
 	#isShown(recorded: RecordedStatement): boolean {
 		const { shape, site } = recorded;
-		if (!shape.isPlatform || this.#platformWrites.has(recorded)) return true;
+		if (!shape.isPlatform || this.#parts.platformWrites.has(recorded)) return true;
 		return shape.target === 'flotilla_streams' && site !== undefined;
 	}
 
 	#source(...sites: readonly (CallSite | undefined)[]): Pick<StoryStep, 'source' | 'caller'> {
-		const [source, caller] = lineAndCallerOf(sites).map((line) => this.#sources.locationOf(line));
+		const [source, caller] = lineAndCallerOf(sites).map((line) =>
+			this.#parts.sources.locationOf(line),
+		);
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
 }

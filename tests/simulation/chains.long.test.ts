@@ -24,6 +24,12 @@ function run(
 	});
 }
 
+function edited(original: string, replacement: string): ReadonlyMap<string, string> {
+	const source = readFileSync(new URL(app), 'utf8');
+	assert.ok(source.includes(original));
+	return new Map([[app, source.replace(original, replacement)]]);
+}
+
 const namesOf = ({ failures }: Report) => failures.map(({ name }) => name);
 
 function countOf({ coverage }: Report, kind: string, name: string): number | undefined {
@@ -82,12 +88,23 @@ test('a declared error is an exit of a loop, too', async () => {
 	assert.deepEqual(namesOf(report), []);
 });
 
+test('a saga may catch up with its schedule', async () => {
+	const replacements = edited(
+		'return s.continueAsNew(deadline);',
+		'if (deadline.count < 1_100) return s.continueAsNew(next(deadline));',
+	);
+	const report = await run(
+		(client) => Promise.all([...'ab'].map((id) => client.overwait({ id }))),
+		{ replacements },
+	);
+	assert.deepEqual(namesOf(report), []);
+});
+
 test('a comment dismisses a long loop that ends', async () => {
-	const source = readFileSync(new URL(app), 'utf8').replace(
+	const replacements = edited(
 		'if (count !== 0)',
 		'// flotilla-ignore busy-loop: it counts down\nif (count !== 0)',
 	);
-	const replacements = new Map([[app, source]]);
 	const report = await run((client) => client.countDown({ id: 'a', count: 2_010 }), {
 		replacements,
 	});
@@ -138,6 +155,19 @@ test('jobs and sagas may wait for a saga that they have called', async () => {
 	const report = await run((client) => client.order({ id: 'a' }));
 	assert.deepEqual(namesOf(report), []);
 	assert.equal(countOf(report, 'operation', 'chains@1/relayed'), 1);
+});
+
+test('a saga that has given up its call is stuck if a later step is', async () => {
+	const replacements = edited(
+		"await s.step('ship', () => call.self.shipped(input));",
+		`await s.step('ship', () => call.self.paused(input, { timeoutMs: 500 }).catch(() => {}));
+		await s.step('mail', () => call.self.send(input));`,
+	);
+	const report = await run((client) => client.order({ id: 'a' }), {
+		replacements,
+		settleMs: 5_000,
+	});
+	assert.deepEqual(namesOf(report), ['all events, jobs and sagas drain']);
 });
 
 test('the coverage has the steps of a journal that `continueAsNew` has deleted', async () => {

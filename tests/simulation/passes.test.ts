@@ -271,7 +271,7 @@ test('a job that only enqueues itself, without a delay, fails the run soon', asy
 	assert.ok(story.some(({ source }) => source?.code === 't.enqueue.self.expire({ id });'));
 });
 
-test('a repeated transfer counts twice, unless its two sides change one number', async () => {
+test('a repeated transfer counts twice, unless its two sides change one row', async () => {
 	const moving = (from: string): readonly Edit[] => [
 		bugs.secondRefund,
 		["values ('ada', 100, null)", "values ('ada', 100, null), ('shop', 100, null)"],
@@ -285,6 +285,20 @@ test('a repeated transfer counts twice, unless its two sides change one number',
 		'passes@1/giveBack counts the same change twice',
 	]);
 	assert.deepEqual(namesOf(await run(calls, moving('ada'))), []);
+	const byOtherKey: Edit = [
+		"await store.charge(t, 'shop', pass.price);",
+		`await t.run\`update wallets set "netBalance" = "netBalance" - \${pass.price} where lower(holder) = \${'ada'}\`;`,
+	];
+	assert.deepEqual(namesOf(await run(calls, [...moving('shop'), byOtherKey])), []);
+	const asStandingOrder: readonly Edit[] = [
+		['price bigint not null);', 'price bigint not null, last_run_at bigint);'],
+		['insert into passes values', 'insert into passes (id, holder, state, price) values'],
+		[
+			"await setState(t, id, 'returned');",
+			`await t.run\`update passes set state = 'ok', last_run_at = \${Date.now()} where id = \${id}\`;`,
+		],
+	];
+	assert.deepEqual(namesOf(await run(calls, [...moving('shop'), ...asStandingOrder])), []);
 });
 
 test('a timer may apply to a row that has returned to the state of its insert', async () => {
@@ -296,6 +310,18 @@ test('a timer may apply to a row that has returned to the state of its insert', 
 		namesOf(await run(calling('issue', 'pay'), [bugs.overlookedState, reopens])),
 		[],
 	);
+});
+
+test('neither a later upsert nor a branch of the insert is the first state of a row', async () => {
+	const byUpsert: Edit = [
+		'await setState(t, id, SETTLED);',
+		`await t.run\`insert into passes values (\${id}, 'ada', \${SETTLED}, 30) on conflict (id) do update set state = \${SETTLED}\`;`,
+	];
+	const withBranch: Edit = ["'unpaid', 30)", "case when 1 = 0 then 'paid' else 'unpaid' end, 30)"];
+	for (const edit of [byUpsert, withBranch]) {
+		const report = await run(calling('issue', 'pay'), [bugs.overlookedState, edit]);
+		assert.deepEqual(namesOf(report), ['suspected race in passes@1/expire']);
+	}
 });
 
 test('a timer that has postponed itself may apply to the state of the insert, too', async () => {
@@ -320,6 +346,14 @@ test("an id that happens to be the caller's name does not show that rows have ow
 		await calling('issue', ['get', 'grace', 'grace'], ['pay', 'grace'])(world);
 	};
 	assert.deepEqual(namesOf(await run(calls, [bugs.anyHolder])), []);
+	const byOwner: Edit = [
+		'await read((t) => load(t, id));',
+		`await read((t) => t.first(Passes.definition.queries.get.input)\`
+			select id from passes where id = \${'p-1'} and holder = \${principal.subject}\`);`,
+	];
+	assert.deepEqual(namesOf(await run(calls, [bugs.anyHolder, byOwner])), [
+		'passes@1/pay lets a caller change the data of another',
+	]);
 });
 
 test('a story marks the replay with which a saga compensates', async () => {

@@ -24,13 +24,14 @@ const ONE_AMOUNT = /= ?[\w.]+ ?[-+] ?[\w.?$]+(?:,| where | returning |$)/;
 const ID_OR_TIME = /^[\w:-]*[0-9a-f]{8}|^\d{4}-\d\d-\d\d/i;
 /** In such a state, each instalment moves the same amount. */
 const ONGOING = /ing$|active|partial|partly|open|current|progress/i;
+const OF_ROUND = /^(?:last|next)_?(?:run|exec|due|charge|bill|pa[iy])/;
 const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
 export function doubleCounts({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((again, index) => {
-			if (!isTransition(again) || companionsOf(again).length < 2) return [];
+			if (!isTransition(again) || recurs(again) || companionsOf(again).length < 2) return [];
 			const first = writes.slice(0, index).findLast((other) => mayAffect(other, again));
 			if (first === undefined || !setSameState(first, again)) return [];
 			const count = isMainWrite(again)
@@ -109,6 +110,13 @@ function isTransition(write: RecordedStatement): boolean {
 	return stateColumnsOf(write).length > 0 && namesRows(write);
 }
 
+/** Whether a write belongs to work that comes round again, such as a standing order. */
+function recurs({ shape, transaction: { run } }: RecordedStatement): boolean {
+	const cause = run?.cause;
+	const isNextRound = cause?.kind === 'enqueue' && cause.run.name === run?.name;
+	return isNextRound || shape.assigned.some((column) => OF_ROUND.test(column));
+}
+
 function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
 	return shape.assigned.filter(
 		(column) =>
@@ -140,13 +148,10 @@ function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
 	);
 }
 
-/** Whether two writes may change the same number, as when a ticket moves from an agent to the same one. A transfer does not. */
+/** Whether two writes may change the same row, as when a ticket moves from an agent to the same one. A transfer does not. */
 function mayCancel(one: RecordedStatement, other: RecordedStatement): boolean {
 	if (one === other || one.shape.target !== other.shape.target) return false;
-	if (!one.shape.assigned.some((column) => other.shape.assigned.includes(column))) return false;
-	const isVague = (write: RecordedStatement): boolean =>
-		write.shape.tables.length > 1 || !namesRows(write);
-	return [one, other].some(isVague) || concernSameRows(one, other) || concernSameRows(other, one);
+	return !concernOtherRows(one, other, (column) => column !== '');
 }
 
 function mayAffect(other: RecordedStatement, write: RecordedStatement): boolean {

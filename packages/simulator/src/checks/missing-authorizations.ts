@@ -188,11 +188,10 @@ function rejectsOtherUser(
 		return false;
 	const values = scalarsIn(last.rows);
 	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
+	const keys = bindingsOf(last.statement).filter(({ role }) => role === 'selecting');
 	// A workload also sends the names of users as ids.
-	if (scalarsIn(run.input).includes(caller)) return false;
-	return bindingsOf(last.statement).some(
-		({ role, value }) => role === 'selecting' && value === caller,
-	);
+	if (keys.length === 1 && scalarsIn(run.input).includes(caller)) return false;
+	return keys.some(({ value }) => value === caller);
 }
 
 /** Whether a handler has used nothing of a row but its owner, which it compares with the caller. */

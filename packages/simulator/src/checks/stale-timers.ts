@@ -57,22 +57,22 @@ function missedBy(
 	cause: Action,
 ): Change | undefined {
 	const changes = changesOf(earlier, column);
-	const known = changesUntil(cause, changes);
+	const known = changes.filter(({ write }) => isUntil(cause, write));
 	const last = changes.at(-1);
 	if (last === undefined || known.includes(last)) return undefined;
 	if (last.write.transaction.run?.traceId === cause.run.traceId) return undefined;
 	if (last.state === late.state || last.state === known.at(-1)?.state) return undefined;
-	const beganWithInsert = changesUntil(firstEnqueueOf(cause), changes).length === 0;
-	if (beganWithInsert && earlier.some((write) => inserts(write, last.state))) return undefined;
+	const first = firstEnqueueOf(cause);
+	const initial = earlier.filter((write) => isUntil(first, write));
+	if (insertsState(initial, column, last.state)) return undefined;
 	if (isCancelled(last.state)) return isCancelled(late.state) ? undefined : last;
 	if (/^active$/i.test(last.state) && /expire|lapse/i.test(late.state)) return undefined;
 	const wasSentBack = known.some(({ state }) => state === last.state);
 	return wasSentBack || TIMED_OUT.test(late.state) ? last : undefined;
 }
 
-function changesUntil(enqueue: Action, changes: readonly Change[]): readonly Change[] {
-	const enqueuedMs = enqueue.transaction?.committedMs ?? enqueue.atMs;
-	return changes.filter(({ write }) => (write.transaction.committedMs as number) <= enqueuedMs);
+function isUntil(enqueue: Action, { transaction }: RecordedStatement): boolean {
+	return (transaction.committedMs as number) <= (enqueue.transaction?.committedMs ?? enqueue.atMs);
 }
 
 /** A job may postpone itself while its row is busy. */
@@ -83,10 +83,18 @@ function firstEnqueueOf(enqueue: Action): Action {
 	return first;
 }
 
-/** An insert need not name its columns, so any of its values counts. */
-function inserts({ shape, statement }: RecordedStatement, state: string): boolean {
-	const isLiteral = statement.strings.some((part) => part.includes(`'${state}'`));
-	return shape.verb === 'insert' && (isLiteral || statement.values.includes(state));
+/** Whether writes insert a row in a state, and leave it so. */
+function insertsState(
+	writes: readonly RecordedStatement[],
+	column: string,
+	state: string,
+): boolean {
+	const insert = writes.findLast(({ shape }) => shape.verb === 'insert');
+	if (insert === undefined || changesOf(writes, column).length > 0) return false;
+	// An insert need not name its columns.
+	const literal = new RegExp(`[(,]\\s*'${RegExp.escape(state)}'\\s*[,)]`);
+	const { strings, values } = insert.statement;
+	return values.includes(state) || literal.test(strings.join('?'));
 }
 
 /** Whether a job checks a column only for known states, none of which is this one. A helper or a constant may have it. */

@@ -40,11 +40,19 @@ export function concernSameRows(narrower: RecordedStatement, other: RecordedStat
 	return keys.every((key) => known.includes(key)) && agreeInColumns(narrower, other);
 }
 
-/** Whether two statements certainly concern different rows, because they select other values of one key. */
-export function concernOtherRows(one: RecordedStatement, other: RecordedStatement): boolean {
+/**
+ * Whether two statements certainly concern different rows, because they select other values of one key.
+ *
+ * @param isKey Takes the name of a column.
+ */
+export function concernOtherRows(
+	one: RecordedStatement,
+	other: RecordedStatement,
+	isKey: (column: string) => boolean = isKeyColumn,
+): boolean {
 	const [left = [], right = []] = [one, other].map((recorded) =>
 		(recorded.shape.verb === 'insert' ? keysOf(recorded) : columnKeysOf(recorded)).filter(
-			({ column }) => isKeyColumn(column) || (column === '' && one.shape === other.shape),
+			({ column }) => isKey(column) || (column === '' && one.shape === other.shape),
 		),
 	);
 	return [...Map.groupBy(left, ({ column }) => column)].some(([column, own]) => {

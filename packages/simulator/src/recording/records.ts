@@ -200,9 +200,8 @@ export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	return kind === 'enqueue' && !delayMs && at === undefined;
 }
 
-/** Whether an action lets a saga sleep or wait, unless its time has passed already. */
-export function waitsForLater({ kind, options }: Action): boolean {
-	if (kind !== 'wait') return false;
+/** Whether the time of a sleep or a wait has not passed already. */
+export function waitsForLater({ options }: Action): boolean {
 	const { timeoutMs = Infinity } = (options ?? {}) as { readonly timeoutMs?: number };
 	return (typeof options === 'number' ? options : timeoutMs) > 0;
 }

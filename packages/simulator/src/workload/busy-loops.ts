@@ -113,15 +113,21 @@ function cycleOf({ name, cause }: HandlerRun): readonly Action[] | undefined {
 }
 
 function isDelayed(action: Action): boolean {
-	const { kind, run, atMs, wallMs, order } = action;
+	const { kind, run, atMs, wallMs } = action;
 	const isInPast = (dueMsOf(action) ?? Infinity) <= wallMs;
 	if (kind === 'enqueue' && !enqueuesAtOnce(action) && !isInPast) return true;
+	return hasWaitedBefore(action) || atMs - run.startMs >= DELAY_MIN_MS;
+}
+
+/** A wait whose time has passed counts only if the input changes: a saga that is behind its schedule catches up. */
+function hasWaitedBefore({ run, order, input }: Action): boolean {
 	// A replay computes the time until a deadline again, when that has passed.
 	const attempts = run.cause?.effects.filter(({ key }) => key === run.key) ?? [run];
-	const hasWaited = attempts.some(({ actions }) =>
-		actions.some((one) => one.order < order && waitsForLater(one)),
-	);
-	return hasWaited || atMs - run.startMs >= DELAY_MIN_MS;
+	const waits = attempts
+		.flatMap(({ actions }) => actions)
+		.filter((one) => one.kind === 'wait' && one.order < order);
+	if (waits.length === 0) return false;
+	return waits.some(waitsForLater) || textOf(input) !== textOf(run.input);
 }
 
 /** Whether the run of an action has only passed its own input on. */

@@ -20,12 +20,18 @@ export function withCallingSagas(
 		: withCallingSagas([...waiting, ...calling], open, recording);
 }
 
-/** The sagas whose last call of one of these commands has no response, as `SERVICE/ID`. */
+/** The sagas with an open step whose last call of one of these commands has no response, as `SERVICE/ID`. */
 function sagasAwaiting(commands: ReadonlySet<string>, { runs }: Recording): ReadonlySet<unknown> {
 	const sagaOf = ({ run }: Action) => callersOf(run).find(({ isSaga }) => isSaga)?.key;
 	const calls = runs
 		.flatMap(({ actions }) => actions)
 		.filter(({ kind, target }) => kind === 'call' && commands.has(target));
 	const last = new Map(calls.map((call) => [`${sagaOf(call)} ${call.target}`, call]));
-	return new Set([...last.values()].filter((call) => !hasResponded(call)).map(sagaOf));
+	return new Set([...last.values()].filter(isAwaited).map(sagaOf));
+}
+
+/** A step may catch the timeout of its call, and succeed. */
+function isAwaited(call: Action): boolean {
+	const step = callersOf(call.run).find(({ kind }) => kind === 'step');
+	return !hasResponded(call) && (step === undefined || !hasResponded(step));
 }

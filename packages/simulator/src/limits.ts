@@ -24,6 +24,9 @@ export const limits = {
 	recordedRuns: 20_000,
 	/** Queries of commands in flight that are watched for lost updates, in each service. */
 	watchedReads: 200,
+	/** Migrated databases that a thread keeps for later runs, and the size of each. */
+	databaseTemplates: 32,
+	databaseTemplateBytes: 4_000_000,
 	/** Events of one run of cores, after which it counts as stuck. */
 	eventsOfCores: 3_000_000,
 };

@@ -45,10 +45,26 @@ export class SimulatedSqlite {
 	/** The statements of `rows`, which invariants repeat after every commit. */
 	readonly #prepared = new Map<string, StatementSync>();
 	readonly #listeners: (() => void)[] = [];
+	#impureCalls = 0;
 
-	constructor(surroundings: Surroundings) {
+	/** @param image The initial content, from `serialize`. */
+	constructor(surroundings: Surroundings, image?: Uint8Array) {
 		this.#surroundings = surroundings;
 		this.#database = this.#open(':memory:');
+		if (image === undefined) return;
+		this.#database.deserialize(image);
+		// Otherwise each transaction would lock the image like a file.
+		this.#database.exec('pragma locking_mode = exclusive');
+	}
+
+	/** How often SQL has read the time or drawn a random number. */
+	get impureCalls(): number {
+		return this.#impureCalls;
+	}
+
+	/** Copies the content, with the writes of an open transaction; `undefined` in the releases of Node 24 that cannot. */
+	serialize(): Uint8Array | undefined {
+		return this.#database.serialize?.();
 	}
 
 	/**
@@ -158,13 +174,19 @@ export class SimulatedSqlite {
 		// As on the real host, except that schemas may use the replaced functions.
 		database.exec('pragma temp_store = memory; pragma case_sensitive_like = on');
 		replaceImpureFunctions(database, {
-			wallMs: () => this.#replayed?.entry.wallMs ?? this.#surroundings.wallMs(),
+			wallMs: () => this.#wallMs(),
 			uint32: () => this.#draw(),
 		});
 		return database;
 	}
 
+	#wallMs(): number {
+		this.#impureCalls++;
+		return this.#replayed?.entry.wallMs ?? this.#surroundings.wallMs();
+	}
+
 	#draw(): number {
+		this.#impureCalls++;
 		if (this.#replayed !== undefined) {
 			return this.#replayed.entry.drawn[this.#replayed.next++] as number;
 		}

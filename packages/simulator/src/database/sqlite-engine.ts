@@ -16,6 +16,8 @@ import {
 	type Executed,
 	lockedOut,
 } from './database-engine.ts';
+import { FirstMigrations } from './first-migrations.ts';
+import { onlyReads } from './logged-connection.ts';
 import { withOpaqueParameters } from './opaque-parameters.ts';
 import { RowIds, type TakenIds } from './row-ids.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
@@ -23,7 +25,12 @@ import { SimulatedSqlite } from './simulated-sqlite.ts';
 /** SQLite as the engine of a database machine, for portable SQL. An undisturbed transaction costs nothing extra. */
 export class SqliteEngine implements DatabaseEngine {
 	readonly #surroundings: EngineSurroundings;
-	readonly #sqlite: SimulatedSqlite;
+	readonly #listeners: (() => void)[] = [];
+	#sqlite: SimulatedSqlite;
+	/** The scripts of the resident transaction, while nothing else has written to the database. */
+	#firstMigrations: FirstMigrations | undefined;
+	/** The copy of their template, on which that transaction continues. Its commit replaces `#sqlite`. */
+	#draft: SimulatedSqlite | undefined;
 	/** The transaction that is open in SQLite. */
 	#resident: Transaction | undefined;
 	/** The steps of the transactions that have promised to commit on request. */
@@ -35,10 +42,7 @@ export class SqliteEngine implements DatabaseEngine {
 
 	constructor(surroundings: EngineSurroundings) {
 		this.#surroundings = surroundings;
-		this.#sqlite = new SimulatedSqlite({
-			wallMs: () => surroundings.wallMs(),
-			uint32: () => surroundings.random.uint32(),
-		});
+		this.#sqlite = this.#create();
 		this.#open = this.#connect();
 	}
 
@@ -53,11 +57,12 @@ export class SqliteEngine implements DatabaseEngine {
 			},
 			execute: (statement) => this.#converting(() => this.#execute(transaction, statement)),
 			savepoint: (sql) => {
+				this.#continueWithoutTemplate();
 				this.#converting(() => this.#open.connection.exec(sql));
 				transaction.steps.push({ control: sql });
 				open.hasSavepoint = true;
 			},
-			script: (sql) => this.#converting(() => this.#open.connection.exec(sql)),
+			script: (sql) => this.#converting(() => this.#script(sql)),
 			commit: (preparedAs) => this.#converting(() => this.#commit(transaction, preparedAs)),
 		};
 		return open;
@@ -81,11 +86,11 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	onCommit(listener: () => void): void {
-		this.#sqlite.onCommit(listener);
+		this.#listeners.push(listener);
 	}
 
 	crash(): void {
-		this.#resident = undefined;
+		this.#leave();
 		this.#sqlite.losePower(this.#surroundings.random);
 	}
 
@@ -94,11 +99,31 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	close(): void {
+		this.#draft?.close();
 		this.#sqlite.close();
 	}
 
+	#create(image?: Uint8Array): SimulatedSqlite {
+		const surroundings = {
+			wallMs: () => this.#surroundings.wallMs(),
+			uint32: () => this.#surroundings.random.uint32(),
+		};
+		const sqlite = new SimulatedSqlite(surroundings, image);
+		sqlite.onCommit(() => this.#committed());
+		return sqlite;
+	}
+
+	#committed(): void {
+		if (this.#draft !== undefined) {
+			this.#sqlite.close();
+			this.#sqlite = this.#draft;
+			this.#draft = undefined;
+		}
+		for (const listener of this.#listeners) listener();
+	}
+
 	#connect(): OpenSqlite {
-		const connection = this.#sqlite.connect(withOpaqueParameters);
+		const connection = (this.#draft ?? this.#sqlite).connect(withOpaqueParameters);
 		makeDurable(connection);
 		const statements = new StatementCache(connection);
 		const reads = new StatementCache(connection, { rejectsWrites: true });
@@ -132,6 +157,10 @@ export class SqliteEngine implements DatabaseEngine {
 			this.#open.begin();
 			this.#resident = transaction;
 		}
+		if (access === 'exclusive' && this.#commits === 0 && transaction.steps.length === 0) {
+			const { connection } = this.#open;
+			this.#firstMigrations = new FirstMigrations(this.#sqlite, (sql) => connection.exec(sql));
+		}
 		const isDisturbed = transaction.seenCommits !== this.#commits;
 		const steps = isDisturbed
 			? transaction.steps
@@ -145,6 +174,32 @@ export class SqliteEngine implements DatabaseEngine {
 		if (this.#resident === undefined) return;
 		this.#resident = undefined;
 		if (this.#open.connection.inTransaction) this.#open.rollBack();
+		this.#firstMigrations = undefined;
+		if (this.#draft === undefined) return;
+		this.#draft.close();
+		this.#draft = undefined;
+		this.#open = this.#connect();
+	}
+
+	#script(sql: string): void {
+		if (this.#firstMigrations === undefined) this.#open.connection.exec(sql);
+		else this.#firstMigrations.add(sql);
+	}
+
+	/** The first write after the scripts records them with the time, so a template ends before it. */
+	#continueFromTemplate(migrations: FirstMigrations): void {
+		this.#firstMigrations = undefined;
+		const image = migrations.finish();
+		if (image === undefined) return;
+		this.#sqlite.disconnect();
+		this.#draft = this.#create(image);
+		this.#open = this.#connect();
+		this.#open.begin();
+	}
+
+	#continueWithoutTemplate(): void {
+		this.#firstMigrations?.catchUp();
+		this.#firstMigrations = undefined;
 	}
 
 	/** Runs the statements of a transaction again. Returns whether their results are the same. */
@@ -166,6 +221,10 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	#execute({ access, steps }: Transaction, statement: SqlStatement): Executed {
+		if (this.#firstMigrations !== undefined) {
+			if (onlyReads(statement.strings.join('?'))) this.#firstMigrations.catchUp();
+			else this.#continueFromTemplate(this.#firstMigrations);
+		}
 		const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
 		const { result, ids } =
 			access === 'write'
@@ -177,6 +236,7 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	#commit(transaction: Transaction, preparedAs: string | undefined): void {
+		this.#continueWithoutTemplate();
 		const isChange = hasWritten(transaction);
 		if (isChange && !this.#keepsPromises(transaction, preparedAs !== undefined)) throw lockedOut;
 		if (preparedAs !== undefined) {

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import type { SqlStatement, SqlValue } from 'flotilla/engine';
 import { hashOf } from '../kernel/chance.ts';
-import { getOrAdd } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 import { NATIVE_LENGTH } from '../kernel/trace.ts';
 
 /** A statement in the view of the trace and the network. */
@@ -12,14 +12,14 @@ export interface Digest {
 }
 
 /** Cached, because the same few statements run repeatedly. */
-const templates = new WeakMap<readonly string[], Digest>();
+const digestOfTemplate = memoized((strings: readonly string[]): Digest => {
+	const text = strings.join('?');
+	return { hash: hashOf(text), length: text.length };
+});
 
 /** Hashes each value by itself. Most large ones are JSON, and escaping them once more would cost more than the hash. */
 export function digestOf({ strings, values }: SqlStatement): Digest {
-	let { hash, length } = getOrAdd(templates, strings, () => {
-		const text = strings.join('?');
-		return { hash: hashOf(text), length: text.length };
-	});
+	let { hash, length } = digestOfTemplate(strings);
 	for (const value of values) {
 		const content = contentOf(value);
 		const isShort = typeof content === 'string' && content.length <= NATIVE_LENGTH;

@@ -11,6 +11,12 @@ export function getOrAdd<K, V>(
 	return made;
 }
 
+/** Caches the result of a pure function for as long as its argument lives. */
+export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+	const results = new WeakMap<K, V>();
+	return (key) => getOrAdd(results, key, () => compute(key));
+}
+
 /** Keeps the last items of a series; none with a limit of 0. */
 export class Latest<T> {
 	readonly #limit: number;

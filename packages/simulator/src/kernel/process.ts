@@ -65,6 +65,7 @@ export class MachineProcess implements SimulatedProcess {
 
 	/** Ends a pause. */
 	resume(): void {
+		if (this.#pausedUntilMs === 0) return;
 		this.#pausedUntilMs = 0;
 		this.kernel.resumed(this);
 	}

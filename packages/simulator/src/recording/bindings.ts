@@ -1,5 +1,5 @@
 import type { SqlStatement, SqlValue } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 
 /** The use of a parameter, as far as patterns find it. */
 interface Use {
@@ -19,11 +19,11 @@ export interface Binding extends Use {
 	readonly value: SqlValue;
 }
 
-const uses = new WeakMap<readonly string[], readonly Use[]>();
+const cachedUsesOf = memoized(usesOf);
 
 /** Returns the parameters of a template with their uses. */
 export function bindingsOf({ strings, values }: SqlStatement): readonly Binding[] {
-	return getOrAdd(uses, strings, () => usesOf(strings)).map((use, index) => ({
+	return cachedUsesOf(strings).map((use, index) => ({
 		...use,
 		value: values[index] as SqlValue,
 	}));

@@ -1,3 +1,4 @@
+import { memoized } from '../kernel/collections.ts';
 import { type Binding, bindingsOf } from './bindings.ts';
 import type { RecordedStatement } from './records.ts';
 import { mentions } from './sql-shape.ts';
@@ -22,11 +23,8 @@ export function identifiersIn(value: unknown, name = ''): readonly string[] {
 }
 
 /** The identifiers in the parameters of a statement. */
-export function parametersOf({
-	statement,
-}: Pick<RecordedStatement, 'statement'>): readonly string[] {
-	return bindingsOf(statement).flatMap(identifiersOfBinding);
-}
+export const parametersOf: (recorded: Pick<RecordedStatement, 'statement'>) => readonly string[] =
+	memoized(({ statement }) => bindingsOf(statement).flatMap(identifiersOfBinding));
 
 /** The identifiers in the parameters and in the result of a statement. */
 export function identifiersOf(recorded: RecordedStatement): readonly string[] {
@@ -36,8 +34,11 @@ export function identifiersOf(recorded: RecordedStatement): readonly string[] {
 /** Whether two statements probably concern the same rows: those of one table, by common parameters. */
 export function concernSameRows(narrower: RecordedStatement, other: RecordedStatement): boolean {
 	if (!other.shape.tables.some((table) => narrower.shape.tables.includes(table))) return false;
-	const [keys, known] = [keysOf(narrower).flatMap(identifiersOfBinding), identifiersOf(other)];
-	return keys.every((key) => known.includes(key)) && agreeInColumns(narrower, other);
+	const known = identifiersOf(other);
+	return (
+		keyIdentifiersOf(narrower).every((key) => known.includes(key)) &&
+		agreeInColumns(narrower, other)
+	);
 }
 
 /**
@@ -96,7 +97,7 @@ function agreeInColumns(narrower: RecordedStatement, other: RecordedStatement): 
 }
 
 /** The keys that all rows of a statement have in a known column. One that it changes, such as a version, names no row. */
-function columnKeysOf(recorded: RecordedStatement): readonly Binding[] {
+const columnKeysOf = memoized((recorded: RecordedStatement): readonly Binding[] => {
 	const { assigned, condition, tables } = recorded.shape;
 	const isPlainInsert = assigned.length === 0 && condition === '';
 	if (isPlainInsert || tables.length > 1 || mentions(condition, 'or')) return [];
@@ -106,10 +107,10 @@ function columnKeysOf(recorded: RecordedStatement): readonly Binding[] {
 			column !== '' &&
 			!assigned.includes(column.toLowerCase()),
 	);
-}
+});
 
 /** The parameters by which a statement selects rows. For a plain insert, all of them. */
-function keysOf({ statement, shape }: RecordedStatement): readonly Binding[] {
+const keysOf = memoized(({ statement, shape }: RecordedStatement): readonly Binding[] => {
 	const bindings = bindingsOf(statement);
 	const [, conflict] = / on conflict ?\((.*?)\) do update/.exec(shape.text) ?? [];
 	if (conflict === undefined) return shape.condition === '' ? bindings : conditionKeysIn(bindings);
@@ -121,7 +122,11 @@ function keysOf({ statement, shape }: RecordedStatement): readonly Binding[] {
 	return bindings
 		.filter((one) => identifiersOfBinding(one).length > 0)
 		.slice(0, conflict.split(',').length);
-}
+});
+
+const keyIdentifiersOf = memoized((recorded: RecordedStatement) =>
+	keysOf(recorded).flatMap(identifiersOfBinding),
+);
 
 /** A query library passes even a constant state as a parameter. Beside a key, that says nothing about which row is meant. */
 function conditionKeysIn(bindings: readonly Binding[]): readonly Binding[] {

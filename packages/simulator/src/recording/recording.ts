@@ -144,6 +144,7 @@ export class Recording {
 	/** Finds the action that has caused a run: the last one of its trace with that target, and if possible that input. */
 	causeOf(traceId: string, address: string, input: unknown): Action | undefined {
 		const actions = this.#causes.get(`${traceId} ${address}`) ?? [];
+		if (actions.length === 0) return undefined;
 		const text = textOf(input);
 		return (
 			actions.findLast((action) => textOf(action.input) === text) ??

@@ -1,4 +1,4 @@
-import { getOrAdd } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 
 /** The structure of a statement, as far as patterns find it. Only warnings and stories rely on it, never a verdict. */
 export interface SqlShape {
@@ -18,15 +18,13 @@ export interface SqlShape {
 	readonly isPlatform: boolean;
 }
 
-const shapes = new WeakMap<readonly string[], SqlShape>();
-
-export function shapeOf(strings: readonly string[]): SqlShape {
-	return getOrAdd(shapes, strings, () => parse(normalized(strings.join('?'))));
-}
+export const shapeOf: (strings: readonly string[]) => SqlShape = memoized((strings) =>
+	parse(normalized(strings.join('?'))),
+);
 
 /** Whether SQL has a name as a whole word. */
 export function mentions(text: string, name: string): boolean {
-	return text.split(/\W+/).includes(name);
+	return text.includes(name) && text.split(/\W+/).includes(name);
 }
 
 /** Whether a column has the time of the last change of its row. Every write sets it, so no two writes conflict in it. */

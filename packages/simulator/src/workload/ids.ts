@@ -1,5 +1,5 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 import { identifiersIn } from '../recording/identifiers.ts';
 import type { Entity, Scalar } from './entity.ts';
 import type { Schema } from './literals.ts';
@@ -9,7 +9,6 @@ import { type Field, isKey, thingOf, topicOf } from './names.ts';
 export class Ids {
 	/** `order`, if some operation takes an `orderId`. */
 	readonly #kinds: ReadonlySet<string | undefined>;
-	readonly #ofEntities = new WeakMap<Entity, ReadonlyMap<string, string>>();
 
 	constructor(operations: readonly Operation[]) {
 		const names = operations.flatMap(({ input }) =>
@@ -25,13 +24,12 @@ export class Ids {
 	}
 
 	/** By the name of their field. */
-	ofEntity(entity: Entity): ReadonlyMap<string, string> {
-		return getOrAdd(this.#ofEntities, entity, () => {
-			const { fields, topic } = entity;
+	readonly ofEntity: (entity: Entity) => ReadonlyMap<string, string> = memoized(
+		({ fields, topic }) => {
 			const named = [...fields].filter(([name, value]) => typeof value === 'string' || isKey(name));
 			return new Map(named.map(([name, value]) => [name, this.of({ name, topic }, value)]));
-		});
-	}
+		},
+	);
 
 	ofInput(operation: Operation, input: unknown, name = ''): readonly string[] {
 		if (typeof input === 'number')

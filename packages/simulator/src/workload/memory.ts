@@ -6,7 +6,7 @@ import type { Exchange } from '../scenario/call-monitor.ts';
 import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
 import { Ids } from './ids.ts';
 import { deletes, ends, type Field, isKey, topicOf, wordsOf } from './names.ts';
-import { Sources } from './sources.ts';
+import { type Source, Sources } from './sources.ts';
 import type { StateChange } from './state-changes.ts';
 
 /** The history of an id, as far as it predicts whether an operation succeeds for it. */
@@ -34,6 +34,8 @@ export class Memory {
 	readonly #entities = new Map<string, Entity>();
 	/** By id: its last successful command, its last change of state, or both. */
 	readonly #stages = new Map<string, Stage>();
+	/** By id. Valid until a stage or a source changes. */
+	readonly #stagesInContext = new Map<string, Stage>();
 	/** By id: its last known state. */
 	readonly #states = new Map<string, string>();
 	/** By id: the operations that have rejected it since. */
@@ -58,17 +60,23 @@ export class Memory {
 
 	stageOf(field: Field, value: Scalar, { address }: Operation): Stage {
 		const id = this.#ids.of(field, value);
-		const source = this.sources.of(field, value);
-		const { name, prospect } = this.#stages.get(id) ?? (source ? FRESH : UNKNOWN);
-		// An offer is of no use once its auction is over.
-		const around = [...(source ? this.#ids.ofEntity(source.entity).values() : [])]
-			.filter((other) => other !== id && !this.#states.has(id))
-			.flatMap((other) => this.#states.get(other) ?? []);
+		const stage = getOrAdd(this.#stagesInContext, id, () =>
+			this.#inContext(id, this.sources.of(field, value)),
+		);
+		const isRejected = this.#rejections.get(id)?.has(address);
+		return isRejected ? { ...stage, prospect: stage.prospect * REJECTED_PROSPECT } : stage;
+	}
+
+	/** Adds the states of the ids that came with an id: an offer is of no use once its auction is over. */
+	#inContext(id: string, source: Source | undefined): Stage {
+		const stage = this.#stages.get(id) ?? (source ? FRESH : UNKNOWN);
+		if (source === undefined || this.#states.has(id)) return stage;
+		const around = [...this.#ids.ofEntity(source.entity).values()].flatMap(
+			(other) => this.#states.get(other) ?? [],
+		);
 		return {
-			name: [name, ...around].join(' in '),
-			prospect:
-				(around.some(isCancelled) ? ENDED_PROSPECT : prospect) *
-				(this.#rejections.get(id)?.has(address) ? REJECTED_PROSPECT : 1),
+			name: [stage.name, ...around].join(' in '),
+			prospect: around.some(isCancelled) ? ENDED_PROSPECT : stage.prospect,
 		};
 	}
 
@@ -108,6 +116,7 @@ export class Memory {
 		);
 		const added = [...this.#entities].filter(([key]) => !known.has(key)).map(([, one]) => one);
 		this.sources.add(operation, [own, ...added]);
+		this.#stagesInContext.clear();
 		if (operation.kind === 'command') return own;
 		return added.findLast(({ fields }) => fields.keys().some(isKey)) ?? own;
 	}
@@ -148,6 +157,7 @@ export class Memory {
 	}
 
 	#enter(id: string, name: string, hasEnded: boolean): void {
+		this.#stagesInContext.clear();
 		this.#rejections.delete(id);
 		this.#stages.set(id, { name, prospect: hasEnded ? ENDED_PROSPECT : 1 });
 	}

@@ -1,4 +1,4 @@
-import { getOrAdd } from '../kernel/collections.ts';
+import { getOrAdd, memoized } from '../kernel/collections.ts';
 import { asObject, type Entity, isScalar } from './entity.ts';
 import { type Match, matchesOf } from './inputs.ts';
 import type { Memory, Stage } from './memory.ts';
@@ -18,7 +18,6 @@ export class Moves {
 	readonly #memory: Memory;
 	readonly #transitions: Transitions;
 	readonly #matches = new WeakMap<Entity, Map<Target, readonly Match[]>>();
-	readonly #moves = new WeakMap<Entity, ReadonlyMap<string, Move>>();
 
 	constructor(targets: readonly Target[], memory: Memory, transitions: Transitions) {
 		this.#commands = targets.filter(({ operation }) => operation.kind === 'command');
@@ -81,34 +80,30 @@ export class Moves {
 	}
 
 	/** The newest move for each command and its ids. Most entities only repeat the ids of others. */
-	#distinct(): Iterable<Move> {
+	#distinct(): readonly Move[] {
 		const newest = new Map<string, Move>();
-		for (const entity of this.#memory.entities) {
-			for (const [key, move] of this.#byIds(entity)) {
-				newest.delete(key);
-				newest.set(key, move);
+		for (const entity of this.#memory.entities.toReversed()) {
+			for (const { key, move } of this.#keyedMovesOf(entity).toReversed()) {
+				if (!newest.has(key)) newest.set(key, move);
 			}
 		}
-		return newest.values();
+		return [...newest.values()].reverse();
 	}
 
-	#byIds(entity: Entity): ReadonlyMap<string, Move> {
-		const keyOf = (move: Move): string =>
-			JSON.stringify([move.target.operation.address, this.#idsOf(move)]);
-		return getOrAdd(
-			this.#moves,
-			entity,
-			() => new Map(this.about(entity, true).map((move) => [keyOf(move), move])),
-		);
-	}
+	readonly #keyedMovesOf = memoized((entity: Entity) =>
+		this.about(entity, true).map((move) => ({
+			key: JSON.stringify([move.target.operation.address, this.#idsOf(move)]),
+			move,
+		})),
+	);
 
 	#transitionOf({ operation }: Target, { field, value }: Match): Transition {
 		return transitionOf(operation, field, this.#memory.stageOf(field, value, operation).name);
 	}
 
-	#idsOf(move: Move): readonly Match[] {
-		return this.#matchesOf(move).filter(({ field }) => isKey(field.name));
-	}
+	readonly #idsOf = memoized((move: Move) =>
+		this.#matchesOf(move).filter(({ field }) => isKey(field.name)),
+	);
 
 	#matchesOf({ target, entity }: Move): readonly Match[] {
 		const known = getOrAdd(this.#matches, entity, () => new Map<Target, readonly Match[]>());

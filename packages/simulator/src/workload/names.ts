@@ -1,13 +1,27 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
+import { getOrAdd, memoized } from '../kernel/collections.ts';
 
 /** Splits a name into its words, in lower case and singular: `roomIds` gives `room` and `id`. */
 export function wordsOf(name: string): readonly string[] {
-	return getOrAdd(words, name, () => split(name));
+	return meaningOf(name).words;
+}
+
+interface Meaning {
+	readonly words: readonly string[];
+	readonly thing: string | undefined;
+	readonly isKey: boolean;
 }
 
 /** Every field of every input is compared with all that is remembered. */
-const words = new Map<string, readonly string[]>();
+const meanings = new Map<string, Meaning>();
+
+function meaningOf(name: string): Meaning {
+	return getOrAdd(meanings, name, () => {
+		const words = split(name);
+		const thing = words.findLast((word) => word !== 'id');
+		return { words, thing, isKey: KEY_WORDS.has(words.at(-1) ?? '') };
+	});
+}
 
 function split(name: string): readonly string[] {
 	return name
@@ -19,12 +33,14 @@ function split(name: string): readonly string[] {
 }
 
 /** The words that may name the thing that an operation is about. */
-export function topicOf({ service, name, http }: Operation): readonly string[] {
-	const path = (http?.path ?? '')
-		.slice(http?.shape.prefix?.length)
-		.replaceAll(/^\/v\d+|\{[^}]*\}/g, '');
-	return [...wordsOf(name).slice(1), ...wordsOf(path), ...wordsOf(service)];
-}
+export const topicOf: (operation: Operation) => readonly string[] = memoized(
+	({ service, name, http }) => {
+		const path = (http?.path ?? '')
+			.slice(http?.shape.prefix?.length)
+			.replaceAll(/^\/v\d+|\{[^}]*\}/g, '');
+		return [...wordsOf(name).slice(1), ...wordsOf(path), ...wordsOf(service)];
+	},
+);
 
 export function deletes({ name, http }: Operation): boolean {
 	return http?.method === 'DELETE' || /^(?:delete|remove|erase)/.test(name);
@@ -74,7 +90,7 @@ const KEY_WORDS: ReadonlySet<string> = new Set([
 ]);
 
 export function isKey(name: string): boolean {
-	return KEY_WORDS.has(wordsOf(name).at(-1) ?? '');
+	return meaningOf(name).isKey;
 }
 
 /** How likely a value of the field `known` is right for the field `wanted`, by their names: 0 to 10. */
@@ -82,7 +98,7 @@ export function affinityOf(wanted: Field, known: Field): number {
 	const [left, right] = [thingOf(wanted), thingOf(known)];
 	// `from` and `to` do not say what they name, but it is mostly a thing of their service.
 	if (
-		/^(?:from|to)$/.test(left ?? '') &&
+		(left === 'from' || left === 'to') &&
 		left !== right &&
 		known.topic.at(-1) === wanted.topic.at(-1)
 	)
@@ -97,6 +113,7 @@ export function affinityOf(wanted: Field, known: Field): number {
 	if (left === undefined)
 		return wanted.topic.includes(right as string) ? 8 : 0.3 * Number(isKey(known.name));
 	if (right === undefined) return known.topic.includes(left) ? 10 : isKey(wanted.name) ? 1 : 0.1;
+	if (wanted.name === known.name) return 10;
 	if (left === right && areKeysOfOthers(wanted, known)) return 3;
 	if (left === right) return wordsOf(wanted.name).join() === wordsOf(known.name).join() ? 10 : 6;
 	return isKey(wanted.name) && isKey(known.name) ? 0.2 : 0;
@@ -118,5 +135,5 @@ export function keyedThingOf({ name }: Field): string | undefined {
 
 /** `account` for `toAccountId`; `undefined` for `id`. */
 export function thingOf({ name }: Pick<Field, 'name'>): string | undefined {
-	return wordsOf(name).findLast((word) => word !== 'id');
+	return meaningOf(name).thing;
 }

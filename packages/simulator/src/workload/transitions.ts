@@ -42,23 +42,26 @@ export class Transitions {
 	readonly #tallies = new Map<Transition, Tally>();
 	/** By the address of the command. */
 	readonly #successes = new Map<string, number>();
-	/** By the steps ahead and the transition. Valid until the next outcome. */
-	readonly #interests = new Map<string, number>();
+	/** For each number of steps ahead. Valid until the next outcome. */
+	#interests: Map<Transition, number>[] = [];
 
 	/** Above 0 and at most `UNTRIED`. It is high if a transition is new, or has succeeded rarely, or leads to such a one. */
 	interestIn(transition: Transition, steps: number = STEPS_AHEAD): number {
+		this.#interests[steps] ??= new Map();
+		return getOrAdd(this.#interests[steps], transition, () => this.#estimate(transition, steps));
+	}
+
+	#estimate(transition: Transition, steps: number): number {
 		const tally = this.#tallies.get(transition);
 		const elsewhere = (this.#successes.get(commandOf(transition)) ?? 0) * ELSEWHERE_SHARE;
 		if (!tally?.successes)
 			return (UNTRIED * (1 + elsewhere) ** -0.75) / (1 + (tally?.failures ?? 0)) ** 2.5;
 		const { successes, failures, next } = tally;
-		return getOrAdd(this.#interests, `${steps} ${transition}`, () => {
-			const ahead = steps === 0 ? [] : [...next].map((one) => this.interestIn(one, steps - 1));
-			const reliability = Math.sqrt(successes / (successes + failures));
-			return (
-				reliability * Math.max((successes + elsewhere) ** -0.75, DISCOUNT * Math.max(0, ...ahead))
-			);
-		});
+		const ahead = steps === 0 ? [] : [...next].map((one) => this.interestIn(one, steps - 1));
+		const reliability = Math.sqrt(successes / (successes + failures));
+		return (
+			reliability * Math.max((successes + elsewhere) ** -0.75, DISCOUNT * Math.max(0, ...ahead))
+		);
 	}
 
 	hasSucceeded(transition: Transition): boolean {
@@ -92,7 +95,7 @@ export class Transitions {
 	}
 
 	#change(transition: Transition): Tally {
-		this.#interests.clear();
+		this.#interests = [];
 		return getOrAdd(this.#tallies, transition, () => ({
 			successes: 0,
 			failures: 0,

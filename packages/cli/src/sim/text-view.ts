@@ -71,7 +71,7 @@ export class TextView implements View {
 			const line = `Seed ${seed} points to ${failure.place}: ${failure.name}. Its story follows.`;
 			this.#progress.around(() => console.log(`\n${line}`));
 		}
-		this.#shrinking = `shrinking seed ${seed}: try ${attempts}, ${quantity(faults, 'fault')}`;
+		this.#shrinking = `shrinking seed ${seed}: attempt ${attempts}, testing ${quantity(faults, 'fault')}`;
 	}
 
 	found(finding: BatchFinding): void {
@@ -174,9 +174,10 @@ function summaryOf(result: BatchResult, planned: number): string {
 		lines.push(paint(colour, 'Never happened, so it was not tested:'));
 		lines.push(...never.map(({ simulation, name }) => `  ${simulation.name}: ${name}`));
 	}
-	// A failure ends its run, so an operation may lack nothing but time.
-	const reached = findings.length === 0 ? coverage : coverage.map(({ hint: _, ...item }) => item);
-	return [...lines, ...coverageLines(reached)].join('\n');
+	lines.push(...coverageLines(coverage));
+	if (findings.length > 0 && coverage.some(({ hint }) => hint !== undefined))
+		lines.push('  A failure ends its run, so some of these may have lacked only time.');
+	return lines.join('\n');
 }
 
 function lineOf({ simulation, seed, otherSeeds, failure }: BatchFinding): string {

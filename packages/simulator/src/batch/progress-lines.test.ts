@@ -18,6 +18,6 @@ test('a batch prints a line of progress in ten seconds, also while it shrinks', 
 	assert.deepEqual(lines, [
 		'a.sim.ts: 3/9 runs, 0 failed',
 		'a.sim.ts: 6/9 runs, 1 failed',
-		'a.sim.ts: 7/9 runs, 1 failed, shrinking seed 5: try 2',
+		'a.sim.ts: 7/9 runs, 1 failed, shrinking seed 5: attempt 2',
 	]);
 });

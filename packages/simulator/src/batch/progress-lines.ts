@@ -29,6 +29,6 @@ export function progressLines(title: string, { nowMs, print }: Output = real): B
 			if (failures.length > 0) failed++;
 			report();
 		},
-		shrinking: ({ seed }, attempts) => report(`, shrinking seed ${seed}: try ${attempts}`),
+		shrinking: ({ seed }, attempts) => report(`, shrinking seed ${seed}: attempt ${attempts}`),
 	};
 }

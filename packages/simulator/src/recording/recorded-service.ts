@@ -18,6 +18,7 @@ interface Call {
 	readonly idempotencyKey: string;
 	readonly saga: string | undefined;
 	readonly id: string;
+	readonly signal: AbortSignal;
 }
 
 /** The process in which an app runs. */
@@ -102,7 +103,7 @@ class RecordedService {
 			// Reading a key that the caller has not sent would draw one.
 			const key =
 				call.saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
-			const run = { ...common, kind, name: address, key, operation, handler };
+			const run = { ...common, kind, name: address, key, operation, handler, call };
 			const isSaga = call.saga !== undefined;
 			return this.#recording.run({ ...run, isSaga }, () => handler(input, call as never));
 		};

@@ -28,6 +28,8 @@ export interface HandlerRun {
 	readonly operation?: Operation;
 	/** The function of the app for that operation. Some checks read its text. */
 	readonly handler?: unknown;
+	/** The call of that operation. Its signal aborts at its deadline. */
+	readonly call?: { readonly signal: AbortSignal };
 	/** Whether it is an attempt of a saga. */
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */

@@ -66,6 +66,9 @@ export class CrashDetector {
 	/** @param handler Such as `orders@1/place` or `mailer on orders@1/placed`. */
 	crashIn(process: SimulatedProcess, handler: string, error: unknown): Crash | undefined {
 		if (!process.alive || hasStatus(error, unavailable)) return undefined;
+		// Node's functions wrap the reason of an aborted signal, such as the deadline of the call.
+		if (kindOf(error) === 'ABORT_ERR' && hasStatus((error as Error).cause, unavailable))
+			return undefined;
 		// The handler did not throw this: the platform reports that its process ended.
 		if (isFlotillaError(error, 'FLOTILLA_WORK_CRASHED')) return undefined;
 		const causes = causesOf(error);

@@ -361,7 +361,7 @@ export class SimulatedWorld implements World {
 			settleMs: options.settleMs ?? defaults.settleMs,
 			isHealed: () => this.#phases.isHealed,
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
-			lacksDouble: () => guesses.hasFailed,
+			untested: guesses.untested,
 			fail: (kind, name, { message, ...clues }) => {
 				observer.explain(clues);
 				this.fail(kind, name, message);

@@ -4,7 +4,7 @@ import { identityOf } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
 import { keyOf } from '../recording/recorded-service.ts';
 import { textOf } from '../recording/recording.ts';
-import { type HandlerRun, hasEffect, outermostOf } from '../recording/records.ts';
+import { type HandlerRun, hasEffect, hasResponded, outermostOf } from '../recording/records.ts';
 import type { Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
@@ -30,6 +30,7 @@ const TIMEOUT_MS = 2_000;
 const TIMEOUT_MAX_MS = 3_600_000;
 /** Each doubles the timeout. */
 const ATTEMPTS_AFTER_FAULTS = 5;
+const ABORT_WITHIN_MS = 2_000;
 const QUERY_RETRIES = 2;
 const RETRY_EVERY_MS = 250;
 const RETRYABLE: ReadonlySet<number> = new Set([429, 499, 502, 503, 504]);
@@ -40,6 +41,8 @@ export class Callers {
 	readonly #clients = new Map<string, Methods>();
 	/** The commands that have failed with the effect `none`, and were not retried. */
 	readonly #withoutEffect: PlannedCall[] = [];
+	/** The last call of each operation that was given up while its handler seemed to hang. */
+	readonly #hanging = new Map<Target, PlannedCall>();
 
 	constructor(host: WorkloadWorld) {
 		this.#host = host;
@@ -62,14 +65,16 @@ export class Callers {
 				if (isDeclaredError(error)) return { kind: 'declared', code: error.code, data: error.data };
 				if (!isFlotillaError(error)) throw error;
 				const { code, effect } = error;
-				if (!isRetryable(code) || (kind === 'query' && attempts >= QUERY_RETRIES))
-					return { kind: 'rejected', code };
+				if (!isRetryable(code)) return { kind: 'rejected', code };
+				if (kind === 'query' && attempts >= QUERY_RETRIES)
+					return this.#giveUp(call, { kind: 'rejected', code });
 				if (mayGiveUp && attempts === 0 && effect === 'none') {
 					this.#withoutEffect.push(call);
 					return { kind: 'rejected', code };
 				}
 				if (this.#host.isHealed()) quiet++;
-				if (quiet >= ATTEMPTS_AFTER_FAULTS || this.#hasSaga(call)) return { kind: 'pending', code };
+				if (this.#hasSaga(call)) return { kind: 'pending', code };
+				if (quiet >= ATTEMPTS_AFTER_FAULTS) return this.#giveUp(call, { kind: 'pending', code });
 			}
 			await world.sleep(RETRY_EVERY_MS * (0.5 + world.random.next()));
 		}
@@ -99,6 +104,52 @@ export class Callers {
 				runs,
 			});
 		}
+	}
+
+	/**
+	 * Repeats the calls whose handlers seemed to hang, and fails the run if one still does. Call it after the faults.
+	 *
+	 * @returns Whether it has made a call.
+	 */
+	async checkTimeouts(): Promise<boolean> {
+		const { world, settleMs } = this.#host;
+		for (const [{ operation }, call] of this.#hanging) {
+			const waitMs = Math.min(Math.max(operation.timeoutMs ?? 0, settleMs), TIMEOUT_MAX_MS);
+			this.#host.progressed(waitMs + ABORT_WITHIN_MS);
+			const hasTimedOut = await this.#attempt(call, waitMs).then(
+				() => false,
+				(error) => isFlotillaError(error, 'FLOTILLA_DEADLINE_EXCEEDED'),
+			);
+			if (!hasTimedOut) continue;
+			await world.sleep(ABORT_WITHIN_MS);
+			const run = this.#hangingRunOf(call);
+			if (run === undefined) continue;
+			this.#host.fail('eventually', `${run.name} responds`, {
+				message: [
+					`${operation.address} ${textOf(call.input ?? {})} got no response in ${waitMs} ms without faults, and ${run.name} has not returned.`,
+					'Look for a promise that never settles. A handler that waits on purpose must end when `call.signal` aborts.',
+				].join('\n'),
+				runs: [run],
+			});
+		}
+		return this.#hanging.size > 0;
+	}
+
+	#giveUp(call: PlannedCall, outcome: Outcome): Outcome {
+		if (this.#hangingRunOf(call) !== undefined) this.#hanging.set(call.target, call);
+		return outcome;
+	}
+
+	#hangingRunOf(call: PlannedCall): HandlerRun | undefined {
+		const { kind, address } = call.target.operation;
+		const commandKey = runKeyOf(call);
+		// Each attempt of a query has its own key.
+		const isOwn = (run: HandlerRun): boolean =>
+			kind === 'command'
+				? run.key === commandKey
+				: run.address === address && !run.cause && !hasResponded(run);
+		const last = this.#host.recording.runs.findLast(isOwn);
+		return last && innermostOpen(last);
 	}
 
 	async #attempt(call: PlannedCall, timeoutMs: number): Promise<unknown> {
@@ -149,6 +200,17 @@ export function isRetryable(code: string): boolean {
 	return RETRYABLE.has(status) || code === 'FLOTILLA_COMMIT_UNKNOWN';
 }
 
+/** The run itself, or one that it has called, if that has not ended. A saga may wait for any time. */
+function innermostOpen(run: HandlerRun): HandlerRun | undefined {
+	if (run.isSaga || run.isDelegated) return undefined;
+	const called = run.actions.flatMap(({ kind, effects }) =>
+		kind === 'call' ? effects.slice(-1) : [],
+	);
+	return called.flatMap((one) => innermostOpen(one) ?? [])[0] ?? (run.end ? undefined : run);
+}
+
 function describe(outcome: Outcome): string {
-	return outcome.kind === 'result' ? textOf(outcome.value) : `'${outcome.code}'`;
+	if (outcome.kind === 'result') return textOf(outcome.value);
+	const hasData = outcome.kind === 'declared' && outcome.data !== undefined;
+	return hasData ? `'${outcome.code}' ${textOf(outcome.data)}` : `'${outcome.code}'`;
 }

@@ -1,6 +1,6 @@
 import type { SagaSummary } from 'flotilla/admin';
 import type { Recording } from '../recording/recording.ts';
-import { type Action, callersOf, hasResponded } from '../recording/records.ts';
+import { type Action, callersOf, hasResponded, outermostOf } from '../recording/records.ts';
 
 /**
  * Adds the sagas whose step has called a waiting one, directly or through others. Such a call times out, and the step is
@@ -13,25 +13,41 @@ export function withCallingSagas(
 ): readonly SagaSummary[] {
 	const others = open.filter((saga) => saga.state !== 'failed' && !waiting.includes(saga));
 	if (waiting.length === 0 || others.length === 0) return waiting;
-	const callers = sagasAwaiting(new Set(waiting.map(({ command }) => command)), recording);
+	const callers = new Set(openCallsOf(waiting, recording).map(sagaOf));
 	const calling = others.filter(({ command, id }) => callers.has(`${command.split('@')[0]}/${id}`));
 	return calling.length === 0
 		? waiting
 		: withCallingSagas([...waiting, ...calling], open, recording);
 }
 
-/** The sagas with an open step whose last call of one of these commands has no response, as `SERVICE/ID`. */
-function sagasAwaiting(commands: ReadonlySet<string>, { runs }: Recording): ReadonlySet<unknown> {
-	const sagaOf = ({ run }: Action) => callersOf(run).find(({ isSaga }) => isSaga)?.key;
-	const calls = runs
-		.flatMap(({ actions }) => actions)
-		.filter(({ kind, target }) => kind === 'call' && commands.has(target));
-	const last = new Map(calls.map((call) => [`${sagaOf(call)} ${call.target}`, call]));
-	return new Set([...last.values()].filter(isAwaited).map(sagaOf));
+/** The addresses of the commands, such as jobs, that have called a waiting saga. They time out and are retried too. */
+export function commandsCalling(
+	waiting: readonly SagaSummary[],
+	recording: Recording,
+): ReadonlySet<string> {
+	const callers = openCallsOf(waiting, recording).map(({ run }) => outermostOf(run));
+	return new Set(callers.flatMap(({ isSaga, address }) => (isSaga ? [] : address)));
 }
 
-/** A step may catch the timeout of its call, and succeed. */
+/** The last call that each saga or command has made to the commands of these sagas, if it has no response. */
+function openCallsOf(sagas: readonly SagaSummary[], recording: Recording): readonly Action[] {
+	if (sagas.length === 0) return [];
+	const commands = new Set(sagas.map(({ command }) => command));
+	const calls = recording.runs
+		.flatMap(({ actions }) => actions)
+		.filter(({ kind, target }) => kind === 'call' && commands.has(target));
+	const callerOf = (call: Action) => sagaOf(call) ?? outermostOf(call.run).key;
+	const last = new Map(calls.map((call) => [`${callerOf(call)} ${call.target}`, call]));
+	return [...last.values()].filter(isAwaited);
+}
+
+/** The saga that waits for a call, as `SERVICE/ID`. */
+function sagaOf({ run }: Action): string | undefined {
+	return callersOf(run).find(({ isSaga }) => isSaga)?.key;
+}
+
+/** A step or a command may catch the timeout of its call, and succeed. */
 function isAwaited(call: Action): boolean {
 	const step = callersOf(call.run).find(({ kind }) => kind === 'step');
-	return !hasResponded(call) && (step === undefined || !hasResponded(step));
+	return !hasResponded(call) && !hasResponded(step ?? outermostOf(call.run));
 }

@@ -4,15 +4,15 @@ import type { Operation } from 'flotilla/gateway';
 import { addApiDouble } from '../machine/api-doubles.ts';
 import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
 import type { Recording } from '../recording/recording.ts';
-import type { HandlerRun } from '../recording/records.ts';
+import { type HandlerRun, hasResponded, hasSucceeded } from '../recording/records.ts';
 import { Choices } from './choices.ts';
 import { Inputs } from './inputs.ts';
 import { FRESH } from './memory.ts';
 
 /** Responds with an empty object for external servers that have no double. That suffices for mail and webhooks. */
 export class GuessedDoubles {
-	/** Whether a handler has failed after such a response. */
-	hasFailed = false;
+	/** The addresses of the handlers that have failed after such a response, and of the unfinished ones of their traces. */
+	readonly untested: Set<string> = new Set();
 	readonly #doubles: WebDoubles;
 	readonly #recording: Recording;
 	readonly #origins: string[] = [];
@@ -47,14 +47,17 @@ export class GuessedDoubles {
 	explains(
 		failed: HandlerRun | undefined,
 	): { readonly name: string; readonly remedy: string } | undefined {
-		const requests = this.#recording.runs
-			.filter(({ traceId }) => traceId === failed?.traceId)
-			.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
+		const trace = this.#recording.runs.filter(({ traceId }) => traceId === failed?.traceId);
+		const requests = trace.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
 		const origin = this.#origins.find((one) =>
 			requests.some(({ target }) => target.includes(` ${one}/`)),
 		);
 		if (origin === undefined) return undefined;
-		this.hasFailed = true;
+		for (const run of trace) {
+			// A saga whose code has ended may be compensating.
+			const isUnfinished = run.isSaga ? !hasSucceeded(run) : !hasResponded(run);
+			if (run === failed || isUnfinished) this.untested.add(run.address);
+		}
 		return {
 			name: `${origin} needs a double`,
 			remedy: `It got a guessed response from ${origin}, so its work is not tested. Before the workload, write: ${doubleExample(origin, '{ … }')}`,

@@ -19,8 +19,8 @@ export interface WorkloadWorld {
 	isHealed(): boolean;
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */
 	progressed(waitMs?: number): void;
-	/** Whether a handler has failed because of a server that has no double, so that its work cannot end. */
-	lacksDouble(): boolean;
+	/** The addresses of the handlers that have failed because of a server without a double. Their work cannot end. */
+	readonly untested: ReadonlySet<string>;
 	fail(kind: FailureKind, name: string, clues: Clues): void;
 	/** Fails the run, unless a comment in the app dismisses the suspicion. @returns Whether it has. */
 	failFor(suspicion: Suspicion): boolean;

@@ -2,10 +2,11 @@ import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
-import { type Backlog, backlogOf, type Timer } from './backlog.ts';
+import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
 import { Choices } from './choices.ts';
+import { drain } from './drain.ts';
 import { earlierQueries } from './earlier-queries.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
@@ -27,12 +28,6 @@ const LAST_SKIPS_MAX = 40;
 /** An exponential backoff would otherwise lead them centuries ahead. */
 const PATIENCE_MS = 4 * 365 * DAY_MS;
 const PATIENT_SHARE = 0.25;
-/** The time without a handler after which the backlog is worth asking for. */
-const QUIET_MS = 300;
-const BACKLOG_WITHIN_MS = 10_000;
-const POLL_EVERY_MS = 1_500;
-/** How often a backlog may change without ending, each time for `settleMs`. */
-const EXTENSIONS_MAX = 5;
 const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
 /** Implements `world.runWorkload`: rounds of concurrent calls with time in between, and then the checks. */
@@ -45,6 +40,8 @@ export class Workload {
 	readonly #traffic: Traffic;
 	readonly #races: AimedRaces;
 	readonly #calls: number;
+	/** The addresses of the sagas that have waited at the end of some drain. */
+	readonly #waiting = new Set<string>();
 	/** Those of the last drain, by command. */
 	#timers: ReadonlyMap<string, readonly Timer[]> = new Map();
 
@@ -71,7 +68,6 @@ export class Workload {
 		recording.onRun = (run) => busyLoops.began(run);
 		const statementLoops = new StatementLoops(this.#host);
 		recording.onResult = (statement) => statementLoops.returned(statement);
-		this.#hintAtOthers();
 		await this.#explore();
 		for (let round = 1; round <= ROUNDS; round++) {
 			await this.#races.during(() => this.#traffic.run(Math.ceil(this.#calls / ROUNDS)));
@@ -82,7 +78,9 @@ export class Workload {
 		await this.#runOutTimers();
 		world.faults.heal();
 		this.#callers.checkEffects();
+		if (await this.#callers.checkTimeouts()) await this.#drain();
 		await checkRebuilds(this.#host, () => this.#drain());
+		this.#hintAtOthers();
 	}
 
 	committed(transaction: RecordedTransaction): void {
@@ -163,61 +161,23 @@ export class Workload {
 		return (await this.#races.during(() => draining)) ? this.#drain() : draining;
 	}
 
-	/** Waits until no work is due. After the faults, it fails the run if the backlog stays the same for `settleMs`. */
 	async #drain(): Promise<Backlog> {
-		const host = this.#host;
-		const { world } = host;
-		let [lastText, sinceMs, changes] = ['', world.nowMs(), 0];
-		for (;;) {
-			const backlog = await this.#backlog();
-			if (backlog.due.length === 0 || host.lacksDouble()) {
-				this.#countEndedTimers(backlog);
-				for (const address of backlog.waiting) host.hint(address, WAITING_HINT);
-				return backlog;
-			}
-			const text = backlog.due.slice(0, 5).join('\n');
-			if (!host.isHealed() || (text !== lastText && changes++ < EXTENSIONS_MAX)) {
-				[lastText, sinceMs] = [text, world.nowMs()];
-			}
-			if (world.nowMs() - sinceMs >= host.settleMs) {
-				host.fail('eventually', 'all events, jobs and sagas drain', {
-					message: text,
-					stuck: backlog.handlers,
-					isLate: true,
-				});
-			}
-			await world.sleep(POLL_EVERY_MS);
+		const backlog = await drain(this.#host);
+		this.#countEndedTimers(backlog);
+		for (const address of backlog.waiting) {
+			this.#waiting.add(address);
+			this.#host.hint(address, WAITING_HINT);
 		}
+		return backlog;
 	}
 
-	/** Work may move between two lists while they are read, so an empty backlog counts only if no handler has run. */
-	async #backlog(): Promise<Backlog> {
-		const { world, app, recording } = this.#host;
-		const hasProjections = app.services.some(({ projections = [] }) => projections.length > 0);
-		for (let attempts = 1; ; attempts++) {
-			this.#host.progressed(BACKLOG_WITHIN_MS);
-			await this.#quiet();
-			const { activity } = recording;
-			const backlog = await backlogOf(world, { hasProjections, recording });
-			// A frequent schedule may never leave it alone.
-			if (backlog.due.length > 0 || recording.activity === activity || attempts === 3)
-				return backlog;
-		}
-	}
-
-	async #quiet(): Promise<void> {
-		const { world, recording } = this.#host;
-		for (let polls = 0, seen = -1; seen !== recording.activity && polls < 10; polls++) {
-			seen = recording.activity;
-			await world.sleep(QUIET_MS);
-		}
-	}
-
+	/** Only for a run that has reached its end. In others, these operations may have lacked nothing but time. */
 	#hintAtOthers(): void {
 		const called = this.#targets.map(({ operation }) => operation);
 		for (const { contract } of this.#host.app.services) {
 			for (const operation of contract.operations.values()) {
 				if (called.includes(operation) || operation.auth !== undefined) continue;
+				if (this.#waiting.has(operation.address)) continue;
 				const option = `world.runWorkload({ include: ['${shortNameOf(operation)}'] })`;
 				this.#host.hint(
 					operation.address,

@@ -1,0 +1,91 @@
+// Work that takes longer than the `settleMs` of its tests. Most of it ends.
+import { setTimeout } from 'node:timers/promises';
+import { app, contract, service } from 'flotilla';
+import { projection } from 'flotilla/projections';
+import { z } from 'zod';
+
+const HOUR_MS = 3_600_000;
+const Since = z.object({ id: z.string(), sinceMs: z.number() });
+const since = { input: Since };
+const event = { data: Since, key: 'id' } as const;
+const retry = { initialDelayMs: HOUR_MS, jitter: 0 };
+
+const Job = z.enum(['brief', 'beating', 'flaky', 'relaying', 'guessing', 'hanging']);
+const Saga = z.enum(['slowStep', 'flakyStep', 'hangingStep', 'guessingStep']);
+
+export const Garden = contract('garden', {
+	version: 1,
+	queries: { ping: { auth: 'public' }, stare: {}, longPoll: {} },
+	commands: {
+		enqueue: { input: z.object({ jobs: z.array(Job) }) },
+		start: { input: z.object({ saga: Saga }) },
+		emit: { input: z.object({ name: z.enum(['sown', 'grown']) }) },
+		brief: since,
+		beating: since,
+		flaky: since,
+		relaying: since,
+		guessing: since,
+		hanging: since,
+		slowStep: since,
+		flakyStep: since,
+		hangingStep: since,
+		guessingStep: since,
+		sleeping: {},
+	},
+	events: { sown: event, grown: event },
+});
+
+const now = () => ({ id: 'a', sinceMs: Date.now() });
+const forever = () => new Promise<void>(() => {});
+
+async function failAtFirst({ sinceMs }: z.infer<typeof Since>): Promise<void> {
+	if (Date.now() - sinceMs < 3_000) throw new Error('not yet');
+}
+
+async function askForWeather(): Promise<void> {
+	const response = await fetch('https://weather.example/now');
+	z.object({ celsius: z.number() }).parse(await response.json());
+}
+
+const plants = projection('plants', {
+	version: 1,
+	tables: { plants: { columns: 'id text primary key' } },
+	from: { garden: Garden },
+	retry,
+	on: { garden: { grown: failAtFirst } },
+});
+
+const options = { migrations: [], needs: { garden: Garden }, projections: [plants] };
+
+const garden = service(Garden, options, ({ tx, saga, call }) => ({
+	queries: {
+		ping: () => {},
+		stare: forever,
+		longPoll: (_, { signal }) => setTimeout(HOUR_MS, undefined, { signal }),
+	},
+	commands: {
+		enqueue: ({ jobs }) =>
+			tx(async (t) => {
+				for (const job of jobs)
+					t.enqueue.garden[job](now(), { key: 'pump', ...(job === 'flaky' && { retry }) });
+			}),
+		start: (input) => tx(async (t) => void (await t.startSaga[input.saga](now()))),
+		emit: ({ name }) => tx(async (t) => void t.emit[name](now())),
+		brief: () => setTimeout(2_000),
+		beating: async (_, job) => {
+			for (let beats = 0; beats < 15; beats++) await job.heartbeat(await setTimeout(2_000, beats));
+		},
+		flaky: failAtFirst,
+		relaying: () => call.garden.sleeping(),
+		guessing: askForWeather,
+		hanging: forever,
+		slowStep: () => saga((s) => s.step('flow', () => setTimeout(30_000))),
+		flakyStep: (input) => saga((s) => s.step('flow', () => failAtFirst(input), { retry })),
+		hangingStep: () => saga((s) => s.step('flow', forever, { timeoutMs: 10_000 })),
+		guessingStep: () => saga((s) => s.step('ask', askForWeather)),
+		sleeping: () => saga((s) => s.sleep('soak', HOUR_MS)),
+	},
+	on: { garden: { sown: { retry, handler: failAtFirst } } },
+}));
+
+export default app('garden', [garden]);

@@ -1,6 +1,7 @@
 import type { App, Contract, Service } from 'flotilla';
 import type { currentContext } from 'flotilla/engine';
 import { identityOf, type Operation } from 'flotilla/gateway';
+import type { Projection } from 'flotilla/projections';
 import { getOrAdd, mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
 import type { Members } from './members.ts';
@@ -36,11 +37,26 @@ export function recordedApp(app: App, process: RecordedProcess): App {
 	const services = app.services.map((service) => {
 		const recorded = new RecordedService(service, process);
 		const implement = (environment: never) => recorded.implement(environment);
-		return withHandlers({ ...service, implement }, (operation, handler) =>
+		const projections = service.projections?.map((one) =>
+			recordedProjection(one as Projection, process.recording),
+		);
+		return withHandlers({ ...service, implement, projections }, (operation, handler) =>
 			recorded.handler(operation, handler),
 		);
 	});
 	return { ...app, services };
+}
+
+function recordedProjection(projection: Projection, recording: Recording): Projection {
+	const handlers = new Map(projection.handlers);
+	for (const [address, { type, apply }] of handlers) {
+		const recorded: typeof apply = (input, event) =>
+			recording.project({ projection: projection.name, address, id: event.id, input }, () =>
+				apply(input, event),
+			);
+		handlers.set(address, { type, apply: recorded });
+	}
+	return { ...projection, handlers };
 }
 
 class RecordedService {

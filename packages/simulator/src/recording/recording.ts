@@ -6,6 +6,7 @@ import { limits } from '../limits.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { commonRows, commonStatement } from './common-form.ts';
 import { drawnTexts } from './drawn-texts.ts';
+import { type ProjectedEvent, ProjectionRuns } from './projection-runs.ts';
 import {
 	type Action,
 	COMPENSATED,
@@ -23,6 +24,8 @@ export interface Scope {
 	/** The call of `tx` or `read`. */
 	readonly site?: CallSite | undefined;
 	readonly transaction?: RecordedTransaction | undefined;
+	/** See `RecordedStatement.share`. */
+	readonly share?: RecordedTransaction | undefined;
 }
 
 /** Follows a recording while it grows. It must not throw. */
@@ -60,6 +63,7 @@ export class Recording {
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
 	readonly stepResults: StepResults = new StepResults();
+	readonly projections: ProjectionRuns = new ProjectionRuns();
 	/** The calls of `world.skipTime`. */
 	readonly skips: Latest<{ readonly atMs: number; readonly ms: number }> = new Latest(
 		limits.recordedRuns,
@@ -128,6 +132,14 @@ export class Recording {
 		return this.ending(run, () => scopes.run({ run, transaction }, handler));
 	}
 
+	/** Runs the handler of a projection. */
+	project<T>(event: ProjectedEvent, handler: () => T): T {
+		const { scope } = this;
+		if (scope.transaction === undefined) return handler();
+		const run = this.projections.begin(event, scope.transaction, this.#kernel.nowMs);
+		return this.ending(run, () => scopes.run({ ...scope, share: run.transactions[0] }, handler));
+	}
+
 	/** Notes an action of the running handler; `undefined` outside of one. */
 	act(given: Pick<Action, 'kind' | 'target' | 'input' | 'options'>): Action | undefined {
 		const { run, transaction } = this.scope;
@@ -189,6 +201,7 @@ export class Recording {
 			original: statement,
 			shape,
 			transaction,
+			share: shape.isPlatform ? undefined : this.scope.share,
 			site,
 			atMs,
 			order,
@@ -197,6 +210,8 @@ export class Recording {
 		};
 		this.#list(transaction);
 		transaction.statements.push(recorded);
+		recorded.share?.statements.push(recorded);
+		this.projections.noteEvents(recorded);
 		if (!shape.isPlatform) this.#statements.set(statement, recorded);
 		const issued = issue();
 		issued.then(

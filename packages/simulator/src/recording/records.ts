@@ -30,6 +30,8 @@ export interface HandlerRun {
 	readonly handler?: unknown;
 	/** The call of that operation. Its signal aborts at its deadline. */
 	readonly call?: { readonly signal: AbortSignal };
+	/** Present for the runs of `ProjectionRuns`. */
+	readonly projection?: { readonly name: string; readonly emitter: HandlerRun | undefined };
 	/** Whether it is an attempt of a saga. */
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
@@ -99,7 +101,7 @@ export interface RecordedTransaction {
 	/** Those of the run before. */
 	before?: readonly RecordedStatement[];
 	actions: Action[];
-	committedMs?: number;
+	committedMs?: number | undefined;
 }
 
 export interface RecordedStatement {
@@ -109,6 +111,8 @@ export interface RecordedStatement {
 	readonly original: SqlStatement;
 	readonly shape: SqlShape;
 	readonly transaction: RecordedTransaction;
+	/** In a projection, the part of `transaction` that applies one event. */
+	readonly share?: RecordedTransaction | undefined;
 	/** Absent for a statement of the platform. */
 	readonly site: CallSite | undefined;
 	readonly atMs: number;
@@ -175,6 +179,10 @@ export function outermostOf(run: HandlerRun): HandlerRun {
 
 export function errorOf(ending: Ending | undefined): unknown {
 	return ending !== undefined && 'error' in ending ? ending.error : undefined;
+}
+
+export function hasCommitted({ transactions }: HandlerRun): boolean {
+	return transactions.some(({ committedMs }) => committedMs !== undefined);
 }
 
 export function hasSucceeded({ end }: HandlerRun): boolean {

@@ -116,18 +116,24 @@ export class Observer {
 		return last;
 	}
 
-	/** The run that has just thrown an error; or the transaction of a projection. */
-	crashed(machine: string, handler: string, error: unknown): Omit<Clues, 'message'> {
+	/** The run that has just thrown an error, or else the last one of that handler. */
+	thrower(machine: string, handler: string, error: unknown): HandlerRun | undefined {
 		const own = this.recording.runs.filter((run) => run.machine === machine);
-		const run =
+		return (
 			own.findLast(({ end }) => errorOf(end) === error) ??
-			own.findLast(({ name }) => handler.endsWith(name));
-		if (run !== undefined) return { runs: [run] };
-		const isOfProjection = (one: RecordedTransaction): boolean =>
-			one.machine === machine &&
-			one.run === undefined &&
-			one.statements.some(({ shape }) => !shape.isPlatform);
-		return { transactions: this.recording.transactions.filter(isOfProjection).slice(-1) };
+			own.findLast(({ name }) => handler.endsWith(name))
+		);
+	}
+
+	/** Explains a crash by its run, also if that is of a projection, or if the platform has raised the error. */
+	crashed(machine: string, handler: string, error: unknown): void {
+		const { projections, scope } = this.recording;
+		const run =
+			projections.runs.findLast((one) => one.machine === machine && one.name === handler) ??
+			this.thrower(machine, handler, error) ??
+			// A step that the platform adds to a saga has no run.
+			(scope.run?.isSaga && handler.startsWith(`${scope.run.name} `) ? scope.run : undefined);
+		this.explain({ runs: run ? [run] : [] });
 	}
 
 	/** Call it after the run, while its databases are still open. */

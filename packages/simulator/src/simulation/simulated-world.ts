@@ -653,8 +653,8 @@ export class SimulatedWorld implements World {
 	#checkHandler(process: SimulatedProcess, handler: string, error: unknown): void {
 		const crash = this.#crashes.crashIn(process, handler, error);
 		if (crash === undefined) return;
-		const clues = this.#observer.crashed(process.machine, handler, error);
-		const guessed = this.#guesses?.explains(clues.runs?.[0]);
+		const run = this.#observer.thrower(process.machine, handler, error);
+		const guessed = this.#guesses?.explains(run);
 		if (guessed !== undefined) {
 			this.#observer.warn(
 				guessed.name,
@@ -662,7 +662,7 @@ export class SimulatedWorld implements World {
 			);
 			return;
 		}
-		this.#observer.explain(clues);
+		this.#observer.crashed(process.machine, handler, error);
 		const isRollingOut = this.#parts.options.rollout !== undefined && this.#isDisturbed;
 		if (isRollingOut) this.fail('always', 'both versions work together', crash.message);
 		else this.fail('crash', crash.name, crash.message);

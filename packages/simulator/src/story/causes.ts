@@ -39,7 +39,7 @@ export interface Clues {
 
 /** The parts of a recording that explain a failure. */
 export interface Causes {
-	/** The most important first. A transaction stands for a projection or for the platform. */
+	/** The most important first. A transaction stands for the platform. */
 	readonly parts: readonly (HandlerRun | RecordedTransaction)[];
 	/** The statements of the platform that belong to the story. */
 	readonly platformWrites: ReadonlySet<RecordedStatement>;
@@ -63,20 +63,22 @@ export function causesOf(
 	recording: Recording,
 	suspicions: readonly Suspicion[],
 ): Causes {
-	const { reads = [], transactions = [], runs = [], isLate = false } = clues;
+	const { reads = [], runs = [], isLate = false, stuck } = clues;
+	const transactions = (clues.transactions ?? []).flatMap(sharesOf);
 	const history = new History(recording);
 	const named = subjectOf(clues, history);
 	const isAbout = ({ traceId }: HandlerRun): boolean =>
 		named.ids.length === 0 || history.traceMentions(traceId, named.ids);
 	const unfinished = isLate ? stalledWork(recording) : [];
-	const due = unfinished.filter(({ handler }) => clues.stuck?.has(handler));
+	// A projection never waits on purpose.
+	const due = unfinished.filter(
+		({ handler, run }) => stuck && (stuck.has(handler) || run.projection),
+	);
 	const stalled =
 		due.find(({ run }) => isAbout(run)) ?? due[0] ?? unfinished.find(({ run }) => isAbout(run));
 	// Unless a check has read rows, those of the last attempt are the ones that may block the work.
 	const attempt =
-		stalled && reads.length + runs.length === 0
-			? history.lastRunOf(stalled.run.traceId)
-			: undefined;
+		stalled && reads.length + runs.length === 0 ? history.lastRunAfter(stalled.run) : undefined;
 	const subject = attempt ? subjectOf({ message: '', runs: [attempt] }, history) : named;
 	// A handler that has failed without a statement owes nothing to earlier writes.
 	const isAlone =
@@ -90,7 +92,9 @@ export function causesOf(
 	);
 	const platformWrites = [
 		...writers.filter(({ shape }) => shape.isPlatform),
-		...(stalled === undefined ? [] : history.platformWritesAbout(stalled.run.traceId)),
+		...(stalled === undefined || stalled.run.projection
+			? []
+			: history.platformWritesAbout(stalled.run.traceId)),
 	];
 	// A commit may group the transactions of many rows.
 	const related = transactions.filter(({ run }) => !run || history.concerns(run, subject));
@@ -101,7 +105,7 @@ export function causesOf(
 		...(suspect?.runs ?? []),
 		...culprits.flatMap((one) => history.writersSeenBy(one)).map(partOf),
 		...(stalled === undefined ? [] : [stalled.run]),
-		...[...platformWrites, ...writers].map(({ transaction }) => partOf(transaction)),
+		...[...platformWrites, ...writers].map(writerOf).map(partOf),
 	];
 	return { parts: [...new Set(parts)], platformWrites: new Set(platformWrites), stalled };
 }
@@ -121,6 +125,26 @@ export function causesOfSuspicion({ runs, atMs }: Suspicion, recording: Recordin
 
 function partOf(transaction: RecordedTransaction): HandlerRun | RecordedTransaction {
 	return transaction.run ?? transaction;
+}
+
+function writerOf({ share, transaction }: RecordedStatement): RecordedTransaction {
+	return share ?? transaction;
+}
+
+/** Splits the batch of a projection by event. */
+function sharesOf(transaction: RecordedTransaction): readonly RecordedTransaction[] {
+	const shares = new Set(transaction.statements.flatMap(({ share }) => share ?? []));
+	return shares.size > 0 ? [...shares] : [transaction];
+}
+
+/** A projection may ignore most events about a row. Keeps the first time that each statement has changed nothing. */
+function withoutIdleRepetitions(
+	writes: readonly RecordedStatement[],
+): readonly RecordedStatement[] {
+	const idle = writes.filter(({ share, changes }) => share !== undefined && changes === 0);
+	const byStatement = Map.groupBy(idle, ({ original }) => original.strings.join());
+	const repeated = new Set([...byStatement.values()].flatMap((same) => same.slice(1)));
+	return writes.filter((write) => !repeated.has(write));
 }
 
 /** The rows that a failure concerns. */
@@ -217,12 +241,12 @@ class History {
 	 * @param isOld Whether the damage may be old. Each handler then appears once before any appears again.
 	 */
 	lastWriters(subject: Subject, count: number, isOld: boolean): readonly RecordedStatement[] {
-		const scored = this.#writes
-			.filter((write) => this.#isInTables(write, subject))
+		const scored = withoutIdleRepetitions(
+			this.#writes.filter((write) => this.#isAbout(write, subject)),
+		)
 			.map((write, index) => ({ write, index, score: this.#scoreOf(write, subject) }))
-			.filter(({ score }) => score > 0 || subject.ids.length === 0)
 			.sort((left, right) => right.score - left.score || right.index - left.index);
-		const transactions = [...new Set(scored.map(({ write }) => write.transaction))];
+		const transactions = [...new Set(scored.map(({ write }) => writerOf(write)))];
 		const ofEach = [...Map.groupBy(transactions, ({ run }) => run?.name).values()].flatMap((same) =>
 			same.slice(0, 1),
 		);
@@ -230,7 +254,7 @@ class History {
 		const last = [...new Set([...(isBusy ? ofEach : []), ...transactions])].slice(0, count);
 		const writes = Map.groupBy(
 			scored.map(({ write }) => write),
-			({ transaction }) => transaction,
+			writerOf,
 		);
 		return last.flatMap((transaction) => writes.get(transaction) ?? []);
 	}
@@ -249,25 +273,26 @@ class History {
 					concernSameRows(read, write),
 			);
 			const byColumn = new Map(
-				earlier.flatMap(({ shape, transaction }) =>
-					shape.assigned.map((column) => [column, transaction] as const),
+				earlier.flatMap((write) =>
+					write.shape.assigned.map((column) => [column, writerOf(write)] as const),
 				),
 			);
 			return [...byColumn.values()];
 		});
 	}
 
-	concerns({ traceId }: HandlerRun, subject: Subject): boolean {
+	concerns(run: HandlerRun, subject: Subject): boolean {
 		return this.#writes.some(
 			(write) =>
-				write.transaction.run?.traceId === traceId &&
-				this.#isInTables(write, subject) &&
-				(subject.ids.length === 0 || this.#scoreOf(write, subject) > 0),
+				(run.projection
+					? write.share?.run === run
+					: write.transaction.run?.traceId === run.traceId) && this.#isAbout(write, subject),
 		);
 	}
 
-	lastRunOf(traceId: string): HandlerRun | undefined {
-		return this.#recording.runs.findLast((run) => run.traceId === traceId);
+	lastRunAfter(run: HandlerRun): HandlerRun | undefined {
+		if (run.projection) return run;
+		return this.#recording.runs.findLast(({ traceId }) => traceId === run.traceId);
 	}
 
 	traceMentions(traceId: string, ids: readonly string[]): boolean {
@@ -299,6 +324,13 @@ class History {
 		// A loop of retries says nothing new.
 		const different = new Map(about.map((write) => [write.shape.text, write]));
 		return [...different.values()].slice(-PLATFORM_WRITES_MAX);
+	}
+
+	#isAbout(write: RecordedStatement, subject: Subject): boolean {
+		return (
+			this.#isInTables(write, subject) &&
+			(subject.ids.length === 0 || this.#scoreOf(write, subject) > 0)
+		);
 	}
 
 	#isInTables({ transaction, shape }: RecordedStatement, { tables }: Subject): boolean {

@@ -3,13 +3,15 @@ import {
 	type Action,
 	enqueuesAtOnce,
 	type HandlerRun,
+	hasCommitted,
 	hasResponded,
+	hasSucceeded,
 } from '../recording/records.ts';
 import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
 
 /** Work that has begun and not ended. */
 export interface Stalled {
-	/** The address of its command, or the name of its subscribing service. */
+	/** The address of its command, or the name of its subscribing service or its projection. */
 	readonly handler: string;
 	/** Its last run, or the run that has asked for it. */
 	readonly run: HandlerRun;
@@ -32,7 +34,22 @@ export function stalledWork(recording: Recording): readonly Stalled[] {
 	return [
 		...actions.flatMap((action) => undelivered(action, recording)),
 		...[...Map.groupBy(others, ({ key }) => key).values()].flatMap(unfinished),
+		...blockedProjections(recording),
 	].sort((left, right) => left.atMs - right.atMs);
+}
+
+/** A projection reads each log in order, so only its last event there can block it. */
+function blockedProjections({ projections }: Recording): Stalled[] {
+	const logOf = ({ service, projection, address }: HandlerRun): string =>
+		`${service} ${projection?.name} ${address.split('@', 1)}`;
+	const last = new Map(projections.runs.map((run) => [logOf(run), run]));
+	return [...last.values()].flatMap((run) => {
+		const { projection, address, transactions, startMs, end } = run;
+		const isRejected = transactions[0]?.statements.some(({ error }) => error !== undefined);
+		if (!projection || hasCommitted(run) || (hasSucceeded(run) && !isRejected)) return [];
+		const text = `the projection ${projection.name} has never processed ${address}`;
+		return { handler: projection.name, run, atMs: end?.atMs ?? startMs, text };
+	});
 }
 
 /** Leaves out the jobs and sagas that have never begun because another one with their key or id has. */

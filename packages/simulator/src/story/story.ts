@@ -8,6 +8,7 @@ import {
 	type Action,
 	type Ending,
 	type HandlerRun,
+	hasCommitted,
 	isSuperseded,
 	isWriteOfApp,
 	type RecordedStatement,
@@ -31,7 +32,7 @@ export interface StoryStep {
 	readonly machine: string;
 	/** The other machine: the database of a statement, or the caller of a handler. */
 	readonly peer?: string;
-	/** `A`, `B`, …: the same for everything that one call of a client has caused. Empty for projections and the platform. */
+	/** `A`, `B`, …: the same for everything that one call of a client has caused. Empty for the platform. */
 	readonly trace: string;
 	readonly text: string;
 	/** The rows of a statement, or the number of its changes. */
@@ -59,12 +60,15 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 		sources,
 	});
 	const byTrace = Map.groupBy(recording.runs, ({ traceId }) => traceId);
-	const traceOf = (part: Part): readonly Part[] =>
-		isRun(part)
-			? withoutRepetitions(
-					(byTrace.get(part.traceId) ?? []).filter(({ startMs }) => startMs <= untilMs),
-				)
-			: [];
+	const byEvent = Map.groupBy(recording.projections.runs, ({ key }) => key);
+	const traceOf = (part: Part): readonly Part[] => {
+		if (!isRun(part)) return [];
+		// A projection depends only on its event, which a rebuild applies again.
+		const runs = part.projection
+			? byEvent.get(part.key)?.filter(hasCommitted)
+			: byTrace.get(part.traceId);
+		return withoutRepetitions((runs ?? []).filter(({ startMs }) => startMs <= untilMs));
+	};
 	const { untilMs = Infinity } = causes;
 	const [first, second, ...others] = causes.parts;
 	const leading = [first, second].filter((part) => part !== undefined);
@@ -137,17 +141,19 @@ function isRun(part: Part): part is HandlerRun {
 }
 
 function withCauses(part: Part): readonly Part[] {
-	return isRun(part) && part.cause !== undefined ? [part, ...withCauses(part.cause.run)] : [part];
+	const origin = isRun(part) && originOf(part);
+	return origin ? [part, ...withCauses(origin)] : [part];
+}
+
+function originOf({ cause, projection }: HandlerRun): HandlerRun | undefined {
+	return cause?.run ?? projection?.emitter;
 }
 
 /** Keeps the first and the last attempt of each handler, and all that have committed. */
 function withoutRepetitions(runs: readonly HandlerRun[]): readonly HandlerRun[] {
 	return [...Map.groupBy(runs, ({ key }) => key).values()].flatMap((attempts) =>
 		attempts.filter(
-			(run, index) =>
-				index === 0 ||
-				index === attempts.length - 1 ||
-				run.transactions.some(({ committedMs }) => committedMs !== undefined),
+			(run, index) => index === 0 || index === attempts.length - 1 || hasCommitted(run),
 		),
 	);
 }
@@ -216,7 +222,7 @@ class StepWriter {
 			machine,
 			traceId,
 			text: cut(`${run.isSaga ? saga : ''}${name} ${textOf(input)}`.trim() + by),
-			...(run.kind !== 'step' && { peer: cause?.run.machine ?? 'client' }),
+			...(run.kind !== 'step' && { peer: originOf(run)?.machine ?? 'client' }),
 			...(run.kind === 'step' && this.#source(cause?.site)),
 		};
 	}

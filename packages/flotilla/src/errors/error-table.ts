@@ -602,7 +602,7 @@ export const errorTable = {
 		when: 'Code in a simulation used the real world: its clock, randomness, files, network, or threads.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use the replacement given in the message.',
+		remedy: 'Fix the problem described in the message.',
 	},
 	FLOTILLA_SIM_STUCK: {
 		when: 'Code in a simulation kept running without letting virtual time advance.',

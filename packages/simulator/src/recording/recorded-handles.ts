@@ -51,6 +51,9 @@ export class RecordedHandles {
 			...s,
 			step: this.#step(s.step as Method, attempt, (handle) => handle),
 			tx: this.#step(s.tx as Method, attempt, (t) => this.transaction(t)),
+			child: mapped(s.child as Members, (name, start) =>
+				this.#child(name, start as Method, attempt),
+			),
 			continueAsNew: this.#acting('start saga', attempt.address, s.continueAsNew),
 			sleep: this.#acting('wait', 'sleeps', s.sleep),
 			wait: this.#acting('wait', WAITS, s.wait, (name, _schema, options) => [name, options]),
@@ -58,6 +61,17 @@ export class RecordedHandles {
 				Object.keys(schemas ?? {}),
 				options,
 			]),
+		};
+	}
+
+	#child(command: string, start: Method, attempt: HandlerRun): Method {
+		const target = this.#service.contract.operations.get(command)?.address ?? command;
+		return (name, input, options) => {
+			attempt.children ??= [];
+			attempt.children.push(
+				this.#recording.actionOf(attempt, { kind: 'start saga', target, input, options }),
+			);
+			return start(name, input, options);
 		};
 	}
 

@@ -36,6 +36,8 @@ export interface RecordingListener {
 	committed(transactions: readonly RecordedTransaction[]): void;
 }
 
+type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options'>;
+
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
 
@@ -141,16 +143,22 @@ export class Recording {
 	}
 
 	/** Notes an action of the running handler; `undefined` outside of one. */
-	act(given: Pick<Action, 'kind' | 'target' | 'input' | 'options'>): Action | undefined {
+	act(given: GivenAction): Action | undefined {
 		const { run, transaction } = this.scope;
 		if (run === undefined) return undefined;
-		const [site, atMs, order] = [captureCallSite(), this.#kernel.nowMs, this.#order++];
-		const wallMs = Date.now();
-		const action: Action = { ...given, run, transaction, site, atMs, wallMs, order, effects: [] };
+		const action = this.actionOf(run, given);
 		run.actions.push(action);
 		transaction?.actions.push(action);
 		getOrAdd(this.#causes, `${run.traceId} ${action.target}`, () => []).push(action);
 		return action;
+	}
+
+	/** Describes an action at this moment, without noting it. */
+	actionOf(run: HandlerRun, given: GivenAction): Action {
+		const { transaction } = this.scope;
+		const [site, atMs, order] = [captureCallSite(), this.#kernel.nowMs, this.#order++];
+		const wallMs = Date.now();
+		return { ...given, run, transaction, site, atMs, wallMs, order, effects: [] };
 	}
 
 	/** Finds the action that has caused a run: the last one of its trace with that target, and if possible that input. */

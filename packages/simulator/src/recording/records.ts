@@ -36,6 +36,8 @@ export interface HandlerRun {
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
 	isDelegated?: boolean;
+	/** The calls of `s.child`. Only stories read them: checks take a child for a saga of its own. */
+	children?: Action[];
 	/** The random ids of a saga's code outside of its steps. */
 	draws?: Draw[];
 	/** Absent while it runs, and if its process has died or its saga waits. */

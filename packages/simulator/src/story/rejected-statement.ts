@@ -1,7 +1,7 @@
 import { type Failure, framesOf } from '../kernel/assertions.ts';
 import { linesOf } from '../recording/call-site.ts';
 import type { HandlerRun } from '../recording/records.ts';
-import type { Sources } from '../recording/sources.ts';
+import type { SourceLocation, Sources } from '../recording/sources.ts';
 import type { Clues } from './causes.ts';
 
 /** The error of a statement has the stack of the engine. Replaces that in a crash by the line of the statement. */
@@ -21,24 +21,43 @@ export function withRejectedStatement(
 	return { ...failure, message: `${head}\n  rejected  ${source.place}  ${source.code}` };
 }
 
-/** Errors with which the platform rejects the rows or the output of a handler. */
-const REJECTION = / threw FLOTILLA_(?:OUTPUT_INVALID|ROW_\w+)$/;
+const FRAME = /\n +at .*/g;
 
-/** Their stack may have no line of the app. The last statement of the handler is then the nearest one. */
+const simulator = new URL('../', import.meta.url).href;
+
+/** Ends a stack at the app. If it has no line of the app, the last statement or action of the handler is the nearest one. */
 function withoutPlatformStack(
 	failure: Failure,
 	run: HandlerRun | undefined,
 	sources: Sources,
 ): Failure {
-	const { name, message } = failure;
-	if (!REJECTION.test(name) || linesOf({ stack: message }).length > 0) return failure;
-	const last = run?.transactions
-		.flatMap(({ statements }) => statements)
-		.findLast(({ shape }) => !shape.isPlatform);
-	const source = last && sources.locate(last.site, last.transaction.site);
-	const head = message.replaceAll(/\n +at .*/g, '');
+	const { kind, name, message } = failure;
+	if (kind !== 'crash' && kind !== 'escape' && kind !== 'unhandled') return failure;
+	const head = message.replace(/(?:\n +at .*)+$/, '');
+	const frames: readonly string[] = message.slice(head.length).match(FRAME) ?? [];
+	const isOfApp = (stack: string): boolean => linesOf({ stack }).length > 0;
+	const inner = frames
+		.slice(0, frames.findLastIndex(isOfApp) + 1)
+		.filter((frame) => isOfApp(frame) || !frame.includes(simulator));
+	if (inner.length > 0) return { ...failure, message: head + inner.join('') };
+	if (kind !== 'crash') return failure;
+	// An error without a code may be a bug of the platform or of a library, which only its stack locates.
+	const text = / threw FLOTILLA_\w+$/.test(name) ? head : message;
+	const source = run && lastLineOf(run, sources);
 	return {
 		...failure,
-		message: source ? `${head}\n  after  ${source.place}  ${source.code}` : head,
+		message: source ? `${text}\n  after  ${source.place}  ${source.code}` : text,
 	};
+}
+
+function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefined {
+	const { transactions, actions, children = [], kind, cause } = run;
+	const statements = transactions
+		.flatMap((one) => one.statements)
+		.filter(({ shape }) => !shape.isPlatform);
+	const [last] = [...statements, ...actions, ...children].sort(
+		(left, right) => right.order - left.order,
+	);
+	const transaction = last?.transaction ?? transactions.at(-1);
+	return sources.locate(last?.site, transaction?.site, kind === 'step' ? cause?.site : undefined);
 }

@@ -194,13 +194,13 @@ class StepWriter {
 
 	stepsOf(part: Part): readonly Step[] {
 		if (!isRun(part)) return this.#ofTransaction(part);
-		const { kind, machine, traceId, transactions, actions, end } = part;
+		const { kind, machine, traceId, transactions, actions, children = [], end } = part;
 		// Its transaction has run the handler again, or a saga has taken over.
 		const isRerun = kind === 'subscriber' || (kind === 'step' && isSuperseded(part));
 		if ((isRerun && transactions.length === 0) || part.isDelegated) {
 			return transactions.flatMap((transaction) => this.#ofTransaction(transaction));
 		}
-		const own = actions.filter((action) => action.kind !== 'step');
+		const own = [...actions.filter((action) => action.kind !== 'step'), ...children];
 		return [
 			this.#ofStart(part),
 			...firstAndLast(transactions).flatMap((transaction) => this.#ofTransaction(transaction)),
@@ -274,7 +274,7 @@ class StepWriter {
 		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
-			const text = statementInWords(original.isRaw ? abridged(recorded) : original);
+			const text = cut(statementInWords(original.isRaw ? abridged(recorded) : original, Infinity));
 			const result =
 				recorded === dropped
 					? 'only in an earlier run, rolled back'

@@ -42,7 +42,7 @@ export class Observer {
 	readonly #lostUpdates: LostUpdates;
 	/** By the name of the check. */
 	readonly #evaluations = new Map<string, Evaluation>();
-	readonly #warnings: Failure[] = [];
+	readonly #warnings = new Map<string, { readonly failure: Failure; readonly run: HandlerRun }>();
 	/** Those of the first failure. */
 	#clues: Omit<Clues, 'message'> | undefined;
 	#hasChecks = false;
@@ -99,8 +99,10 @@ export class Observer {
 		});
 	}
 
-	warn(name: string, message: string): void {
-		this.#warnings.push({ kind: 'warning', name, message, atMs: this.#parts.kernel.nowMs });
+	/** Only the first warning of each name counts. */
+	warn(name: string, message: string, run: HandlerRun): void {
+		const failure: Failure = { kind: 'warning', name, message, atMs: this.#parts.kernel.nowMs };
+		if (!this.#warnings.has(name)) this.#warnings.set(name, { failure, run });
 	}
 
 	/** The transactions of the commit that a service is making now. */
@@ -151,11 +153,20 @@ export class Observer {
 		);
 		const reported = this.#hasChecks ? firstOfEach(suspicions) : [];
 		const found = reported.map((suspicion) => failureOf(suspicion, sources));
+		const warned = [...this.#warnings.values()];
 		const stories = (): Report['stories'] => {
 			const story = (clues: Clues, others: readonly Suspicion[]) =>
 				storyOf(causesOf(clues, recording, others), recording, sources);
 			return Object.fromEntries([
 				...given.map((one) => [keyOfFailure(one), story(this.#cluesOf(one), suspicions)]),
+				...warned.map(({ failure, run }) => [
+					keyOfFailure(failure),
+					storyOf(
+						causesOfSuspicion({ runs: [run], atMs: failure.atMs }, recording),
+						recording,
+						sources,
+					),
+				]),
 				...reported.map((suspicion, index) => [
 					keyOfFailure(found[index] as Failure),
 					storyOf(causesOfSuspicion(suspicion, recording), recording, sources),
@@ -167,7 +178,10 @@ export class Observer {
 				...given.map((one) => withRejectedStatement(one, this.#clues, sources)),
 				...found.filter(({ kind }) => kind !== 'warning'),
 			],
-			warnings: firstOfEach([...this.#warnings, ...found.filter(({ kind }) => kind === 'warning')]),
+			warnings: firstOfEach([
+				...warned.map(({ failure }) => failure),
+				...found.filter(({ kind }) => kind === 'warning'),
+			]),
 			stories: options.entries ? stories() : {},
 			coverage: this.coverage.items(states),
 		};

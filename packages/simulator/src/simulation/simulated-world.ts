@@ -655,10 +655,11 @@ export class SimulatedWorld implements World {
 		if (crash === undefined) return;
 		const run = this.#observer.thrower(process.machine, handler, error);
 		const guessed = this.#guesses?.explains(run);
-		if (guessed !== undefined) {
+		if (run !== undefined && guessed !== undefined) {
 			this.#observer.warn(
 				guessed.name,
 				`${crash.message.split('\n    at ', 1)[0]}\n${guessed.remedy}`,
+				run,
 			);
 			return;
 		}

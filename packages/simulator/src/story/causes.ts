@@ -111,7 +111,10 @@ export function causesOf(
 }
 
 /** Takes the runs of a suspicion, and adds those that have changed what they read while they were in progress. */
-export function causesOfSuspicion({ runs, atMs }: Suspicion, recording: Recording): Causes {
+export function causesOfSuspicion(
+	{ runs, atMs }: Pick<Suspicion, 'runs' | 'atMs'>,
+	recording: Recording,
+): Causes {
 	const history = new History(recording);
 	const sinceMs = Math.min(...runs.map((run) => outermostOf(run).startMs));
 	const writers = runs

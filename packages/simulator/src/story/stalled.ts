@@ -1,4 +1,4 @@
-import type { Recording } from '../recording/recording.ts';
+import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
 	enqueuesAtOnce,
@@ -32,7 +32,7 @@ export function stalledWork(recording: Recording): readonly Stalled[] {
 	const others = runs.filter((run) => !ended.has(run));
 	const actions = withoutDuplicates(committed.flatMap((transaction) => transaction.actions));
 	return [
-		...actions.flatMap((action) => undelivered(action, recording)),
+		...withOwnEffects(actions).flatMap((action) => undelivered(action, recording)),
 		...[...Map.groupBy(others, ({ key }) => key).values()].flatMap(unfinished),
 		...blockedProjections(recording),
 	].sort((left, right) => left.atMs - right.atMs);
@@ -63,6 +63,34 @@ function withoutDuplicates(actions: readonly Action[]): readonly Action[] {
 	return actions.filter((action) => action.effects.length > 0 || !begun.has(keyOf(action)));
 }
 
+/** Its `label` distinguishes it from equal actions. */
+type LabelledAction = Action & { readonly label?: string };
+
+/** A recording attributes the runs of equal actions to the last of them. Gives each its own, in the order of their starts. */
+function withOwnEffects(actions: readonly Action[]): readonly LabelledAction[] {
+	const groups = Map.groupBy(
+		actions,
+		({ run, kind, target, input }) => `${run.traceId} ${kind} ${target} ${textOf(input)}`,
+	);
+	return [...groups.values()].flatMap((equal) => {
+		const runs = equal.flatMap(({ kind, effects }) =>
+			// A job has ended its part when a saga takes over, under another key.
+			effects.filter(({ isSaga }) => kind !== 'enqueue' || !isSaga),
+		);
+		if (runs.length === 0 || equal.every(({ effects }) => effects.length > 0)) return equal;
+		const byService = [...Map.groupBy(runs, ({ service }) => service).values()].map((own) => [
+			...Map.groupBy(own, ({ key }) => key).values(),
+		]);
+		return equal
+			.toSorted((left, right) => Number(enqueuesAtOnce(right)) - Number(enqueuesAtOnce(left)))
+			.map((action, index) => ({
+				...action,
+				effects: byService.flatMap((attempts) => attempts[index] ?? []),
+				label: `${action.target} (${index + 1} of ${equal.length} with this input)`,
+			}));
+	});
+}
+
 /** The handler of a cancelled saga never returns. Only a compensation can still be stuck. */
 function hasEndedByCancellation({ cancellation, last, related }: RecordedSaga): boolean {
 	if (cancellation === undefined) return false;
@@ -73,8 +101,8 @@ function hasEndedByCancellation({ cancellation, last, related }: RecordedSaga): 
 	return compensation === undefined || hasResponded(compensation);
 }
 
-function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
-	const { kind, target, effects, run, transaction } = action;
+function undelivered(action: LabelledAction, { subscribers }: Recording): Stalled[] {
+	const { kind, target, label = target, effects, run, transaction } = action;
 	const stalled = (handler: string, text: string, attempts: readonly HandlerRun[]): Stalled => ({
 		handler,
 		run: attempts[0] ?? run,
@@ -85,13 +113,13 @@ function undelivered(action: Action, { subscribers }: Recording): Stalled[] {
 		return [...(subscribers.get(target) ?? [])].flatMap((service) => {
 			const attempts = effects.filter((one) => one.service === service);
 			const isDone = attempts.some((one) => one.transactions[0]?.committedMs !== undefined);
-			return isDone ? [] : [stalled(service, `${service} has never processed ${target}`, attempts)];
+			return isDone ? [] : [stalled(service, `${service} has never processed ${label}`, attempts)];
 		});
 	}
 	const isDue = kind === 'start saga' || enqueuesAtOnce(action) || effects.length > 0;
 	if (!isDue || effects.some((one) => one.isSaga || one.isDelegated || hasResponded(one)))
 		return [];
-	return [stalled(target, `${target} has never completed`, effects)];
+	return [stalled(target, `${label} has never completed`, effects)];
 }
 
 function unfinished(attempts: readonly HandlerRun[]): Stalled[] {

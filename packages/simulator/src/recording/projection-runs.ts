@@ -34,7 +34,11 @@ export class ProjectionRuns {
 	}
 
 	/** The only transaction of the new run is its share of the batch. */
-	begin(event: ProjectedEvent, batch: RecordedTransaction, startMs: number): HandlerRun {
+	begin(
+		event: ProjectedEvent,
+		batch: RecordedTransaction,
+		{ startMs, order }: { startMs: number; order: number },
+	): HandlerRun {
 		const { projection, address, id, input } = event;
 		const { service, machine, statements } = batch;
 		const emitter = this.#emitters.get(id);
@@ -42,7 +46,7 @@ export class ProjectionRuns {
 			kind: 'subscriber',
 			name: `the projection ${projection} on ${address}`,
 			key: `${service} ${projection} ${id}`,
-			projection: { name: projection, emitter },
+			projection: { name: projection, emitter, order },
 			traceId: emitter?.traceId ?? '',
 			address,
 			service,

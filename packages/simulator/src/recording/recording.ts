@@ -138,7 +138,8 @@ export class Recording {
 	project<T>(event: ProjectedEvent, handler: () => T): T {
 		const { scope } = this;
 		if (scope.transaction === undefined) return handler();
-		const run = this.projections.begin(event, scope.transaction, this.#kernel.nowMs);
+		const moment = { startMs: this.#kernel.nowMs, order: this.#order++ };
+		const run = this.projections.begin(event, scope.transaction, moment);
 		return this.ending(run, () => scopes.run({ ...scope, share: run.transactions[0] }, handler));
 	}
 

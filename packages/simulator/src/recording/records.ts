@@ -31,12 +31,17 @@ export interface HandlerRun {
 	/** The call of that operation. Its signal aborts at its deadline. */
 	readonly call?: { readonly signal: AbortSignal };
 	/** Present for the runs of `ProjectionRuns`. */
-	readonly projection?: { readonly name: string; readonly emitter: HandlerRun | undefined };
+	readonly projection?: {
+		readonly name: string;
+		readonly emitter: HandlerRun | undefined;
+		/** See `Action.order`. The runs of a batch start at the same time. */
+		readonly order: number;
+	};
 	/** Whether it is an attempt of a saga. */
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
 	isDelegated?: boolean;
-	/** The calls of `s.child`. Only stories read them: checks take a child for a saga of its own. */
+	/** The calls of `s.child`. Only stories read them: checks take a child for a separate saga. */
 	children?: Action[];
 	/** The random ids of a saga's code outside of its steps. */
 	draws?: Draw[];

@@ -218,7 +218,7 @@ class StepWriter {
 		return {
 			kind: 'start',
 			atMs: startMs,
-			order: run.kind === 'step' ? -1 : -2,
+			order: run.projection?.order ?? (run.kind === 'step' ? -1 : -2),
 			machine,
 			traceId,
 			text: cut(`${run.isSaga ? saga : ''}${name} ${textOf(input)}`.trim() + by),

@@ -9,8 +9,8 @@ export type Entry = 'app.ts' | 'invariants.sim.ts';
 export interface Hunt {
 	readonly finding: BatchFinding | undefined;
 	readonly runs: number;
-	/** Until the finding has been printed. */
-	readonly cpuSeconds: number;
+	/** CPU seconds until a run has shown it, and until it has been shrunk and printed. */
+	readonly cpuSeconds: { readonly found: number; readonly printed: number };
 	/** Whether the finding names the faulty line, its statement, or a statement next to that. */
 	readonly namesLine: boolean;
 }
@@ -41,6 +41,15 @@ export async function hunt(
 ): Promise<Hunt> {
 	const { url, source, offset } = planted(bug);
 	const before = process.cpuUsage();
+	const seconds = (): number => {
+		const { user, system } = process.cpuUsage(before);
+		return (user + system) / 1e6;
+	};
+	// No further seed runs while a finding is shrunk.
+	let lastRunSeconds = 0;
+	const ran = (): void => {
+		lastRunSeconds = seconds();
+	};
 	const stop = new AbortController();
 	let finding: BatchFinding | undefined;
 	const found = (one: BatchFinding): void => {
@@ -49,13 +58,13 @@ export async function hunt(
 		stop.abort();
 	};
 	const options = { replacements: new Map([[url, source]]) };
-	const { runs } = await runBatch({ ...batch, options, signal: stop.signal, on: { found } });
-	const { user, system } = process.cpuUsage(before);
+	const { runs } = await runBatch({ ...batch, options, signal: stop.signal, on: { ran, found } });
+	const cpuSeconds = { found: lastRunSeconds, printed: seconds() };
 	const [first, last] = linesAround(source, offset);
 	const namesLine = linesNamed(finding, `${bug.app}/${bug.file}`).some(
 		(line) => line >= first && line <= last,
 	);
-	return { finding, runs, cpuSeconds: (user + system) / 1e6, namesLine };
+	return { finding, runs, cpuSeconds, namesLine };
 }
 
 function linesNamed(finding: BatchFinding | undefined, file: string): readonly number[] {

@@ -31,7 +31,7 @@ for (const app of values.quick ? [] : new Set(chosen.map((bug) => bug.app))) {
 }
 
 console.log(
-	'\n| bug | kind | found with | as | CPU | names the line |\n|---|---|---|---|---:|---|',
+	'\n| bug | kind | found with | as | found | shrunk | names the line |\n|---|---|---|---|---:|---:|---|',
 );
 const sets = Object.entries({ 'bugs.ts': bugs, 'held-out-bugs.ts': heldOutBugs }).map(
 	([file, members]) => ({
@@ -43,7 +43,7 @@ const sets = Object.entries({ 'bugs.ts': bugs, 'held-out-bugs.ts': heldOutBugs }
 for (const bug of chosen) {
 	const alone = await rowOf(bug, 'app.ts');
 	const row = alone ?? (await rowOf(bug, 'invariants.sim.ts'));
-	console.log(`| ${bug.name} | ${bug.kind} | ${row?.text ?? '**missed** | | |'} |`);
+	console.log(`| ${bug.name} | ${bug.kind} | ${row?.text ?? '**missed** | | | |'} |`);
 	const { found } = sets.find(({ members }) => members.includes(bug)) ?? {};
 	if (found === undefined) continue;
 	if (alone) found.withNothing++;
@@ -67,6 +67,7 @@ async function rowOf(bug: Bug, entry: Entry) {
 		console.log(findingText(bug.name, finding.investigated, 200));
 	const { kind, name } = finding.failure;
 	const way = entry === 'app.ts' ? 'nothing' : 'invariants';
-	const cells = [way, `${kind}: ${name}`, `${Math.ceil(cpuSeconds)} s`, namesLine ? 'yes' : 'no'];
+	const times = [cpuSeconds.found, cpuSeconds.printed].map((seconds) => `${Math.ceil(seconds)} s`);
+	const cells = [way, `${kind}: ${name}`, ...times, namesLine ? 'yes' : 'no'];
 	return { text: cells.join(' | '), namesLine };
 }

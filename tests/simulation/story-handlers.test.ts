@@ -17,11 +17,12 @@ async function find(scenario: (world: World) => Promise<unknown>, more?: Partial
 			await world.sleep(1_000);
 		},
 	);
-	const { kind, name, message } = [...failures, ...warnings][0] ?? assert.fail('It is clean.');
+	const { kind, name, message, place } =
+		[...failures, ...warnings][0] ?? assert.fail('It is clean.');
 	const lines = (stories[`${kind}: ${name}`] ?? []).map(
 		({ trace, text, source }) => `${trace} ${text} @ ${source?.code ?? ''}`,
 	);
-	return { message, story: lines.join('\n') };
+	return { message, place, story: lines.join('\n') };
 }
 
 async function water(world: World, ...ids: readonly string[]): Promise<void> {
@@ -37,7 +38,8 @@ const FROM_EMIT_TO_THROW =
 	/^A garden@1\/water {"id":"throws"}.*t\.emit\.watered.*\nA the projection wet on .*@ if \(id === 'throws'\)/s;
 
 test('the crash of a projection goes back to the emitting call', async () => {
-	const { message, story } = await find((world) => water(world, 'other', 'throws'));
+	const { message, place, story } = await find((world) => water(world, 'other', 'throws'));
+	assert.match(place ?? '', /garden\/app\.ts:\d+$/);
 	assert.match(story, FROM_EMIT_TO_THROW);
 	assert.doesNotMatch(message, /packages\/flotilla/);
 });
@@ -91,7 +93,8 @@ test('a child saga that does not start is reported at its line', async () => {
 });
 
 test('an error of the platform has a line of the handler instead of a stack', async () => {
-	const { message } = await find((world) => world.client(Garden).claim({ id: 'p-1' }));
+	const { message, place } = await find((world) => world.client(Garden).claim({ id: 'p-1' }));
+	assert.ok(message.includes(`  ${place}  `));
 	assert.match(message, /^.*TX_RESULT_MISMATCH.*\n {2}after .*insert into claims.*$/);
 });
 

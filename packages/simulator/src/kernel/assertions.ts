@@ -13,7 +13,7 @@ export interface Failure {
 	readonly message: string;
 	/** Virtual time. */
 	readonly atMs: number;
-	/** The line of the app that a built-in check suspects, such as `src/orders.ts:42`. */
+	/** The line of the app that has thrown, or that a built-in check suspects, such as `src/orders.ts:42`. */
 	readonly place?: string;
 }
 

@@ -18,7 +18,11 @@ export function withRejectedStatement(
 	if (rejected === undefined || source === undefined)
 		return withoutPlatformStack(failure, runs[0], sources);
 	const head = failure.message.slice(0, -framesOf(rejected.error).length);
-	return { ...failure, message: `${head}\n  rejected  ${source.place}  ${source.code}` };
+	return withLine({ ...failure, message: head }, 'rejected', source);
+}
+
+function withLine(failure: Failure, role: string, { place, code }: SourceLocation): Failure {
+	return { ...failure, message: `${failure.message}\n  ${role}  ${place}  ${code}`, place };
 }
 
 const FRAME = /\n +at .*/g;
@@ -39,15 +43,14 @@ function withoutPlatformStack(
 	const inner = frames
 		.slice(0, frames.findLastIndex(isOfApp) + 1)
 		.filter((frame) => isOfApp(frame) || !frame.includes(simulator));
-	if (inner.length > 0) return { ...failure, message: head + inner.join('') };
+	const place = sources.locate({ stack: inner.join('') })?.place;
+	if (place !== undefined) return { ...failure, message: head + inner.join(''), place };
 	if (kind !== 'crash') return failure;
 	// An error without a code may be a bug of the platform or of a library, which only its stack locates.
 	const text = / threw FLOTILLA_\w+$/.test(name) ? head : message;
 	const source = run && lastLineOf(run, sources);
-	return {
-		...failure,
-		message: source ? `${text}\n  after  ${source.place}  ${source.code}` : text,
-	};
+	const shortened = { ...failure, message: text };
+	return source ? withLine(shortened, 'after', source) : shortened;
 }
 
 function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefined {

@@ -47,6 +47,9 @@ const ending: Readonly<Record<string, Begin>> = {
 	'a job with heartbeats': (garden) => garden.enqueue({ jobs: ['beating', 'brief'] }),
 	'a step within its timeout': (garden) => garden.start({ saga: 'slowStep' }),
 	'a job that calls a sleeping saga': (garden) => garden.enqueue({ jobs: ['relaying', 'brief'] }),
+	'a lane whose jobs call sleeping sagas': (garden) =>
+		garden.enqueue({ jobs: Array(9).fill('relaying'), isOrdered: false }),
+	'a saga that retries each of its steps': (garden) => garden.start({ saga: 'flakySteps' }),
 	'the long backoff of a job': (garden) => garden.enqueue({ jobs: ['flaky', 'brief'] }),
 	'the long backoff of a step': (garden) => garden.start({ saga: 'flakyStep' }),
 	'the long backoff of a subscriber': (garden) => garden.emit({ name: 'sown' }),
@@ -59,6 +62,7 @@ for (const [name, begin] of Object.entries(ending)) {
 
 const stuck: Readonly<Record<string, Begin>> = {
 	'job garden@1/hanging': (garden) => garden.enqueue({ jobs: ['hanging'] }),
+	'job garden@1/mixed': (garden) => garden.enqueue({ jobs: ['mixed', 'mixed'], isOrdered: false }),
 	'saga garden@1/hangingStep': (garden) => garden.start({ saga: 'hangingStep' }),
 };
 
@@ -70,12 +74,22 @@ for (const [name, begin] of Object.entries(stuck)) {
 	});
 }
 
+test('a backoff is skipped also on an instance whose clock is behind', async () => {
+	const { failures } = await simulate(app, options, async (world) => {
+		await world.client(Garden).emit({ name: 'sown' });
+		await world.sleep(500);
+		world.faults.jumpClock('garden-1', -60_000);
+		await world.runWorkload(only('ping'));
+	});
+	assert.deepEqual(failures, []);
+});
+
 test('work that is too slow for a run fails it, and names the option', async () => {
 	const { failures } = await run((garden) => garden.enqueue({ jobs: Array(90).fill('brief') }));
 	assert.match(failures[0]?.message ?? '', /still in progress.*`settleMs`/);
 });
 
-test('a missing double excuses only the work that needs it', async () => {
+test('a missing double excuses its own work, and other stuck work gets a warning', async () => {
 	const guess: Begin = async (garden) => {
 		await garden.enqueue({ jobs: ['guessing', 'brief'] });
 		await garden.start({ saga: 'guessingStep' });
@@ -85,7 +99,11 @@ test('a missing double excuses only the work that needs it', async () => {
 	const both = await run((garden) =>
 		guess(garden).then(() => garden.start({ saga: 'hangingStep' })),
 	);
-	assert.deepEqual(namesOf(both), [UNDRAINED, warning]);
+	assert.deepEqual(namesOf(both), [warning, 'garden@1/hangingStep is stuck']);
+	const dependent = await run((garden) =>
+		guess(garden).then(() => garden.enqueue({ jobs: ['dependent'], isOrdered: false })),
+	);
+	assert.deepEqual(dependent.failures, []);
 });
 
 for (const operation of ['hanging', 'stare']) {
@@ -94,7 +112,7 @@ for (const operation of ['hanging', 'stare']) {
 	});
 }
 
-for (const operation of ['longPoll', 'relaying', 'sleeping']) {
+for (const operation of ['longPoll', 'relaying', 'sleeping', 'queued', 'viaSlow']) {
 	test(`'${operation}' may wait for longer than its callers`, async () => {
 		assert.deepEqual(namesOf(await calling(operation)), []);
 	});

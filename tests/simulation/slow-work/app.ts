@@ -10,20 +10,34 @@ const since = { input: Since };
 const event = { data: Since, key: 'id' } as const;
 const retry = { initialDelayMs: HOUR_MS, jitter: 0 };
 
-const Job = z.enum(['brief', 'beating', 'flaky', 'relaying', 'guessing', 'hanging']);
-const Saga = z.enum(['slowStep', 'flakyStep', 'hangingStep', 'guessingStep']);
+const Job = z.enum([
+	'brief',
+	'beating',
+	'flaky',
+	'relaying',
+	'guessing',
+	'hanging',
+	'dependent',
+	'mixed',
+]);
+const Saga = z.enum(['slowStep', 'flakyStep', 'hangingStep', 'guessingStep', 'flakySteps']);
 
 export const Garden = contract('garden', {
 	version: 1,
-	queries: { ping: { auth: 'public' }, stare: {}, longPoll: {} },
+	queries: { ping: { auth: 'public' }, stare: {}, longPoll: {}, queued: {} },
 	commands: {
-		enqueue: { input: z.object({ jobs: z.array(Job) }) },
+		enqueue: { input: z.object({ jobs: z.array(Job), isOrdered: z.boolean().default(true) }) },
 		start: { input: z.object({ saga: Saga }) },
 		emit: { input: z.object({ name: z.enum(['sown', 'grown']) }) },
 		brief: since,
 		beating: since,
 		flaky: since,
-		relaying: since,
+		relaying: { ...since, concurrency: 1 },
+		dependent: since,
+		mixed: since,
+		flakySteps: since,
+		viaSlow: {},
+		slow: { timeoutMs: 200_000 },
 		guessing: since,
 		hanging: since,
 		slowStep: since,
@@ -31,6 +45,7 @@ export const Garden = contract('garden', {
 		hangingStep: since,
 		guessingStep: since,
 		sleeping: {},
+		waiting: {},
 	},
 	events: { sown: event, grown: event },
 });
@@ -38,7 +53,7 @@ export const Garden = contract('garden', {
 const now = () => ({ id: 'a', sinceMs: Date.now() });
 const forever = () => new Promise<void>(() => {});
 
-async function failAtFirst({ sinceMs }: z.infer<typeof Since>): Promise<void> {
+async function failAtFirst({ sinceMs }: { readonly sinceMs: number }): Promise<void> {
 	if (Date.now() - sinceMs < 3_000) throw new Error('not yet');
 }
 
@@ -55,19 +70,29 @@ const plants = projection('plants', {
 	on: { garden: { grown: failAtFirst } },
 });
 
+let queue = Promise.resolve();
+let firstId: string | undefined;
+
 const options = { migrations: [], needs: { garden: Garden }, projections: [plants] };
 
 const garden = service(Garden, options, ({ tx, saga, call }) => ({
 	queries: {
 		ping: () => {},
 		stare: forever,
+		queued: () => {
+			queue = queue.then(() => setTimeout(6_000));
+			return queue;
+		},
 		longPoll: (_, { signal }) => setTimeout(HOUR_MS, undefined, { signal }),
 	},
 	commands: {
-		enqueue: ({ jobs }) =>
+		enqueue: ({ jobs, isOrdered }) =>
 			tx(async (t) => {
 				for (const job of jobs)
-					t.enqueue.garden[job](now(), { key: 'pump', ...(job === 'flaky' && { retry }) });
+					t.enqueue.garden[job](now(), {
+						...(isOrdered && { key: 'pump' }),
+						...(job === 'flaky' && { retry }),
+					});
 			}),
 		start: (input) => tx(async (t) => void (await t.startSaga[input.saga](now()))),
 		emit: ({ name }) => tx(async (t) => void t.emit[name](now())),
@@ -79,6 +104,21 @@ const garden = service(Garden, options, ({ tx, saga, call }) => ({
 		relaying: () => call.garden.sleeping(),
 		guessing: askForWeather,
 		hanging: forever,
+		dependent: () => failAtFirst({ sinceMs: Infinity }),
+		mixed: (_, { commandId }) => {
+			firstId ??= commandId;
+			return commandId === firstId ? call.garden.waiting() : forever();
+		},
+		waiting: () => saga(async (s) => void (await s.wait('rain', z.null()))),
+		viaSlow: () => call.garden.slow(),
+		slow: () => setTimeout(150_000),
+		flakySteps: () =>
+			saga(async (s) => {
+				for (let count = 0; count < 10; count++) {
+					const began = await s.step('begin', now, { output: Since });
+					await s.step('flow', () => failAtFirst(began), { retry: { maxDelayMs: 1_000 } });
+				}
+			}),
 		slowStep: () => saga((s) => s.step('flow', () => setTimeout(30_000))),
 		flakyStep: (input) => saga((s) => s.step('flow', () => failAtFirst(input), { retry })),
 		hangingStep: () => saga((s) => s.step('flow', forever, { timeoutMs: 10_000 })),

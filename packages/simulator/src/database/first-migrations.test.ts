@@ -103,3 +103,8 @@ test('a temporary table and a deferred violation outlast the scripts', (t) => {
 		insert into i values (1, 2)`;
 	assert.throws(() => migrated(engineOf(t), violating), { code: 'FLOTILLA_DATABASE_CONSTRAINT' });
 });
+
+test('a full-text index has the rows that a script has inserted', (t) => {
+	const script = "create virtual table j using fts5(body); insert into j values ('hello world')";
+	assert.equal(migrated(engineOf(t), script).rows(sql`select * from j('hello')`).length, 1);
+});

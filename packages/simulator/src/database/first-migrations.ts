@@ -11,8 +11,8 @@ interface Template {
 /** Shared by all runs of this thread. */
 const templates = new Latest<Template>(limits.databaseTemplates);
 
-/** An image lacks settings, temporary and attached tables, and the violations that a commit would reject. */
-const CONNECTION_STATE = /\b(?:pragma|attach|temp|temporary|deferred)\b/i;
+/** An image lacks settings, temporary and attached tables, the buffers of virtual ones, and the violations that a commit would reject. */
+const CONNECTION_STATE = /\b(?:pragma|attach|temp|temporary|virtual|deferred)\b/i;
 
 /**
  * The scripts with which a transaction begins on an empty database. Every run of an app sends the same ones, so later runs

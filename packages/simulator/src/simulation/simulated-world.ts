@@ -362,6 +362,7 @@ export class SimulatedWorld implements World {
 			isHealed: () => this.#phases.isHealed,
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
 			untested: guesses.untested,
+			warn: (name, message, run) => observer.warn(name, message, run),
 			fail: (kind, name, { message, ...clues }) => {
 				observer.explain(clues);
 				this.fail(kind, name, message);

@@ -109,30 +109,38 @@ export class Callers {
 	/**
 	 * Repeats the calls whose handlers seemed to hang, and fails the run if one still does. Call it after the faults.
 	 *
-	 * @returns Whether it has made a call.
+	 * @returns Whether it may have made a call.
 	 */
 	async checkTimeouts(): Promise<boolean> {
-		const { world, settleMs } = this.#host;
-		for (const [{ operation }, call] of this.#hanging) {
-			const waitMs = Math.min(Math.max(operation.timeoutMs ?? 0, settleMs), TIMEOUT_MAX_MS);
-			this.#host.progressed(waitMs + ABORT_WITHIN_MS);
-			const hasTimedOut = await this.#attempt(call, waitMs).then(
-				() => false,
-				(error) => isFlotillaError(error, 'FLOTILLA_DEADLINE_EXCEEDED'),
-			);
-			if (!hasTimedOut) continue;
-			await world.sleep(ABORT_WITHIN_MS);
-			const run = this.#hangingRunOf(call);
-			if (run === undefined) continue;
-			this.#host.fail('eventually', `${run.name} responds`, {
-				message: [
-					`${operation.address} ${textOf(call.input ?? {})} got no response in ${waitMs} ms without faults, and ${run.name} has not returned.`,
-					'Look for a promise that never settles. A handler that waits on purpose must end when `call.signal` aborts.',
-				].join('\n'),
-				runs: [run],
-			});
-		}
+		for (const call of this.#hanging.values()) await this.#checkTimeout(call);
 		return this.#hanging.size > 0;
+	}
+
+	async #checkTimeout(call: PlannedCall): Promise<void> {
+		const { world, settleMs, recording } = this.#host;
+		const { address, timeoutMs = 0 } = call.target.operation;
+		const suspect = this.#hangingRunOf(call);
+		if (suspect === undefined) return;
+		const innerMs = suspect.operation?.timeoutMs ?? 0;
+		const waitMs = Math.min(Math.max(timeoutMs, innerMs, settleMs), TIMEOUT_MAX_MS);
+		const earlier = recording.runs.filter(({ end }) => end === undefined);
+		this.#host.progressed(waitMs + ABORT_WITHIN_MS);
+		const hasTimedOut = await this.#attempt(call, waitMs).then(
+			() => false,
+			(error) => isFlotillaError(error, 'FLOTILLA_DEADLINE_EXCEEDED'),
+		);
+		if (!hasTimedOut) return;
+		await world.sleep(ABORT_WITHIN_MS);
+		const run = this.#hangingRunOf(call);
+		// It may be queued behind the earlier attempts.
+		if (run === undefined || earlier.some(({ name, end }) => name === run.name && end)) return;
+		this.#host.fail('eventually', `${run.name} responds`, {
+			message: [
+				`${address} ${textOf(call.input ?? {})} got no response in ${waitMs} ms without faults, and ${run.name} has not returned.`,
+				'Look for a promise that never settles. If it is only slow, raise its `timeoutMs`. If it waits on purpose, end it when `call.signal` aborts.',
+			].join('\n'),
+			runs: [run],
+		});
 	}
 
 	#giveUp(call: PlannedCall, outcome: Outcome): Outcome {

@@ -1,6 +1,12 @@
 import type { SagaSummary } from 'flotilla/admin';
 import type { Recording } from '../recording/recording.ts';
-import { type Action, callersOf, hasResponded, outermostOf } from '../recording/records.ts';
+import {
+	type Action,
+	callersOf,
+	type HandlerRun,
+	hasResponded,
+	outermostOf,
+} from '../recording/records.ts';
 
 /**
  * Adds the sagas whose step has called a waiting one, directly or through others. Such a call times out, and the step is
@@ -14,19 +20,24 @@ export function withCallingSagas(
 	const others = open.filter((saga) => saga.state !== 'failed' && !waiting.includes(saga));
 	if (waiting.length === 0 || others.length === 0) return waiting;
 	const callers = new Set(openCallsOf(waiting, recording).map(sagaOf));
-	const calling = others.filter(({ command, id }) => callers.has(`${command.split('@')[0]}/${id}`));
+	const calling = others.filter((saga) => callers.has(sagaKeyOf(saga)));
 	return calling.length === 0
 		? waiting
 		: withCallingSagas([...waiting, ...calling], open, recording);
 }
 
-/** The addresses of the commands, such as jobs, that have called a waiting saga. They time out and are retried too. */
+/** The `key` of the runs of a saga. */
+export function sagaKeyOf({ command, id }: SagaSummary): string {
+	return `${command.split('@')[0]}/${id}`;
+}
+
+/** The runs of the commands, such as jobs, that have called a waiting saga. They time out and are retried too. */
 export function commandsCalling(
 	waiting: readonly SagaSummary[],
 	recording: Recording,
-): ReadonlySet<string> {
+): readonly HandlerRun[] {
 	const callers = openCallsOf(waiting, recording).map(({ run }) => outermostOf(run));
-	return new Set(callers.flatMap(({ isSaga, address }) => (isSaga ? [] : address)));
+	return callers.filter(({ isSaga }) => !isSaga);
 }
 
 /** The last call that each saga or command has made to the commands of these sagas, if it has no response. */
@@ -41,7 +52,7 @@ function openCallsOf(sagas: readonly SagaSummary[], recording: Recording): reado
 	return [...last.values()].filter(isAwaited);
 }
 
-/** The saga that waits for a call, as `SERVICE/ID`. */
+/** The key of the saga that waits for a call. */
 function sagaOf({ run }: Action): string | undefined {
 	return callersOf(run).find(({ isSaga }) => isSaga)?.key;
 }

@@ -1,4 +1,5 @@
 import { adminClient, allPages, WorkAdmin } from 'flotilla/admin';
+import { hasResponded } from '../recording/records.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
 import { Settling, type Verdict } from './settling.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -11,6 +12,8 @@ const POLL_EVERY_MS = 1_500;
 const LATE_POLLS = 10;
 /** The platform's own polls notice within this time that a retry has become due. */
 const RETRY_WITHIN_MS = 20_000;
+/** How far the clock of an instance may be behind: each `clock.jump` moves it by up to an hour. */
+const CLOCK_ERROR_MS = 6 * 3_600_000;
 const LINES_MAX = 5;
 
 /** Waits until no work is due. Fails the run if the work makes no progress after the faults: see `Settling`. */
@@ -39,7 +42,8 @@ export async function drain(host: WorkloadWorld): Promise<Backlog> {
 			if (isDrained()) break;
 			verdict = settling.judge(backlog.due, recording.activity);
 		}
-		if (verdict !== 'progressing') fail(host, backlog, { verdict, sinceMs });
+		if (verdict !== 'progressing' && !excuse(host, backlog))
+			fail(host, backlog, { verdict, sinceMs });
 		await pollFor(settleMs, Math.max(POLL_EVERY_MS, settleMs / LATE_POLLS));
 	}
 	return backlog;
@@ -51,7 +55,8 @@ async function skipBackoffs({ world }: WorkloadWorld): Promise<boolean> {
 	try {
 		const { items } = await allPages((options) => work.list({ state: 'retrying' }, options));
 		const lastMs = Math.max(...items.flatMap(({ nextAttemptAtMs }) => nextAttemptAtMs ?? []));
-		if (lastMs > Date.now()) world.skipTime(Math.ceil(lastMs - Date.now()));
+		const ms = Math.ceil(lastMs + CLOCK_ERROR_MS - Date.now());
+		if (ms > 0) world.skipTime(ms);
 		// A projection keeps its backoff in a timer, which skipped time does not move.
 		for (const { kind, id, service } of items) {
 			if (kind === 'projection') await work.retry({ kind, id }, { service });
@@ -61,6 +66,23 @@ async function skipBackoffs({ world }: WorkloadWorld): Promise<boolean> {
 		// The backlog reports a process that does not respond.
 		return false;
 	}
+}
+
+/** Stuck work may need the results of a handler that lacks a double. Warns of it instead. @returns Whether it has. */
+function excuse({ untested, recording, warn }: WorkloadWorld, { due }: Backlog): boolean {
+	const causes = [...untested];
+	if (causes.length === 0) return false;
+	for (const { handler, text } of due) {
+		const run = recording.runs.findLast(
+			(one) =>
+				(one.kind === 'subscriber' ? one.service : one.address) === handler && !hasResponded(one),
+		);
+		if (run === undefined || untested.has(run.address)) continue;
+		untested.add(run.address);
+		const remedy = `It may need the work of ${causes[0]}, which lacks a double. Add that first.`;
+		warn(`${handler} is stuck`, `${text}\n${remedy}`, run);
+	}
+	return untested.size > causes.length;
 }
 
 function fail(

@@ -2,6 +2,7 @@ import type { App } from 'flotilla';
 import type { Suspicion } from '../checks/suspicion.ts';
 import type { FailureKind } from '../kernel/assertions.ts';
 import type { Recording } from '../recording/recording.ts';
+import type { HandlerRun } from '../recording/records.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { World } from '../scenario/scenario.ts';
 import type { Clues } from '../story/causes.ts';
@@ -20,7 +21,9 @@ export interface WorkloadWorld {
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */
 	progressed(waitMs?: number): void;
 	/** The addresses of the handlers that have failed because of a server without a double. Their work cannot end. */
-	readonly untested: ReadonlySet<string>;
+	readonly untested: Set<string>;
+	/** Adds a warning with the story of a run. */
+	warn(name: string, message: string, run: HandlerRun): void;
 	fail(kind: FailureKind, name: string, clues: Clues): void;
 	/** Fails the run, unless a comment in the app dismisses the suspicion. @returns Whether it has. */
 	failFor(suspicion: Suspicion): boolean;

@@ -1,0 +1,120 @@
+import type { JobSummary, ReaderStatus, SagaSummary } from 'flotilla/admin';
+import type { Recording } from '../recording/recording.ts';
+import { type HandlerRun, hasSucceeded } from '../recording/records.ts';
+import { commandsCalling, sagaKeyOf } from './calling-sagas.ts';
+import type { WorkloadWorld } from './workload-world.ts';
+
+/** A job, a saga, a transaction, or the events of a subscriber or a projection. */
+export interface DueWork {
+	/** The same in every backlog. Each attempt of a schedule has another one. */
+	readonly id: string;
+	/** Its state in words. */
+	readonly text: string;
+	/** The pieces that are left. It is 0 for a schedule, whose runs bring nothing closer to an end. */
+	readonly size: number;
+	/** The address of a job or a saga, or the name of a subscribing service. */
+	readonly handler?: string;
+	/** The completed steps of a saga. */
+	readonly steps?: number;
+	/** The failed attempts of a job or a saga. */
+	readonly attempts?: number;
+	/** Whether a further attempt is in flight, within its timeout. */
+	readonly isRunning?: boolean;
+}
+
+export function dueEvents(
+	readers: readonly (ReaderStatus & { readonly service: string })[],
+	{ untested, recording }: WorkloadWorld,
+): readonly DueWork[] {
+	return readers.flatMap(({ service, reader, waiting, failedKeys, backloggedKeys }) => {
+		const size = waiting + failedKeys + backloggedKeys;
+		// An event may carry a guessed response to a subscriber.
+		const isOwn = (event: string) =>
+			event.startsWith(`${service}@`) && recording.subscribers.get(event)?.has(reader);
+		if (size === 0 || untested.values().some(isOwn)) return [];
+		const text = `${reader} has events of ${service} to process`;
+		return { id: text, text, size, handler: reader };
+	});
+}
+
+export function dueSagas(sagas: readonly SagaSummary[], { runs }: Recording): readonly DueWork[] {
+	const completed = runs.filter((run) => run.kind === 'step' && hasSucceeded(run));
+	const bySaga = Map.groupBy(completed, ({ cause }) => cause?.run.key);
+	return sagas.map((saga) => {
+		const { id, command, attempts, state, wakeAtMs } = saga;
+		const steps = new Set(bySaga.get(sagaKeyOf(saga))?.map(({ key }) => key));
+		return {
+			id: `saga ${command} ${id}`,
+			steps: steps.size,
+			text: `the saga ${command} ${id} is ${stateOf(saga)}`,
+			size: 1,
+			handler: command,
+			attempts,
+			isRunning: state !== 'failed' && wakeAtMs === undefined,
+		};
+	});
+}
+
+/** Leaves out the jobs that wait for a blocked saga or lack a double, and those behind them. */
+export function dueJobs(
+	jobs: readonly JobSummary[],
+	blocked: readonly SagaSummary[],
+	host: WorkloadWorld,
+): readonly DueWork[] {
+	const { recording, untested } = host;
+	const calling = commandsCalling(blocked, recording);
+	const running = commandsWithinDeadline(recording);
+	const ids = new Set(jobs.map(({ id }) => id));
+	const isAmong = (job: JobSummary, runs: readonly HandlerRun[]): boolean =>
+		runs.some((run) => mayBeAttemptOf(job, run, ids));
+	const isExcused = (job: JobSummary): boolean =>
+		untested.has(job.command) ||
+		(job.state !== 'failed' && isAmong(job, calling)) ||
+		(job.startedAtMs !== undefined && blocked.some(({ command }) => command === job.command));
+	const excused = jobs.filter(isExcused);
+	return jobs
+		.filter((job) => job.state !== 'delayed' && !job.isRejected)
+		.filter((job) => !excused.some((other) => other === job || isBehind(job, other, host)))
+		.map((job) => ({
+			id: `job ${job.command} ${job.id} ${isSchedule(job) ? job.startedAtMs : ''}`,
+			text: `the job ${job.command} is ${stateOf(job)}`,
+			size: isSchedule(job) ? 0 : 1,
+			handler: job.command,
+			attempts: job.attempts,
+			isRunning: job.startedAtMs !== undefined && isAmong(job, running),
+		}));
+}
+
+export function isSchedule({ id }: JobSummary): boolean {
+	return /^(?:every|schedule)\//.test(id);
+}
+
+/** Whether a job may wait for the key of another one, or for its slot in a lane. */
+function isBehind(job: JobSummary, other: JobSummary, { app }: WorkloadWorld): boolean {
+	if (job.key !== undefined && job.key === other.key) return true;
+	if (job.command !== other.command || job.state !== 'due' || job.startedAtMs !== undefined)
+		return false;
+	const operations = app.services.flatMap(({ contract }) => [...contract.operations.values()]);
+	const lane = operations.find(({ address }) => address === job.command)?.lane;
+	return (lane?.concurrency ?? lane?.concurrencyPerGroup) !== undefined;
+}
+
+/** The idempotency key of a job has its id, or that of a later job with its `jobKey`, which is not among `ids`. */
+function mayBeAttemptOf(job: JobSummary, run: HandlerRun, ids: ReadonlySet<string>): boolean {
+	const id = run.address === job.command && /flotilla:job:(\S+)/.exec(run.key)?.[1];
+	return typeof id === 'string' && (id === job.id || !ids.has(id));
+}
+
+/** A job stays started while it waits for its saga, and while its handler ignores its deadline. Those are left out. */
+function commandsWithinDeadline({ runs }: Recording): readonly HandlerRun[] {
+	// An earlier attempt may have died with its process.
+	const last = new Map(runs.map((run) => [run.key, run]));
+	return [...last.values()].filter(
+		({ kind, end, isSaga, isDelegated, call }) =>
+			kind === 'command' && !end && !isSaga && !isDelegated && !call?.signal.aborted,
+	);
+}
+
+function stateOf({ state, error }: JobSummary | SagaSummary): string {
+	return error === '' ? state : `${state}: ${error.split('\n', 1)[0]}`;
+}

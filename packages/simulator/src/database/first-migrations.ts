@@ -16,7 +16,7 @@ const CONNECTION_STATE = /\b(?:pragma|attach|temp|temporary|virtual|deferred)\b/
 
 /**
  * The scripts with which a transaction begins on an empty database. Every run of an app sends the same ones, so later runs
- * skip them and copy their result, like `create database … template` in PostgreSQL. Clients cannot tell the difference.
+ * skip them and copy their result, like `create database … template` in PostgreSQL. Clients see no difference.
  */
 export class FirstMigrations {
 	readonly #sqlite: SimulatedSqlite;

@@ -36,11 +36,11 @@ export async function drain(host: WorkloadWorld): Promise<Backlog> {
 	const settling = new Settling(backlog.due, recording.activity);
 	await pollFor(settleMs);
 	while (!isDrained()) {
-		let verdict = settling.judge(backlog.due, recording.activity);
+		let verdict = settling.check(backlog.due, recording.activity);
 		if (verdict === 'stalled' && (await skipBackoffs(host))) {
 			await pollFor(RETRY_WITHIN_MS);
 			if (isDrained()) break;
-			verdict = settling.judge(backlog.due, recording.activity);
+			verdict = settling.check(backlog.due, recording.activity);
 		}
 		if (verdict !== 'progressing' && !excuse(host, backlog))
 			fail(host, backlog, { verdict, sinceMs });

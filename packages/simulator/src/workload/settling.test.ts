@@ -13,7 +13,7 @@ function backlogOf(letters: string): readonly DueWork[] {
 
 function verdictsOf(first: string, ...later: readonly string[]): string {
 	const settling = new Settling(backlogOf(first), 0);
-	return later.map((letters) => settling.judge(backlogOf(letters), 0)).join(' ');
+	return later.map((letters) => settling.check(backlogOf(letters), 0)).join(' ');
 }
 
 test('new work that comes and goes does not hide older work that is stuck', () => {
@@ -29,5 +29,5 @@ test('older work may wait for one long attempt of newer work', () => {
 });
 
 test('a busy loop gets no further period', () => {
-	assert.equal(new Settling(backlogOf('a'), 0).judge(backlogOf('b'), 1e6), 'slow');
+	assert.equal(new Settling(backlogOf('a'), 0).check(backlogOf('b'), 1e6), 'slow');
 });

@@ -8,13 +8,13 @@ export type Verdict = 'progressing' | 'stalled' | 'slow';
 const PERIODS_MAX = 10;
 const ACTIVITY_MAX = 5_000;
 
-/** Judges a backlog that has outlasted the faults, at the end of each period of `settleMs`. */
+/** Checks a backlog that has outlasted the faults, at the end of each period of `settleMs`. */
 export class Settling {
 	readonly #firstActivity: number;
 	/** The oldest work at its last progress, by id. Newer work counts once that has ended: a schedule may add some forever. */
 	#oldest: Map<string, DueWork>;
 	#periods = 0;
-	/** The failed attempts of each piece of work at its first judgement. The faults may have caused those. */
+	/** The failed attempts of each piece of work at its first check. The faults may have caused those. */
 	readonly #attempts = new Map<string, number>();
 
 	/** @param activity See `Recording.activity`. */
@@ -24,7 +24,7 @@ export class Settling {
 	}
 
 	/** Any progress counts for all work, because the rest may wait for its key or its slot. */
-	judge(due: readonly DueWork[], activity: number): Verdict {
+	check(due: readonly DueWork[], activity: number): Verdict {
 		const hasAdvanced = this.#advance(byId(due));
 		// Work that times out again and again is running most of the time.
 		const isWithinTimeout = due.some(

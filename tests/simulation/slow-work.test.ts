@@ -60,6 +60,25 @@ for (const [name, begin] of Object.entries(ending)) {
 	test(`${name} drains`, async () => assert.deepEqual((await run(begin)).failures, []));
 }
 
+const throttled: Readonly<Record<string, Begin>> = {
+	'a very low rate': (garden) => garden.enqueue({ jobs: ['rare', 'rare', 'brief'] }),
+	'the rate of a long queue': (garden) => garden.enqueue({ jobs: Array(60).fill('paced') }),
+};
+
+for (const [name, begin] of Object.entries(throttled)) {
+	test(`jobs may wait for ${name}`, async () => assert.deepEqual(namesOf(await run(begin)), []));
+}
+
+test('a short queue with a rate limit still drains', async () => {
+	const { operations } = await run((garden) => garden.enqueue({ jobs: Array(9).fill('paced') }));
+	assert.equal(operations['garden@1/paced'], 9);
+});
+
+test('a rate limit does not excuse the stuck job in front of its key', async () => {
+	const report = await run((garden) => garden.enqueue({ jobs: ['hanging', 'rare'] }));
+	assert.deepEqual(namesOf(report), [UNDRAINED]);
+});
+
 const stuck: Readonly<Record<string, Begin>> = {
 	'job garden@1/hanging': (garden) => garden.enqueue({ jobs: ['hanging'] }),
 	'job garden@1/mixed': (garden) => garden.enqueue({ jobs: ['mixed', 'mixed'], isOrdered: false }),

@@ -19,6 +19,8 @@ const Job = z.enum([
 	'hanging',
 	'dependent',
 	'mixed',
+	'rare',
+	'paced',
 ]);
 const Saga = z.enum(['slowStep', 'flakyStep', 'hangingStep', 'guessingStep', 'flakySteps']);
 
@@ -35,6 +37,8 @@ export const Garden = contract('garden', {
 		relaying: { ...since, concurrency: 1 },
 		dependent: since,
 		mixed: since,
+		rare: { ...since, perSecond: 0.001 },
+		paced: { ...since, perSecond: 0.5 },
 		flakySteps: since,
 		viaSlow: {},
 		slow: { timeoutMs: 200_000 },
@@ -101,6 +105,8 @@ const garden = service(Garden, options, ({ tx, saga, call }) => ({
 			for (let beats = 0; beats < 15; beats++) await job.heartbeat(await setTimeout(2_000, beats));
 		},
 		flaky: failAtFirst,
+		rare: () => {},
+		paced: () => {},
 		relaying: () => call.garden.sleeping(),
 		guessing: askForWeather,
 		hanging: forever,

@@ -22,6 +22,9 @@ export interface DueWork {
 	readonly isRunning?: boolean;
 }
 
+/** In periods of `settleMs`: half of what `Settling` allows between two jobs, and for all of them. */
+const THROTTLED_PERIODS = { job: 0.5, queue: 5 };
+
 export function dueEvents(
 	readers: readonly (ReaderStatus & { readonly service: string })[],
 	{ untested, recording }: WorkloadWorld,
@@ -55,7 +58,7 @@ export function dueSagas(sagas: readonly SagaSummary[], { runs }: Recording): re
 	});
 }
 
-/** Leaves out the jobs that wait for a blocked saga or lack a double, and those behind them. */
+/** Leaves out the jobs that wait for a blocked saga or a low rate, or lack a double, and those behind them. */
 export function dueJobs(
 	jobs: readonly JobSummary[],
 	blocked: readonly SagaSummary[],
@@ -67,8 +70,10 @@ export function dueJobs(
 	const ids = new Set(jobs.map(({ id }) => id));
 	const isAmong = (job: JobSummary, runs: readonly HandlerRun[]): boolean =>
 		runs.some((run) => mayBeAttemptOf(job, run, ids));
+	const throttled = throttledCommands(jobs, host);
 	const isExcused = (job: JobSummary): boolean =>
 		untested.has(job.command) ||
+		(throttled.has(job.command) && isQueued(job)) ||
 		(job.state !== 'failed' && isAmong(job, calling)) ||
 		(job.startedAtMs !== undefined && blocked.some(({ command }) => command === job.command));
 	const excused = jobs.filter(isExcused);
@@ -90,13 +95,33 @@ export function isSchedule({ id }: JobSummary): boolean {
 }
 
 /** Whether a job may wait for the key of another one, or for its slot in a lane. */
-function isBehind(job: JobSummary, other: JobSummary, { app }: WorkloadWorld): boolean {
+function isBehind(job: JobSummary, other: JobSummary, host: WorkloadWorld): boolean {
+	if (job.startedAtMs !== undefined || job.state !== 'due') return false;
 	if (job.key !== undefined && job.key === other.key) return true;
-	if (job.command !== other.command || job.state !== 'due' || job.startedAtMs !== undefined)
-		return false;
-	const operations = app.services.flatMap(({ contract }) => [...contract.operations.values()]);
-	const lane = operations.find(({ address }) => address === job.command)?.lane;
+	if (job.command !== other.command) return false;
+	const lane = laneOf(job.command, host);
 	return (lane?.concurrency ?? lane?.concurrencyPerGroup) !== undefined;
+}
+
+/** The commands whose `perSecond` is too low to wait for their jobs. Skipped time does not move a rate limit. */
+function throttledCommands(jobs: readonly JobSummary[], host: WorkloadWorld): ReadonlySet<string> {
+	const queued = jobs.filter(isQueued);
+	const slow = [...Map.groupBy(queued, ({ command }) => command)].filter(
+		([command, { length }]) => {
+			const periods = 1_000 / (laneOf(command, host)?.perSecond ?? Infinity) / host.settleMs;
+			return periods >= THROTTLED_PERIODS.job || length * periods > THROTTLED_PERIODS.queue;
+		},
+	);
+	return new Set(slow.map(([command]) => command));
+}
+
+function isQueued({ state, startedAtMs }: JobSummary): boolean {
+	return startedAtMs === undefined && (state === 'due' || state === 'retrying');
+}
+
+function laneOf(command: string, { app }: WorkloadWorld) {
+	const operations = app.services.flatMap(({ contract }) => [...contract.operations.values()]);
+	return operations.find(({ address }) => address === command)?.lane;
 }
 
 /** The idempotency key of a job has its id, or that of a later job with its `jobKey`, which is not among `ids`. */

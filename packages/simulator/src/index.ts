@@ -10,7 +10,8 @@ export type {
 } from './batch/results.ts';
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
 export type { CoverageItem } from './coverage/coverage.ts';
-export { type Finding, type InvestigateOptions, investigate } from './findings/investigate.ts';
+export type { InvestigateOptions, Replay } from './findings/attempts.ts';
+export { type Finding, investigate } from './findings/investigate.ts';
 export { findingPage } from './findings/page.ts';
 export {
 	findingFileName,
@@ -44,6 +45,7 @@ export { type History, history } from './scenario/history.ts';
 export type { ClientOptions, Effort, FaultsByHand, Scenario, World } from './scenario/scenario.ts';
 export { type FaultSelection, selectFaults } from './scenario/swarm.ts';
 export type { WorkloadOptions } from './scenario/workload-options.ts';
+export type { CallLink, Script, ScriptedCall } from './script/script.ts';
 export type { AppUrl, SimulateOptions } from './simulation/options.ts';
 export type { Report } from './simulation/report.ts';
 export { simulate } from './simulation/simulate.ts';

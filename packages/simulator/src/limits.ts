@@ -11,7 +11,7 @@ export const limits = {
 	/** Default number of runs to shrink a finding. */
 	shrinkAttempts: 150,
 	/** The same for a generated workload, whose runs are longer. */
-	shrinkAttemptsOfWorkloads: 14,
+	shrinkAttemptsOfWorkloads: 18,
 	/** Findings of one batch that are shrunk; further ones are only listed. */
 	findingsShrunk: 20,
 	/** Further seeds of a finding that are kept. */

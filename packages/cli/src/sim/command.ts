@@ -38,7 +38,7 @@ export function addSim(cli: Command): void {
 		)
 		.option(
 			'--shrink-attempts <N>',
-			'the maximum number of runs to shrink a finding (default: 150, or 14 for generated calls)',
+			'the maximum number of runs to shrink a finding (default: 150, or 18 for generated calls)',
 			wholeNumber(0, ATTEMPTS_MAX),
 		)
 		.option(

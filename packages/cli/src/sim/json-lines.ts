@@ -70,6 +70,7 @@ export class JsonLines implements View {
 			faults: investigated?.faults ?? [],
 			story: investigated?.report.stories[`${failure.kind}: ${failure.name}`] ?? [],
 			only: investigated?.only ?? null,
+			calls: investigated?.calls ?? null,
 			remark: remark ?? null,
 			replay: replayLine(finding, this.#typed, saved),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),

@@ -27,7 +27,12 @@ test('without a regression, the line replays the run that the story came from', 
 });
 
 test('beside a regression, which has the shrunk run, the line replays the original one', () => {
-	const saved = { regression: 'regressions/one.json', page: '', diagrams: [] };
+	const saved = {
+		regression: 'regressions/one.json',
+		replay: 'regressions/one.json',
+		page: '',
+		diagrams: [],
+	};
 	assert.equal(
 		optionsOf(findingOf({ seed: 7, only: [] }), { save: true }, saved),
 		'--seed 2 --trace',

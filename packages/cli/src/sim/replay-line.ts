@@ -8,7 +8,7 @@ const IDS_MAX = 40;
 
 /**
  * Returns the command that repeats the run of a finding, with all relevant options. That is the shrunk run, which has
- * the story, unless a regression replays that one.
+ * the story, unless it takes a file to replay that one.
  */
 export function replayLine(
 	finding: BatchFinding,
@@ -18,7 +18,11 @@ export function replayLine(
 	const { simulation, regression, focus, investigated } = finding;
 	const { faults, for: forMs, rollout } = typed;
 	if (regression !== undefined) return regressionLine(shownPath(regression));
-	const isShort = investigated?.only !== undefined && investigated.only.length <= IDS_MAX;
+	// Calls do not fit on a line.
+	const isShort =
+		investigated?.only !== undefined &&
+		investigated.calls === undefined &&
+		investigated.only.length <= IDS_MAX;
 	const { seed, only } =
 		isShort && saved?.regression === undefined ? investigated : { ...typed, seed: finding.seed };
 	const words = ['npx', 'flotilla', 'sim', shownPath(simulation.file), '--seed', String(seed)];

@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shownPath } from '@flotilla/server/cli';
 import {
@@ -19,6 +19,8 @@ import type { SimRequest } from './request.ts';
 export interface SavedFinding {
 	/** The regression, which later runs replay first. A warning has none. */
 	readonly regression: string | undefined;
+	/** The file that replays the run of the story: the regression, or the calls of a warning. */
+	readonly replay: string | undefined;
 	readonly page: string;
 	readonly diagrams: readonly string[];
 }
@@ -37,14 +39,17 @@ export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFi
 		writeFileSync(path, text);
 		return path;
 	};
+	const hasFile = !isWarning || investigated.calls !== undefined;
+	const replay = hasFile ? shownPath(keep(finding, investigated, request)) : undefined;
 	return {
-		regression: isWarning ? undefined : shownPath(keep(finding, investigated, request)),
+		regression: isWarning ? undefined : replay,
+		replay,
 		page: write('html', findingPage(simulation.name, investigated)),
 		diagrams: [write('svg', toSvg(sequence)), write('mmd', toMermaid(sequence))],
 	};
 }
 
-/** Saves the regression beside its simulation. Returns its path. */
+/** Saves a regression beside its simulation, and a warning where later runs do not look. Returns its path. */
 function keep(
 	{ simulation, focus }: BatchFinding,
 	investigated: Finding,
@@ -52,11 +57,13 @@ function keep(
 ): string {
 	const { forMs, faults, limits } = batch.options ?? {};
 	const beside = fileURLToPath(new URL('regressions/', simulation.file));
-	return saveRegression(beside, simulation.name, investigated, {
+	const directory = investigated.failure.kind === 'warning' ? DIRECTORY : beside;
+	const module = relative(dirname(directory), fileURLToPath(simulation.file));
+	return saveRegression(directory, simulation.name, investigated, {
 		...(forMs !== undefined && { forMs }),
 		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
-		...(simulation.name === generatedName && { module: basename(fileURLToPath(simulation.file)) }),
+		...((simulation.name === generatedName || directory !== beside) && { module }),
 	});
 }

@@ -85,6 +85,8 @@ function simulationsOfRegression(path: string): FoundSimulations {
 			isApp: true,
 		};
 	}
+	if (regression.module !== undefined)
+		return { files: [urlOf(join(directory, regression.module))], regression };
 	const files = readdirSync(directory)
 		.filter((name) => SIMULATION.test(name))
 		.map((name) => urlOf(join(directory, name)));

@@ -12,6 +12,7 @@ import {
 	type BatchFinding,
 	type BatchResult,
 	findingText,
+	type Replay,
 	type SeedRun,
 	type SimulationName,
 } from '@flotilla/simulator';
@@ -65,13 +66,14 @@ export class TextView implements View {
 		this.#virtualMs += report?.virtualMs ?? 0;
 	}
 
-	shrinking({ seed, failure }: BatchFinding, attempts: number, faults: number): void {
+	shrinking({ seed, failure }: BatchFinding, attempts: number, { only, calls }: Replay): void {
 		// Shrinking may take longer than the search, and the line is often enough.
 		if (attempts === 1 && failure.place !== undefined) {
 			const line = `Seed ${seed} points to ${failure.place}: ${failure.name}. Its story follows.`;
 			this.#progress.around(() => console.log(`\n${line}`));
 		}
-		this.#shrinking = `shrinking seed ${seed}: attempt ${attempts}, testing ${quantity(faults, 'fault')}`;
+		const parts = [calls && quantity(calls.length, 'call'), only && quantity(only.length, 'fault')];
+		this.#shrinking = `shrinking seed ${seed}: attempt ${attempts}, testing ${parts.filter(Boolean).join(' and ')}`;
 	}
 
 	found(finding: BatchFinding): void {
@@ -124,8 +126,10 @@ export class TextView implements View {
 			lines.push(`  Seed ${seed} found it. The story is of seed ${shown}, which needs no faults.`);
 		if (finding.hasComeBack) lines.push('  An earlier finding, which has come back.');
 		const line = replayLine(finding, this.#typed, saved);
-		if (saved?.regression === undefined) lines.push(`  Replay:  ${line}`);
-		else lines.push(`  Replay:  ${regressionLine(saved.regression)}`, `  Seed:    ${line}`);
+		// Without a file, no command repeats the calls of the story alone.
+		const label = finding.investigated?.calls && !finding.regression ? 'Seed:  ' : 'Replay:';
+		if (saved?.replay === undefined) lines.push(`  ${label}  ${line}`);
+		else lines.push(`  Replay:  ${regressionLine(saved.replay)}`, `  Seed:    ${line}`);
 		if (saved === undefined) return lines.join('\n');
 		const { page, diagrams } = saved;
 		lines.push(`  Page:    ${page}`);

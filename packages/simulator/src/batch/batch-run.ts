@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
 import { investigate } from '../findings/investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
-import type { SeedOptions } from '../findings/seeds.ts';
+import { type SeedOptions, withSelectionOf } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import { limits } from '../limits.ts';
 import type { Report } from '../simulation/report.ts';
@@ -266,19 +266,18 @@ export class Batch {
 			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
 			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
-		const second = await rerun({});
+		const second = await rerun({ entries: 1 });
 		const isRepeatable = second.traceHash === first.traceHash;
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
 		const usual = first.isGenerated ? limits.shrinkAttemptsOfWorkloads : limits.shrinkAttempts;
 		const { shrinkAttemptsMax = usual, on } = this.#options;
-		const investigated = await investigate(first, rerun, {
+		const investigated = await investigate(isRepeatable ? second : first, rerun, {
 			failure: finding.failure,
 			attemptsMax: isRepeatable && finding.regression === undefined ? shrinkAttemptsMax : 0,
 			shouldContinue: () => !this.#isStopped,
-			progress: (attempts, faults) => on?.shrinking?.(finding, attempts, faults),
+			progress: (attempts, candidate) => on?.shrinking?.(finding, attempts, candidate),
 		});
-		// If shrinking has removed no fault, a replay still needs the selection of the first run.
-		finding.investigated = { ...(options.only && { only: [...options.only] }), ...investigated };
+		finding.investigated = withSelectionOf(options, investigated);
 	}
 
 	get #isStopped(): boolean {

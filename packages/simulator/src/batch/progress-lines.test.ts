@@ -14,7 +14,7 @@ test('a batch prints a line of progress in ten seconds, also while it shrinks', 
 		on.ran?.({ simulation, seed, failures: seed === 5 ? [failure] : [] });
 	}
 	nowMs += 6_000;
-	on.shrinking?.({ simulation, seed: 5, otherSeeds: [], failure }, 2, 1);
+	on.shrinking?.({ simulation, seed: 5, otherSeeds: [], failure }, 2, { seed: 5 });
 	assert.deepEqual(lines, [
 		'a.sim.ts: 3/9 runs, 0 failed',
 		'a.sim.ts: 6/9 runs, 1 failed',

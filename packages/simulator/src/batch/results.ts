@@ -1,4 +1,5 @@
 import type { CoverageItem } from '../coverage/coverage.ts';
+import type { Replay } from '../findings/attempts.ts';
 import type { Finding } from '../findings/investigate.ts';
 import type { SeedOptions } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
@@ -83,7 +84,7 @@ export interface BatchOptions {
 	 */
 	readonly jobs?: number;
 	/**
-	 * The maximum number of runs to shrink a finding. Default: 150, and 14 for a generated workload. With 0, findings are not
+	 * The maximum number of runs to shrink a finding. Default: 150, and 18 for a generated workload. With 0, findings are not
 	 * shrunk.
 	 */
 	readonly shrinkAttemptsMax?: number;
@@ -103,9 +104,9 @@ export interface BatchListener {
 	/** Called when a run has ended. */
 	ran?(run: SeedRun): void;
 	/**
-	 * Called before each run that shrinks a finding. @param faults The number of faults in that run.
+	 * Called before each run that shrinks a finding. @param candidate The seed, the faults and the calls of that run.
 	 */
-	shrinking?(finding: BatchFinding, attempts: number, faults: number): void;
+	shrinking?(finding: BatchFinding, attempts: number, candidate: Replay): void;
 	/** Called when a finding has been shrunk, or cannot be. */
 	found?(finding: BatchFinding): void;
 	/**

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { Report } from '../simulation/report.ts';
-import { type InvestigateOptions, investigate } from './investigate.ts';
+import type { InvestigateOptions } from './attempts.ts';
+import { investigate } from './investigate.ts';
 
 const failure = { kind: 'always', name: 'stock', message: '-1', atMs: 9 } as const;
 
@@ -20,11 +21,11 @@ const many = ['network.loss', 'process.crash', 'clock.jump'].flatMap((fault) =>
 
 /** Shrinks a run that fails if all faults in `needed` strike, and counts the runs. */
 async function found(needed: readonly string[], options: InvestigateOptions = {}) {
-	let runs = 0;
+	const asked: string[] = [];
 	const finding = await investigate(
 		reportOf(many, true),
-		async ({ only = many }) => {
-			runs++;
+		async ({ seed, only = many, entries }) => {
+			asked.push(`${seed} ${only} ${entries}`);
 			return reportOf(
 				only,
 				needed.every((id) => only.includes(id)),
@@ -32,7 +33,8 @@ async function found(needed: readonly string[], options: InvestigateOptions = {}
 		},
 		options,
 	);
-	return { only: finding.only, faultsBefore: finding.faultsBefore, runs };
+	assert.equal(new Set(asked).size, asked.length, 'no run is repeated');
+	return { only: finding.only, faultsBefore: finding.faultsBefore, runs: asked.length };
 }
 
 test('a bug that takes one kind of fault is shrunk in few runs', async () => {
@@ -47,11 +49,11 @@ test('a bug that takes faults of two kinds is shrunk to them', async () => {
 	assert.deepEqual((await found(needed)).only, needed);
 });
 
-test('no more runs than it may, beside those that begin and end it', async () => {
+test('no more runs than it may, beside the one that describes it', async () => {
 	const needed = ['network.loss/a#3', 'process.crash/a#11'];
-	assert.ok((await found(needed, { attemptsMax: 5 })).runs <= 7);
+	assert.ok((await found(needed, { attemptsMax: 5 })).runs <= 6);
 	const whole = await found(needed, { attemptsMax: 0 });
-	assert.deepEqual([whole.only?.length, whole.runs], [60, 2]);
+	assert.deepEqual([whole.only, whole.runs], [undefined, 1]);
 	const stopped = await found(needed, { shouldContinue: () => false });
 	assert.deepEqual([stopped.only, stopped.runs], [undefined, 1]);
 });

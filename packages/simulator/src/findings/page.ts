@@ -1,7 +1,14 @@
 import type { Finding } from './investigate.ts';
 import { byRole } from './sequence-of.ts';
 import { escapeXml } from './sequence-picture.ts';
-import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './timeline.ts';
+import {
+	callsOf,
+	faultText,
+	hasFewFaults,
+	type Moment,
+	takesText,
+	timelineOf,
+} from './timeline.ts';
 
 /** The hues of the first traces. They repeat. */
 const HUES = [220, 25, 150, 300, 60, 190];
@@ -26,6 +33,7 @@ export function findingPage(name: string, finding: Finding): string {
 <p class="where">${escapeXml(name)} · seed ${seed} · after ${stamp(failure.atMs)}</p>
 <h1><span class="kind ${failure.kind === 'warning' ? 'warning' : 'failure'}">${failure.kind}</span> ${escapeXml(failure.name)}</h1>
 <pre>${escapeXml(failure.message.trimEnd())}</pre>
+${callListOf(finding)}
 <p>${escapeXml(takesText(finding))}</p>
 <ul>${struck.join('')}</ul>
 </header>
@@ -37,6 +45,15 @@ ${timeline.map((moment) => rowOf(moment, machines)).join('\n')}
 </table>
 </html>
 `;
+}
+
+function callListOf(finding: Finding): string {
+	const calls = callsOf(finding);
+	if (calls === undefined) return '';
+	const items = calls.listed.map(
+		({ atMs, text }) => `<li>${stamp(atMs)}: <code>${escapeXml(text)}</code></li>`,
+	);
+	return `<p>${escapeXml(calls.heading)}</p><ul>${items.join('')}</ul>`;
 }
 
 function rowOf(moment: Moment, machines: readonly string[]): string {
@@ -76,7 +93,7 @@ body{margin:24px;font:15px/1.45 ui-sans-serif,system-ui,sans-serif;background:va
 h1{font-size:22px;margin:4px 0 12px}.where{margin:0;color:var(--faint)}ul:empty{display:none}
 .kind{font-size:14px;vertical-align:3px;padding:2px 8px;border-radius:4px}
 .failure{background:light-dark(#fde7e5,#441a17)}.warning,.card.fault,.card.stalled{background:light-dark(#fff1d6,#3a2c0c)}
-pre,.card{font:12.5px/1.45 ui-monospace,monospace;white-space:pre-wrap;overflow-wrap:anywhere}
+pre,code,.card{font:12.5px/1.45 ui-monospace,monospace;white-space:pre-wrap;overflow-wrap:anywhere}
 pre{padding:12px;border:1px solid var(--line);border-radius:6px}
 table{border-collapse:collapse}
 thead th{position:sticky;top:0;padding:8px;background:var(--paper);box-shadow:0 1px var(--line)}

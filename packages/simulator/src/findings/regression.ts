@@ -2,12 +2,14 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FaultSelection } from '../scenario/swarm.ts';
+import { areScriptedCalls, type ScriptedCall } from '../script/script.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import type { Finding } from './investigate.ts';
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
 export interface Regression {
-	readonly version: 1;
+	/** 2 if it has `calls`, which an older simulator would ignore. */
+	readonly version: 1 | 2;
 	/** The name of the simulation. */
 	readonly simulation: string;
 	readonly seed: number;
@@ -23,10 +25,12 @@ export interface Regression {
 	readonly limits?: SimulateOptions['limits'];
 	/** The goal towards which its batch had steered the run. */
 	readonly focus?: string;
-	/** For a generated workload: the name of the app's file, beside the directory. */
+	/** The file with the app or the simulation, relative to the parent of the directory. Default: any `*.sim.ts` there. */
 	readonly module?: string;
 	/** A description of the finding, for readers of the file. */
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
+	/** For a generated workload: the calls to replay. Default: those that the seed generates. */
+	readonly calls?: readonly ScriptedCall[];
 }
 
 /** A regression that was read from a directory. */
@@ -34,8 +38,6 @@ export interface SavedRegression extends Regression {
 	/** The path of the file. */
 	readonly path: string;
 }
-
-const VERSION = 1;
 
 /**
  * Saves a finding.
@@ -55,10 +57,10 @@ export function saveRegression(
 		module,
 	}: Pick<Regression, 'forMs' | 'faults' | 'limits' | 'focus' | 'module'> = {},
 ): string {
-	const { seed, only, failure } = finding;
+	const { seed, only, calls, failure } = finding;
 	const { kind, name, message } = failure;
 	const regression: Regression = {
-		version: VERSION,
+		version: calls === undefined ? 1 : 2,
 		simulation,
 		seed,
 		...(only !== undefined && { only }),
@@ -68,6 +70,7 @@ export function saveRegression(
 		...(focus !== undefined && { focus }),
 		...(module !== undefined && { module }),
 		found: { kind, name, message },
+		...(calls !== undefined && { calls }),
 	};
 	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;
 	const path = join(directory, `${findingFileName(simulation, finding)}.json`);
@@ -117,7 +120,11 @@ export function replayOptionsOf({
 	faults,
 	limits,
 	focus,
-}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'faults' | 'limits' | 'focus'> {
+	calls,
+}: Regression): Pick<
+	Regression,
+	'seed' | 'only' | 'calls' | 'forMs' | 'faults' | 'limits' | 'focus'
+> {
 	return {
 		seed,
 		...(only !== undefined && { only }),
@@ -125,6 +132,7 @@ export function replayOptionsOf({
 		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
+		...(calls !== undefined && { calls }),
 	};
 }
 
@@ -136,17 +144,16 @@ export function readRegression(path: string): Regression {
 	} catch (error) {
 		throw new TypeError(`${path} is not a regression: ${(error as Error).message}`);
 	}
-	if (value.version !== VERSION) {
-		throw new TypeError(
-			`${path} has the version ${value.version}; this simulator reads ${VERSION}.`,
-		);
+	if (value.version !== 1 && value.version !== 2) {
+		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 and 2.`);
 	}
-	const { simulation, seed, only = [], forMs = 0 } = value;
+	const { simulation, seed, only = [], calls = [], forMs = 0 } = value;
 	const isWhole =
 		typeof simulation === 'string' &&
 		Number.isSafeInteger(seed) &&
 		Number.isSafeInteger(forMs) &&
-		Array.isArray(only);
+		Array.isArray(only) &&
+		areScriptedCalls(calls);
 	if (!isWhole) throw new TypeError(`${path} is not a regression: something is missing.`);
 	return value as Regression;
 }

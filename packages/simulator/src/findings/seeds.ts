@@ -3,6 +3,7 @@ import type { Report } from '../simulation/report.ts';
 import { bearsRestarts, versionsOf } from '../simulation/rollout.ts';
 import { simulate } from '../simulation/simulate.ts';
 import type { Simulation } from '../simulation/simulation.ts';
+import type { Rerun } from './attempts.ts';
 import { type Finding, investigate } from './investigate.ts';
 
 /** The options for one seed of a simulation. They override its own, except `limits`, which its own override. */
@@ -11,6 +12,7 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 		Pick<
 			SimulateOptions,
 			| 'only'
+			| 'calls'
 			| 'focus'
 			| 'settings'
 			| 'entries'
@@ -36,13 +38,19 @@ export function runSeed(simulation: Simulation, options: SeedOptions): Promise<R
 }
 
 /** Shrinks the failure of a seed: see `investigate`. */
-export function investigateSeed(
+export async function investigateSeed(
 	simulation: Simulation,
 	options: SeedOptions,
 	report: Report,
 	shrinking?: Parameters<typeof investigate>[2],
 ): Promise<Finding> {
-	return investigate(report, (more) => runSeed(simulation, { ...options, ...more }), shrinking);
+	const rerun: Rerun = (more) => runSeed(simulation, { ...options, ...more });
+	return withSelectionOf(options, await investigate(report, rerun, shrinking));
+}
+
+/** If shrinking has removed nothing, a replay still needs the faults and the calls of the first run. */
+export function withSelectionOf({ only, calls }: SeedOptions, finding: Finding): Finding {
+	return { ...(only && { only }), ...(calls && { calls }), ...finding };
 }
 
 /** Returns each `sometimes` of a batch that never happened. */

@@ -2,30 +2,17 @@
  * Delta debugging (Zeller and Hildebrandt, IEEE TSE 2002, `ddmin`): finds a small subset of `items`
  * for which `fails` still holds, and from which no part of the last granularity can be removed.
  *
- * @param fails Must hold for `items`.
- * @param attemptsMax The maximum number of calls of `fails`. Returns the best result so far after
- * that.
+ * @param fails Must hold for `items`. Different cuts may give it the same subset.
  */
 export async function shrink<T>(
 	items: readonly T[],
 	fails: (subset: readonly T[]) => Promise<boolean>,
-	attemptsMax: number,
 ): Promise<readonly T[]> {
 	let left = items;
-	let attempts = 0;
-	// Different cuts may give the same subset. Remember those that did not fail.
-	const passed = new Set<string>();
-	const holds = async (subset: readonly T[]): Promise<boolean> => {
-		const key = subset.map((item) => items.indexOf(item)).join();
-		if (passed.has(key) || attempts++ >= attemptsMax) return false;
-		const failed = await fails(subset);
-		if (!failed) passed.add(key);
-		return failed;
-	};
-	if (left.length > 0 && (await holds([]))) return [];
+	if (left.length > 0 && (await fails([]))) return [];
 	let parts = 2;
-	while (left.length > 1 && attempts < attemptsMax) {
-		const smaller = await reduce(left, parts, holds);
+	while (left.length > 1) {
+		const smaller = await reduce(left, parts, fails);
 		if (smaller !== undefined) {
 			left = smaller.items;
 			parts = Math.max(2, Math.min(smaller.parts, left.length));

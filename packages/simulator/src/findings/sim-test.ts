@@ -95,8 +95,9 @@ async function expectNothing(subject: Simulation, options: SeedOptions) {
 	throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
 }
 
-function replayHint({ name }: Simulation, { seed, only }: Finding): string {
+function replayHint({ name }: Simulation, { seed, only, calls }: Finding): string {
+	const script = calls === undefined ? '' : ` calls: ${JSON.stringify(calls)},`;
 	const faults = only === undefined ? '' : ` only: ${JSON.stringify(only)},`;
-	const options = `{ seed: ${seed},${faults} entries: 1000 }`;
+	const options = `{ seed: ${seed},${faults}${script} entries: 1000 }`;
 	return `  Replay '${name}': simulate(app, ${options}, scenario)`;
 }

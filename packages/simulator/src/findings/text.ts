@@ -1,6 +1,13 @@
 import { basename } from 'node:path';
 import type { Finding } from './investigate.ts';
-import { faultText, hasFewFaults, type Moment, takesText, timelineOf } from './timeline.ts';
+import {
+	callsOf,
+	faultText,
+	hasFewFaults,
+	type Moment,
+	takesText,
+	timelineOf,
+} from './timeline.ts';
 
 /** The room that the text of a step keeps in a narrow terminal. */
 const TEXT_MIN = 50;
@@ -37,10 +44,21 @@ export function findingText(name: string, finding: Finding, lineLength = 150): s
 		`  ${failure.message.trimEnd().replaceAll('\n', '\n  ')}`,
 		`  seed ${seed}, after ${Math.round(failure.atMs)} virtual ms`,
 		'',
+		...callLinesOf(finding, lineLength),
 		`  ${takesText(finding)}`,
 		...listed.map((fault) => `  ${stamp(fault.atMs)}  ${faultText(fault)}`),
 		...(timeline.length === 0 ? [] : ['', '  What happened:', ...linesOf(timeline, lineLength)]),
 	].join('\n');
+}
+
+function callLinesOf(finding: Finding, lineLength: number): readonly string[] {
+	const calls = callsOf(finding);
+	if (calls === undefined) return [];
+	const lines = calls.listed.map(({ atMs, text }) => {
+		const head = `  ${stamp(atMs)}  `;
+		return head + shorten(text, Math.max(TEXT_MIN, lineLength - head.length));
+	});
+	return [`  ${calls.heading}`, ...lines];
 }
 
 function linesOf(timeline: readonly Moment[], lineLength: number): readonly string[] {

@@ -1,7 +1,8 @@
 import { faults } from 'flotilla/engine';
 import { keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
-import type { StoryStep } from '../story/story.ts';
+import { textOf } from '../recording/recording.ts';
+import { callerText, type StoryStep } from '../story/story.ts';
 import type { Finding } from './investigate.ts';
 
 /** A step of a story, or something that has happened around it. */
@@ -10,6 +11,7 @@ export interface Moment extends Omit<StoryStep, 'kind'> {
 }
 
 const FAULTS_MAX = 12;
+const CALLS_MAX = 16;
 const OUTPUT_MAX = 6;
 /** The lines of output where no handler has run. */
 const OUTPUT_ALONE_MAX = 30;
@@ -113,4 +115,29 @@ export function takesText(finding: Finding): string {
 	if (struck.length > 0) return `It takes ${count} (of ${faultsBefore} that struck):`;
 	const hasOwn = faultsByHandOf(finding).length > 0;
 	return hasOwn ? 'It takes no fault besides those of the scenario.' : 'It takes no fault at all.';
+}
+
+/** Says which calls of a generated workload suffice for a finding, with the ids of its story; `undefined` if that is unknown. */
+export function callsOf({
+	calls,
+	report,
+}: Finding):
+	| { readonly heading: string; readonly listed: readonly Pick<Moment, 'atMs' | 'text'>[] }
+	| undefined {
+	const sent = calls && report.script?.calls;
+	if (sent === undefined) return undefined;
+	if (sent.length === 0) return { heading: 'It takes no generated call.', listed: [] };
+	if (sent.length > CALLS_MAX)
+		return {
+			heading: `${sent.length} calls reproduce it. A higher --shrink-attempts may remove more.`,
+			listed: [],
+		};
+	const listed = sent.map(({ startMs, operation, input, principal }) => ({
+		atMs: startMs,
+		text: withShortIds(`${operation} ${textOf(input)}`.trim() + callerText(principal)),
+	}));
+	return {
+		heading: sent.length === 1 ? '1 call reproduces it:' : `${sent.length} calls reproduce it:`,
+		listed,
+	};
 }

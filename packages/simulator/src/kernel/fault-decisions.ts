@@ -13,6 +13,8 @@ export interface FaultRecord {
 	readonly text: string;
 	/** Present if a generated workload chose the moment. */
 	readonly isAimed?: true;
+	/** The `id` of the `ScriptedCall` at whose work it was aimed. In a replay of calls, that is the number in its id. */
+	readonly call?: number;
 }
 
 /** A place where faults of one kind may strike, such as a link: the first part of their ids. */
@@ -95,10 +97,13 @@ export class FaultDecisions {
 		count: number,
 		probability: number,
 		describe: () => string,
+		call?: number,
 	): boolean {
 		if (this.#healed || !this.#options.selected?.includes(fault)) return false;
-		const id = this.#draw(fault, scope, count, probability);
-		if (id !== undefined) this.record(id, fault, describe(), { isAimed: true });
+		// Shrinking moves these faults to other occasions, so one that is listed needs no luck.
+		const id = this.#draw(fault, scope, count, this.#options.only ? 1 : probability);
+		if (id !== undefined)
+			this.record(id, fault, describe(), { isAimed: true, ...(call && { call }) });
 		return id !== undefined;
 	}
 
@@ -121,7 +126,12 @@ export class FaultDecisions {
 	}
 
 	/** Records a fault that strikes now. */
-	record(id: string, fault: FaultName, text: string, aim?: Pick<FaultRecord, 'isAimed'>): void {
+	record(
+		id: string,
+		fault: FaultName,
+		text: string,
+		aim?: Pick<FaultRecord, 'isAimed' | 'call'>,
+	): void {
 		const record = { id, fault, atMs: this.#options.nowMs(), text, ...aim };
 		this.#records.push(record);
 		this.#options.struck(record);

@@ -10,10 +10,13 @@ import { type RecordedProcess, recordedApp } from '../recording/recorded-service
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
-import { type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
+import type { CallLog } from '../script/call-log.ts';
+import { isJson, type Script } from '../script/script.ts';
+import { Slices } from '../script/slices.ts';
+import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withRejectedStatement } from '../story/rejected-statement.ts';
-import { storyOf } from '../story/story.ts';
+import { isRun, storyOf } from '../story/story.ts';
 import type { SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
 
@@ -33,6 +36,11 @@ interface Evaluation {
 	isAsynchronous: boolean;
 }
 
+interface Explained {
+	readonly failure: Failure;
+	readonly causes: Causes;
+}
+
 /** Watches a run without taking part in it. At its end it has the coverage, the warnings and the stories. */
 export class Observer {
 	readonly recording: Recording;
@@ -45,7 +53,8 @@ export class Observer {
 	readonly #warnings = new Map<string, { readonly failure: Failure; readonly run: HandlerRun }>();
 	/** Those of the first failure. */
 	#clues: Omit<Clues, 'message'> | undefined;
-	#hasChecks = false;
+	/** One for each generated workload. */
+	readonly #logs: CallLog[] = [];
 
 	constructor(parts: ObserverParts) {
 		this.#parts = parts;
@@ -56,8 +65,8 @@ export class Observer {
 	}
 
 	/** Switches on the checks that need no author. */
-	startChecks(): void {
-		this.#hasChecks = true;
+	startChecks(log: CallLog): void {
+		this.#logs.push(log);
 		this.recording.start(this.#lostUpdates);
 	}
 
@@ -142,7 +151,7 @@ export class Observer {
 	conclude(
 		given: readonly Failure[],
 		states: Report['states'],
-	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'coverage'> {
+	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'script' | 'coverage'> {
 		const { recording } = this;
 		const { options } = this.#parts;
 		const sources = new Sources(options.replacements);
@@ -151,28 +160,23 @@ export class Observer {
 			{ recording, lostUpdates: this.#lostUpdates, sources },
 			isComplete,
 		);
-		const reported = this.#hasChecks ? firstOfEach(suspicions) : [];
+		const reported = this.#logs.length > 0 ? firstOfEach(suspicions) : [];
 		const found = reported.map((suspicion) => failureOf(suspicion, sources));
 		const warned = [...this.#warnings.values()];
-		const stories = (): Report['stories'] => {
-			const story = (clues: Clues, others: readonly Suspicion[]) =>
-				storyOf(causesOf(clues, recording, others), recording, sources);
-			return Object.fromEntries([
-				...given.map((one) => [keyOfFailure(one), story(this.#cluesOf(one), suspicions)]),
-				...warned.map(({ failure, run }) => [
-					keyOfFailure(failure),
-					storyOf(
-						causesOfSuspicion({ runs: [run], atMs: failure.atMs }, recording),
-						recording,
-						sources,
-					),
-				]),
-				...reported.map((suspicion, index) => [
-					keyOfFailure(found[index] as Failure),
-					storyOf(causesOfSuspicion(suspicion, recording), recording, sources),
-				]),
-			]);
-		};
+		const explained = (): readonly Explained[] => [
+			...given.map((failure) => ({
+				failure,
+				causes: causesOf(this.#cluesOf(failure), recording, suspicions),
+			})),
+			...warned.map(({ failure, run }) => ({
+				failure,
+				causes: causesOfSuspicion({ runs: [run], atMs: failure.atMs }, recording),
+			})),
+			...reported.map((suspicion, index) => ({
+				failure: found[index] as Failure,
+				causes: causesOfSuspicion(suspicion, recording),
+			})),
+		];
 		return {
 			failures: [
 				...given.map((one) => withRejectedStatement(one, this.#clues, sources)),
@@ -182,9 +186,31 @@ export class Observer {
 				...warned.map(({ failure }) => failure),
 				...found.filter(({ kind }) => kind === 'warning'),
 			]),
-			stories: options.entries ? stories() : {},
+			...(options.entries ? this.#describe(explained(), sources) : { stories: {} }),
 			coverage: this.coverage.items(states),
 		};
+	}
+
+	#describe(all: readonly Explained[], sources: Sources): Pick<Report, 'stories' | 'script'> {
+		const stories = Object.fromEntries(
+			all.map(({ failure, causes }) => [
+				keyOfFailure(failure),
+				storyOf(causes, this.recording, sources),
+			]),
+		);
+		const [log, other] = this.#logs;
+		const script = log && !other && this.#scriptOf(log, all);
+		return script && isJson(script.calls) ? { stories, script } : { stories };
+	}
+
+	#scriptOf(log: CallLog, all: readonly Explained[]): Script {
+		const calls = log.scripted();
+		const slices = new Slices(calls, log, this.recording);
+		const ofEach = all.map(({ failure, causes }) => [
+			keyOfFailure(failure),
+			slices.of(causes.parts.filter(isRun), failure.atMs),
+		]);
+		return { calls, slices: Object.fromEntries(ofEach) };
 	}
 
 	#cluesOf({ kind, name, message }: Failure): Clues {

@@ -3,6 +3,7 @@ import type { App } from 'flotilla';
 import { platformStates, resolveLimits } from 'flotilla/engine';
 import type { RunOptions } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
+import { areScriptedCalls, type ScriptedCall } from '../script/script.ts';
 
 /** The URL of a module whose default export is the app; or two versions that run in one fleet. */
 export type AppUrl = string | { readonly old: string; readonly new: string };
@@ -52,6 +53,8 @@ export interface SimulateOptions {
 	readonly expectedErrors?: readonly (string | RegExp)[];
 	/** The ids of the only faults that may strike. Replays a part of an earlier run. */
 	readonly only?: readonly string[];
+	/** The calls that `world.runWorkload` makes instead of generating them: those of a `Finding`. */
+	readonly calls?: readonly ScriptedCall[];
 	/**
 	 * The name of a `CoverageItem` to steer the run towards: a state of the platform gets the faults that lead to it, and
 	 * a generated workload prefers an operation.
@@ -104,6 +107,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	rollout: true,
 	expectedErrors: true,
 	only: true,
+	calls: true,
 	focus: true,
 	entries: true,
 	replacements: true,
@@ -134,6 +138,10 @@ export function checkOptions(options: SimulateOptions): void {
 	}
 	if (only !== undefined && !Array.isArray(only))
 		throw new TypeError("'only' is not a list of ids.");
+	if (options.calls !== undefined && !areScriptedCalls(options.calls))
+		throw new TypeError(
+			"'calls' is not a list of the calls of a finding. For a number of calls, write world.runWorkload({ calls }).",
+		);
 	const { expectedErrors = [] } = options;
 	const isPattern = (one: unknown) =>
 		types.isRegExp(one) || (typeof one === 'string' && one !== '');

@@ -4,6 +4,7 @@ import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import type { MessageRecord } from '../network/message-log.ts';
+import type { Script } from '../script/script.ts';
 import type { StoryStep } from '../story/story.ts';
 
 /** The result of one run. */
@@ -25,6 +26,8 @@ export interface Report {
 	readonly coverage: readonly CoverageItem[];
 	/** Whether it had a generated workload. */
 	readonly isGenerated: boolean;
+	/** The calls of that workload. Absent unless entries were requested. Also absent if the scenario has run several, or if an input is not plain JSON. */
+	readonly script?: Script;
 	/** The faults that struck, in order. */
 	readonly faults: readonly FaultRecord[];
 	/** How often each `sometimes` happened. */

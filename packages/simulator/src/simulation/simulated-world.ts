@@ -358,6 +358,8 @@ export class SimulatedWorld implements World {
 			recording: observer.recording,
 			earlier: this.#monitor.exchanges,
 			focus: options.focus,
+			calls: options.calls,
+			skippedMs: () => this.#kernel.skippedMs,
 			settleMs: options.settleMs ?? defaults.settleMs,
 			isHealed: () => this.#phases.isHealed,
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
@@ -382,11 +384,13 @@ export class SimulatedWorld implements World {
 			kernel: this.#kernel,
 			machines: this.#machines,
 			instancesOf: (service) => this.instances(service),
+			log: running.log,
+			isReplay: options.calls !== undefined,
 		});
 		aimed.skewClocks();
 		const lagging = new LaggingSubscriptions(this.#kernel);
 		this.#hardware.aimedDelayMs = (subscriber, event) => lagging.delayMs(subscriber, event);
-		observer.startChecks();
+		observer.startChecks(running.log);
 		observer.recording.onCommit = (transaction) => {
 			aimed.committed(transaction);
 			running.committed(transaction);

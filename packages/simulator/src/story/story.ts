@@ -1,4 +1,4 @@
-import { isDeclaredError } from 'flotilla';
+import { isDeclaredError, type Principal } from 'flotilla';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -136,7 +136,7 @@ function durationText(ms: number): string {
 	return `${Number((ms / unitMs).toFixed(1))} ${unit}`;
 }
 
-function isRun(part: Part): part is HandlerRun {
+export function isRun(part: Part): part is HandlerRun {
 	return 'traceId' in part;
 }
 
@@ -211,9 +211,7 @@ class StepWriter {
 
 	#ofStart(run: HandlerRun): Step {
 		const { name, input, principal, cause, machine, traceId, startMs } = run;
-		const tenant = principal?.tenant === undefined ? '' : ` of ${principal.tenant}`;
-		const by =
-			cause === undefined && principal !== undefined ? ` by ${principal.subject}${tenant}` : '';
+		const by = cause === undefined ? callerText(principal) : '';
 		const saga = this.#parts.replays.has(run) ? 'replays the saga ' : 'saga ';
 		return {
 			kind: 'start',
@@ -319,6 +317,13 @@ class StepWriter {
 		);
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
+}
+
+/** Such as ` by ada of tenant-1`; empty for an anonymous caller. */
+export function callerText(principal: Principal | undefined): string {
+	if (principal === undefined) return '';
+	const { subject, tenant } = principal;
+	return tenant === undefined ? ` by ${subject}` : ` by ${subject} of ${tenant}`;
 }
 
 function firstAndLast<T>(items: readonly T[]): readonly T[] {

@@ -8,11 +8,15 @@ import {
 	type RecordedTransaction,
 } from '../recording/records.ts';
 import { block, pairs } from '../scenario/nemesis.ts';
+import type { CallLog } from '../script/call-log.ts';
 
 interface AimedFaultsParts {
 	readonly kernel: Kernel;
 	readonly machines: FleetOfMachines;
 	readonly instancesOf: (service: string) => readonly string[];
+	readonly log: CallLog;
+	/** Whether the workload replays calls. */
+	readonly isReplay: boolean;
 }
 
 /** At each occasion. The crash is tried first. */
@@ -82,17 +86,20 @@ export class AimedFaults {
 	}
 
 	/** Makes a saga resume from its journal, without the variables of its process. */
-	#afterStep({ name, machine }: HandlerRun): void {
+	#afterStep(run: HandlerRun): void {
 		if (this.#hasStruckStep) return;
+		const { name, machine } = run;
 		const place = `after ${name}`.replaceAll(/[^\w@/ -]/g, '');
 		const text = (): string => `the process on ${machine} ends after the commit of ${name}`;
 		const { faults } = this.#parts.kernel;
+		const { count, call } = this.#occasion(place, run);
 		this.#hasStruckStep = faults.strikesAimed(
 			'process.crash',
 			faultScope(place),
-			this.#count(place),
+			count,
 			STEP_PROBABILITY,
 			text,
+			call,
 		);
 		if (this.#hasStruckStep) this.#crash(machine);
 	}
@@ -101,7 +108,7 @@ export class AimedFaults {
 	#afterCall(run: HandlerRun, machine: string): void {
 		const place = `after ${run.address}`;
 		if (this.#struck.has(place) || this.#struck.size >= STRIKES_MAX) return;
-		const count = this.#count(place);
+		const { count, call } = this.#occasion(place, run);
 		const { kernel } = this.#parts;
 		const when = `while it waits for ${run.address}, which has committed`;
 		const strikes = (fault: 'process.crash' | 'network.partition', text: string): boolean =>
@@ -111,6 +118,7 @@ export class AimedFaults {
 				count,
 				PROBABILITIES[fault],
 				() => `${text} ${when}`,
+				call,
 			);
 		if (strikes('process.crash', `the process on ${machine} ends`)) {
 			this.#struck.add(place);
@@ -124,11 +132,12 @@ export class AimedFaults {
 		}
 	}
 
-	/** Counts an occasion, and returns its number. */
-	#count(place: string): number {
+	/** Counts an occasion, and returns its number. A replay takes that of the call, which stays when other calls are removed. */
+	#occasion(place: string, run: HandlerRun) {
+		const [call] = this.#parts.log.callsBehind(run);
 		const count = this.#counts.get(place) ?? 0;
 		this.#counts.set(place, count + 1);
-		return count;
+		return { count: this.#parts.isReplay ? (call ?? count) : count, call };
 	}
 
 	#crash(machine: string): void {

@@ -17,15 +17,13 @@ interface AimedRacesParts {
 	readonly recording: Recording;
 }
 
-/** Long enough for a rival to commit over a slow link. */
-const DELAY_MS = 150;
 /** For each command in each round. */
 const RACES_MAX = 2;
 /** Also counts the races whose command was then rejected. */
 const ATTEMPTS_MAX = 6;
 
 /**
- * Delays the result of a command's `read`, and in the meantime calls commands about the rows that it has read. Calls at random
+ * While the result of a command's `read` is delayed, calls commands about the rows that it has read. Calls at random
  * times rarely hit the millisecond before its write, least of all that of a job or a schedule. Sagas get such calls too.
  */
 export class AimedRaces {
@@ -52,20 +50,8 @@ export class AimedRaces {
 		return raced.size > 0;
 	}
 
-	/** Takes a finished read in the process of its handler. Returns the delay of its result in milliseconds. */
-	read(run: HandlerRun, snapshot: RecordedTransaction): number {
-		return this.#race(run, snapshot) ? DELAY_MS : 0;
-	}
-
-	/** The first step of a saga usually checks what its last one relies on. The steps between them are delay enough. */
-	committed(transaction: RecordedTransaction): void {
-		const { kind, cause } = transaction.run ?? {};
-		if (kind === 'step' && cause !== undefined && cause.run.actions[0] === cause)
-			this.#race(cause.run, transaction);
-	}
-
 	/** Returns whether it has sent rivals. */
-	#race(run: HandlerRun, { statements }: RecordedTransaction): boolean {
+	race(run: HandlerRun, { statements }: RecordedTransaction): boolean {
 		const earlier = this.#raced?.get(run.address) ?? [];
 		const useful = earlier.filter(({ end }) => !isDeclaredError(errorOf(end)));
 		if (!this.#raced || useful.length >= RACES_MAX || earlier.length >= ATTEMPTS_MAX) return false;
@@ -73,7 +59,7 @@ export class AimedRaces {
 		const rivals = this.#inScenario(() => this.#rivalsOf(run, ids));
 		if (rivals.length === 0) return false;
 		this.#raced.set(run.address, [...earlier, run]);
-		this.#inScenario(() => this.#traffic.add(rivals));
+		this.#inScenario(() => this.#traffic.add(rivals, run));
 		return true;
 	}
 

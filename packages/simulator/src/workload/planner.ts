@@ -12,7 +12,7 @@ import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
 import type { Roles } from './sources.ts';
 import type { StateChange } from './state-changes.ts';
-import { shortNameOf, type Target } from './targets.ts';
+import { problemOf, shortNameOf, type Target } from './targets.ts';
 import { isBeginning, type Transition, Transitions } from './transitions.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
@@ -395,11 +395,4 @@ function returnsList({ kind, streaming, output }: Target['operation']): boolean 
 	const { type, properties = {} } = (output?.json ?? {}) as Schema;
 	const types = [type, ...Object.values(properties).map((one) => one.type)];
 	return kind === 'query' && !streaming && types.includes('array');
-}
-
-/** An asynchronous schema is left to the service. */
-function problemOf({ operation }: Target, input: unknown): string | undefined {
-	const checked = operation.input?.check(input);
-	const [issue] = checked instanceof Promise ? [] : (checked?.issues ?? []);
-	return issue && `${issue.path || 'the input'}: ${issue.message}`;
 }

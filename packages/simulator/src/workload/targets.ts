@@ -90,3 +90,10 @@ function checkExamples({ operation, examples }: Target): void {
 			);
 	}
 }
+
+/** Says why an input is invalid. An asynchronous schema is left to the service. */
+export function problemOf({ operation }: Target, input: unknown): string | undefined {
+	const checked = operation.input?.check(input);
+	const [issue] = checked instanceof Promise ? [] : (checked?.issues ?? []);
+	return issue && `${issue.path || 'the input'}: ${issue.message}`;
+}

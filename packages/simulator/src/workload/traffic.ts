@@ -1,5 +1,7 @@
+import type { HandlerRun } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { World } from '../scenario/scenario.ts';
+import type { CallLog } from '../script/call-log.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
@@ -19,6 +21,7 @@ interface TrafficParts {
 	readonly choices: Choices;
 	readonly planner: Planner;
 	readonly callers: Callers;
+	readonly log: CallLog;
 }
 
 /** Concurrent users. They race for the same data, follow up on their results at once, and repeat their keys. */
@@ -58,10 +61,10 @@ export class Traffic {
 		await this.ended();
 	}
 
-	/** Sends calls besides those of the users. */
-	add(plans: readonly Plan[]): void {
-		const { planner, callers } = this.#parts;
-		const send = async (plan: Plan) => planner.ended(plan, await callers.send(plan, false));
+	/** Sends calls that race with a handler, besides those of the users. */
+	add(plans: readonly Plan[], rivalOf: HandlerRun): void {
+		const { planner, log } = this.#parts;
+		const send = async (plan: Plan) => planner.ended(plan, await log.send(plan, { rivalOf }));
 		this.#inFlight.push(...plans.map(send));
 	}
 
@@ -186,7 +189,7 @@ export class Traffic {
 
 	#call(plan: Plan, mayGiveUp: boolean): Promise<Outcome> {
 		this.#sent.set(runKeyOf(plan), plan);
-		return this.#parts.callers.send(plan, mayGiveUp);
+		return this.#parts.log.send(plan, { mayGiveUp });
 	}
 }
 

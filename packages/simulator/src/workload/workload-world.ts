@@ -5,6 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun } from '../recording/records.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { World } from '../scenario/scenario.ts';
+import type { ScriptedCall } from '../script/script.ts';
 import type { Clues } from '../story/causes.ts';
 
 /** The world of a run, with the members that only a workload needs. */
@@ -16,7 +17,11 @@ export interface WorkloadWorld {
 	readonly earlier: readonly Exchange[];
 	/** See `SimulateOptions.focus`. */
 	readonly focus: string | undefined;
+	/** See `SimulateOptions.calls`. */
+	readonly calls: readonly ScriptedCall[] | undefined;
 	readonly settleMs: number;
+	/** The sum of all `world.skipTime` so far. */
+	skippedMs(): number;
 	isHealed(): boolean;
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */
 	progressed(waitMs?: number): void;

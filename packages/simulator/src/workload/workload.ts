@@ -1,26 +1,22 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
-import { AimedRaces } from './aimed-races.ts';
+import { CallLog } from '../script/call-log.ts';
+import { ScriptedUsers } from '../script/scripted-users.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
 import { Choices } from './choices.ts';
 import { drain } from './drain.ts';
 import { earlierQueries } from './earlier-queries.ts';
-import { Planner } from './planner.ts';
-import { registersUsers } from './principals.ts';
+import { GeneratedUsers } from './generated-users.ts';
 import { checkRebuilds } from './rebuilds.ts';
-import { unrequestedChanges } from './state-changes.ts';
 import { StatementLoops } from './statement-loops.ts';
 import { shortNameOf, type Target, targetsOf } from './targets.ts';
-import { Traffic } from './traffic.ts';
+import type { Users } from './users.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
-/** Time passes between two rounds of calls. */
-const ROUNDS = 3;
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
+const DAY_MS = 86_400_000;
 /** How often the end of a run skips to the last timer. A saga may sleep in a loop. */
 const LAST_SKIPS = 4;
 /** Some runs continue, for the reminders of a month or the instalments of three years. Work that never ends makes that slow. */
@@ -30,16 +26,14 @@ const PATIENCE_MS = 4 * 365 * DAY_MS;
 const PATIENT_SHARE = 0.25;
 const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
-/** Implements `world.runWorkload`: rounds of concurrent calls with time in between, and then the checks. */
+/** Implements `world.runWorkload`: the calls of its users, the time until all timers have run out, and then the checks. */
 export class Workload {
+	readonly log: CallLog;
 	readonly #host: WorkloadWorld;
 	readonly #choices: Choices;
 	readonly #targets: readonly Target[];
 	readonly #callers: Callers;
-	readonly #planner: Planner;
-	readonly #traffic: Traffic;
-	readonly #races: AimedRaces;
-	readonly #calls: number;
+	readonly #users: Users;
 	/** The addresses of the sagas that have waited at the end of some drain. */
 	readonly #waiting = new Set<string>();
 	/** Those of the last drain, by command. */
@@ -47,33 +41,32 @@ export class Workload {
 
 	/** @throws {TypeError} An option is invalid. */
 	constructor(host: WorkloadWorld, options: WorkloadOptions) {
-		const { world, app } = host;
+		const { world, app, calls } = host;
 		const choices = new Choices(world.random);
 		this.#host = host;
 		this.#choices = choices;
 		this.#targets = targetsOf(app, options);
 		this.#callers = new Callers(host);
-		const planner = new Planner(host, choices, this.#targets, options);
-		this.#traffic = new Traffic({ world, choices, planner, callers: this.#callers });
-		this.#planner = planner;
-		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
-		const commands = this.#targets.filter(({ operation }) => operation.kind === 'command');
-		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
+		this.log = new CallLog(host, this.#callers);
+		const parts = {
+			host,
+			choices,
+			targets: this.#targets,
+			callers: this.#callers,
+			log: this.log,
+			drain: () => this.#drain(),
+		};
+		this.#users = calls ? new ScriptedUsers(parts, calls) : new GeneratedUsers(parts, options);
 	}
 
 	async run(): Promise<void> {
 		const { world, recording } = this.#host;
-		recording.onRead = (run, snapshot) => this.#races.read(run, snapshot);
+		recording.onRead = (run, snapshot) => this.#users.read(run, snapshot);
 		const busyLoops = new BusyLoops(this.#host);
 		recording.onRun = (run) => busyLoops.began(run);
 		const statementLoops = new StatementLoops(this.#host);
 		recording.onResult = (statement) => statementLoops.returned(statement);
-		await this.#explore();
-		for (let round = 1; round <= ROUNDS; round++) {
-			await this.#races.during(() => this.#traffic.run(Math.ceil(this.#calls / ROUNDS)));
-			this.#host.progressed();
-			if (round < ROUNDS) this.#passTime(await this.#drain());
-		}
+		await this.#users.run();
 		await this.#revisitCaches();
 		await this.#runOutTimers();
 		world.faults.heal();
@@ -84,35 +77,11 @@ export class Workload {
 	}
 
 	committed(transaction: RecordedTransaction): void {
-		this.#planner.changed(unrequestedChanges(transaction));
-		this.#races.committed(transaction);
-	}
-
-	/** Registers users, and reads the data with which the app starts. */
-	async #explore(): Promise<void> {
-		const registering = this.#targets.filter(({ operation }) => registersUsers(operation));
-		const queries = this.#targets.filter(
-			({ operation }) => operation.kind === 'query' && !operation.streaming,
-		);
-		await this.#traffic.callEach([...registering, ...registering, ...registering]);
-		await this.#traffic.callEach(queries);
-	}
-
-	/** Often skips to just before a timer, so that the next calls race with it. */
-	#passTime({ timers, schedulesMs }: Backlog): void {
-		const choices = this.#choices;
-		const timesMs = [...timers.slice(0, 8).map(({ atMs }) => atMs), ...schedulesMs];
-		const untilTimerMs =
-			timesMs.length === 0 ? 0 : choices.pick(timesMs) - Date.now() - choices.below(500);
-		const ms = choices.weighted([
-			[untilTimerMs, 6],
-			[0, 1],
-			[HOUR_MS, 1],
-			[DAY_MS, 1],
-			[8 * DAY_MS, 0.5],
-		]);
-		this.#host.world.skipTime(Math.max(0, Math.round(ms)));
-		if (ms >= HOUR_MS) this.#planner.timePassed();
+		this.#users.committed(transaction);
+		const { kind, cause } = transaction.run ?? {};
+		// The first step of a saga usually checks what its last one relies on. The steps between them are delay enough.
+		if (kind === 'step' && cause !== undefined && cause.run.actions[0] === cause)
+			this.#users.read(cause.run, transaction);
 	}
 
 	/** Repeats one call of each query to see whether it has a cache. If so, repeats its others on the next day. */
@@ -158,7 +127,7 @@ export class Workload {
 
 	async #drainWithRaces(): Promise<Backlog> {
 		const draining = this.#drain();
-		return (await this.#races.during(() => draining)) ? this.#drain() : draining;
+		return (await this.#users.raceWith(draining)) ? this.#drain() : draining;
 	}
 
 	async #drain(): Promise<Backlog> {

@@ -1,0 +1,132 @@
+import { type HandlerRun, hasCommitted, hasResponded } from '../recording/records.ts';
+import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../workload/callers.ts';
+import { shortNameOf } from '../workload/targets.ts';
+import type { WorkloadWorld } from '../workload/workload-world.ts';
+import { Links } from './links.ts';
+import type { ScriptedCall } from './script.ts';
+
+interface SendOptions {
+	/** Default: the next number. */
+	readonly id?: number;
+	/** See `Callers.send`. */
+	readonly mayGiveUp?: boolean;
+	/** The handler that it races with. */
+	readonly rivalOf?: HandlerRun | undefined;
+}
+
+interface LoggedCall extends SendOptions {
+	readonly id: number;
+	readonly call: PlannedCall;
+	readonly startMs: number;
+	readonly skippedMs: number;
+	endMs?: number | undefined;
+	output?: unknown;
+}
+
+/** Sends the calls of users, and keeps them for a script. */
+export class CallLog {
+	readonly #host: WorkloadWorld;
+	readonly #callers: Callers;
+	readonly #earlier: WorkloadWorld['earlier'];
+	readonly #calls: LoggedCall[] = [];
+
+	constructor(host: WorkloadWorld, callers: Callers) {
+		this.#host = host;
+		this.#callers = callers;
+		this.#earlier = [...host.earlier];
+	}
+
+	/** The results so far, by the `call` of a link. */
+	get outputs(): ReadonlyMap<number, unknown> {
+		return new Map([
+			...this.#earlier.map(({ output }, index) => [-1 - index, output] as const),
+			...this.#calls.map(({ id, output }) => [id, output] as const),
+		]);
+	}
+
+	async send(call: PlannedCall, options: SendOptions): Promise<Outcome> {
+		const { world, skippedMs } = this.#host;
+		const times = { startMs: world.nowMs(), skippedMs: skippedMs() };
+		const logged: LoggedCall = { id: this.#calls.length + 1, ...options, call, ...times };
+		this.#calls.push(logged);
+		const outcome = await this.#callers.send(call, options.mayGiveUp ?? false);
+		logged.endMs = world.nowMs();
+		if (outcome.kind === 'result') logged.output = outcome.value;
+		return outcome;
+	}
+
+	/** The ids of the calls that may have begun the trace of a run. There are none for a schedule. */
+	callsBehind(run: HandlerRun): readonly number[] {
+		const { traceId } = run.projection?.emitter ?? run;
+		const first = this.#host.recording.runs.find((one) => one.traceId === traceId) ?? run;
+		return this.#calls.filter((logged) => isAttemptOf(logged, first)).map(({ id }) => id);
+	}
+
+	scripted(): readonly ScriptedCall[] {
+		const links = new Links();
+		for (const [index, { operation, input, output }] of this.#earlier.entries()) {
+			links.requested(operation, { input });
+			links.responded(-1 - index, operation, output);
+		}
+		const inFlight = new Set<LoggedCall>();
+		const calls = this.#calls.map((logged) => {
+			for (const other of inFlight) {
+				if ((other.endMs ?? Infinity) > logged.startMs) continue;
+				inFlight.delete(other);
+				links.responded(other.id, other.call.target.operation, other.output);
+			}
+			inFlight.add(logged);
+			const call = this.#unlinked(logged);
+			const own = links.requested(logged.call.target.operation, call);
+			return own.length === 0 ? call : { ...call, links: own };
+		});
+		return calls.sort((left, right) => left.startMs - right.startMs);
+	}
+
+	/** When the attempt ran that decided a call. Faults may have delayed it until long after later calls. */
+	#timesOf(logged: LoggedCall): Pick<LoggedCall, 'startMs' | 'endMs'> {
+		const run = this.#host.recording.runs.find(
+			(one) =>
+				isAttemptOf(logged, one) &&
+				isDuring(logged, one) &&
+				(one.isDelegated || one.actions.length > 0 || hasCommitted(one) || hasResponded(one)),
+		);
+		if (run === undefined) return logged;
+		return { startMs: run.startMs, endMs: hasResponded(run) ? run.end?.atMs : logged.endMs };
+	}
+
+	#unlinked(logged: LoggedCall): ScriptedCall {
+		const { id, skippedMs, mayGiveUp, rivalOf } = logged;
+		const { startMs, endMs } = this.#timesOf(logged);
+		const { target, input, principal, idempotencyKey } = logged.call;
+		const [call] = rivalOf ? this.callsBehind(rivalOf) : [];
+		return {
+			id,
+			operation: shortNameOf(target.operation),
+			...(input !== undefined && { input }),
+			...(principal && { principal }),
+			idempotencyKey,
+			startMs: rounded(startMs),
+			...(endMs !== undefined && { endMs: rounded(endMs) }),
+			...(skippedMs > 0 && { skippedMs }),
+			...(mayGiveUp && { mayGiveUp }),
+			...(rivalOf && {
+				rivalOf: { handler: rivalOf.name, atMs: rounded(logged.startMs), ...(call && { call }) },
+			}),
+		};
+	}
+}
+
+function isAttemptOf(logged: LoggedCall, run: HandlerRun): boolean {
+	if (run.address !== logged.call.target.operation.address || run.cause !== undefined) return false;
+	// Each attempt of a query has its own key.
+	return run.kind === 'query' ? isDuring(logged, run) : run.key === runKeyOf(logged.call);
+}
+
+function isDuring({ startMs, endMs = Infinity }: LoggedCall, run: HandlerRun): boolean {
+	return startMs <= run.startMs && run.startMs <= endMs;
+}
+
+function rounded(ms: number): number {
+	return Math.round(ms * 10) / 10;
+}

@@ -1,0 +1,76 @@
+import type { Principal } from 'flotilla';
+
+/** A call that a generated workload has made. It is plain JSON, and a run can repeat it without the generator. */
+export interface ScriptedCall {
+	/** Its number in the run that generated it, from 1. */
+	readonly id: number;
+	/** Such as `orders.place`. */
+	readonly operation: string;
+	readonly input?: unknown;
+	readonly principal?: Principal;
+	readonly idempotencyKey: string;
+	/** When its handler began, in virtual time. A replay keeps the order and the overlaps of calls, and shortens the pauses between them. */
+	readonly startMs: number;
+	/** Absent if the run ended first. */
+	readonly endMs?: number;
+	/** How far the wall clocks had skipped ahead. Absent for 0. */
+	readonly skippedMs?: number;
+	/** Present if it is not retried after a failure without an effect. */
+	readonly mayGiveUp?: true;
+	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
+	readonly links?: readonly CallLink[];
+	/** Present if it was sent just after this handler had read, on behalf of that call if there was one. */
+	readonly rivalOf?: { readonly handler: string; readonly atMs: number; readonly call?: number };
+}
+
+/** Says that a value in a call comes from an earlier response. */
+export interface CallLink {
+	/** The path in the call, such as `['input', 'orderId']` or `['principal', 'subject']`. */
+	readonly to: readonly string[];
+	/** The `id` of the earlier call. Those of the scenario itself are -1, -2, and so on. */
+	readonly call: number;
+	/** The path in its response. */
+	readonly from: readonly string[];
+}
+
+/** The calls of a generated workload. */
+export interface Script {
+	/** In the order of their start. */
+	readonly calls: readonly ScriptedCall[];
+	/** For each failure and warning, by `KIND: NAME`: growing sets of the ids of calls that may suffice for it. */
+	readonly slices: Readonly<Record<string, readonly (readonly number[])[]>>;
+}
+
+/** Whether a value, such as a part of a file that somebody has edited, has the shape of calls. */
+export function areScriptedCalls(value: unknown): value is readonly ScriptedCall[] {
+	if (!Array.isArray(value) || !value.every(isCall)) return false;
+	return new Set(value.map(({ id }) => id)).size === value.length;
+}
+
+function isCall(call: Partial<ScriptedCall> | null): boolean {
+	const {
+		id,
+		operation,
+		idempotencyKey,
+		startMs,
+		endMs = 0,
+		skippedMs = 0,
+		links = [],
+	} = call ?? {};
+	return (
+		[id, startMs, endMs, skippedMs].every(Number.isFinite) &&
+		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
+		Array.isArray(links) &&
+		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
+	);
+}
+
+/** Whether a value survives as JSON. The examples of a scenario may have dates or bytes. */
+export function isJson(value: unknown): boolean {
+	if (typeof value === 'number') return Number.isFinite(value);
+	if (typeof value !== 'object') return ['string', 'boolean', 'undefined'].includes(typeof value);
+	if (value === null) return true;
+	const isPlain =
+		Array.isArray(value) || [Object.prototype, null].includes(Object.getPrototypeOf(value));
+	return isPlain && Object.values(value).every(isJson);
+}

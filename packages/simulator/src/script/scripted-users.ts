@@ -1,0 +1,147 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { getOrAdd } from '../kernel/collections.ts';
+import { type HandlerRun, outermostOf } from '../recording/records.ts';
+import type { Outcome } from '../workload/callers.ts';
+import { problemOf, shortNameOf, type Target } from '../workload/targets.ts';
+import { READ_DELAY_MS, type Users, type UsersParts } from '../workload/users.ts';
+import { linked } from './links.ts';
+import type { ScriptedCall } from './script.ts';
+
+/** Long enough for the events and jobs of the call before. */
+const PAUSE_MAX_MS = 250;
+/** How long a rival waits for its handler, which may be that of a job that has just become due. */
+const RIVAL_WAITS_MS = 6_000;
+const POLL_EVERY_MS = 50;
+/** Longer delays would add up to the timeout of a call. */
+const PLACE_MAX = 3;
+
+interface Pace {
+	/** A call that began this soon after the end of another does not wait for its response, which takes longer. */
+	readonly overlapMs: number;
+	/** Scales the distances of overlapping calls. Without their faults they are faster, and might no longer overlap. */
+	readonly spread: number;
+}
+
+/** Each seed has one of them. */
+const PACES: readonly Pace[] = [
+	{ overlapMs: 0, spread: 1 },
+	{ overlapMs: 0, spread: 0 },
+	{ overlapMs: 40, spread: 0.5 },
+];
+
+/** Repeats the calls of an earlier run. Unlike generated calls, they stay the same when faults or the app change. */
+export class ScriptedUsers implements Users {
+	readonly #parts: UsersParts;
+	readonly #calls: readonly ScriptedCall[];
+	readonly #sent = new Map<ScriptedCall, Promise<void>>();
+	/** The first one of each idempotency key. */
+	readonly #outcomes = new Map<string, Outcome>();
+	readonly #inScenario = AsyncLocalStorage.snapshot();
+	readonly #pace: Pace;
+	#skippedMs = 0;
+
+	/** @throws {TypeError} A call does not fit the app. */
+	constructor(parts: UsersParts, calls: readonly ScriptedCall[]) {
+		this.#parts = parts;
+		this.#calls = calls;
+		this.#pace = PACES[parts.host.world.seed % PACES.length] as Pace;
+		for (const call of calls) this.#targetOf(call);
+	}
+
+	async run(): Promise<void> {
+		for (const [index, call] of this.#calls.entries()) {
+			if (!this.#sent.has(call)) await this.#untilTurnOf(call, this.#calls.slice(0, index));
+			this.#send(call);
+		}
+		await Promise.all(this.#sent.values());
+	}
+
+	async raceWith(): Promise<boolean> {
+		return false;
+	}
+
+	read(run: HandlerRun): number {
+		const rivals = this.#calls.filter((call) => !this.#sent.has(call) && this.#isRival(call, run));
+		// Those of a later race wait for the next read.
+		const raceMs = rivals[0]?.rivalOf?.atMs;
+		for (const rival of rivals.filter(({ rivalOf }) => rivalOf?.atMs === raceMs))
+			this.#inScenario(() => this.#send(rival, run));
+		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
+	}
+
+	committed(): void {}
+
+	/**
+	 * The place in which a call ended among those that it overlapped, from 1; 0 if it was alone. With delays in that order, all
+	 * of them read before any writes, so that a race does not depend on luck.
+	 */
+	#placeInRace(run: HandlerRun): number {
+		const [id] = outermostOf(run).cause ? [] : this.#parts.log.callsBehind(run);
+		const own = this.#calls.find((call) => call.id === id);
+		if (own === undefined) return 0;
+		const endOf = ({ endMs = Infinity }: ScriptedCall): number => endMs;
+		const others = this.#calls.filter(
+			(other) => other !== own && other.startMs < endOf(own) && own.startMs < endOf(other),
+		);
+		const ahead = others.filter((other) => endOf(other) < endOf(own));
+		return others.length === 0 ? 0 : Math.min(PLACE_MAX, 1 + ahead.length);
+	}
+
+	#isRival({ rivalOf, skippedMs = 0 }: ScriptedCall, run: HandlerRun): boolean {
+		if (rivalOf?.handler !== run.name || skippedMs > this.#skippedMs) return false;
+		return rivalOf.call === undefined || this.#parts.log.callsBehind(run).includes(rivalOf.call);
+	}
+
+	async #untilTurnOf(call: ScriptedCall, earlier: readonly ScriptedCall[]): Promise<void> {
+		const { world } = this.#parts.host;
+		const { startMs, rivalOf, links = [] } = call;
+		const { overlapMs, spread } = this.#pace;
+		const ended = earlier.filter(
+			({ id, endMs = Infinity }) =>
+				endMs + overlapMs <= startMs || links.some((link) => link.call === id),
+		);
+		await Promise.all(ended.map((one) => this.#sent.get(one)));
+		await this.#skipTimeFor(call);
+		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
+			const untilMs = world.nowMs() + RIVAL_WAITS_MS;
+			while (!this.#sent.has(call) && world.nowMs() < untilMs) await world.sleep(POLL_EVERY_MS);
+			return;
+		}
+		const last = earlier.at(-1);
+		if (last === undefined) return;
+		const lastMs = Math.max(last.startMs, ...ended.map(({ endMs = 0 }) => endMs));
+		const pauseMs = Math.max(0, Math.min(startMs - lastMs, PAUSE_MAX_MS));
+		await world.sleep(ended.includes(last) ? pauseMs : pauseMs * spread);
+	}
+
+	/** Also makes up for the shortened pauses, so that the same timers are due. */
+	async #skipTimeFor({ startMs, skippedMs = 0 }: ScriptedCall): Promise<void> {
+		if (skippedMs <= this.#skippedMs) return;
+		const { host, drain } = this.#parts;
+		if (this.#sent.size > 0) await drain();
+		const behindMs = startMs + skippedMs - host.world.nowMs() - host.skippedMs();
+		host.world.skipTime(Math.max(0, Math.round(behindMs)));
+		this.#skippedMs = skippedMs;
+	}
+
+	#send(call: ScriptedCall, rivalOf?: HandlerRun): void {
+		void getOrAdd(this.#sent, call, async () => {
+			const { log, callers } = this.#parts;
+			const { id, idempotencyKey, mayGiveUp = false } = call;
+			const { input, principal } = linked(call, log.outputs);
+			const planned = { target: this.#targetOf(call), input, principal, idempotencyKey };
+			const outcome = await log.send(planned, { id, mayGiveUp, rivalOf });
+			const first = getOrAdd(this.#outcomes, idempotencyKey, () => outcome);
+			callers.compare(planned, first, outcome);
+		});
+	}
+
+	#targetOf({ operation, input }: ScriptedCall): Target {
+		const target = this.#parts.targets.find((one) => shortNameOf(one.operation) === operation);
+		const problem = target ? problemOf(target, input) : 'the workload has no such operation';
+		if (target !== undefined && problem === undefined) return target;
+		throw new TypeError(
+			`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
+		);
+	}
+}

@@ -1,0 +1,83 @@
+import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
+import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { AimedRaces } from './aimed-races.ts';
+import type { Backlog } from './backlog.ts';
+import { Planner } from './planner.ts';
+import { registersUsers } from './principals.ts';
+import { unrequestedChanges } from './state-changes.ts';
+import { Traffic } from './traffic.ts';
+import { READ_DELAY_MS, type Users, type UsersParts } from './users.ts';
+
+/** Time passes between two rounds of calls. */
+const ROUNDS = 3;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+/** Generates rounds of concurrent calls, with time in between. */
+export class GeneratedUsers implements Users {
+	readonly #parts: UsersParts;
+	readonly #planner: Planner;
+	readonly #traffic: Traffic;
+	readonly #races: AimedRaces;
+	readonly #calls: number;
+
+	constructor(parts: UsersParts, options: WorkloadOptions) {
+		const { host, choices, targets, callers, log } = parts;
+		const planner = new Planner(host, choices, targets, options);
+		this.#parts = parts;
+		this.#planner = planner;
+		this.#traffic = new Traffic({ world: host.world, choices, planner, callers, log });
+		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
+		const commands = targets.filter(({ operation }) => operation.kind === 'command');
+		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
+	}
+
+	async run(): Promise<void> {
+		const { host, drain } = this.#parts;
+		await this.#explore();
+		for (let round = 1; round <= ROUNDS; round++) {
+			await this.#races.during(() => this.#traffic.run(Math.ceil(this.#calls / ROUNDS)));
+			host.progressed();
+			if (round < ROUNDS) this.#passTime(await drain());
+		}
+	}
+
+	raceWith(work: Promise<unknown>): Promise<boolean> {
+		return this.#races.during(() => work);
+	}
+
+	read(run: HandlerRun, transaction: RecordedTransaction): number {
+		return this.#races.race(run, transaction) ? READ_DELAY_MS : 0;
+	}
+
+	committed(transaction: RecordedTransaction): void {
+		this.#planner.changed(unrequestedChanges(transaction));
+	}
+
+	/** Registers users, and reads the data with which the app starts. */
+	async #explore(): Promise<void> {
+		const registering = this.#parts.targets.filter(({ operation }) => registersUsers(operation));
+		const queries = this.#parts.targets.filter(
+			({ operation }) => operation.kind === 'query' && !operation.streaming,
+		);
+		await this.#traffic.callEach([...registering, ...registering, ...registering]);
+		await this.#traffic.callEach(queries);
+	}
+
+	/** Often skips to just before a timer, so that the next calls race with it. */
+	#passTime({ timers, schedulesMs }: Backlog): void {
+		const { host, choices } = this.#parts;
+		const timesMs = [...timers.slice(0, 8).map(({ atMs }) => atMs), ...schedulesMs];
+		const untilTimerMs =
+			timesMs.length === 0 ? 0 : choices.pick(timesMs) - Date.now() - choices.below(500);
+		const ms = choices.weighted([
+			[untilTimerMs, 6],
+			[0, 1],
+			[HOUR_MS, 1],
+			[DAY_MS, 1],
+			[8 * DAY_MS, 0.5],
+		]);
+		host.world.skipTime(Math.max(0, Math.round(ms)));
+		if (ms >= HOUR_MS) this.#planner.timePassed();
+	}
+}

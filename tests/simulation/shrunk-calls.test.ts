@@ -1,0 +1,138 @@
+// A finding of a generated workload must shrink to the calls and the faults that it needs, and keep testing them.
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import {
+	type Finding,
+	findingPage,
+	findingText,
+	investigateSeed,
+	readRegression,
+	replayOptionsOf,
+	runSeed,
+	type Simulation,
+	saveRegression,
+	simulation,
+} from '@flotilla/simulator';
+import { Lots } from './auction/app.ts';
+
+const app = import.meta.resolve('./auction/app.ts');
+const BUGS = ['lots.buy', 'lots.promote', 'lots.extend'];
+
+function withBug(operation: string): Simulation {
+	const exclude = BUGS.filter((one) => one !== operation);
+	return simulation(operation, app, {}, (world) => world.runWorkload({ exclude, calls: 45 }));
+}
+
+/** Shrinks the first seed in which a handler crashes. */
+async function find(subject: Simulation): Promise<Finding> {
+	for (let seed = 1; seed <= 10; seed++) {
+		const report = await runSeed(subject, { seed });
+		if (report.failures[0]?.kind === 'crash') return investigateSeed(subject, { seed }, report);
+	}
+	return assert.fail('No handler has crashed.');
+}
+
+function edited(before: string, after: string): ReadonlyMap<string, string> {
+	const source = readFileSync(new URL(app), 'utf8');
+	assert.ok(source.includes(before), before);
+	return new Map([[app, source.replaceAll(before, after)]]);
+}
+
+/** Leaves out the registrations, of which each caller has one. */
+function operationsOf({ calls }: Finding): readonly string[] | undefined {
+	return calls
+		?.map(({ operation }) => operation.replace('lots.', ''))
+		.filter((name) => name !== 'register');
+}
+
+test('a race takes two rivals, the call that made their id, and no fault', async () => {
+	const finding = await find(withBug('lots.buy'));
+	assert.deepEqual(operationsOf(finding), ['offer', 'buy', 'buy']);
+	assert.deepEqual(finding.faults, []);
+	assert.match(
+		findingText('buy', finding),
+		/calls reproduce it:\n.*lots\.buy {"lotId":1} by .*no fault at all/s,
+	);
+	assert.match(findingPage('buy', finding), /<code>lots\.offer by /);
+	// Other seeds have other latencies, as a later version of the app would.
+	for (const seed of [11, 12, 13]) {
+		const { failures } = await runSeed(withBug('lots.buy'), {
+			seed,
+			only: [],
+			calls: finding.calls ?? [],
+		});
+		assert.equal(failures[0]?.name, finding.failure.name, `seed ${seed}`);
+	}
+});
+
+test('a bug behind a retry keeps the one fault that causes the retry', async () => {
+	const finding = await find(withBug('lots.promote'));
+	assert.deepEqual(
+		operationsOf(finding)?.filter((name) => name !== 'offer'),
+		['promote'],
+	);
+	assert.equal(finding.faults.length, 1);
+	assert.match(finding.faults[0]?.text ?? '', /waits for fees@1\/charge, which has committed/);
+});
+
+test('calls take their ids from the setup of the scenario too', async () => {
+	const subject = simulation('setup', app, {}, async (world) => {
+		const { id } = await world.retry(() => world.client(Lots).register());
+		const principals = [{ subject: id, issuer: 'test', scopes: ['user'] }];
+		await world.runWorkload({
+			exclude: ['lots.register', 'lots.buy', 'lots.promote'],
+			principals,
+			calls: 30,
+		});
+	});
+	const { calls = [], failure } = await find(subject);
+	const { failures } = await runSeed(subject, { seed: 77, only: [], calls });
+	assert.equal(failures[0]?.name, failure.name);
+});
+
+test('a saved finding', async (t) => {
+	const subject = withBug('lots.extend');
+	const finding = await find(subject);
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'regressions-'));
+	const saved = replayOptionsOf(readRegression(saveRegression(directory.path, 'extend', finding)));
+
+	await t.test('repeats the run of its story, with the time that has passed', async () => {
+		assert.deepEqual(operationsOf(finding), ['offer', 'extend']);
+		assert.equal((await runSeed(subject, saved)).traceHash, finding.report.traceHash);
+	});
+
+	await t.test('still finds its bug when the app makes other ids', async () => {
+		const replacements = edited(
+			'create table sales',
+			"insert into lots values (500, 'sold'); create table sales",
+		);
+		const { failures } = await runSeed(subject, { ...saved, seed: 77, replacements });
+		assert.equal(failures[0]?.name, finding.failure.name);
+	});
+
+	await t.test('reaches the fix', async () => {
+		const replacements = edited("new RangeError('unexpected state')", 'errors.notOpen({})');
+		const { failures, coverage } = await runSeed(subject, { ...saved, replacements });
+		assert.deepEqual(failures, []);
+		assert.equal(coverage.find(({ name }) => name === 'lots@1/extend:notOpen')?.count, 1);
+	});
+
+	await t.test('fails, instead of testing nothing, when its contract has changed', async () => {
+		for (const replacements of [edited('extend', 'renew'), edited('lotId', 'itemId')]) {
+			const { failures } = await runSeed(subject, { ...saved, replacements });
+			assert.match(failures[0]?.message ?? '', /saved call of 'lots\.extend' no longer fits/);
+		}
+	});
+});
+
+test('calls of another shape are rejected', async () => {
+	for (const calls of [30, [null], [{ id: 1, operation: 'lots.buy' }]]) {
+		await assert.rejects(
+			runSeed(withBug('lots.buy'), { seed: 1, calls: calls as never }),
+			/'calls' is not a list/,
+		);
+	}
+});

@@ -20,6 +20,8 @@ export const limits = {
 	seedsThatShowAll: 20,
 	/** Seeds of a simulation that run before the first is steered. Each further round is twice as long. */
 	seedsBeforeSteering: 10,
+	/** The last transactions, and the last actions, that a story shows of a stream or other code that may never end. */
+	sideRunItems: 4,
 	/** The last handlers, and the last transactions, that a run keeps for its checks and stories. */
 	recordedRuns: 20_000,
 	/** Queries of commands in flight that are watched for lost updates, in each service. */

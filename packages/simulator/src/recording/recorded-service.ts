@@ -7,6 +7,7 @@ import { captureCallSite } from './call-site.ts';
 import type { Members } from './members.ts';
 import { RecordedHandles } from './recorded-handles.ts';
 import { type Open, recordedRead } from './recorded-read.ts';
+import { recordedStream } from './recorded-stream.ts';
 import type { Recording } from './recording.ts';
 import { type Handler, withHandlers } from './with-handlers.ts';
 
@@ -111,7 +112,7 @@ class RecordedService {
 	}
 
 	handler(operation: Operation, handler: Handler): Handler {
-		const { address, kind } = operation;
+		const { address, kind, streaming } = operation;
 		return (input, call: Call) => {
 			if (!this.#recording.isOn) return handler(input, call as never);
 			const common = this.#common(address, call.input);
@@ -121,7 +122,10 @@ class RecordedService {
 				call.saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
 			const run = { ...common, kind, name: address, key, operation, handler, call };
 			const isSaga = call.saga !== undefined;
-			return this.#recording.run({ ...run, isSaga }, () => handler(input, call as never));
+			const work = () => handler(input, call as never);
+			return this.#recording.run({ ...run, isSaga }, () =>
+				streaming ? recordedStream(work, this.#recording) : work(),
+			);
 		};
 	}
 

@@ -15,12 +15,15 @@ import {
 	type RecordedStatement,
 	type RecordedTransaction,
 } from './records.ts';
+import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import { shapeOf } from './sql-shape.ts';
 import { StepResults } from './step-results.ts';
 
 /** The place of the running code. */
 export interface Scope {
 	readonly run?: HandlerRun | undefined;
+	/** See `SideRuns`. */
+	readonly sideRun?: HandlerRun | undefined;
 	/** The call of `tx` or `read`. */
 	readonly site?: CallSite | undefined;
 	readonly transaction?: RecordedTransaction | undefined;
@@ -36,6 +39,7 @@ export interface RecordingListener {
 	committed(transactions: readonly RecordedTransaction[]): void;
 }
 
+type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
 type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options'>;
 
 /** The platform renews these rows all the time, whatever the app does. */
@@ -66,6 +70,7 @@ export class Recording {
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
 	readonly stepResults: StepResults = new StepResults();
 	readonly projections: ProjectionRuns = new ProjectionRuns();
+	readonly sideRuns: SideRuns = new SideRuns();
 	/** The calls of `world.skipTime`. */
 	readonly skips: Latest<{ readonly atMs: number; readonly ms: number }> = new Latest(
 		limits.recordedRuns,
@@ -111,13 +116,8 @@ export class Recording {
 	}
 
 	/** Runs a handler. */
-	run<T>(given: Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>, handler: () => T): T {
-		const run: HandlerRun = {
-			...given,
-			startMs: this.#kernel.nowMs,
-			actions: [],
-			transactions: [],
-		};
+	run<T>(given: GivenRun, handler: () => T): T {
+		const run = this.runOf(given);
 		this.activity++;
 		this.#runs.add(run);
 		run.cause?.effects.push(run);
@@ -134,18 +134,37 @@ export class Recording {
 		return this.ending(run, () => scopes.run({ run, transaction }, handler));
 	}
 
+	/** Describes a run that begins at this moment, without noting it. */
+	runOf(given: GivenRun): HandlerRun {
+		return { ...given, startMs: this.#kernel.nowMs, actions: [], transactions: [] };
+	}
+
+	/** Runs a part of a side run. An error ends that run. */
+	withinSideRun<T>(sideRun: HandlerRun, work: () => T): T {
+		return this.#observe(
+			() => scopes.run({ ...this.scope, sideRun }, work),
+			(end) => {
+				if ('error' in end) sideRun.end ??= end;
+				this.sideRuns.noteOutcome(sideRun);
+			},
+		);
+	}
+
 	/** Runs the handler of a projection. */
 	project<T>(event: ProjectedEvent, handler: () => T): T {
 		const { scope } = this;
 		if (scope.transaction === undefined) return handler();
 		const moment = { startMs: this.#kernel.nowMs, order: this.#order++ };
 		const run = this.projections.begin(event, scope.transaction, moment);
-		return this.ending(run, () => scopes.run({ ...scope, share: run.transactions[0] }, handler));
+		return this.ending(run, () =>
+			scopes.run({ ...scope, sideRun: undefined, share: run.transactions[0] }, handler),
+		);
 	}
 
 	/** Notes an action of the running handler; `undefined` outside of one. */
 	act(given: GivenAction): Action | undefined {
-		const { run, transaction } = this.scope;
+		const { run, sideRun, transaction } = this.scope;
+		if (this.isOn && sideRun && !transaction) addAction(sideRun, this.actionOf(sideRun, given));
 		if (run === undefined) return undefined;
 		const action = this.actionOf(run, given);
 		run.actions.push(action);
@@ -173,10 +192,17 @@ export class Recording {
 		);
 	}
 
-	/** Notes how `work` ends. Other thenables are left alone, because `then` may run their query again. */
+	/** Notes how `work` ends. */
 	ending<T>(record: { end?: Ending }, work: () => T): T {
+		return this.#observe(work, (end) => {
+			record.end = end;
+		});
+	}
+
+	/** Leaves other thenables than promises alone, because `then` may run their query again. */
+	#observe<T>(work: () => T, onEnd: (end: Ending) => void): T {
 		const end = (outcome: { result: unknown } | { error: unknown }): void => {
-			record.end = { ...outcome, atMs: this.#kernel.nowMs };
+			onEnd({ ...outcome, atMs: this.#kernel.nowMs });
 		};
 		try {
 			const value = work();
@@ -200,8 +226,12 @@ export class Recording {
 		issue: () => Promise<SqlResult>,
 	): Promise<SqlResult> {
 		const shape = shapeOf(statement.strings);
-		const isOfApp = !shape.isPlatform && shape.tables.length > 0 && this.#isInApp(transaction);
-		if (!isOfApp && (shape.target === undefined || UPKEEP.test(shape.target))) return issue();
+		const hasTablesOfApp = !shape.isPlatform && shape.tables.length > 0;
+		const sideRun = hasTablesOfApp ? this.scope.sideRun : undefined;
+		const isForChecks =
+			(hasTablesOfApp && this.#isInApp(transaction)) ||
+			(shape.target !== undefined && !UPKEEP.test(shape.target));
+		if (!isForChecks && sideRun === undefined) return issue();
 		const site = shape.isPlatform && this.scope.run === undefined ? undefined : captureCallSite();
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
@@ -217,14 +247,18 @@ export class Recording {
 			randomNumbers,
 			randomDraws,
 		};
-		this.#list(transaction);
+		if (isForChecks) this.#list(transaction);
+		if (sideRun !== undefined) addTransaction(sideRun, transaction);
 		transaction.statements.push(recorded);
 		recorded.share?.statements.push(recorded);
 		this.projections.noteEvents(recorded);
 		if (!shape.isPlatform) this.#statements.set(statement, recorded);
 		const issued = issue();
 		issued.then(
-			(result) => this.#returned(recorded, result),
+			(result) => {
+				recorded.rows = commonRows(result);
+				if (isForChecks) this.#returned(recorded, result);
+			},
 			(error) => {
 				recorded.error = error;
 			},
@@ -281,7 +315,6 @@ export class Recording {
 	}
 
 	#returned(recorded: RecordedStatement, result: SqlResult): void {
-		recorded.rows = commonRows(result);
 		// Reading a lazy result would make its function run again.
 		if (result.isLazy !== true) recorded.changes ??= result.changes;
 		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);

@@ -37,6 +37,8 @@ export interface HandlerRun {
 		/** See `Action.order`. The runs of a batch start at the same time. */
 		readonly order: number;
 	};
+	/** The handler of a stream returns at once. This run has its work and its real end: see `SideRuns`. */
+	stream?: HandlerRun;
 	/** Whether it is an attempt of a saga. */
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
@@ -88,6 +90,9 @@ export const COMPENSATED = 'with a compensation';
 
 /** The `target` of `s.wait` and `s.waitForAny`. */
 export const WAITS = 'waits for';
+
+/** The `target` of a value of a stream. */
+export const YIELDS = 'yields';
 
 /** The `target` of `t.signal`. */
 export const SIGNALS = 'signals the saga';

@@ -138,8 +138,9 @@ export class Observer {
 
 	/** Explains a crash by its run, also if that is of a projection, or if the platform has raised the error. */
 	crashed(machine: string, handler: string, error: unknown): void {
-		const { projections, scope } = this.recording;
+		const { projections, sideRuns, scope } = this.recording;
 		const run =
+			sideRuns.crashed(machine, handler, { error, atMs: this.#parts.kernel.nowMs }) ??
 			projections.runs.findLast((one) => one.machine === machine && one.name === handler) ??
 			this.thrower(machine, handler, error) ??
 			// A step that the platform adds to a saga has no run.
@@ -240,7 +241,8 @@ export class Observer {
 				({ cause, end, startMs }) => cause === undefined && end !== undefined && startMs >= sinceMs,
 			)
 			.sort((left, right) => (left.end?.atMs as number) - (right.end?.atMs as number))
-			.slice(-1);
+			.slice(-1)
+			.map((run) => run.stream ?? run);
 	}
 }
 

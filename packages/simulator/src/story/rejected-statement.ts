@@ -1,6 +1,6 @@
 import { type Failure, framesOf } from '../kernel/assertions.ts';
 import { linesOf } from '../recording/call-site.ts';
-import type { HandlerRun } from '../recording/records.ts';
+import { type HandlerRun, YIELDS } from '../recording/records.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
 import type { Clues } from './causes.ts';
 
@@ -58,7 +58,8 @@ function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefin
 	const statements = transactions
 		.flatMap((one) => one.statements)
 		.filter(({ shape }) => !shape.isPlatform);
-	const [last] = [...statements, ...actions, ...children].sort(
+	const located = actions.filter(({ target }) => target !== YIELDS);
+	const [last] = [...statements, ...located, ...children].sort(
 		(left, right) => right.order - left.order,
 	);
 	const transaction = last?.transaction ?? transactions.at(-1);

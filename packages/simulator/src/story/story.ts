@@ -81,7 +81,9 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 	const shown = new Set<Part>();
 	const steps: Step[] = [];
 	for (const group of groups) {
-		const fresh = group.filter((part) => !shown.has(part));
+		const fresh = group
+			.map((part) => (isRun(part) && part.stream) || part)
+			.filter((part) => !shown.has(part));
 		const more = fresh.flatMap((part) => writer.stepsOf(part));
 		if (shown.size > 0 && steps.length + more.length > STEPS_MAX) continue;
 		for (const part of fresh) shown.add(part);
@@ -98,9 +100,18 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 			order: Infinity,
 		});
 	}
-	const ordered = steps.sort((left, right) => left.atMs - right.atMs || left.order - right.order);
+	const ordered = withoutDuplicates(steps).sort(
+		(left, right) => left.atMs - right.atMs || left.order - right.order,
+	);
 	const callOf = (traceId: string): string => byTrace.get(traceId)?.[0]?.key ?? traceId;
 	return lettered(withSkips(ordered, recording), callOf);
+}
+
+/** A transaction of a side run may also be in the story by itself, or as that of its caller. */
+function withoutDuplicates(steps: readonly Step[]): Step[] {
+	const keyOf = (step: Step) =>
+		step.kind === 'statement' || step.kind === 'commit' ? `${step.order} ${step.atMs}` : step;
+	return [...Map.groupBy(steps, keyOf).values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** The columns that explain a race: by table, those that the story updates, and then those that the app does. */

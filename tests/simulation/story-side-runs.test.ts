@@ -21,12 +21,16 @@ async function find(scenario: (world: World) => Promise<unknown>) {
 	return { message, story: lines?.join('\n') ?? '' };
 }
 
+async function drain(values: AsyncIterable<unknown>): Promise<void> {
+	for await (const _ of values);
+}
+
 const REJECTED = /\n {2}rejected {2}\S+pond\/app\.ts:\d+ .* from nets/;
 
 test('a stream shows its statements and its failure', async () => {
 	const { message, story } = await find(async (world) => {
 		await world.client(Pond).add({ id: 'list' });
-		await Array.fromAsync(world.client(Pond).list());
+		await drain(world.client(Pond).list());
 	});
 	assert.match(message, REJECTED);
 	assert.match(story, /select id from fish @ yield\*.*list fails with/s);
@@ -36,7 +40,7 @@ test('a stream shows its statements and its failure', async () => {
 test('an invalid value shows its own stream and the write behind it, without polls', async () => {
 	const { message, story } = await find(async (world) => {
 		for (const id of ['f-1', 'f-2']) {
-			Array.fromAsync(world.client(Pond).watch({ id })).catch(() => {});
+			drain(world.client(Pond).watch({ id })).catch(() => {});
 			await world.sleep(5_000);
 		}
 		await world.client(Pond).add({ id: 'f-1' });
@@ -46,3 +50,20 @@ test('an invalid value shows its own stream and the write behind it, without pol
 	assert.equal(story.match(/^select \*/gm)?.length, 2);
 	assert.doesNotMatch(story, /f-2/);
 });
+
+for (const [id, handler] of Object.entries({
+	leader: 'pond as leader of feeder',
+	start: 'the start of pond',
+	stop: 'the stop of pond',
+	added: 'pond on pond@1/added',
+})) {
+	test(`${handler} shows its rejected statement`, async () => {
+		const { message, story } = await find(async (world) => {
+			await world.client(Pond).add({ id });
+			await world.sleep(2_000);
+			await world.faults.stop('pond-1');
+		});
+		assert.match(message, REJECTED);
+		assert.match(story, new RegExp(`from nets @ .*from nets.*\n${handler} fails with`));
+	});
+}

@@ -10,11 +10,13 @@ export const Pond = contract('pond', {
 	version: 1,
 	queries: { watch: { input: Fish, output: stream(z.int()) }, list: { output: stream(Fish) } },
 	commands: { add: { input: Fish } },
+	events: { added: { data: Fish, key: 'id', reach: 'every instance' } },
 });
 
 const migrations = [{ name: '0001-fish', sql: 'create table fish (id text not null)' }];
+const options = { migrations, needs: { pond: Pond }, uses: [locks] } as const;
 
-const pond = service(Pond, { migrations, uses: [locks] }, ({ tx, read, live }) => {
+const pond = service(Pond, options, ({ tx, read, live }) => {
 	const has = (id: string) => read((t) => t.first(Fish)`select id from fish where id = ${id}`);
 	const failAt = async (id: string) => {
 		if (await has(id)) await read((t) => t.all(Fish)`select id from nets`);
@@ -29,8 +31,13 @@ const pond = service(Pond, { migrations, uses: [locks] }, ({ tx, read, live }) =
 			},
 		},
 		commands: {
-			add: ({ id }) => tx(async (t) => void (await t.run`insert into fish values (${id})`)),
+			add: ({ id }) =>
+				tx(async (t) => {
+					await t.run`insert into fish values (${id})`;
+					t.emit.added({ id });
+				}),
 		},
+		on: { pond: { added: () => failAt('added') } },
 		start: () => failAt('start'),
 		stop: () => failAt('stop'),
 		elect: {

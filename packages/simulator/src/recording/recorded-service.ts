@@ -4,7 +4,7 @@ import { identityOf, type Operation } from 'flotilla/gateway';
 import type { Projection } from 'flotilla/projections';
 import { getOrAdd, mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
-import type { Members } from './members.ts';
+import type { Members, Method } from './members.ts';
 import { RecordedHandles } from './recorded-handles.ts';
 import { type Open, recordedRead } from './recorded-read.ts';
 import { recordedStream } from './recorded-stream.ts';
@@ -75,9 +75,18 @@ class RecordedService {
 
 	implement(environment: Members): Implementation {
 		const implementation = this.#service.implement(this.#environment(environment) as never);
-		const { on } = implementation;
+		const { on, start, stop } = implementation;
+		const { elect } = implementation as { readonly elect?: Members };
+		const { name } = this.#service.contract;
 		return {
 			...implementation,
+			...(start && { start: this.#background(`the start of ${name}`, start) }),
+			...(stop && { stop: this.#background(`the stop of ${name}`, stop) }),
+			...(elect && {
+				elect: mapped(elect, (role, lead) =>
+					this.#background(`${name} as leader of ${role}`, lead),
+				),
+			}),
 			...(on && { on: mapped(on, (need, events) => events && this.#subscribers(need, events)) }),
 		} as Implementation;
 	}
@@ -133,13 +142,16 @@ class RecordedService {
 		const contract: Contract | undefined = this.#service.needs[need];
 		return mapped(events, (event, given) => {
 			const type = contract?.events.get(event);
-			if (type?.reach !== 'durable') return given;
+			if (type === undefined) return given;
+			const { address, reach } = type;
+			const { name } = this.#service.contract;
+			if (reach !== 'durable')
+				return withSubscriber(given, (handler) =>
+					this.#background(`${name} on ${address}`, handler, address),
+				);
 			const { subscribers } = this.#recording;
-			getOrAdd(subscribers, type.address, () => new Set()).add(this.#service.contract.name);
-			if (typeof given === 'function') return this.#subscriber(type.address, given as Handler);
-			const { handler } = (given ?? {}) as { readonly handler?: unknown };
-			if (typeof handler !== 'function') return given;
-			return { ...(given as object), handler: this.#subscriber(type.address, handler as Handler) };
+			getOrAdd(subscribers, address, () => new Set()).add(name);
+			return withSubscriber(given, (handler) => this.#subscriber(address, handler));
 		});
 	}
 
@@ -154,6 +166,21 @@ class RecordedService {
 		};
 	}
 
+	/**
+	 * Gives a function a side run, also while the recording is off: a leader begins before the workload does.
+	 *
+	 * @param name As the platform reports it in a crash.
+	 * @param event The address of the event whose data the function takes.
+	 */
+	#background(name: string, work: unknown, event?: string): unknown {
+		if (typeof work !== 'function') return work;
+		return (...values: readonly unknown[]) => {
+			const common = this.#common(event ?? name, event && values[0]);
+			const run = this.#recording.runOf({ ...common, kind: 'background', name, key: name });
+			return this.#recording.withinSideRun(run, () => (work as Method)(...values));
+		};
+	}
+
 	#common(address: string, input: unknown) {
 		const { machine, currentContext } = this.#process;
 		const context = currentContext();
@@ -162,6 +189,14 @@ class RecordedService {
 		const service = this.#service.contract.name;
 		return { address, service, machine, traceId, input, principal: context?.principal, cause };
 	}
+}
+
+/** Wraps the handler of a subscription. An invalid one stays, for the platform to reject. */
+function withSubscriber(given: unknown, wrap: (handler: Handler) => unknown): unknown {
+	if (typeof given === 'function') return wrap(given as Handler);
+	const { handler } = (given ?? {}) as { readonly handler?: unknown };
+	if (typeof handler !== 'function') return given;
+	return { ...(given as object), handler: wrap(handler as Handler) };
 }
 
 /** The `key` of the runs of a command that came with an idempotency key. @param caller See `identityOf`. */

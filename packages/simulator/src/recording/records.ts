@@ -7,7 +7,8 @@ import type { UsedColumns } from './used-columns.ts';
 
 /** One attempt of a handler, or of a step of a saga. Times are virtual milliseconds. */
 export interface HandlerRun {
-	readonly kind: 'query' | 'command' | 'subscriber' | 'step';
+	/** A `background` run has no caller, and is one of the `SideRuns`. */
+	readonly kind: 'query' | 'command' | 'subscriber' | 'step' | 'background';
 	/** `orders@1/place`, `mailer on orders@1/placed`, or `orders@1/checkOut in step 'charge'`. */
 	readonly name: string;
 	/** The operation, or the event of a subscriber. */

@@ -9,8 +9,8 @@ import {
 } from './records.ts';
 
 /**
- * The runs of code that may never end, such as a stream. Each keeps only its latest work. Only stories read them:
- * workloads and checks would take them for hanging handlers, and their polls for progress.
+ * The runs of streams, leaders, `start`, `stop` and subscribers on every instance. Some never end, so each keeps only its latest work.
+ * Only stories read them: workloads and checks would take them for hanging handlers, and their polls for progress.
  */
 export class SideRuns {
 	readonly #latest = new Map<string, HandlerRun>();

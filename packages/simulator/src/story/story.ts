@@ -231,7 +231,8 @@ class StepWriter {
 			machine,
 			traceId,
 			text: cut(`${run.isSaga ? saga : ''}${name} ${textOf(input)}`.trim() + by),
-			...(run.kind !== 'step' && { peer: originOf(run)?.machine ?? 'client' }),
+			...(run.kind !== 'step' &&
+				run.kind !== 'background' && { peer: originOf(run)?.machine ?? 'client' }),
 			...(run.kind === 'step' && this.#source(cause?.site)),
 		};
 	}
@@ -245,7 +246,10 @@ class StepWriter {
 			machine,
 			traceId,
 		} as const;
-		const step = { ...common, ...(peer && kind !== 'subscriber' && { peer }) };
+		const step = {
+			...common,
+			...(peer && kind !== 'subscriber' && kind !== 'background' && { peer }),
+		};
 		if ('result' in end)
 			return { ...step, text: cut(`${name} returns ${textOf(end.result)}`.trim()) };
 		const { error } = end;

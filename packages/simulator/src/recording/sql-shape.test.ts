@@ -23,6 +23,7 @@ const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
 	['update t set likes = (select count(*) from likes where id = ?)', { incremented: [] }],
 	['update sales_v2_g7_days set n = 1', { target: 'sales_days' }],
 	['select * from "only in read(): sales.days"', { tables: ['sales_days'] }],
+	["insert /* it's from a */ into b values ('/*')", { target: 'b', tables: ['b'] }],
 	['delete from flotilla_jobs', { isPlatform: true }],
 ];
 

@@ -34,7 +34,9 @@ export function isTimeOfChange(column: string): boolean {
 
 function normalized(sql: string): string {
 	return sql
-		.replaceAll(/--.*|'(?:[^']|'')*'/g, (found) => (found.startsWith('--') ? '' : '?'))
+		.replaceAll(/--.*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'/g, (found) =>
+			found.startsWith("'") ? '?' : ' ',
+		)
 		.replaceAll(/"(?:only in read\(\): |projection:)(\w+)[.:](\w+)"/g, '$1_$2')
 		.replaceAll(/_v\d+_g\d+_/g, '_')
 		.replaceAll('"', '')

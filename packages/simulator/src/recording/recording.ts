@@ -141,7 +141,7 @@ export class Recording {
 
 	/** Runs a part of a side run. An error ends that run. */
 	withinSideRun<T>(sideRun: HandlerRun, work: () => T): T {
-		return this.#observe(
+		return this.observe(
 			() => scopes.run({ ...this.scope, sideRun }, work),
 			(end) => {
 				if ('error' in end) sideRun.end ??= end;
@@ -194,13 +194,13 @@ export class Recording {
 
 	/** Notes how `work` ends. */
 	ending<T>(record: { end?: Ending }, work: () => T): T {
-		return this.#observe(work, (end) => {
+		return this.observe(work, (end) => {
 			record.end = end;
 		});
 	}
 
-	/** Leaves other thenables than promises alone, because `then` may run their query again. */
-	#observe<T>(work: () => T, onEnd: (end: Ending) => void): T {
+	/** Reports how `work` ends. Leaves thenables other than promises alone, because `then` may run their query again. */
+	observe<T>(work: () => T, onEnd: (end: Ending) => void): T {
 		const end = (outcome: { result: unknown } | { error: unknown }): void => {
 			onEnd({ ...outcome, atMs: this.#kernel.nowMs });
 		};

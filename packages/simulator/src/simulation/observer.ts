@@ -6,6 +6,7 @@ import { failureOf, isDismissed, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
 import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';
+import type { CallSite } from '../recording/call-site.ts';
 import { type RecordedProcess, recordedApp } from '../recording/recorded-service.ts';
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
@@ -17,6 +18,7 @@ import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/c
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withRejectedStatement } from '../story/rejected-statement.ts';
 import { isRun, storyOf } from '../story/story.ts';
+import { type CheckMistake, mistakeBehind, mistakeIn } from './check-mistakes.ts';
 import type { SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
 
@@ -26,6 +28,13 @@ export interface ObserverParts {
 	readonly options: SimulateOptions;
 	/** Reads the committed data. */
 	readonly rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
+}
+
+/** The call of `always` or `eventually`. */
+interface Declaration {
+	readonly site: CallSite;
+	/** Whether the check is only the text of a query, which no stack locates. */
+	readonly isText?: boolean;
 }
 
 /** The last evaluation of an `always` or an `eventually`. */
@@ -50,6 +59,8 @@ export class Observer {
 	readonly #lostUpdates: LostUpdates;
 	/** By the name of the check. */
 	readonly #evaluations = new Map<string, Evaluation>();
+	/** By the name of the check, for its last evaluation that has ended. */
+	readonly #mistakes = new Map<string, Required<CheckMistake> | undefined>();
 	readonly #warnings = new Map<string, { readonly failure: Failure; readonly run: HandlerRun }>();
 	/** Those of the first failure. */
 	#clues: Omit<Clues, 'message'> | undefined;
@@ -78,14 +89,31 @@ export class Observer {
 	}
 
 	/** Evaluates a check of the scenario, and remembers the rows that it reads. */
-	evaluate(name: string, check: () => unknown): unknown {
+	evaluate(name: string, check: () => unknown, { site, isText }: Declaration): unknown {
 		this.evidence.begin();
 		const { reads } = this.evidence;
 		const evaluation = { check, reads, startMs: this.#parts.kernel.nowMs, isAsynchronous: false };
 		this.#evaluations.set(name, evaluation);
-		const result = check();
+		const result = this.recording.observe(check, (end) => {
+			const mistake = 'error' in end ? mistakeBehind(end.error) : mistakeIn(end.result, reads);
+			this.#mistakes.set(
+				name,
+				mistake && { ...mistake, site: isText ? site : (mistake.site ?? site) },
+			);
+		});
 		evaluation.isAsynchronous = result instanceof Promise;
 		return result;
+	}
+
+	/** Takes the first failure. Returns one of the scenario instead, if the check itself has a mistake. */
+	attribute(failure: Failure): Failure {
+		const { kind, name, atMs } = failure;
+		const mistake = this.#mistakes.get(name);
+		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually')) return failure;
+		const { problem, remedy, site } = mistake;
+		const text = `the check '${name}' could not run`;
+		this.#clues = { brokenCheck: { atMs, text, site } };
+		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
 	}
 
 	/** Call it when the wall clocks skip ahead. */

@@ -2,6 +2,7 @@ import { sql } from 'flotilla';
 import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
 import { projectionsNamed, replacePlaceholders } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
+import { requireTemplate } from './check-mistakes.ts';
 
 type Query = (statement: SqlStatement) => readonly SqlRow[];
 
@@ -33,6 +34,7 @@ export function readRows(
 		return query({ strings, values: statement.values });
 	};
 	return (template, ...parameters) => {
+		requireTemplate(template);
 		const statement = sql(template, ...parameters);
 		return seen(statement, read(statement));
 	};

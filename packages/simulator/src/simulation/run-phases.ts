@@ -24,6 +24,8 @@ export interface RunTarget {
 	runScenario(): Promise<void>;
 	/** Describes the last error after which `retry` retried. */
 	lastRejection(): string | undefined;
+	/** Returns the failure to report, which differs if a check itself has a mistake. */
+	attribute(failure: Failure): Failure;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
 	readonly livenessChecks: ReadonlyMap<string, () => unknown>;
 	/** Each checks an invariant that has not been checked yet, and would otherwise pass unseen. */
@@ -93,7 +95,7 @@ export class RunPhases {
 	fail(kind: FailureKind, name: string, message: string): void {
 		if (this.failures.length > 0) return;
 		const { nowMs } = this.#target.kernel;
-		this.failures.push({ kind, name, message, atMs: nowMs });
+		this.failures.push(this.#target.attribute({ kind, name, message, atMs: nowMs }));
 		this.#target.kernel.note('world', 'failure', `${kind} ${name}`, () => `${name}: ${message}`);
 		this.#done = true;
 	}

@@ -17,6 +17,7 @@ import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
+import { captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
@@ -29,6 +30,7 @@ import { GuessedDoubles } from '../workload/guessed-doubles.ts';
 import { LaggingSubscriptions } from '../workload/lagging-subscriptions.ts';
 import { Workload } from '../workload/workload.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
+import { notingInvalidSql } from './check-mistakes.ts';
 import { faultsByHand } from './faults-by-hand.ts';
 import { NewEvents } from './new-events.ts';
 import { Observer } from './observer.ts';
@@ -469,11 +471,12 @@ export class SimulatedWorld implements World {
 		const evaluate = () =>
 			typeof check === 'string' ? rows(query as TemplateStringsArray) : check(rows);
 		const observer = this.#observer;
+		const declaration = { site: captureCallSite(), isText: query !== undefined };
 		const verify = (): void => {
 			this.#unchecked.delete(verify);
 			if (this.done) return;
 			const wrong = runAs(this.#process, () =>
-				violationOf(() => observer.evaluate(name, evaluate)),
+				violationOf(() => observer.evaluate(name, evaluate, declaration)),
 			);
 			if (wrong === undefined) return;
 			observer.explain({ transactions: observer.committing(service) });
@@ -486,7 +489,8 @@ export class SimulatedWorld implements World {
 	eventually(name: string, check: () => unknown): void {
 		if (typeof check !== 'function')
 			throw new TypeError(`The check of '${name}' is not a function. Run a query with world.rows.`);
-		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check));
+		const site = captureCallSite();
+		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check, { site }));
 	}
 
 	sometimes(name: string, happened = true): void {
@@ -503,9 +507,10 @@ export class SimulatedWorld implements World {
 	}
 
 	rows(service: string): ReadRows {
+		const owner = this.#parts.app.services.find(({ contract }) => contract.name === service);
 		return readRows(
 			this.#hardware.dialectOf(service),
-			(statement) => this.#hardware.rows(service, statement),
+			(statement) => notingInvalidSql(owner, () => this.#hardware.rows(service, statement)),
 			(statement, rows) => this.#observer.evidence.read({ service, statement, rows }),
 		);
 	}
@@ -568,6 +573,7 @@ export class SimulatedWorld implements World {
 			heal: () => this.#heal(),
 			runScenario: () => this.#runScenario(),
 			lastRejection: () => this.#lastRejection,
+			attribute: (failure) => this.#observer.attribute(failure),
 			livenessChecks: this.#livenessChecks,
 			uncheckedInvariants: this.#unchecked,
 		};

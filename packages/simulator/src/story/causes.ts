@@ -1,4 +1,5 @@
 import type { Suspicion } from '../checks/suspicion.ts';
+import type { CallSite } from '../recording/call-site.ts';
 import {
 	concernSameRows,
 	identifiersIn,
@@ -20,6 +21,13 @@ import { shapeOf } from '../recording/sql-shape.ts';
 import type { CheckRead } from './evidence.ts';
 import { type Stalled, stalledWork } from './stalled.ts';
 
+/** A check of the scenario that could not run. The app has no part in its story. */
+interface BrokenCheck {
+	readonly atMs: number;
+	readonly text: string;
+	readonly site: CallSite;
+}
+
 /** The direct knowledge about a failure, from which its story goes backwards. */
 export interface Clues {
 	readonly message: string;
@@ -35,6 +43,7 @@ export interface Clues {
 	readonly isLate?: boolean;
 	/** The handlers that are known to have work due: see `Stalled`. Other work may be waiting on purpose. */
 	readonly stuck?: ReadonlySet<string>;
+	readonly brokenCheck?: BrokenCheck;
 }
 
 /** The parts of a recording that explain a failure. */
@@ -46,6 +55,7 @@ export interface Causes {
 	readonly stalled: Stalled | undefined;
 	/** The rest of their traces has no bearing on it after this time. */
 	readonly untilMs?: number;
+	readonly brokenCheck?: BrokenCheck;
 }
 
 /** The last writers of a row that a story has at most. */
@@ -63,7 +73,8 @@ export function causesOf(
 	recording: Recording,
 	suspicions: readonly Suspicion[],
 ): Causes {
-	const { reads = [], runs = [], isLate = false, stuck } = clues;
+	const { reads = [], runs = [], isLate = false, stuck, brokenCheck } = clues;
+	if (brokenCheck) return { parts: [], platformWrites: new Set(), stalled: undefined, brokenCheck };
 	const transactions = (clues.transactions ?? []).flatMap(sharesOf);
 	const history = new History(recording);
 	const named = subjectOf(clues, history);

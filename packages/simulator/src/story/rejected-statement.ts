@@ -4,13 +4,15 @@ import { type HandlerRun, YIELDS } from '../recording/records.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
 import type { Clues } from './causes.ts';
 
-/** The error of a statement has the stack of the engine. Replaces that in a crash by the line of the statement. */
+/** The error of a statement has the stack of the engine. Replaces that in a crash by the line of the statement. A broken check gets its line too. */
 export function withRejectedStatement(
 	failure: Failure,
-	clues: Pick<Clues, 'runs' | 'transactions'> | undefined,
+	clues: Pick<Clues, 'runs' | 'transactions' | 'brokenCheck'> | undefined,
 	sources: Sources,
 ): Failure {
-	const { runs = [], transactions = [] } = clues ?? {};
+	const { runs = [], transactions = [], brokenCheck } = clues ?? {};
+	const check = sources.locate(brokenCheck?.site);
+	if (check !== undefined) return withLine(failure, 'check', check);
 	const rejected = [...runs.flatMap((run) => run.transactions), ...transactions]
 		.flatMap(({ statements }) => statements)
 		.find(({ error }) => framesOf(error) !== '' && failure.message.endsWith(framesOf(error)));

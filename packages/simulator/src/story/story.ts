@@ -53,6 +53,11 @@ type Step = Omit<StoryStep, 'trace'> & { readonly traceId: string; readonly orde
 
 /** Turns causes into steps: first the handlers themselves with their callers, then the rest of their traces. */
 export function storyOf(causes: Causes, recording: Recording, sources: Sources): StoryStep[] {
+	if (causes.brokenCheck !== undefined) {
+		const { site, ...step } = causes.brokenCheck;
+		const source = sources.locate(site);
+		return [{ ...step, kind: 'action', machine: 'scenario', trace: '', ...(source && { source }) }];
+	}
 	const writer = new StepWriter({
 		platformWrites: causes.platformWrites,
 		updated: updatedColumns(causes, recording),

@@ -1,0 +1,77 @@
+import type { Service } from 'flotilla';
+import type { Projection } from 'flotilla/projections';
+import { messageOf } from '../kernel/assertions.ts';
+import { type CallSite, captureCallSite } from '../recording/call-site.ts';
+import { shapeOf } from '../recording/sql-shape.ts';
+import type { CheckRead } from '../story/evidence.ts';
+
+/** The reason why a check says nothing about the app, whatever its data. */
+export interface CheckMistake {
+	readonly problem: string;
+	readonly remedy: string;
+	/** Absent if only the declaration of the check locates it. */
+	readonly site?: CallSite;
+}
+
+/** SQLite and PostgreSQL use these words for mistakes in the text of a query. Other errors may come from the data. */
+const INVALID_SQL =
+	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|read-?only (?:database|transaction)/;
+const MISSING_TABLE = /(?:no such table: |relation ")(?:\w+\.)?(\w+)/;
+const AGGREGATE = /^select (count|sum|avg) ?\(/;
+const MAY_HAVE_NO_ROW = /\b(?:group by|having|over|except|intersect|offset)\b/;
+
+/** By error. The errors stay as they are, because a scenario may catch them. */
+const mistakes = new WeakMap<object, CheckMistake>();
+
+/** @throws {TypeError} The first argument of `rows` is not a template. */
+export function requireTemplate(template: unknown): void {
+	if (Array.isArray(template)) return;
+	const problem = "'rows' was called as a function.";
+	const remedy = 'Use it as a tagged template, without parentheses: rows`select …`.';
+	const error = new TypeError(`${problem} ${remedy}`);
+	mistakes.set(error, { problem, remedy, site: captureCallSite() });
+	throw error;
+}
+
+/** Runs a query of the scenario, and notes an error that its text has caused. */
+export function notingInvalidSql<T>(service: Service | undefined, query: () => T): T {
+	try {
+		return query();
+	} catch (error) {
+		const problem = messageOf(error);
+		if (service !== undefined && INVALID_SQL.test(problem))
+			mistakes.set(error as object, {
+				problem,
+				remedy: remedyFor(problem, service),
+				site: captureCallSite(),
+			});
+		throw error;
+	}
+}
+
+function remedyFor(problem: string, { contract, projections = [] }: Service): string {
+	const [, table = ''] = MISSING_TABLE.exec(problem) ?? [];
+	const owner = (projections as readonly Projection[]).find(({ tables }) =>
+		Object.hasOwn(tables, table),
+	);
+	return owner === undefined
+		? `Fix the query of the check. It runs on the database of '${contract.name}', as its migrations have left it by then.`
+		: `'${table}' belongs to the projection ${owner.name}. Write "projection:${owner.name}:${table}", with the double quotes.`;
+}
+
+export function mistakeBehind(error: unknown): CheckMistake | undefined {
+	return mistakes.get(error as object);
+}
+
+/** Recognises a check that returns the row of an aggregate, and so can never hold. */
+export function mistakeIn(result: unknown, reads: readonly CheckRead[]): CheckMistake | undefined {
+	const read = reads.find(({ rows }) => rows === result);
+	if (read?.rows.length !== 1) return undefined;
+	const { text } = shapeOf(read.statement.strings);
+	const [, aggregate] = AGGREGATE.exec(text) ?? [];
+	if (aggregate === undefined || MAY_HAVE_NO_ROW.test(text)) return undefined;
+	return {
+		problem: `\`select ${aggregate}(…)\` always returns a row, and each row counts as a violation.`,
+		remedy: 'Select the offending rows themselves, or add a `having` condition.',
+	};
+}

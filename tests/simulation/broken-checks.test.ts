@@ -1,0 +1,62 @@
+// A mistake in a check must not look like a bug of the app.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate, type World } from '@flotilla/simulator';
+import { Garden } from './garden/app.ts';
+
+type Declare = (world: World) => void;
+
+function run(declare: Declare) {
+	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 1_000 } as const;
+	return simulate(import.meta.resolve('./garden/app.ts'), options, async (world) => {
+		declare(world);
+		await world.client(Garden).water({ id: 'p-1' });
+	});
+}
+
+const always =
+	(check: Parameters<World['always']>[2]): Declare =>
+	(world) =>
+		world.always('x', 'garden', check);
+const misspelt = (world: World) => world.rows('garden')`select * from clams`;
+
+const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
+	'a call of rows': [always((rows) => rows('select 1' as never)), /tagged template.*as never/s],
+	'a misspelt column': [always('select di from claims'), /no such column: di.*world\.always/s],
+	'a syntax error': [always('selct 1'), /syntax error/],
+	'the bare name of a projected table': [always('select * from plots'), /"projection:wet:plots"/],
+	'a count': [always('select count(*) as n from claims'), /always returns a row/],
+	'a misspelt table': [(world) => world.eventually('x', () => misspelt(world)), /from clams/],
+	'an asynchronous query': [
+		(world) => world.eventually('x', async () => misspelt(world)),
+		/from clams/,
+	],
+};
+
+for (const [mistake, [declare, expected]] of Object.entries(mistakes)) {
+	test(`a check that fails by ${mistake} is reported at its own line`, async () => {
+		const { failures, stories } = await run(declare);
+		const { kind, name, message, place = '' } = failures[0] ?? assert.fail('It is clean.');
+		assert.equal(`${kind}: ${name}`, "scenario: the check 'x' could not run");
+		assert.match(message, expected);
+		assert.match(place, /broken-checks\.test\.ts:\d+$/);
+		assert.deepEqual(
+			stories[`${kind}: ${name}`]?.map(({ machine }) => machine),
+			['scenario'],
+		);
+	});
+}
+
+test('only the last evaluation of an eventually counts, because its table may come later', async () => {
+	let count = 0;
+	const { failures } = await run((world) =>
+		world.eventually('x', () => ++count < 3 && misspelt(world)),
+	);
+	assert.equal(failures[0]?.kind, 'eventually');
+});
+
+test('a count with a condition and an error from the data remain violations', async () => {
+	for (const query of ['select count(*) from claims having count(*) = 0', "select json('{')"]) {
+		assert.equal((await run(always(query))).failures[0]?.kind, 'always');
+	}
+});

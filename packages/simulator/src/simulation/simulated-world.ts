@@ -32,6 +32,7 @@ import { Workload } from '../workload/workload.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
 import { notingInvalidSql } from './check-mistakes.ts';
 import { faultsByHand } from './faults-by-hand.ts';
+import { invalidSettingsText } from './invalid-settings.ts';
 import { NewEvents } from './new-events.ts';
 import { Observer } from './observer.ts';
 import { defaults, type SimulateOptions } from './options.ts';
@@ -649,13 +650,7 @@ export class SimulatedWorld implements World {
 			this.fail('no progress', 'the start', `${machine} (${error.message}) did not start`);
 		}
 		if (isFlotillaError(error, 'FLOTILLA_CONFIGURATION') && 'problems' in error.details) {
-			const remedy =
-				'A simulation reads no environment variables. Give it `settings`: in its options, or without a scenario in flotilla.config.ts.';
-			this.fail(
-				'no progress',
-				'the start',
-				`${machine} (${error.message}) did not start\n${remedy}`,
-			);
+			this.fail('no progress', 'the start', invalidSettingsText(this.#parts.app, machine, error));
 		}
 		if (!isFlotillaError(error) || !outdated.has(error.code)) return;
 		this.fail('always', 'both versions can start', `${machine}: ${error.message}`);

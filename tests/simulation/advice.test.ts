@@ -1,0 +1,34 @@
+// A report must not ask for something that the author of the app cannot supply.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate } from '@flotilla/simulator';
+import { Garden } from './garden/app.ts';
+
+const options = { seed: 1, faults: 'none', instances: 1 } as const;
+
+test('a child saga adds no compensation to the coverage', async () => {
+	const { coverage } = await simulate(
+		import.meta.resolve('./garden/app.ts'),
+		options,
+		async (world) => {
+			await world.client(Garden).plant({ id: 'p-1' });
+		},
+	);
+	const items = coverage.filter(({ name }) => name === 'garden@1/plant:child first');
+	assert.deepEqual(
+		items.map(({ kind }) => kind),
+		['step'],
+	);
+});
+
+test('a replicated state machine is not asked for settings', async () => {
+	const { failures } = await simulate(
+		import.meta.resolve('./pond/machine-app.ts'),
+		options,
+		async () => {},
+	);
+	assert.match(
+		failures[0]?.message ?? '',
+		/^'gate' is a replicatedStateMachine\(\), which cannot be simulated/,
+	);
+});

@@ -1,5 +1,7 @@
 import { assignedValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { insertedValues } from '../recording/inserted-values.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -7,6 +9,7 @@ import {
 	type RecordedStatement,
 	writesByTable,
 } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -60,21 +63,54 @@ function lastChangeOf(
 				committedMs > (read.ranMs ?? read.atMs) &&
 				committedMs < hit.startMs,
 		)
-		.filter((write) => !concernOtherRows(read, write));
+		.filter((write) => !concernOtherRows(read, write) && !insertsOtherRow(read, write));
+	const deletion = between.findLast((write) => deletesRowOf(read, write));
 	const response = fieldKeyOf(responseOf(hit));
 	for (const [name, old] of Object.entries(row)) {
+		if (!response.includes(`"${fieldKeyOf(name)}":`)) continue;
 		const column = name.toLowerCase();
-		const last = between.findLast(({ shape }) => shape.assigned.includes(column));
-		if (
-			last === undefined ||
-			!concernSameRows(read, last) ||
-			!response.includes(`"${fieldKeyOf(name)}":`)
-		)
-			continue;
-		if (last.shape.incremented.includes(column) || differs(assignedValue(last, column), old))
-			return last;
+		// After a deletion, an insert may bring the row back.
+		const last = between.findLast(
+			(write) =>
+				write.shape.assigned.includes(column) ||
+				write === deletion ||
+				(deletion !== undefined && write.shape.verb === 'insert'),
+		);
+		if (last === undefined || !concernSameRows(read, last)) continue;
+		if (last === deletion || last.shape.incremented.includes(column)) return last;
+		if (possibleValues(last, column).every((value) => differs(value, old))) return last;
 	}
 	return undefined;
+}
+
+/** Unlike `concernOtherRows`, it also understands an insert that does not name its columns. */
+function insertsOtherRow(read: RecordedStatement, write: RecordedStatement): boolean {
+	const { verb, text, assigned } = write.shape;
+	if (verb !== 'insert') return false;
+	const [, key = ''] = / on conflict ?\((.*?)\)/.exec(text) ?? [];
+	return bindingsOf(read.statement).some(({ column: name, value }) => {
+		const column = name.toLowerCase();
+		const isKey = column !== '' && (assigned.length === 0 || mentions(key, column));
+		return isKey && insertedValues(write, column).every((one) => differs(one, value));
+	});
+}
+
+/** Whether a write deletes by nothing but the keys of a query. An aggregate or a join may have the same result afterwards. */
+function deletesRowOf(read: RecordedStatement, write: RecordedStatement): boolean {
+	const { verb, condition } = write.shape;
+	if (verb !== 'delete' || read.shape.tables.length > 1 || /\w\(/.test(read.shape.text))
+		return false;
+	const keys = bindingsOf(write.statement).filter(({ column }) => column !== '');
+	return keys.length === condition.split(/ and | or /).length && concernSameRows(write, read);
+}
+
+function possibleValues(write: RecordedStatement, column: string): readonly unknown[] {
+	const { assigned, text } = write.shape;
+	if (!assigned.includes(column)) return insertedValues(write, column);
+	const copying = /(\w+) ?= ?excluded\.(\w+)(?= ?,| where | returning |$)/g;
+	const source = text.matchAll(copying).find(([, target]) => target === column)?.[2];
+	const value = assignedValue(write, column);
+	return value === undefined && source !== undefined ? insertedValues(write, source) : [value];
 }
 
 /** SQLite returns a boolean as a number. Objects have too many forms to be compared. */

@@ -1,0 +1,32 @@
+// A service with two rows and a cache that never expires. Tests fill in the bodies of its commands.
+import { app, service } from 'flotilla';
+import { locks } from 'flotilla/locks';
+import { z } from 'zod';
+import { Cards } from './contracts.ts';
+
+const Card = z.object({ balance: z.int(), version: z.int() });
+const sql = `
+	create table cards (id text primary key, balance bigint not null, version bigint not null);
+	insert into cards values ('c-1', 20, 1), ('c-2', 30, 1)`;
+
+const cards = service(
+	Cards,
+	{ uses: [locks], migrations: [{ name: '0001', sql }] },
+	(environment) => {
+		const cache = new Map<string, { balance: number }>();
+		const load = (id: string) =>
+			environment.read((t) => t.one(Card)`select balance, version from cards where id = ${id}`);
+		return {
+			queries: {
+				get: async ({ id }) => {
+					const { balance } = cache.get(id) ?? (await load(id));
+					cache.set(id, { balance });
+					return { balance };
+				},
+			},
+			commands: { ping: () => {}, change: () => {}, review: () => {} },
+		};
+	},
+);
+
+export default app('cards', [cards]);

@@ -10,6 +10,7 @@ import { droppedWrites } from './dropped-writes.ts';
 import { Endings } from './endings.ts';
 import { eventOrder } from './event-order.ts';
 import { idleCompensations } from './idle-compensations.ts';
+import { ignoredConflicts } from './ignored-conflicts.ts';
 import { ignoredErrors } from './ignored-errors.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
@@ -65,6 +66,7 @@ export function suspicionsOf(
 		...staleTimers(recording),
 		...missingAuthorizations(recording),
 		...ignoredGuards(recording),
+		...ignoredConflicts(recording),
 		...ignoredErrors(recording),
 		...unknownOutcomes(recording),
 		...impureTransactions(recording),

@@ -14,6 +14,7 @@ export type CheckName =
 	| 'unknown-outcome'
 	| 'nondeterministic-saga'
 	| 'impure-transaction'
+	| 'dropped-signal'
 	| 'busy-loop';
 
 /** A pattern in a recording that is usually a bug. */

@@ -6,6 +6,7 @@ import { abandonedSteps } from './abandoned-steps.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
+import { droppedSignals } from './dropped-signals.ts';
 import { droppedWrites } from './dropped-writes.ts';
 import { Endings } from './endings.ts';
 import { eventOrder } from './event-order.ts';
@@ -71,6 +72,7 @@ export function suspicionsOf(
 		...unknownOutcomes(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),
+		...droppedSignals(recording),
 	].filter((suspicion) => !isDismissed(suspicion, sources));
 }
 

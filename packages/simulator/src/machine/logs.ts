@@ -11,6 +11,8 @@ export interface SimulatedLogRecord extends LogRecord {
 
 /** The last log records of all machines. */
 export class LogBook {
+	/** Takes each record. It must not take part in the run. */
+	onRecord: ((record: SimulatedLogRecord) => void) | undefined;
 	readonly #kernel: Kernel;
 	readonly #records: Latest<SimulatedLogRecord>;
 	#count = 0;
@@ -40,6 +42,7 @@ export class LogBook {
 				const { nowMs: atMs } = this.#kernel;
 				const kept = { atMs, machine, timeMs: record.timeMs, level, message, fields };
 				this.#records.add(kept);
+				this.onRecord?.(kept);
 			},
 			flush: () => Promise.resolve(),
 		};

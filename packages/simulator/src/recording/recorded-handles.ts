@@ -136,9 +136,9 @@ export class RecordedHandles {
 		recorded?: (...values: readonly unknown[]) => readonly unknown[],
 	): Method {
 		return (...values) => {
-			const [input, options] = recorded?.(...values) ?? values;
+			const [input, options, data] = recorded?.(...values) ?? values;
 			const perform = () => (method as Method)(...values);
-			const action = this.#recording.act({ kind, target, input, options });
+			const action = this.#recording.act({ kind, target, input, options, data });
 			if (action === undefined) return perform();
 			const outcome = this.#recording.ending(action, perform);
 			if (kind === 'call') watchForUnreadError(action, outcome);

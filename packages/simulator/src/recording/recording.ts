@@ -3,6 +3,7 @@ import type { SqlResult, SqlStatement } from 'flotilla/engine';
 import { getOrAdd, Latest } from '../kernel/collections.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
+import type { SimulatedLogRecord } from '../machine/logs.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { commonRows, commonStatement } from './common-form.ts';
 import { drawnTexts } from './drawn-texts.ts';
@@ -40,7 +41,7 @@ export interface RecordingListener {
 }
 
 type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
-type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options'>;
+type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options' | 'data'>;
 
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
@@ -75,6 +76,8 @@ export class Recording {
 	readonly skips: Latest<{ readonly atMs: number; readonly ms: number }> = new Latest(
 		limits.recordedRuns,
 	);
+	/** The platform reports some mistakes of an app only in its log. */
+	readonly logs: Latest<SimulatedLogRecord> = new Latest(limits.recordedRuns);
 	readonly #kernel: Kernel;
 	readonly #runs = new Latest<HandlerRun>(limits.recordedRuns);
 	readonly #transactions = new Latest<RecordedTransaction>(limits.recordedRuns);
@@ -113,6 +116,10 @@ export class Recording {
 
 	within<T>(scope: Scope, work: () => T): T {
 		return scopes.run(scope, work);
+	}
+
+	logged(record: SimulatedLogRecord): void {
+		if (this.isOn) this.logs.add(record);
 	}
 
 	/** Runs a handler. */

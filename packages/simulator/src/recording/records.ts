@@ -69,8 +69,10 @@ export interface Action {
 	/** An address, or the name of a step, or the method and the URL of a request. */
 	readonly target: string;
 	readonly input: unknown;
-	/** The options of a job or a wait, the milliseconds of a sleep, or the idempotency key of a request. */
+	/** The options of a job or a wait, the milliseconds of a sleep, the name of a signal, or the idempotency key of a request. */
 	readonly options?: unknown;
+	/** The data of a signal. */
+	readonly data?: unknown;
 	readonly run: HandlerRun;
 	readonly transaction: RecordedTransaction | undefined;
 	readonly site: CallSite;

@@ -151,6 +151,7 @@ export class SimulatedWorld implements World {
 		const rows = (service: string, statement: SqlStatement) =>
 			this.#hardware.rows(service, statement);
 		this.#observer = new Observer({ kernel, app: parts.app, options, rows });
+		this.#log.onRecord = (record) => this.#observer.recording.logged(record);
 		const replicated = Boolean(options.replicated);
 		kernel.skipsMonotonic = replicated;
 		const embedded = replicated || options.instances === 'one process';

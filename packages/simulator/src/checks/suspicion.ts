@@ -15,6 +15,7 @@ export type CheckName =
 	| 'nondeterministic-saga'
 	| 'impure-transaction'
 	| 'dropped-signal'
+	| 'unreleased-lock'
 	| 'busy-loop';
 
 /** A pattern in a recording that is usually a bug. */

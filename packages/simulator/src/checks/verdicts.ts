@@ -27,6 +27,7 @@ import { staleCaches } from './stale-caches.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
+import { unreleasedLocks } from './unreleased-locks.ts';
 import { usesAfterRelease } from './uses-after-release.ts';
 
 /**
@@ -73,6 +74,7 @@ export function suspicionsOf(
 		...impureTransactions(recording),
 		...droppedWrites(recording),
 		...droppedSignals(recording),
+		...unreleasedLocks(recording),
 	].filter((suspicion) => !isDismissed(suspicion, sources));
 }
 

@@ -1,9 +1,18 @@
 import type { Contract, Service } from 'flotilla';
 import { mapped } from '../kernel/collections.ts';
+import { captureCallSite } from './call-site.ts';
 import type { Members, Method } from './members.ts';
 import { withUsedColumns } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
-import { type Action, CANCELS, COMPENSATED, type HandlerRun, SIGNALS, WAITS } from './records.ts';
+import {
+	type Action,
+	CANCELS,
+	COMPENSATED,
+	type HandlerRun,
+	type LockRequest,
+	SIGNALS,
+	WAITS,
+} from './records.ts';
 import { watchForUnreadError } from './unread-errors.ts';
 
 /** Wraps the clients, the transactions and the sagas of a service, so that their use is recorded as actions. */
@@ -61,6 +70,17 @@ export class RecordedHandles {
 				Object.keys(schemas ?? {}),
 				options,
 			]),
+		};
+	}
+
+	lock(acquire: Method): Method {
+		return (name, ...rest) => {
+			const { run } = this.#recording.scope;
+			if (run === undefined) return acquire(name, ...rest);
+			const request: LockRequest = { name: String(name), site: captureCallSite() };
+			run.locks ??= [];
+			run.locks.push(request);
+			return this.#recording.ending(request, () => acquire(name, ...rest));
 		};
 	}
 

@@ -95,6 +95,7 @@ class RecordedService {
 	#environment(environment: Members): Members {
 		const recording = this.#recording;
 		const { tx, read, saga, call } = environment;
+		const lock = Object.getOwnPropertyDescriptor(environment, 'lock')?.value;
 		const opening =
 			(open: unknown, withHandle: (t: Members) => Members) =>
 			(work: (t: Members) => unknown, options: unknown) => {
@@ -104,6 +105,7 @@ class RecordedService {
 				return recording.within(scope, () => begin((t) => work(withHandle(t)), options));
 			};
 		return Object.assign(environment, {
+			...(typeof lock === 'function' && { lock: this.#handles.lock(lock) }),
 			call: this.#handles.clients(call as Members),
 			tx: opening(tx, (t) => this.#handles.transaction(t)),
 			read: opening(recordedRead(read as Open, recording), (t) => t),

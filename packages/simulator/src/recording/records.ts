@@ -48,7 +48,16 @@ export interface HandlerRun {
 	children?: Action[];
 	/** The random ids of a saga's code outside of its steps. */
 	draws?: Draw[];
+	/** Its calls of `lock`. They are no actions, because they have no lasting effect. */
+	locks?: LockRequest[];
 	/** Absent while it runs, and if its process has died or its saga waits. */
+	end?: Ending;
+}
+
+export interface LockRequest {
+	readonly name: string;
+	readonly site: CallSite;
+	/** Its grant or its rejection. */
 	end?: Ending;
 }
 

@@ -45,7 +45,6 @@ export { type History, history } from './scenario/history.ts';
 export type { ClientOptions, Effort, FaultsByHand, Scenario, World } from './scenario/scenario.ts';
 export { type FaultSelection, selectFaults } from './scenario/swarm.ts';
 export type { WorkloadOptions } from './scenario/workload-options.ts';
-export type { CallLink, Script, ScriptedCall } from './script/script.ts';
 export type { AppUrl, SimulateOptions } from './simulation/options.ts';
 export type { Report } from './simulation/report.ts';
 export { simulate } from './simulation/simulate.ts';
@@ -57,3 +56,4 @@ export {
 	simulation,
 } from './simulation/simulation.ts';
 export type { StoryStep } from './story/story.ts';
+export type { CallLink, Script, ScriptedCall } from './workload/script/script.ts';

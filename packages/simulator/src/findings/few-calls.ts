@@ -1,6 +1,6 @@
 import { keyOfFailure } from '../kernel/assertions.ts';
-import type { ScriptedCall } from '../script/script.ts';
 import type { Report } from '../simulation/report.ts';
+import type { ScriptedCall } from '../workload/script/script.ts';
 import type { Attempts, Replay } from './attempts.ts';
 import { quietReplays, withFewFaults, withoutFaults } from './few-faults.ts';
 import { likelyFaults } from './likely-faults.ts';
@@ -9,7 +9,7 @@ type Calls = readonly ScriptedCall[];
 
 /** With the first one, they cover each pace of `ScriptedUsers`. */
 const OTHER_SEEDS = 2;
-/** Of all attempts. If no replay fails, the others are left for runs with the generator. */
+/** The search gets this share of all attempts. If no replay fails, the others are left for runs with the generator. */
 const SEARCH_SHARE = 0.4;
 /** The story is waiting, and hardly changes with the last few calls. */
 const REMOVAL_SHARE = 0.25;

@@ -1,7 +1,7 @@
 import type { Failure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
-import type { ScriptedCall } from '../script/script.ts';
 import type { Report } from '../simulation/report.ts';
+import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';
 import { withFewCalls } from './few-calls.ts';
 import { withFewFaults, withoutFaults } from './few-faults.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FaultSelection } from '../scenario/swarm.ts';
-import { areScriptedCalls, type ScriptedCall } from '../script/script.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
+import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
 import type { Finding } from './investigate.ts';
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */

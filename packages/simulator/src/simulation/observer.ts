@@ -11,13 +11,13 @@ import { type RecordedProcess, recordedApp } from '../recording/recorded-service
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
-import type { CallLog } from '../script/call-log.ts';
-import { isJson, type Script } from '../script/script.ts';
-import { Slices } from '../script/slices.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withRejectedStatement } from '../story/rejected-statement.ts';
 import { isRun, storyOf } from '../story/story.ts';
+import type { CallLog } from '../workload/script/call-log.ts';
+import { isJson, type Script } from '../workload/script/script.ts';
+import { Slices } from '../workload/script/slices.ts';
 import { type CheckMistake, mistakeBehind, mistakeIn } from './check-mistakes.ts';
 import type { SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';

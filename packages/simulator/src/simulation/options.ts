@@ -3,7 +3,7 @@ import type { App } from 'flotilla';
 import { platformStates, resolveLimits } from 'flotilla/engine';
 import type { RunOptions } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
-import { areScriptedCalls, type ScriptedCall } from '../script/script.ts';
+import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
 
 /** The URL of a module whose default export is the app; or two versions that run in one fleet. */
 export type AppUrl = string | { readonly old: string; readonly new: string };

@@ -4,8 +4,8 @@ import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import type { MessageRecord } from '../network/message-log.ts';
-import type { Script } from '../script/script.ts';
 import type { StoryStep } from '../story/story.ts';
+import type { Script } from '../workload/script/script.ts';
 
 /** The result of one run. */
 export interface Report {

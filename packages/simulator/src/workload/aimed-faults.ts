@@ -8,7 +8,7 @@ import {
 	type RecordedTransaction,
 } from '../recording/records.ts';
 import { block, pairs } from '../scenario/nemesis.ts';
-import type { CallLog } from '../script/call-log.ts';
+import type { CallLog } from './script/call-log.ts';
 
 interface AimedFaultsParts {
 	readonly kernel: Kernel;

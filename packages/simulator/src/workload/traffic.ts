@@ -1,12 +1,12 @@
 import type { HandlerRun } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { World } from '../scenario/scenario.ts';
-import type { CallLog } from '../script/call-log.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
 import { isKey } from './names.ts';
 import type { Plan, Planner } from './planner.ts';
+import type { CallLog } from './script/call-log.ts';
 import type { Target } from './targets.ts';
 
 const USERS = 3;

@@ -1,8 +1,8 @@
 import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
-import type { CallLog } from '../script/call-log.ts';
 import type { Backlog } from './backlog.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
+import type { CallLog } from './script/call-log.ts';
 import type { Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 

@@ -5,8 +5,8 @@ import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun } from '../recording/records.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { World } from '../scenario/scenario.ts';
-import type { ScriptedCall } from '../script/script.ts';
 import type { Clues } from '../story/causes.ts';
+import type { ScriptedCall } from './script/script.ts';
 
 /** The world of a run, with the members that only a workload needs. */
 export interface WorkloadWorld {

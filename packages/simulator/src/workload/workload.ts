@@ -1,8 +1,6 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
-import { CallLog } from '../script/call-log.ts';
-import { ScriptedUsers } from '../script/scripted-users.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
@@ -11,6 +9,8 @@ import { drain } from './drain.ts';
 import { earlierQueries } from './earlier-queries.ts';
 import { GeneratedUsers } from './generated-users.ts';
 import { checkRebuilds } from './rebuilds.ts';
+import { CallLog } from './script/call-log.ts';
+import { ScriptedUsers } from './script/scripted-users.ts';
 import { StatementLoops } from './statement-loops.ts';
 import { shortNameOf, type Target, targetsOf } from './targets.ts';
 import type { Users } from './users.ts';

@@ -1,11 +1,11 @@
-import { getOrAdd, memoized } from '../kernel/collections.ts';
+import { getOrAdd, memoized } from '../../kernel/collections.ts';
 import {
 	concernSameRows,
 	identifiersIn,
 	identifiersOf,
 	parametersOf,
-} from '../recording/identifiers.ts';
-import type { Recording } from '../recording/recording.ts';
+} from '../../recording/identifiers.ts';
+import type { Recording } from '../../recording/recording.ts';
 import {
 	CANCELS,
 	type HandlerRun,
@@ -14,7 +14,7 @@ import {
 	SIGNALS,
 	tableOf,
 	writesOf,
-} from '../recording/records.ts';
+} from '../../recording/records.ts';
 import type { CallLog } from './call-log.ts';
 import type { ScriptedCall } from './script.ts';
 

@@ -9,7 +9,7 @@ export interface ScriptedCall {
 	readonly input?: unknown;
 	readonly principal?: Principal;
 	readonly idempotencyKey: string;
-	/** When its handler began, in virtual time. A replay keeps the order and the overlaps of calls, and shortens the pauses between them. */
+	/** When its handler began, in virtual time. A replay keeps the order and the overlaps of calls, and shortens the gaps between them. */
 	readonly startMs: number;
 	/** Absent if the run ended first. */
 	readonly endMs?: number;

@@ -1,7 +1,7 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
-import { isScalar, type Scalar } from '../workload/entity.ts';
-import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../workload/names.ts';
+import { getOrAdd } from '../../kernel/collections.ts';
+import { isScalar, type Scalar } from '../entity.ts';
+import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../names.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
 type Request = Pick<ScriptedCall, 'input' | 'principal'>;

@@ -1,14 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { getOrAdd } from '../kernel/collections.ts';
-import { type HandlerRun, outermostOf } from '../recording/records.ts';
-import type { Outcome } from '../workload/callers.ts';
-import { problemOf, shortNameOf, type Target } from '../workload/targets.ts';
-import { READ_DELAY_MS, type Users, type UsersParts } from '../workload/users.ts';
+import { getOrAdd } from '../../kernel/collections.ts';
+import { type HandlerRun, outermostOf } from '../../recording/records.ts';
+import type { Outcome } from '../callers.ts';
+import { problemOf, shortNameOf, type Target } from '../targets.ts';
+import { READ_DELAY_MS, type Users, type UsersParts } from '../users.ts';
 import { linked } from './links.ts';
 import type { ScriptedCall } from './script.ts';
 
 /** Long enough for the events and jobs of the call before. */
-const PAUSE_MAX_MS = 250;
+const GAP_MAX_MS = 250;
 /** How long a rival waits for its handler, which may be that of a job that has just become due. */
 const RIVAL_WAITS_MS = 6_000;
 const POLL_EVERY_MS = 50;
@@ -110,11 +110,11 @@ export class ScriptedUsers implements Users {
 		const last = earlier.at(-1);
 		if (last === undefined) return;
 		const lastMs = Math.max(last.startMs, ...ended.map(({ endMs = 0 }) => endMs));
-		const pauseMs = Math.max(0, Math.min(startMs - lastMs, PAUSE_MAX_MS));
-		await world.sleep(ended.includes(last) ? pauseMs : pauseMs * spread);
+		const gapMs = Math.max(0, Math.min(startMs - lastMs, GAP_MAX_MS));
+		await world.sleep(ended.includes(last) ? gapMs : gapMs * spread);
 	}
 
-	/** Also makes up for the shortened pauses, so that the same timers are due. */
+	/** Also makes up for the shortened gaps, so that the same timers are due. */
 	async #skipTimeFor({ startMs, skippedMs = 0 }: ScriptedCall): Promise<void> {
 		if (skippedMs <= this.#skippedMs) return;
 		const { host, drain } = this.#parts;

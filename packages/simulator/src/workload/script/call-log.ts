@@ -1,7 +1,7 @@
-import { type HandlerRun, hasCommitted, hasResponded } from '../recording/records.ts';
-import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../workload/callers.ts';
-import { shortNameOf } from '../workload/targets.ts';
-import type { WorkloadWorld } from '../workload/workload-world.ts';
+import { type HandlerRun, hasCommitted, hasResponded } from '../../recording/records.ts';
+import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../callers.ts';
+import { shortNameOf } from '../targets.ts';
+import type { WorkloadWorld } from '../workload-world.ts';
 import { Links } from './links.ts';
 import type { ScriptedCall } from './script.ts';
 

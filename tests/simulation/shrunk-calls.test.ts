@@ -15,6 +15,7 @@ import {
 	type Simulation,
 	saveRegression,
 	simulation,
+	type World,
 } from '@flotilla/simulator';
 import { Lots } from './auction/app.ts';
 
@@ -40,6 +41,8 @@ function edited(before: string, after: string): ReadonlyMap<string, string> {
 	assert.ok(source.includes(before), before);
 	return new Map([[app, source.replaceAll(before, after)]]);
 }
+
+const fixed = () => edited("new RangeError('unexpected state')", 'errors.notOpen({})');
 
 /** Leaves out the registrations, of which each caller has one. */
 function operationsOf({ calls }: Finding): readonly string[] | undefined {
@@ -78,20 +81,37 @@ test('a bug behind a retry keeps the one fault that causes the retry', async () 
 	assert.match(finding.faults[0]?.text ?? '', /waits for fees@1\/charge, which has committed/);
 });
 
-test('calls take their ids from the setup of the scenario too', async () => {
-	const subject = simulation('setup', app, {}, async (world) => {
-		const { id } = await world.retry(() => world.client(Lots).register());
-		const principals = [{ subject: id, issuer: 'test', scopes: ['user'] }];
-		await world.runWorkload({
-			exclude: ['lots.register', 'lots.buy', 'lots.promote'],
-			principals,
-			calls: 30,
+test('calls take their ids from the setup of the scenario, also after that has grown', async () => {
+	const withSetup = (first?: (world: World) => Promise<unknown>) =>
+		simulation('setup', app, {}, async (world) => {
+			await first?.(world);
+			const { id } = await world.retry(() => world.client(Lots).register());
+			const principals = [{ subject: id, issuer: 'test', scopes: ['user'] }];
+			const exclude = ['lots.register', 'lots.buy', 'lots.promote'];
+			await world.runWorkload({ exclude, principals, calls: 30 });
 		});
-	});
-	const { calls = [], failure } = await find(subject);
-	const { failures } = await runSeed(subject, { seed: 77, only: [], calls });
+	const { calls = [], failure } = await find(withSetup());
+	const grown = withSetup((world) => world.client(Lots).expire({ lotId: 9 }));
+	const { failures } = await runSeed(grown, { seed: 77, only: [], calls });
 	assert.equal(failures[0]?.name, failure.name);
 });
+
+const needingTheGenerator: Readonly<Record<string, (world: World) => unknown>> = {
+	'expects many calls': (world) => assert.ok(world.rows('lots')`select * from lots`.length > 2),
+	'has a second workload': (world) => world.runWorkload({ exclude: BUGS, calls: 3 }),
+};
+
+for (const [name, rest] of Object.entries(needingTheGenerator)) {
+	test(`the finding of a scenario that ${name} passes after the fix`, async () => {
+		const subject = simulation(name, app, { faults: 'none' }, async (world) => {
+			await withBug('lots.extend').scenario(world);
+			await rest(world);
+		});
+		const { seed, calls } = await find(subject);
+		const replay = { seed, ...(calls && { calls }), replacements: fixed() };
+		assert.deepEqual((await runSeed(subject, replay)).failures, []);
+	});
+}
 
 test('a saved finding', async (t) => {
 	const subject = withBug('lots.extend');
@@ -114,16 +134,23 @@ test('a saved finding', async (t) => {
 	});
 
 	await t.test('reaches the fix', async () => {
-		const replacements = edited("new RangeError('unexpected state')", 'errors.notOpen({})');
+		const replacements = fixed();
 		const { failures, coverage } = await runSeed(subject, { ...saved, replacements });
 		assert.deepEqual(failures, []);
 		assert.equal(coverage.find(({ name }) => name === 'lots@1/extend:notOpen')?.count, 1);
 	});
 
 	await t.test('fails, instead of testing nothing, when its contract has changed', async () => {
-		for (const replacements of [edited('extend', 'renew'), edited('lotId', 'itemId')]) {
-			const { failures } = await runSeed(subject, { ...saved, replacements });
-			assert.match(failures[0]?.message ?? '', /saved call of 'lots\.extend' no longer fits/);
+		const changes = [
+			{ replacements: edited('extend', 'renew') },
+			{ replacements: edited('lotId', 'itemId') },
+			{ replacements: edited("'user'", "'bidder'") },
+			{ replacements: edited('output: Lot,', 'output: z.object({}),') },
+			{ calls: saved.calls?.slice(-1) ?? [] },
+		];
+		for (const change of changes) {
+			const { failures } = await runSeed(subject, { ...saved, ...change });
+			assert.match(failures[0]?.message ?? '', /saved call of 'lots\.\w+' no longer fits/);
 		}
 	});
 });

@@ -79,6 +79,19 @@ test('a rate limit does not excuse the stuck job in front of its key', async () 
 	assert.deepEqual(namesOf(report), [UNDRAINED]);
 });
 
+test('a rate limit does not excuse a job that hung until its process ended', async () => {
+	const report = await simulate(app, { ...options, settleMs: 40_000 }, async (world) => {
+		const restart = async (): Promise<void> => {
+			await world.client(Garden).enqueue({ jobs: ['rareHanging'] });
+			await world.sleep(2_000);
+			world.faults.crash('garden-1');
+			world.faults.restart('garden-1');
+		};
+		await Promise.all([world.runWorkload(only('ping')), restart()]);
+	});
+	assert.deepEqual(namesOf(report), [UNDRAINED]);
+});
+
 const stuck: Readonly<Record<string, Begin>> = {
 	'job garden@1/hanging': (garden) => garden.enqueue({ jobs: ['hanging'] }),
 	'job garden@1/mixed': (garden) => garden.enqueue({ jobs: ['mixed', 'mixed'], isOrdered: false }),

@@ -21,6 +21,7 @@ const Job = z.enum([
 	'mixed',
 	'rare',
 	'paced',
+	'rareHanging',
 ]);
 const Saga = z.enum(['slowStep', 'flakyStep', 'hangingStep', 'guessingStep', 'flakySteps']);
 
@@ -38,6 +39,7 @@ export const Garden = contract('garden', {
 		dependent: since,
 		mixed: since,
 		rare: { ...since, perSecond: 0.001 },
+		rareHanging: { ...since, perSecond: 0.001, timeoutMs: 1_000 },
 		paced: { ...since, perSecond: 0.5 },
 		flakySteps: since,
 		viaSlow: {},
@@ -107,6 +109,7 @@ const garden = service(Garden, options, ({ tx, saga, call }) => ({
 		flaky: failAtFirst,
 		rare: () => {},
 		paced: () => {},
+		rareHanging: forever,
 		relaying: () => call.garden.sleeping(),
 		guessing: askForWeather,
 		hanging: forever,

@@ -1,6 +1,6 @@
 import { shownPath } from '@flotilla/server/cli';
 import type { BatchFinding, BatchResult, SeedRun, SimulationName } from '@flotilla/simulator';
-import { replayLine } from './replay-line.ts';
+import { regressionLine, replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
 import type { View } from './view.ts';
@@ -72,7 +72,10 @@ export class JsonLines implements View {
 			only: investigated?.only ?? null,
 			calls: investigated?.calls ?? null,
 			remark: remark ?? null,
-			replay: replayLine(finding, this.#typed, saved),
+			replay:
+				investigated?.calls && saved?.replay
+					? regressionLine(saved.replay)
+					: replayLine(finding, this.#typed, saved),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),
 			page: saved?.page ?? null,
 			diagrams: saved?.diagrams ?? [],

@@ -260,7 +260,7 @@ export class Batch {
 			const result = await this.#pool.ask(request);
 			if (result.kind === 'ran') {
 				const { report } = result;
-				if (report.failures.length > 0) onFailed({ report, options: request.options });
+				if (showsBug(report, more)) onFailed({ report, options: request.options });
 				return report;
 			}
 			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
@@ -307,6 +307,12 @@ function replaysOf(
 		const problem = (error as Error).message.replace(/\.$/, '');
 		throw new FlotillaError('FLOTILLA_SIM_INVALID', `${problem}. Correct or delete the file.`);
 	}
+}
+
+/** With fewer calls, a scenario may fail only because it expects more to have happened. */
+function showsBug({ failures: [failure] }: Report, { calls }: Partial<SeedOptions>): boolean {
+	if (failure === undefined || calls?.length === 0) return false;
+	return calls === undefined || (failure.kind !== 'eventually' && failure.kind !== 'scenario');
 }
 
 function invalid(file: string, problem: string): FlotillaError {

@@ -50,15 +50,21 @@ export class Attempts {
 		return this.#left > 0 && this.#options.shouldContinue?.() !== false;
 	}
 
+	/** Returns `undefined` if no attempt is left. */
+	async run(replay: Replay): Promise<Report | undefined> {
+		if (!this.areLeft) return undefined;
+		const { calls } = replay;
+		this.#left -= calls ? Math.min(1, COST_MIN + calls.length / CALLS_OF_RUN) : 1;
+		this.#options.progress?.(++this.#count, replay);
+		return await this.#rerun(replay);
+	}
+
 	/** Returns the report of a candidate if it has the same failure; `undefined` otherwise, and if no attempt is left. */
 	async failing(replay: Replay): Promise<Report | undefined> {
 		const { seed, only, calls } = replay;
 		const key = JSON.stringify([seed, only, calls?.map(({ id }) => id)]);
-		if (!this.areLeft || this.#passed.has(key)) return undefined;
-		this.#left -= calls ? Math.min(1, COST_MIN + calls.length / CALLS_OF_RUN) : 1;
-		this.#options.progress?.(++this.#count, replay);
-		const report = await this.#rerun(replay);
-		if (sameIn(report, this.failure) !== undefined) return report;
+		const report = this.#passed.has(key) ? undefined : await this.run(replay);
+		if (report === undefined || sameIn(report, this.failure) !== undefined) return report;
 		this.#passed.add(key);
 		return undefined;
 	}

@@ -18,11 +18,12 @@ const REMOVAL_SHARE = 0.25;
  * Shrinks a generated workload by replaying some of its calls (Scott et al., NSDI 2016). The generator learns from responses,
  * so without any one fault it makes other calls, and that fault would seem necessary.
  *
- * @returns `undefined` if the run has no script, or no replay fails in the same way.
+ * @returns `undefined` if the run has no script, its scenario needs the generator, or no replay fails in the same way.
  */
 export async function withFewCalls(first: Report, attempts: Attempts): Promise<Replay | undefined> {
 	const { calls: all = [], slices = {} } = first.script ?? {};
 	const own = slices[keyOfFailure(attempts.failure)] ?? [];
+	if (own.length === 0 || (await needsGenerator(first, attempts))) return undefined;
 	const found = await attempts.withShare(SEARCH_SHARE, async () => {
 		for (const slice of own) {
 			const replay = await reproduce(
@@ -46,6 +47,12 @@ export async function withFewCalls(first: Report, attempts: Attempts): Promise<R
 	return small.only?.length === 0
 		? small
 		: ((await withoutFaults(small, attempts, OTHER_SEEDS)) ?? small);
+}
+
+/** A scenario that expects something to have happened would still fail with few calls when the bug is fixed. */
+async function needsGenerator({ seed }: Report, attempts: Attempts): Promise<boolean> {
+	const report = await attempts.run({ seed, only: [], calls: [] });
+	return report === undefined || report.failures.length > 0;
 }
 
 /** Replays calls without faults, then with likely ones, and at last with all faults of the seed. */
@@ -86,7 +93,9 @@ async function removeCalls(
 
 /** Keeps a call as long as another one needs its response. */
 function without(calls: Calls, removed: Calls): Calls {
-	const kept = new Set(calls.filter((call) => !removed.includes(call)).map(({ id }) => id));
+	const kept = new Set<number | string>(
+		calls.filter((call) => !removed.includes(call)).map(({ id }) => id),
+	);
 	for (const { id, links = [] } of calls.toReversed()) {
 		if (kept.has(id)) for (const { call } of links) kept.add(call);
 	}

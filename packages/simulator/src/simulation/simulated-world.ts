@@ -353,6 +353,10 @@ export class SimulatedWorld implements World {
 
 	async runWorkload(workload: WorkloadOptions = {}): Promise<void> {
 		const { app, options } = this.#parts;
+		if (options.calls !== undefined && this.#guesses !== undefined)
+			throw new TypeError(
+				'Saved calls belong to one workload, but the scenario now runs several. Delete the regression.',
+			);
 		const observer = this.#observer;
 		const guesses = new GuessedDoubles(this.#doubles, observer.recording);
 		for (const { contract } of app.externalApis) guesses.serveApi(contract, this.random);

@@ -112,7 +112,14 @@ function throttledCommands(jobs: readonly JobSummary[], host: WorkloadWorld): Re
 			return periods >= THROTTLED_PERIODS.job || length * periods > THROTTLED_PERIODS.queue;
 		},
 	);
-	return new Set(slow.map(([command]) => command));
+	return new Set(slow.map(([command]) => command).filter((one) => !onlyHangs(one, host.recording)));
+}
+
+function onlyHangs(command: string, { runs }: Recording): boolean {
+	const own = runs.filter(
+		({ address, isSaga, isDelegated }) => address === command && !isSaga && !isDelegated,
+	);
+	return own.every(({ end }) => end === undefined) && own.some(({ call }) => call?.signal.aborted);
 }
 
 function isQueued({ state, startedAtMs }: JobSummary): boolean {

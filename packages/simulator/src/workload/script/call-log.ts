@@ -1,9 +1,10 @@
 import { type HandlerRun, hasCommitted, hasResponded } from '../../recording/records.ts';
+import type { Exchange } from '../../scenario/call-monitor.ts';
 import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../callers.ts';
 import { shortNameOf } from '../targets.ts';
 import type { WorkloadWorld } from '../workload-world.ts';
 import { Links } from './links.ts';
-import type { ScriptedCall } from './script.ts';
+import type { CallLink, ScriptedCall } from './script.ts';
 
 interface SendOptions {
 	/** Default: the next number. */
@@ -25,21 +26,22 @@ interface LoggedCall extends SendOptions {
 
 /** Sends the calls of users, and keeps them for a script. */
 export class CallLog {
+	/** The calls that the scenario has made before, by the `call` of a link. */
+	readonly setup: ReadonlyMap<CallLink['call'], Exchange>;
 	readonly #host: WorkloadWorld;
 	readonly #callers: Callers;
-	readonly #earlier: WorkloadWorld['earlier'];
 	readonly #calls: LoggedCall[] = [];
 
 	constructor(host: WorkloadWorld, callers: Callers) {
 		this.#host = host;
 		this.#callers = callers;
-		this.#earlier = [...host.earlier];
+		this.setup = named(host.earlier);
 	}
 
 	/** The results so far, by the `call` of a link. */
-	get outputs(): ReadonlyMap<number, unknown> {
+	get outputs(): ReadonlyMap<CallLink['call'], unknown> {
 		return new Map([
-			...this.#earlier.map(({ output }, index) => [-1 - index, output] as const),
+			...[...this.setup].map(([name, { output }]) => [name, output] as const),
 			...this.#calls.map(({ id, output }) => [id, output] as const),
 		]);
 	}
@@ -64,9 +66,9 @@ export class CallLog {
 
 	scripted(): readonly ScriptedCall[] {
 		const links = new Links();
-		for (const [index, { operation, input, output }] of this.#earlier.entries()) {
+		for (const [name, { operation, input, output }] of this.setup) {
 			links.requested(operation, { input });
-			links.responded(-1 - index, operation, output);
+			links.responded(name, operation, output);
 		}
 		const inFlight = new Set<LoggedCall>();
 		const calls = this.#calls.map((logged) => {
@@ -115,6 +117,18 @@ export class CallLog {
 			}),
 		};
 	}
+}
+
+/** Numbers the calls of each operation, so that a new call of another one changes no name. */
+function named(exchanges: readonly Exchange[]): ReadonlyMap<string, Exchange> {
+	const counts = new Map<string, number>();
+	return new Map(
+		exchanges.map((exchange) => {
+			const operation = shortNameOf(exchange.operation);
+			counts.set(operation, (counts.get(operation) ?? 0) + 1);
+			return [`${operation}#${counts.get(operation)}`, exchange];
+		}),
+	);
 }
 
 function isAttemptOf(logged: LoggedCall, run: HandlerRun): boolean {

@@ -16,11 +16,11 @@ const AFFINITY_MIN = 5;
 
 /** Finds the responses from which calls have their ids. Give it requests and responses in the order of time. */
 export class Links {
-	readonly #returned = new Map<Scalar, (Leaf & { readonly call: number })[]>();
+	readonly #returned = new Map<Scalar, (Leaf & Pick<CallLink, 'call'>)[]>();
 	/** The strings that a caller has made up. They are the same in every replay. */
 	readonly #invented = new Set<Scalar>();
 
-	responded(call: number, operation: Operation, output: unknown): void {
+	responded(call: CallLink['call'], operation: Operation, output: unknown): void {
 		for (const leaf of leavesOf(output, { name: 'id', topic: topicOf(operation) })) {
 			if (this.#invented.has(leaf.value) || !mayBeId(leaf)) continue;
 			getOrAdd(this.#returned, leaf.value, () => []).push({ ...leaf, call });
@@ -50,8 +50,11 @@ export class Links {
 	}
 }
 
-/** Returns the request of a call with the ids of this run. An id that no response has keeps its old value. */
-export function linked(call: ScriptedCall, outputs: ReadonlyMap<number, unknown>): Request {
+/** Returns the request of a call with the ids of this run. The id of a call that has failed this time keeps its old value. */
+export function linked(
+	call: ScriptedCall,
+	outputs: ReadonlyMap<CallLink['call'], unknown>,
+): Request {
 	let request: unknown = call;
 	for (const link of call.links ?? []) {
 		const value = link.from.reduce(memberOf, outputs.get(link.call));

@@ -27,8 +27,8 @@ export interface ScriptedCall {
 export interface CallLink {
 	/** The path in the call, such as `['input', 'orderId']` or `['principal', 'subject']`. */
 	readonly to: readonly string[];
-	/** The `id` of the earlier call. Those of the scenario itself are -1, -2, and so on. */
-	readonly call: number;
+	/** The `id` of the earlier call. One of the scenario itself has a name: `orders.place#1` is its first of that operation. */
+	readonly call: number | string;
 	/** The path in its response. */
 	readonly from: readonly string[];
 }

@@ -2,10 +2,11 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { getOrAdd } from '../../kernel/collections.ts';
 import { type HandlerRun, outermostOf } from '../../recording/records.ts';
 import type { Outcome } from '../callers.ts';
-import { problemOf, shortNameOf, type Target } from '../targets.ts';
+import { shortNameOf, type Target } from '../targets.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from '../users.ts';
 import { linked } from './links.ts';
-import type { ScriptedCall } from './script.ts';
+import { mismatchOf } from './mismatch.ts';
+import type { CallLink, ScriptedCall } from './script.ts';
 
 /** Long enough for the events and jobs of the call before. */
 const GAP_MAX_MS = 250;
@@ -33,6 +34,7 @@ const PACES: readonly Pace[] = [
 export class ScriptedUsers implements Users {
 	readonly #parts: UsersParts;
 	readonly #calls: readonly ScriptedCall[];
+	readonly #targets = new Map<CallLink['call'], Target>();
 	readonly #sent = new Map<ScriptedCall, Promise<void>>();
 	/** The first one of each idempotency key. */
 	readonly #outcomes = new Map<string, Outcome>();
@@ -45,7 +47,7 @@ export class ScriptedUsers implements Users {
 		this.#parts = parts;
 		this.#calls = calls;
 		this.#pace = PACES[parts.host.world.seed % PACES.length] as Pace;
-		for (const call of calls) this.#targetOf(call);
+		for (const call of calls) this.#targets.set(call.id, this.#checkedTargetOf(call));
 	}
 
 	async run(): Promise<void> {
@@ -129,16 +131,23 @@ export class ScriptedUsers implements Users {
 			const { log, callers } = this.#parts;
 			const { id, idempotencyKey, mayGiveUp = false } = call;
 			const { input, principal } = linked(call, log.outputs);
-			const planned = { target: this.#targetOf(call), input, principal, idempotencyKey };
+			const planned = { target: this.#targets.get(id) as Target, input, principal, idempotencyKey };
 			const outcome = await log.send(planned, { id, mayGiveUp, rivalOf });
 			const first = getOrAdd(this.#outcomes, idempotencyKey, () => outcome);
 			callers.compare(planned, first, outcome);
 		});
 	}
 
-	#targetOf({ operation, input }: ScriptedCall): Target {
-		const target = this.#parts.targets.find((one) => shortNameOf(one.operation) === operation);
-		const problem = target ? problemOf(target, input) : 'the workload has no such operation';
+	/** Call it in the order of the calls. */
+	#checkedTargetOf(call: ScriptedCall): Target {
+		const { targets, log } = this.#parts;
+		const { operation } = call;
+		const target = targets.find((one) => shortNameOf(one.operation) === operation);
+		const sourceOf = (link: CallLink) =>
+			(log.setup.get(link.call) ?? this.#targets.get(link.call))?.operation;
+		const problem = target
+			? mismatchOf(call, target, sourceOf)
+			: 'the workload has no such operation';
 		if (target !== undefined && problem === undefined) return target;
 		throw new TypeError(
 			`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,

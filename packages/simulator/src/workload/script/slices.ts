@@ -71,8 +71,8 @@ export class Slices {
 	#closure(first: readonly HandlerRun[], untilMs: number, choose: Choose): readonly number[] {
 		const runs = new Set(first);
 		const ids = new Set<number>();
-		const add = (id: number): void => {
-			if (id < 0 || ids.has(id)) return;
+		const add = (id: number | string): void => {
+			if (typeof id === 'string' || ids.has(id)) return;
 			ids.add(id);
 			for (const run of this.#runs.get(id) ?? []) if (run.startMs <= untilMs) runs.add(run);
 			for (const { call } of this.#calls.get(id)?.links ?? []) add(call);

@@ -1,0 +1,36 @@
+import type { Operation } from 'flotilla/gateway';
+import type { Schema } from '../literals.ts';
+import { problemOf, type Target } from '../targets.ts';
+import type { CallLink, ScriptedCall } from './script.ts';
+
+/**
+ * Says why a saved call no longer fits its operation. It would be rejected or miss its rows, and its regression would pass.
+ *
+ * @param sourceOf Returns the operation whose response a link needs; `undefined` if there is no such call.
+ */
+export function mismatchOf(
+	{ input, principal, links = [] }: ScriptedCall,
+	target: Target,
+	sourceOf: (link: CallLink) => Operation | undefined,
+): string | undefined {
+	const { auth = 'public' } = target.operation;
+	if (auth !== 'public' && !principal?.scopes?.includes(auth))
+		return `its principal lacks the scope '${auth}'`;
+	for (const link of links) {
+		const source = sourceOf(link);
+		if (source === undefined) return `the call that returns its ${link.to.join('.')} is missing`;
+		if (!mayHave(source.output?.json as Schema | undefined, link.from))
+			return `${source.address} does not return '${link.from.join('.')}'`;
+	}
+	return problemOf(target, input);
+}
+
+/** Follows plain objects and lists. Any other schema may have the path. */
+function mayHave(schema: Schema | undefined, [key, ...rest]: readonly string[]): boolean {
+	if (schema === undefined) return false;
+	const { type, properties, additionalProperties, items } = schema;
+	if (key === undefined) return type !== 'object' && type !== 'array';
+	if (typeof items === 'object') return /^\d+$/.test(key) && mayHave(items, rest);
+	if (properties === undefined || additionalProperties) return true;
+	return mayHave(properties[key], rest);
+}

@@ -1,8 +1,8 @@
 import { faults } from 'flotilla/engine';
 import { keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
-import { textOf } from '../recording/recording.ts';
-import { callerText, type StoryStep } from '../story/story.ts';
+import { callerText } from '../story/caller-text.ts';
+import type { StoryStep } from '../story/story.ts';
 import type { Finding } from './investigate.ts';
 
 /** A step of a story, or something that has happened around it. */
@@ -134,7 +134,9 @@ export function callsOf({
 		};
 	const listed = sent.map(({ startMs, operation, input, principal }) => ({
 		atMs: startMs,
-		text: withShortIds(`${operation} ${textOf(input)}`.trim() + callerText(principal)),
+		text: withShortIds(
+			`${operation} ${JSON.stringify(input) ?? ''}`.trim() + callerText(principal),
+		),
 	}));
 	return {
 		heading: sent.length === 1 ? '1 call reproduces it:' : `${sent.length} calls reproduce it:`,

@@ -1,4 +1,4 @@
-import { isDeclaredError, type Principal } from 'flotilla';
+import { isDeclaredError } from 'flotilla';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -19,6 +19,7 @@ import {
 import { replaysOf } from '../recording/sagas.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
 import { isTimeOfChange } from '../recording/sql-shape.ts';
+import { callerText } from './caller-text.ts';
 import type { Causes } from './causes.ts';
 import { abridged, withColumnsFirst } from './library-sql.ts';
 
@@ -337,13 +338,6 @@ class StepWriter {
 		);
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
-}
-
-/** Such as ` by ada of tenant-1`; empty for an anonymous caller. */
-export function callerText(principal: Principal | undefined): string {
-	if (principal === undefined) return '';
-	const { subject, tenant } = principal;
-	return tenant === undefined ? ` by ${subject}` : ` by ${subject} of ${tenant}`;
 }
 
 function firstAndLast<T>(items: readonly T[]): readonly T[] {

@@ -11,6 +11,7 @@ export type CheckName =
 	| 'event-order'
 	| 'stale-cache'
 	| 'missing-authorization'
+	| 'tenant-leak'
 	| 'unknown-outcome'
 	| 'nondeterministic-saga'
 	| 'impure-transaction'

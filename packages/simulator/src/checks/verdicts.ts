@@ -26,6 +26,7 @@ import { repeatedEffects } from './repeated-effects.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
+import { tenantLeaks } from './tenant-leaks.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
 import { usesAfterRelease } from './uses-after-release.ts';
@@ -67,6 +68,7 @@ export function suspicionsOf(
 		...cancelledRows(recording),
 		...staleTimers(recording),
 		...missingAuthorizations(recording),
+		...tenantLeaks(recording),
 		...ignoredGuards(recording),
 		...ignoredConflicts(recording),
 		...ignoredErrors(recording),

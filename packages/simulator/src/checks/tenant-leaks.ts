@@ -1,0 +1,130 @@
+import type { SqlRow } from 'flotilla/engine';
+import { parametersOf } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import {
+	type HandlerRun,
+	outermostOf,
+	type RecordedStatement,
+	writesOf,
+} from '../recording/records.ts';
+import {
+	namesTenant,
+	type TenantTable,
+	tenantOf,
+	tenantTablesOf,
+} from '../recording/tenant-tables.ts';
+import { scalarsIn } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/**
+ * Finds statements without the caller's tenant that return or change the rows of another one.
+ *
+ * @see CWE-639, and API1 of the OWASP API Security Top 10: broken object level authorization
+ */
+export function tenantLeaks({ transactions }: Recording): Suspicion[] {
+	return tenantTablesOf(transactions).flatMap((table) => {
+		// Callers with other scopes, such as operators, may be meant to see all tenants.
+		const scopes = new Set(table.statements.filter(namesTenant).map(scopeOf));
+		return table.statements
+			.filter((one) => !namesTenant(one) && scopes.has(scopeOf(one)) && !checksScopes(runOf(one)))
+			.flatMap((one) => {
+				const insert =
+					one.shape.verb === 'select' ? revealedBy(one, table) : overwrittenBy(one, table);
+				return insert === undefined ? [] : suspicionOf(one, insert);
+			});
+	});
+}
+
+/** Returns the insert of another tenant's row that a query has passed on to its client. */
+function revealedBy(query: RecordedStatement, table: TenantTable): RecordedStatement | undefined {
+	const ofOthers = new Map<SqlRow, RecordedStatement>();
+	for (const row of query.rows ?? []) {
+		if (showsTenantOf(query, row)) continue;
+		const { own, others } = table.insertsOf(query, row);
+		if (own.length === 0 && others[0] !== undefined) ofOthers.set(row, others[0]);
+	}
+	if (ofOthers.size === 0 || isGranted(query)) return undefined;
+	const { input, end } = outermostOf(runOf(query));
+	const response = new Set(scalarsIn(end !== undefined && 'result' in end ? end.result : []));
+	const otherRows = statementsOf(runOf(query))
+		.flatMap(({ rows = [] }) => rows)
+		.filter((row) => !ofOthers.has(row));
+	const known = new Set([input, ...otherRows].flatMap((one) => scalarsIn(one)));
+	for (const [row, insert] of ofOthers) {
+		// The handler may have dropped a row that shows its tenant, and numbers are often equal by chance.
+		const types = showsTenantOf(insert, row) ? ['string'] : ['string', 'number'];
+		const values = Object.values(row).filter((value) => types.includes(typeof value));
+		if (values.some((value) => response.has(value) && !known.has(value))) return insert;
+	}
+	return undefined;
+}
+
+/** Returns the insert of another tenant's row, if a write has changed more rows than its own tenant has with those keys. */
+function overwrittenBy(
+	write: RecordedStatement,
+	table: TenantTable,
+): RecordedStatement | undefined {
+	const { shape, transaction, changes = 0 } = write;
+	if (shape.target !== table.name || shape.verb === 'insert') return undefined;
+	if (!writesOf(transaction).includes(write)) return undefined;
+	const { own, others } = table.insertsOf(write);
+	const ownRows = own.reduce((sum, insert) => sum + (insert.changes ?? 1), 0);
+	return changes <= ownRows || (ownRows === 0 && isGranted(write)) ? undefined : others[0];
+}
+
+/** Whether the handler has found the same key among the rows of its tenant, as in a table of shares. */
+function isGranted(statement: RecordedStatement): boolean {
+	const keys = parametersOf(statement);
+	return statementsOf(runOf(statement))
+		.filter(({ order }) => order < statement.order)
+		.filter((one) => one.rows?.some((row) => namesTenant(one) || showsTenantOf(one, row)))
+		.flatMap((one) => [...parametersOf(one), ...scalarsIn(one.rows)])
+		.some((value) => keys.includes(value as string));
+}
+
+function showsTenantOf(statement: RecordedStatement, row: SqlRow): boolean {
+	return Object.values(row).includes(tenantOf(statement) as string);
+}
+
+function checksScopes({ handler }: HandlerRun): boolean {
+	return /\bscopes\b|principal\.claims/.test(String(handler));
+}
+
+/** The `auth` of the client's call that has led to a statement, also through events and jobs. */
+function scopeOf(statement: RecordedStatement): string | undefined {
+	let run = runOf(statement);
+	while (run.cause !== undefined) run = run.cause.run;
+	return run.operation?.auth;
+}
+
+/** A statement with a tenant always has one. */
+function runOf({ transaction }: RecordedStatement): HandlerRun {
+	return transaction.run as HandlerRun;
+}
+
+function statementsOf({ transactions }: HandlerRun): readonly RecordedStatement[] {
+	return transactions.flatMap(({ statements }) => statements);
+}
+
+function suspicionOf(statement: RecordedStatement, insert: RecordedStatement): Suspicion {
+	const run = runOf(statement);
+	const isQuery = statement.shape.verb === 'select';
+	const caller = `'${tenantOf(statement)}'`;
+	const access = isQuery ? `showed ${caller}` : `let ${caller} change`;
+	return {
+		check: 'tenant-leak',
+		name: `${run.name} ${isQuery ? 'returns' : 'changes'} the data of another tenant`,
+		summary: `${run.name} ${access} a row of '${insert.shape.target}' that belongs to '${tenantOf(insert)}'.`,
+		lines: [
+			{ role: 'inserted', sites: [insert.site, insert.transaction.site], isOwn: false },
+			{
+				role: isQuery ? 'read' : 'changed',
+				sites: [statement.site, statement.transaction.site],
+				isOwn: true,
+			},
+		],
+		remedy: 'Add `currentTenant()` to the condition of the statement.',
+		runs: [runOf(insert), run],
+		atMs: statement.transaction.committedMs ?? statement.atMs,
+	};
+}

@@ -308,13 +308,17 @@ function suspicionOf(
 	[late, second]: readonly [Delivery, RecordedStatement],
 	outcome: string,
 ): Suspicion {
+	const hasOneSender = early.cause.run.service === late.cause.run.service;
 	const events = [late, early].flatMap(({ cause, run }) =>
-		cause.kind === 'emit' ? run.address : [],
+		hasOneSender && cause.kind === 'emit' ? run.address : [],
 	);
+	const reason = hasOneSender
+		? 'only events and jobs with the same key keep their order'
+		: 'events and jobs of different services have no order';
 	return {
 		check: 'event-order',
 		name: `${early.run.name} seems to rely on the order`,
-		summary: `${early.run.address} arrived before an earlier ${late.run.address}: only events and jobs with the same key keep their order. ${outcome}`,
+		summary: `${early.run.address} arrived before an earlier ${late.run.address}: ${reason}. ${outcome}`,
 		lines: [
 			{ role: 'sent first', sites: [late.cause.site], isOwn: false },
 			{ role: 'sent second', sites: [early.cause.site], isOwn: false },
@@ -322,7 +326,9 @@ function suspicionOf(
 			{ role: 'ran second', sites: [second.site], isOwn: true },
 		],
 		options: [...new Set(events)].map((address) => ({ address, name: 'key' })),
-		remedy: 'Give both the same key, or make the handlers work in either order.',
+		remedy: hasOneSender
+			? 'Give both the same key, or make the handlers work in either order.'
+			: 'Make the handlers work in either order.',
 		runs: [late.run, early.run],
 		atMs: committedMs(late.transaction),
 	};

@@ -1,26 +1,8 @@
-import { isDeclaredError } from 'flotilla';
 import { concernOtherRows, identifiersOf, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
-import {
-	type Action,
-	COMPENSATED,
-	callersOf,
-	errorOf,
-	type HandlerRun,
-	hasEffect,
-	type RecordedStatement,
-	writesOf,
-} from '../recording/records.ts';
+import { type RecordedStatement, writesOf } from '../recording/records.ts';
+import { type Compensated, compensatedByStep } from './compensated-steps.ts';
 import type { Suspicion } from './suspicion.ts';
-
-/** A step that has written, and whose saga has failed. */
-interface Compensated {
-	readonly step: Action;
-	readonly writer: HandlerRun;
-	readonly failed: HandlerRun;
-	/** The statement with which the compensation has missed the rows. Absent if it has changed something. */
-	readonly miss: RecordedStatement | undefined;
-}
 
 /**
  * Finds compensations that never change anything, such as one with a wrong id. A single one may rightly find its work done, so
@@ -28,37 +10,10 @@ interface Compensated {
  */
 export function idleCompensations({ runs, transactions }: Recording): Suspicion[] {
 	const writes = transactions.flatMap(writesOf);
-	const all = [...Map.groupBy(runs, ({ traceId }) => traceId).values()].flatMap(compensatedIn);
-	const byStep = Map.groupBy(all, ({ failed, step }) => `${failed.name} ${step.target}`);
-	return [...byStep.values()].flatMap((same) => {
+	return compensatedByStep(runs).flatMap((same) => {
 		if (same.some(({ miss }) => miss === undefined)) return [];
 		const found = same.find((one) => !hasChangedSince(one, writes));
 		return found === undefined ? [] : suspicionOf(found);
-	});
-}
-
-function compensatedIn(trace: readonly HandlerRun[]): Compensated[] {
-	return trace.flatMap((writer) => {
-		const step = callersOf(writer).find(({ cause }) => cause?.options === COMPENSATED)?.cause;
-		const failed =
-			step && trace.find(({ key, end }) => key === step.run.key && isDeclaredError(errorOf(end)));
-		const failedMs = failed?.end?.atMs ?? -Infinity;
-		if (!step || !failed || writer.startMs >= failedMs) return [];
-		const tables = writer.transactions.flatMap(writesOf).map(({ shape }) => shape.target);
-		const isOfStep = ({ shape }: RecordedStatement) =>
-			shape.tables.some((table) => tables.includes(table));
-		const attempts = trace
-			.filter(
-				({ service, startMs, cause }) =>
-					service === writer.service && startMs >= failedMs && cause?.kind !== 'emit',
-			)
-			.flatMap((run) => run.transactions)
-			.filter(
-				({ committedMs, statements }) => committedMs !== undefined && statements.some(isOfStep),
-			);
-		if (attempts.length === 0) return [];
-		const miss = attempts.some(hasEffect) ? undefined : attempts[0]?.statements.find(isOfStep);
-		return { step, writer, failed, miss };
 	});
 }
 

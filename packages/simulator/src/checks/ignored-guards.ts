@@ -1,7 +1,7 @@
 import type { SqlValue } from 'flotilla/engine';
 import { assignedValue } from '../recording/assignments.ts';
 import { type Binding, bindingsOf } from '../recording/bindings.ts';
-import { concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
+import { concernOtherRows, concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -12,9 +12,10 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, isStateColumn, scalarsIn } from '../recording/values.ts';
 import { addsRow, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
+import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A committed write whose condition may have prevented it. */
@@ -49,6 +50,7 @@ function counterpartOf(failed: Guard, passed: readonly Guard[]): Guard | undefin
 	const earlier = passed.findLast(({ write }) => isEarlierChange(write, failed.write));
 	if (earlier === undefined) {
 		if (!('statement' in failed.consequence)) return undefined;
+		if (isDebitOf(failed.consequence, failed.write)) return passed[0];
 		return passed.find((other) => amountsOf(other) === amountsOf(failed));
 	}
 	// Equal inputs may lead to other numbers, as with `changes === 0 ? 100 : 50`.
@@ -92,6 +94,8 @@ function consequenceOf(
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
 	const increments = others.filter((other) => countersOf(other).length > 0);
+	const debit = increments.find((other) => isDebitOf(other, write));
+	if (debit !== undefined) return debit;
 	if (!isMainWrite(write)) return increments.find((other) => isTotalOf(other, write));
 	if (shape.verb === 'update')
 		return shape.assigned.some(isChecked) ? (increments[0] ?? transaction.actions[0]) : undefined;
@@ -99,6 +103,17 @@ function consequenceOf(
 	return increments.some((other) => other.shape.target === shape.target)
 		? undefined
 		: increments[0];
+}
+
+/** Whether one write takes from a counter what an update adds to it in another row. Without that row, the amount is lost. */
+function isDebitOf(debit: RecordedStatement, credit: RecordedStatement): boolean {
+	const credits = movementsOf(credit).filter(({ direction }) => direction > 0);
+	return (
+		credit.shape.verb === 'update' &&
+		countersOf(credit).length > 0 &&
+		concernOtherRows(debit, credit, () => true) &&
+		movementsOf(debit).some((one) => credits.some((other) => reverses(one, other)))
+	);
 }
 
 /** Whether a counter totals the rows of an insert: it has some of their values, and lacks one of their ids. */
@@ -146,8 +161,10 @@ function releaseAfter(
 
 /** Equal for runs that took the same path through their code. It ignores ids and amounts, but not states or a zero. */
 function behaviourOf({ write, run }: Guard): string {
-	const statesIn = (value: unknown) => scalarsIn(value).filter((one) => isState(one) || one === 0);
 	const { statements, actions } = write.transaction;
+	const names = statements.filter(isWriteOfApp).flatMap(namesOfRows);
+	const statesIn = (value: unknown) =>
+		scalarsIn(value).filter((one) => (isState(one) || one === 0) && !names.includes(one));
 	// The platform discards the result of a subscriber.
 	const result = run.kind !== 'subscriber' && run.end && 'result' in run.end && run.end.result;
 	return textOf([
@@ -159,6 +176,15 @@ function behaviourOf({ write, run }: Guard): string {
 		actions.map(({ target, input }) => [target, statesIn(input)]),
 		[scalarsIn(result).length, statesIn(result)],
 	]);
+}
+
+/** The strings by which a write selects its rows. One without a digit, such as the name of a user, looks like a state. */
+function namesOfRows({ statement, shape }: RecordedStatement): readonly unknown[] {
+	return bindingsOf(statement)
+		.filter(({ role, value }) => role === 'selecting' && typeof value === 'string')
+		.filter(({ column }) => column !== '' && !isStateColumn(column))
+		.filter(({ column }) => !shape.assigned.includes(column.toLowerCase()))
+		.map(({ value }) => value);
 }
 
 function suspicionOf(

@@ -1,3 +1,4 @@
+import { isDeclaredError } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
@@ -6,6 +7,7 @@ import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
+	errorOf,
 	type HandlerRun,
 	hasEffect,
 	outermostOf,
@@ -39,13 +41,18 @@ interface Watch {
  * repeats the query on the committed data after each commit to its tables.
  */
 export class LostUpdates implements RecordingListener {
-	readonly suspicions: Suspicion[] = [];
+	readonly #races: { readonly suspicion: Suspicion; readonly writer: HandlerRun }[] = [];
 	readonly #rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
 	/** By service; then by command and query, so that a repeated query replaces the earlier one. */
 	readonly #watches = new Map<string, Map<string, Watch>>();
 
 	constructor(rows: (service: string, statement: SqlStatement) => readonly SqlRow[]) {
 		this.#rows = rows;
+	}
+
+	/** The races so far. The last step before a saga throws only records its failure, whatever has changed. */
+	get suspicions(): readonly Suspicion[] {
+		return this.#races.filter(({ writer }) => !endsFailedSaga(writer)).map((one) => one.suspicion);
 	}
 
 	read(read: RecordedStatement): void {
@@ -90,7 +97,8 @@ export class LostUpdates implements RecordingListener {
 		const change = relevantChangeOf(watch, comparedAndWritten(read, own));
 		if (change === undefined) return !command.isSaga || watch.changes.length === 0;
 		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, read, change)) {
-			this.suspicions.push(suspicionOf(watch, change, own));
+			const writer = own.run as HandlerRun;
+			this.#races.push({ suspicion: suspicionOf(watch, change, own), writer });
 		}
 		return true;
 	}
@@ -115,6 +123,12 @@ export class LostUpdates implements RecordingListener {
 			return undefined;
 		}
 	}
+}
+
+function endsFailedSaga({ kind, cause }: HandlerRun): boolean {
+	if (kind !== 'step' || cause === undefined) return false;
+	const { actions, end } = cause.run;
+	return isDeclaredError(errorOf(end)) && actions.findLast((one) => one.kind === 'step') === cause;
 }
 
 /** Whether a writer may rely on a read. Another attempt of the handler that has read starts from nothing. */

@@ -1,18 +1,24 @@
 import { isDeclaredError } from 'flotilla';
+import { assignedValue } from '../recording/assignments.ts';
+import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	COMPENSATED,
 	callersOf,
 	errorOf,
 	type HandlerRun,
+	hasCommitted,
 	hasEffect,
 	hasSucceeded,
 	isWriteOfApp,
 	outermostOf,
 	type RecordedStatement,
+	tableOf,
 	writesOf,
 } from '../recording/records.ts';
+import { isCalledOff } from '../recording/values.ts';
 import { countersOf } from './counters.ts';
+import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -50,7 +56,9 @@ function leftBehind(
 	const isSaga = family.some((run) => run.isSaga);
 	// The last transaction before a saga throws usually records its failure.
 	const lastStep = family.findLast(({ kind, startMs }) => kind === 'step' && startMs <= rejectedMs);
-	const isReaction = (run: HandlerRun): boolean => run.startMs >= rejectedMs || run === lastStep;
+	const isReaction = (run: HandlerRun): boolean =>
+		run.startMs >= rejectedMs || run === lastStep || isSentBy(run, lastStep);
+	const undone = undoneByHand(family);
 	const mayUndo = (other: HandlerRun, writer: HandlerRun): boolean => {
 		if (other === writer || other.service !== writer.service || !hasCommitted(other)) return false;
 		const isInSameTable = tablesOf(other).some((table) => tablesOf(writer).includes(table));
@@ -66,12 +74,39 @@ function leftBehind(
 		(run) =>
 			run.transactions.some((transaction) => writesOf(transaction).length > 0) &&
 			!isReaction(run) &&
+			!undone.has(run) &&
 			!callersOf(run).some(
 				({ cause }) => cause?.kind === 'step' && cause.options === COMPENSATED,
 			) &&
 			!trace.some((other) => mayUndo(other, run)),
 	);
 	return writer?.transactions.flatMap(writesOf)[0];
+}
+
+/** Whether a run is a job or an event of a step, or follows from one. It may end before the saga continues. */
+function isSentBy(run: HandlerRun, step: HandlerRun | undefined): boolean {
+	const sender = outermostOf(run).cause?.run;
+	return sender !== undefined && (sender.key === step?.key || isSentBy(sender, step));
+}
+
+/** The runs of a saga whose rows a later one has released or called off, and those later ones. */
+function undoneByHand(family: readonly HandlerRun[]): ReadonlySet<HandlerRun | undefined> {
+	if (!family.some((run) => run.isSaga)) return new Set();
+	const writes = family.flatMap(({ transactions }) => transactions.flatMap(writesOf));
+	const pairs = writes.flatMap((write) =>
+		writes.filter((later) => undoes(later, write)).flatMap((later) => [write, later]),
+	);
+	return new Set(pairs.map(({ transaction }) => transaction.run));
+}
+
+function undoes(later: RecordedStatement, write: RecordedStatement): boolean {
+	if (later.order < write.order || later.transaction === write.transaction) return false;
+	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write)) return false;
+	const states = later.shape.assigned.map((column) => String(assignedValue(later, column)));
+	return (
+		states.some(isCalledOff) ||
+		movementsOf(later).some((one) => movementsOf(write).some((other) => reverses(one, other)))
+	);
 }
 
 /** Whether a run has only changed other columns, where a writer has only moved counters. */
@@ -91,10 +126,6 @@ function onlyAdds({ transactions }: HandlerRun): boolean {
 	return transactions
 		.flatMap(writesOf)
 		.every(({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0);
-}
-
-function hasCommitted({ transactions }: HandlerRun): boolean {
-	return transactions.some(({ committedMs }) => committedMs !== undefined);
 }
 
 function readsAny({ transactions }: HandlerRun, tables: readonly string[]): boolean {

@@ -9,6 +9,7 @@ export type CheckName =
 	| 'partial-effect'
 	| 'repeated-effect'
 	| 'event-order'
+	| 'missing-event'
 	| 'stale-cache'
 	| 'missing-authorization'
 	| 'tenant-leak'

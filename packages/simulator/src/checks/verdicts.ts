@@ -15,9 +15,11 @@ import { ignoredConflicts } from './ignored-conflicts.ts';
 import { ignoredErrors } from './ignored-errors.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
+import { incompleteCompensations } from './incomplete-compensations.ts';
 import { lateWrites } from './late-writes.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { missingAuthorizations } from './missing-authorizations.ts';
+import { missingEvents } from './missing-events.ts';
 import { missingReleases } from './missing-releases.ts';
 import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
@@ -53,6 +55,8 @@ export function suspicionsOf(
 					...partialEffects(recording),
 					...abandonedSteps(recording),
 					...idleCompensations(recording),
+					...incompleteCompensations(recording, endings),
+					...missingEvents(recording, endings),
 					...missingReleases(endings),
 					...usesAfterRelease(endings),
 				]

@@ -1,0 +1,151 @@
+// Handlers that do only a part of what belongs together, and sagas that undo their steps by hand.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Cards } from './cards/contracts.ts';
+import { inTx, run as runCards, testCases } from './cards/runs.ts';
+import { Gates } from './passes/contracts.ts';
+import { acceptIdioms, after, before, sql } from './passes/idioms.ts';
+import { type Calls, calling, type Edit, namesOf, run, twoLockers } from './passes/runs.ts';
+
+describe('a transfer', () => {
+	const calls: Calls = async (world) => {
+		await world.client(Cards).try.change({ id: 'c-2', amount: 5 });
+		await world.client(Cards).try.change({ id: 'nobody', amount: 3 });
+	};
+	const debit = `const from = 'c-1'; ${sql('update cards set balance = balance - :amount where id = :from')}`;
+	const credit = sql('update cards set balance = balance + :amount where id = :id');
+	const counted = `const { changes } = ${credit}`;
+
+	testCases((code) => runCards(calls, { change: inTx(code) }), {
+		warning: 'cards@1/change ignores that a statement changed no row',
+		lines: /no change .*balance \+ .*\n +relies on it .*balance - /,
+		bugs: {
+			'a credit to nobody after a debit': debit + credit,
+			'a credit to nobody before a debit': credit + debit,
+		},
+		idioms: {
+			'an unknown recipient as an error': `${debit} ${counted} if (!changes) throw errors.conflict({ id });`,
+			'an unknown recipient as a flag': `${debit} ${counted} return { isPending: changes === 0 };`,
+			'a new row for an unknown recipient': `${debit} ${counted}
+				if (!changes) ${sql('insert into cards values (:id, :amount, 1)')}`,
+			'a credit to nobody without a debit': credit,
+			'a previous holder that may not exist': (debit + credit).replace(/ [-+] /g, (sign) =>
+				sign === ' - ' ? ' + ' : ' - ',
+			),
+		},
+	});
+});
+
+describe('a compensation', () => {
+	const together: readonly Edit[] = [
+		[
+			"await s.tx('charge', (t) => charge(t, 5), { compensate: (_, t) => charge(t, -5) });",
+			'const busy = 0;',
+		],
+		[
+			'(t) => setBusy(t, id), { compensate: (_, t) => setBusy(t, null) }',
+			'async (t) => { await setBusy(t, id); await charge(t, 5); }, { compensate: async (_, t) => { await setBusy(t, null); /* refund */ } }',
+		],
+	];
+	const refunding = (code: string): Edit => ['/* refund */', code];
+	/** `giveBack` shows that the balance also rises. */
+	const calls: Calls = async (world) => {
+		await calling('issue', 'giveBack')(world);
+		await twoLockers(world);
+	};
+
+	test('that restores only one of the writes of its step gets a warning', async () => {
+		const report = await run(calls, together);
+		assert.deepEqual(namesOf(report), [
+			"the compensation of 'begin' in passes@1/rentLocker is incomplete",
+		]);
+		assert.match(report.warnings[0]?.message ?? '', /'wallets.netbalance'.*\n.*step.*\n +written/i);
+	});
+
+	acceptIdioms(calls, together, {
+		'a compensation of all writes': [refunding('await charge(t, -5);')],
+		'a compensation that computes the amount': [refunding("await credit(t, 'ada', 5);")],
+		'a compensation that recounts': [
+			refunding(sql('update wallets set "netBalance" = (select count(*) from receipts)')),
+		],
+	});
+
+	acceptIdioms(twoLockers, together, { 'a counter that never moves back': [] });
+});
+
+describe('a saga that undoes a step by hand, and then fails', () => {
+	const byHand = (undo: string): readonly Edit[] => [
+		[
+			"await s.tx('begin', (t) => setBusy(t, id), { compensate: (_, t) => setBusy(t, null) });",
+			"await s.tx('look', (t) => store.wallet(t, 'ada').then(({ balance }) => balance));",
+		],
+		["await s.tx('charge', (t) => charge(t, 5), { compensate: (_, t) => charge(t, -5) });", ''],
+		[
+			'if (!locker.ok) throw errors.noLocker({});',
+			`${undo} if (locker) throw errors.noLocker({});`,
+		],
+		['ping: () => {},\n\t\toccupy', `ping: () => tx(async (t) => { ${free} }),\n\t\toccupy`],
+	];
+	const free = sql("update lockers set holder = null where id = 'locker-1'");
+	const byJob = "await s.tx('undo', (t) => void t.enqueue.gates.ping());";
+	const byCall = "await s.step('undo', () => call.gates.ping());";
+	const rent = calling('rentLocker');
+
+	test('gets a warning without the undo', async () => {
+		assert.deepEqual(namesOf(await run(rent, byHand(''))), [
+			'suspected missing compensation in passes@1/rentLocker',
+		]);
+	});
+
+	acceptIdioms(rent, [], {
+		'an undo by a call': byHand(byCall),
+		'an undo by a job that ends before the saga': byHand(`${byJob} await s.sleep('wait', 1_000);`),
+	});
+
+	const withRival: Calls = async (world) => {
+		world.setDistance(world.instances('passes'), world.instances('gates'), 100);
+		await world.client(Gates).ping();
+		await Promise.all([
+			rent(world),
+			world.sleep(50).then(() => calling('issue', 'giveBack')(world)),
+		]);
+	};
+
+	acceptIdioms(withRival, byHand(byJob), { 'an undo after a change of what it has read': [] });
+});
+
+describe('a state', () => {
+	const quietly: readonly Edit[] = [
+		["await setState(t, id, 'expired');", "await setState(t, id, 'paid');"],
+	];
+	const calls: Calls = async (world) => {
+		await calling('issue', 'pay', ['issue', 'ada', 'p-2'])(world);
+		await world.sleep(4_000);
+	};
+
+	test('that one handler sets without the event that another one emits gets a warning', async () => {
+		const report = await run(calls, quietly);
+		assert.deepEqual(namesOf(report), ['passes@1/expire does not emit passes@1/paid']);
+		assert.match(
+			report.warnings[0]?.message ?? '',
+			/changed .*\n(?:.*\n)? +elsewhere .*emit\.paid/,
+		);
+	});
+
+	const setting = "if (due?.state !== 'unpaid') return;";
+	acceptIdioms(calls, quietly, {
+		'the same event in both handlers': [
+			after(setting, "t.emit.paid({ passId: id, guestId: 'a' });"),
+		],
+		'another event': [after(setting, "t.emit.entered({ passId: id, guestId: 'a', gate: 'b' });")],
+		'a way from another state': [
+			before("await setState(t, id, 'paid');", "await setState(t, id, 'waived');"),
+		],
+		'an event without subscribers': [
+			[
+				"paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),",
+				'',
+			],
+		],
+	});
+});

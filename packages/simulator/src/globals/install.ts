@@ -12,6 +12,7 @@ import { patchLocale } from './locale.ts';
 import { Patches } from './patch.ts';
 import { patchConsole, patchProcessInfo } from './process-info.ts';
 import { patchRandomness } from './randomness.ts';
+import { patchSourceFiles } from './source-files.ts';
 import { patchStacks } from './stacks.ts';
 import { patchNextTick } from './ticks.ts';
 import { patchTimers } from './timers.ts';
@@ -47,6 +48,7 @@ function patchAll(): () => void {
 		// First, because it loads modules that change others: for example, node:domain changes
 		// `process`.
 		forbid(patches);
+		patchSourceFiles(patches);
 		patchFetch(patches);
 		patchDate(patches);
 		patchLocale(patches);

@@ -7,6 +7,7 @@ import {
 } from 'node:module';
 import { installLoader } from '@flotilla/loader';
 import { installGlobals } from '../globals/install.ts';
+import { allowSourceFiles } from '../globals/source-files.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
@@ -60,6 +61,7 @@ export async function loadApp(
 	options: LoadOptions = {},
 ): Promise<Namespace> {
 	loader ??= runOutside(() => new IncarnationLoader());
+	using _ = allowSourceFiles();
 	return await loader.loadApp(url, incarnation, options);
 }
 

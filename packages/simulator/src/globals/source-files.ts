@@ -1,0 +1,32 @@
+// Files that a module reads while it loads, such as SQL or templates, are as constant as its own source.
+
+import fs from 'node:fs';
+import { runningProcess, runOutside, type SimulatedProcess } from '../kernel/kernel.ts';
+import type { Callable, Patches } from './patch.ts';
+
+const loading = new WeakSet<SimulatedProcess>();
+
+/** Lets the running process read files, until the result is disposed. */
+export function allowSourceFiles(): Disposable {
+	const process = runningProcess();
+	if (process !== undefined) loading.add(process);
+	return { [Symbol.dispose]: () => void (process && loading.delete(process)) };
+}
+
+/** Call it after `forbid`, which rejects the same functions at all other times. */
+export function patchSourceFiles(patches: Patches): void {
+	const mayRead = (process: SimulatedProcess, [, options]: readonly unknown[]): boolean =>
+		loading.has(process) && ((options as { readonly flag?: unknown })?.flag ?? 'r') === 'r';
+	for (const name of ['readFileSync', 'readdirSync', 'existsSync']) {
+		patches.virtual(fs, name, (process, args, original) =>
+			mayRead(process, args) ? runOutside(original) : original(),
+		);
+	}
+	for (const name of ['readFile', 'readdir'] as const) {
+		// A real asynchronous read would end in real time.
+		const read = fs[`${name}Sync`] as Callable;
+		patches.virtual(fs.promises, name, (process, args, original) =>
+			mayRead(process, args) ? Promise.try(read, ...args) : original(),
+		);
+	}
+}

@@ -53,36 +53,75 @@ const regressionOf = (simulation: string): string =>
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-test('the simulations of a file and their saved findings are tests; a failure has the command to replay it', async () => {
+/** Runs `counter.test.ts` among these files. */
+async function runTests(files: Readonly<Record<string, string>>) {
 	mkdirSync(join(root, '.flotilla'), { recursive: true });
 	const directory = mkdtempSync(join(root, '.flotilla/sim-tests-'));
 	try {
 		mkdirSync(join(directory, 'regressions'));
-		const files = { 'app.ts': app, 'counter.sim.ts': simulations, 'counter.test.ts': tests };
 		for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
-		for (const name of ['sound', 'broken']) {
-			writeFileSync(join(directory, `regressions/${name}.json`), regressionOf(name));
-		}
 		const { NODE_TEST_CONTEXT: _, ...env } = process.env;
 		const args = [
 			'--conditions=flotilla-src',
 			'--test-reporter=tap',
 			join(directory, 'counter.test.ts'),
 		];
-		const failed = await promisify(execFile)(process.execPath, args, { cwd: directory, env }).catch(
-			(error: { readonly code: number; readonly stdout: string }) => error,
+		return await promisify(execFile)(process.execPath, args, { cwd: directory, env }).then(
+			(output) => ({ ...output, code: 0 }),
+			(error: { readonly code: number; readonly stdout: string; readonly stderr: string }) => error,
 		);
-		const { stdout } = failed;
-		assert.equal('code' in failed && failed.code, 1, stdout);
-		assert.match(stdout, /^ {4}ok \d - sound$/m);
-		assert.match(stdout, /^ok \d - sound$/m);
-		assert.match(stdout, /not ok \d - broken/);
-		assert.match(stdout, /^not ok \d - counter\.sim\.ts$/m, 'it names the real file');
-		assert.match(stdout, /always: few are added/);
-		assert.match(stdout, /It takes no fault at all/);
-		assert.match(stdout, /seed 99/, 'the saved finding is replayed first');
-		assert.match(stdout, /come back: {2}npx flotilla sim regressions\/broken\.json --trace/);
 	} finally {
 		rmSync(directory, { recursive: true });
 	}
+}
+
+test('the simulations of a file and their saved findings are tests; a failure has the command to replay it', async () => {
+	const { code, stdout } = await runTests({
+		'app.ts': app,
+		'counter.sim.ts': simulations,
+		'counter.test.ts': tests,
+		'regressions/sound.json': regressionOf('sound'),
+		'regressions/broken.json': regressionOf('broken'),
+	});
+	assert.equal(code, 1, stdout);
+	assert.match(stdout, /^ {4}ok \d - sound$/m);
+	assert.match(stdout, /^ok \d - sound$/m);
+	assert.match(stdout, /not ok \d - broken/);
+	assert.match(stdout, /^not ok \d - counter\.sim\.ts$/m, 'it names the real file');
+	assert.match(stdout, /always: few are added/);
+	assert.match(stdout, /It takes no fault at all/);
+	assert.match(stdout, /seed 99/, 'the saved finding is replayed first');
+	assert.match(stdout, /come back: {2}npx flotilla sim regressions\/broken\.json --trace/);
+});
+
+const racing = app.replace('{ tx }', '{ tx, read }').replace(
+	/add: \(one\).*/,
+	() => `add: async (one) => {
+			const found = await read((t) => t.first(One)\`select id from added limit 1\`);
+			const id = crypto.randomUUID();
+			return found ?? tx((t) => t.one(One)\`insert into added (id) values (\${id}) returning id\`);
+		},`,
+);
+
+const warned = `
+import { simTest, simTests } from '@flotilla/simulator';
+import { generated } from './counter.sim.ts';
+for (const strict of [false, true]) {
+	simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 1, jobs: 1, strict });
+	simTest(generated, { seeds: 1, strict });
+}
+`;
+
+test('a warning is printed, and fails a test only with `strict`', async () => {
+	const { stdout, stderr } = await runTests({
+		'app.ts': racing,
+		'counter.sim.ts': `import { simulation } from '@flotilla/simulator';
+			export const generated = simulation('generated', import.meta.resolve('./app.ts'), { faults: 'none' },
+				(world) => world.runWorkload({ calls: 10 }));`,
+		'counter.test.ts': warned,
+	});
+	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'ok', 'not ok', 'not ok'], stdout);
+	const warning = /warning: suspected race in counter@1\/add\n.*\n +read +app\.ts:\d+/g;
+	assert.equal(stderr.match(warning)?.length, 2, stderr);
+	assert.equal(stdout.match(warning)?.length, 2, stdout);
 });

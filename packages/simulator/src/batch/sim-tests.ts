@@ -20,6 +20,14 @@ export interface SimTestsOptions {
 	readonly jobs?: number;
 	/** The duration of the faults in virtual milliseconds. Default: each simulation's own. */
 	readonly forMs?: number;
+	/** Whether a warning fails the test. By default it is printed to standard error. */
+	readonly strict?: boolean;
+}
+
+interface Registration {
+	readonly title: string;
+	readonly batch: BatchOptions;
+	readonly strict: boolean;
 }
 
 /** The maximum number of runs for shrinking, so that a failing test still ends. */
@@ -36,7 +44,7 @@ const SHRINK_ATTEMPTS = 60;
  * simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 20 });
  */
 export function simTests(file: string, options: SimTestsOptions = {}): void {
-	const { seeds = 10, jobs, forMs } = options;
+	const { seeds = 10, jobs, forMs, strict = false } = options;
 	// A project may write `.js` or no extension. The commands that a failure prints need the real file.
 	const path = findFile([fileURLToPath(file)]) ?? fileURLToPath(file);
 	const title = basename(path);
@@ -50,29 +58,29 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		...(forMs !== undefined && { options: { forMs } }),
 	};
 	const vitest = runningVitest();
-	if (vitest === undefined) registerInNode(title, batch);
-	else registerInVitest(title, batch, vitest);
+	if (vitest === undefined) registerInNode({ title, batch, strict });
+	else registerInVitest({ title, batch, strict }, vitest);
 }
 
-function registerInNode(title: string, batch: BatchOptions): void {
+function registerInNode({ title, batch, strict }: Registration): void {
 	test(title, async (context) => {
 		const result = await runBatch(batch);
 		for (const { name } of result.simulations) {
 			await context.test(name, (own) => {
-				for (const remark of checkResult(result, name)) own.diagnostic(remark);
+				for (const remark of checkResult(result, name, strict)) own.diagnostic(remark);
 			});
 		}
 	});
 }
 
 /** Vitest needs the names of all tests before it runs one. */
-function registerInVitest(title: string, batch: BatchOptions, vitest: Vitest): void {
+function registerInVitest({ title, batch, strict }: Registration, vitest: Vitest): void {
 	vitest.describe(title, async () => {
 		const { simulations } = await runBatch({ ...batch, seeds: [], regressions: false });
 		for (const { name } of simulations) {
 			const body: Parameters<Vitest['test']>[1] = async ({ annotate }) => {
 				const result = await runBatch({ ...batch, simulations: [name] });
-				for (const remark of checkResult(result, name)) await annotate(remark);
+				for (const remark of checkResult(result, name, strict)) await annotate(remark);
 			};
 			vitest.test(name, body, NO_TIMEOUT);
 		}
@@ -80,21 +88,26 @@ function registerInVitest(title: string, batch: BatchOptions, vitest: Vitest): v
 }
 
 /** Throws the problems of a simulation, and otherwise returns remarks. */
-function checkResult(result: BatchResult, name: string): readonly string[] {
-	const problems = problemsOf(result, name);
+function checkResult(result: BatchResult, name: string, strict: boolean): readonly string[] {
+	const warnings = textsOf(result.warnings, name);
+	// The runners show remarks of a test that passes only on request.
+	if (!strict) for (const warning of warnings) console.error(`${warning}\n`);
+	const problems = [...problemsOf(result, name), ...(strict ? warnings : [])];
 	if (problems.length > 0) throw new Error(problems.join('\n\n'));
 	return neverIn(result, name).map((never) => `never happened: ${never}`);
 }
 
 function problemsOf(result: BatchResult, name: string): readonly string[] {
-	const problems = result.findings
-		.filter(({ simulation }) => simulation.name === name)
-		.map(problemOf);
+	const problems = textsOf(result.findings, name);
 	const never = result.neverCounts ? neverIn(result, name) : [];
 	if (never.length > 0) {
 		problems.push(`These never happened, so they were not tested: ${never.join('; ')}.`);
 	}
 	return problems;
+}
+
+function textsOf(findings: readonly BatchFinding[], name: string): string[] {
+	return findings.filter(({ simulation }) => simulation.name === name).map(problemOf);
 }
 
 function neverIn({ never }: BatchResult, simulation: string): readonly string[] {

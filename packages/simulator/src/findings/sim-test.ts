@@ -2,6 +2,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { AppUrl } from '../simulation/options.ts';
+import type { Report } from '../simulation/report.ts';
 import { type Simulation, type SimulationOptions, simulation } from '../simulation/simulation.ts';
 import type { Finding } from './investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from './regression.ts';
@@ -18,6 +19,8 @@ export interface SimTestRuns {
 	 * first. Default: none.
 	 */
 	readonly regressions?: string;
+	/** Whether a warning fails the test. By default it is printed to standard error. */
+	readonly strict?: boolean;
 }
 
 /** The options of a simulation and the runs of its test. */
@@ -52,19 +55,25 @@ export function simTest(
 		register(first, second as SimTestRuns);
 		return;
 	}
-	const { seeds, regressions, ...own } = options;
-	const runs = { ...(seeds !== undefined && { seeds }), ...(regressions && { regressions }) };
+	const { seeds, regressions, strict = false, ...own } = options;
+	const runs = {
+		...(seeds !== undefined && { seeds }),
+		...(regressions && { regressions }),
+		strict,
+	};
 	register(simulation(first, second as AppUrl, own, scenario as Scenario), runs);
 }
 
-function register(subject: Simulation, { seeds = 10, regressions }: SimTestRuns): void {
+function register(subject: Simulation, runs: SimTestRuns): void {
+	const { seeds = 10, regressions, strict = false } = runs;
 	const numbers = seedsFrom(seeds);
 	const body = async (): Promise<void> => {
 		for (const regression of earlier(regressions, subject.name)) {
-			await expectNothing(subject, replayOptionsOf(regression));
+			await expectNothing(subject, replayOptionsOf(regression), strict);
 		}
 		const reports = [];
-		for (const seed of numbers) reports.push(await expectNothing(subject, { seed }));
+		for (const seed of numbers) reports.push(await expectNothing(subject, { seed }, strict));
+		printWarnings(subject, reports);
 		const never = neverHappened(reports);
 		if (never.length === 0) return;
 		throw new Error(
@@ -88,10 +97,23 @@ function earlier(directoryUrl: string | undefined, name: string): readonly Saved
 	return directoryUrl === undefined ? [] : readRegressions(fileURLToPath(directoryUrl), name);
 }
 
-async function expectNothing(subject: Simulation, options: SeedOptions) {
+/** Prints each warning once. */
+function printWarnings({ name }: Simulation, reports: readonly Report[]): void {
+	const warnings = reports.flatMap(({ seed, warnings }) =>
+		warnings.map((one) => ({ ...one, seed })),
+	);
+	for (const warning of warnings) {
+		if (warnings.find((one) => one.name === warning.name) !== warning) continue;
+		const text = `${name}: warning: ${warning.name}\n${warning.message}\nseed ${warning.seed}`;
+		console.error(`${text.replaceAll('\n', '\n  ')}\n`);
+	}
+}
+
+async function expectNothing(subject: Simulation, options: SeedOptions, strict: boolean) {
 	const report = await runSeed(subject, options);
-	if (report.failures.length === 0) return report;
-	const finding = await investigateSeed(subject, options, report, { attemptsMax: 60 });
+	const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
+	if (failure === undefined) return report;
+	const finding = await investigateSeed(subject, options, report, { failure, attemptsMax: 60 });
 	throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
 }
 

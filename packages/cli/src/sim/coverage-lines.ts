@@ -12,6 +12,12 @@ const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, tit
 
 const NAMES_MAX = 12;
 
+const SCENARIO = [
+	'  `world` belongs to a scenario. If there is none yet, create app.sim.ts beside the app:',
+	"    import { simulation } from '@flotilla/simulator';",
+	"    export default simulation('app', import.meta.resolve('./app.ts'), {}, (world) => world.runWorkload({ … }));",
+];
+
 /** Says how much of the app and of the platform a batch has reached, and names the rest. */
 export function coverageLines(coverage: readonly CoverageItem[]): readonly string[] {
 	const groups = KINDS.map(([kind, plural, title]) => {
@@ -27,7 +33,21 @@ export function coverageLines(coverage: readonly CoverageItem[]): readonly strin
 		...groups.flatMap(({ title, missing }) =>
 			missing.length === 0 ? [] : [paint('yellow', `  ${title}:`), ...namesOf(missing)],
 		),
+		...(coverage.some(({ count, hint }) => count === 0 && hint?.includes('runWorkload'))
+			? SCENARIO
+			: []),
 	];
+}
+
+/** Qualifies "Nothing found" if the runs have tested little. Empty otherwise. */
+export function caveatOf(coverage: readonly CoverageItem[]): string {
+	const operations = coverage.filter(({ kind }) => kind === 'operation');
+	const missing = operations.filter(({ count }) => count === 0);
+	// Only a generated workload gives hints. A scenario may be about few operations on purpose.
+	if (missing.filter(({ hint }) => hint !== undefined).length > operations.length / 2)
+		return ', but most operations never succeeded';
+	if (operations.length === 0 || missing.length < operations.length) return '';
+	return ', but no operation succeeded. To generate calls, add `await world.runWorkload()` to the scenario';
 }
 
 function namesOf(items: readonly CoverageItem[]): readonly string[] {

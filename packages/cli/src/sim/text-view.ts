@@ -16,7 +16,7 @@ import {
 	type SeedRun,
 	type SimulationName,
 } from '@flotilla/simulator';
-import { coverageLines } from './coverage-lines.ts';
+import { caveatOf, coverageLines } from './coverage-lines.ts';
 import { regressionLine, replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
@@ -69,7 +69,7 @@ export class TextView implements View {
 	shrinking({ seed, failure }: BatchFinding, attempts: number, { only, calls }: Replay): void {
 		// Shrinking may take longer than the search, and the line is often enough.
 		if (attempts === 1 && failure.place !== undefined) {
-			const line = `Seed ${seed} points to ${failure.place}: ${failure.name}. Its story follows.`;
+			const line = `Seed ${seed} points to ${failure.place}: ${failure.name.replace(/\.$/, '')}. Its story follows.`;
 			this.#progress.around(() => console.log(`\n${line}`));
 		}
 		const parts = [calls && quantity(calls.length, 'call'), only && quantity(only.length, 'fault')];
@@ -169,7 +169,8 @@ function summaryOf(result: BatchResult, planned: number): string {
 	if (findings.length > 0) {
 		lines.push(paint('red', quantity(findings.length, 'finding')), ...findings.map(lineOf));
 	} else if (warnings.length === 0) {
-		lines.push(paint(isStopped ? 'yellow' : 'green', `Nothing found${isStopped ? ' so far' : ''}`));
+		const caveat = isStopped ? ' so far' : caveatOf(coverage);
+		lines.push(paint(caveat === '' ? 'green' : 'yellow', `Nothing found${caveat}`));
 	}
 	if (warnings.length > 0)
 		lines.push(paint('yellow', quantity(warnings.length, 'warning')), ...warnings.map(lineOf));

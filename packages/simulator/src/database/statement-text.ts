@@ -1,4 +1,4 @@
-import type { SqlStatement } from 'flotilla/engine';
+import type { SqlStatement, SqlValue } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 
 /** How much text of a statement a trace entry shows. */
@@ -10,9 +10,15 @@ export function statementInWords(
 	lengthMax: number = WORDS_LENGTH,
 ): string {
 	const { strings, values } = asTemplate(statement);
-	const words = values.map((value) => (typeof value === 'bigint' ? value : JSON.stringify(value)));
+	const words = values.map(valueInWords);
 	const text = strings.reduce((left, right, index) => `${left}${words[index - 1]}${right}`);
 	return text.replaceAll(/\s+/g, ' ').trim().slice(0, lengthMax);
+}
+
+function valueInWords(value: SqlValue): string {
+	if (typeof value === 'bigint') return String(value);
+	const isJson = typeof value === 'object' && value !== null && 'json' in value;
+	return isJson ? `'${value.json}'` : JSON.stringify(value);
 }
 
 /** SQL without its placeholders, and the index of the value for each. */

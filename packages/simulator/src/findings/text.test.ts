@@ -100,6 +100,46 @@ test('if no handler has run, the text says once why a process did not start', ()
 	assert.equal(text.match(/did not start: no such table/g)?.length, 1);
 });
 
+test('a long insert loses the names of its columns before its values', () => {
+	const columns = Array.from({ length: 20 }, (_, index) => `column_${index}`).join(', ');
+	const insert = { ...common, kind: 'statement', atMs: 1 } as const;
+	const values = `("first", ${'0, '.repeat(18)}"last")`;
+	const steps = [columns, 'a, b'].map((names) => ({
+		...insert,
+		text: `insert into rows (${names}) values ${values}`,
+	}));
+	const text = findingText('shop', findingOf(steps));
+	assert.ok(text.includes(`insert into rows (…) values ${values}`), text);
+	assert.ok(text.includes(`insert into rows (a, b) values ${values}`), text);
+});
+
+test('the log does not repeat the failure of a handler that the story shows', () => {
+	const failed = { ...common, kind: 'end', atMs: 7, text: 'orders@1/place fails' } as const;
+	const logged = { atMs: 7, machine: 'orders-1', kind: 'log' };
+	const entries = [
+		{ ...logged, text: 'error call name=orders@1/place outcome=FAILED duration_ms=6 stack=…' },
+		{ ...logged, text: 'warn the card was declined' },
+	];
+	const text = findingText('shop', findingOf([...story, failed], entries));
+	assert.doesNotMatch(text, /outcome=/);
+	assert.match(text, /the card was declined/);
+});
+
+test('a call that repeats an idempotency key says so', () => {
+	const calls = ['a', 'b', 'a'].map((idempotencyKey, id) => ({
+		id,
+		operation: 'orders.place',
+		idempotencyKey,
+		startMs: id,
+	}));
+	const plain = findingOf(story);
+	const report = { ...plain.report, script: { calls, slices: {} } };
+	assert.match(
+		findingText('shop', { ...plain, calls, report }),
+		/0\.0 ms {2}orders\.place\n.*orders\.place\n.*orders\.place, with the key of the call at 0\.0 ms\n/,
+	);
+});
+
 test('long ids are shortened to their beginnings and ends; words and numbers stay whole', () => {
 	assert.equal(withShortIds(`${ORDER} 1234567 deadbeef`), 'c2120256…83c8 1234567 deadbeef');
 });

@@ -91,7 +91,10 @@ function placeOf({ source, caller }: Moment): string {
 }
 
 /** Shortens a statement and its result separately, because both matter. */
-function textOf({ text, result }: Moment, room: number): string {
+function textOf({ text: whole, result }: Moment, room: number): string {
+	const fits = whole.length + (result?.length ?? 0) <= room;
+	// The values of an insert say more than the names of its columns.
+	const text = fits ? whole : whole.replace(/^(insert into \S+ )\([^)]*\)(?= values)/i, '$1(…)');
 	if (result === undefined) return shorten(text, room);
 	const length = Math.max(Math.floor(room * 0.4), room - text.length - 3);
 	// A row begins with the columns that matter.

@@ -1,8 +1,10 @@
 import { faults } from 'flotilla/engine';
 import { keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
+import type { TraceEntry } from '../kernel/trace.ts';
 import { callerText } from '../story/caller-text.ts';
 import type { StoryStep } from '../story/story.ts';
+import type { ScriptedCall } from '../workload/script/script.ts';
 import type { Finding } from './investigate.ts';
 
 /** A step of a story, or something that has happened around it. */
@@ -74,11 +76,15 @@ function faultsByHandOf({ report }: Finding): readonly { atMs: number; text: str
 }
 
 function outputOf({ report }: Finding, steps: readonly StoryStep[]): readonly Moment[] {
-	const isNear = (machine: string, atMs: number): boolean =>
-		steps.some((step) => step.machine === machine && Math.abs(step.atMs - atMs) < 1);
+	const stepsNear = ({ machine, atMs }: TraceEntry): readonly StoryStep[] =>
+		steps.filter((step) => step.machine === machine && Math.abs(step.atMs - atMs) < 1);
+	// The platform logs the end of each handler that fails.
+	const repeatsEnd = (entry: TraceEntry): boolean =>
+		/ outcome=\S+ duration_ms=/.test(entry.text) &&
+		stepsNear(entry).some(({ kind }) => kind === 'end');
 	const output = report.entries
 		.filter(({ kind }) => kind === 'log' || kind === 'console' || kind === 'start failed')
-		.filter(({ machine, atMs }) => steps.length === 0 || isNear(machine, atMs))
+		.filter((entry) => steps.length === 0 || (stepsNear(entry).length > 0 && !repeatsEnd(entry)))
 		.map(({ atMs, machine, kind, text }): Moment => {
 			const line = kind === 'start failed' ? `did not start: ${text}` : text;
 			return { kind: 'output', atMs, machine, trace: '', text: line };
@@ -132,14 +138,17 @@ export function callsOf({
 			heading: `${sent.length} calls reproduce it. A higher --shrink-attempts may remove more.`,
 			listed: [],
 		};
-	const listed = sent.map(({ startMs, operation, input, principal }) => ({
-		atMs: startMs,
-		text: withShortIds(
-			`${operation} ${JSON.stringify(input) ?? ''}`.trim() + callerText(principal),
-		),
-	}));
+	const listed = sent.map((call) => ({ atMs: call.startMs, text: callText(call, sent) }));
 	return {
 		heading: sent.length === 1 ? '1 call reproduces it:' : `${sent.length} calls reproduce it:`,
 		listed,
 	};
+}
+
+function callText(call: ScriptedCall, all: readonly ScriptedCall[]): string {
+	const { operation, input, principal, idempotencyKey } = call;
+	const first = all.find((one) => one.idempotencyKey === idempotencyKey) ?? call;
+	const key = first === call ? '' : `, with the key of the call at ${first.startMs.toFixed(1)} ms`;
+	const text = `${operation} ${JSON.stringify(input) ?? ''}`.trim();
+	return withShortIds(text + callerText(principal)) + key;
 }

@@ -90,12 +90,12 @@ export function isPromise(value: unknown): value is Promise<unknown> {
 
 /**
  * Returns the part of an error that is the same for every seed: its first line, without numbers and
- * ids.
+ * ids. The version in `orders@1` stays.
  */
 export function nameOf(error: unknown): string {
 	const [first = ''] = messageOf(error).split('\n', 1);
 	return first
-		.replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+(?:\.\d+)?/gi, '…')
+		.replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<![@\d])\d+(?:\.\d+)?/gi, '…')
 		.slice(0, NAME_LENGTH);
 }
 

@@ -86,7 +86,11 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 		world.fail('no progress', 'the scenario', 'nothing is left that could happen');
 	} else if (end.kind === 'failed') {
 		const { kind, machine, error, escape: escaped } = end.failure;
-		const where = `on ${machine}: ${messageOf(error)}${framesOf(error)}`;
+		const remedy =
+			kind === 'unhandled-rejection'
+				? '\nNothing waits for this promise. Add `await`, or catch its error.'
+				: '';
+		const where = `on ${machine}: ${messageOf(error)}${remedy}${framesOf(error)}`;
 		const name = kind === 'escape' ? (escaped?.name ?? 'escape') : nameOf(error);
 		const failure = kind === 'uncaught' || kind === 'unhandled-rejection' ? 'unhandled' : kind;
 		world.fail(failure, name, where);

@@ -219,6 +219,15 @@ test('a failure in the very last event of a run is reported', async () => {
 	);
 });
 
+test('an unhandled rejection suggests an `await`, and its name keeps the version of an operation', async () => {
+	const { failures } = await run(async (world) => {
+		void Promise.reject(new Error('rows@12/add failed 3 times'));
+		await world.sleep(1);
+	});
+	assert.equal(failures[0]?.name, 'rows@12/add failed … times');
+	assert.match(failures[0]?.message ?? '', /`await`/);
+});
+
 test('a check that never succeeds is named, with the last error', async () => {
 	const { failures } = await run(
 		(world) => {

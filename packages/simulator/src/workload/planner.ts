@@ -263,7 +263,7 @@ export class Planner {
 		const { operation } = target;
 		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
 		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
-			this.#hint(target, `it failed with '${outcome.code}'`);
+			this.#hint(target, `it failed with '${outcome.code}'`, isDenial(outcome.code));
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
 		if (hasFailed) this.#failures.set(target, (this.#failures.get(target) ?? 0) + 1);
 		else this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
@@ -378,12 +378,11 @@ export class Planner {
 		return undefined;
 	}
 
-	#hint({ operation }: Target, reason: string): void {
-		const example = `world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
-		this.#host.hint(
-			operation.address,
-			`${reason}. Create the data that it needs before the workload, or give it an input: ${example}`,
-		);
+	#hint({ operation }: Target, reason: string, isDenied = false): void {
+		const remedy = isDenied
+			? `Name a caller who may use it: world.runWorkload({ principals: [{ subject, issuer, scopes, claims }] })`
+			: `Create the data that it needs before the workload, or give it an input: world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
+		this.#host.hint(operation.address, `${reason}. ${remedy}`);
 	}
 
 	#nextKey(): string {

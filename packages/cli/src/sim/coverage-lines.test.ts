@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { CoverageItem } from '@flotilla/simulator';
+import { caveatOf, coverageLines } from './coverage-lines.ts';
+
+const reached: CoverageItem = { kind: 'operation', name: 'a@1/one', count: 2 };
+const missed: CoverageItem = { kind: 'operation', name: 'a@1/two', count: 0 };
+const hinted: CoverageItem = { ...missed, hint: 'give it an input: world.runWorkload({ … })' };
+
+test('a batch that has tested little says so', () => {
+	assert.match(caveatOf([reached, hinted, hinted]), /most operations never succeeded/);
+	assert.match(caveatOf([missed]), /no operation succeeded.*runWorkload/);
+	for (const coverage of [[], [reached, hinted], [reached, missed, missed]])
+		assert.equal(caveatOf(coverage), '');
+});
+
+test('a hint comes with the file in which to follow it', () => {
+	assert.match(coverageLines([reached, hinted]).join('\n'), /create app\.sim\.ts/);
+	assert.doesNotMatch(coverageLines([reached, missed]).join('\n'), /app\.sim\.ts/);
+});

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { Cards } from './cards/contracts.ts';
 import { inTx, run as runCards, testCases } from './cards/runs.ts';
 import { Gates } from './passes/contracts.ts';
-import { acceptIdioms, after, before, sql } from './passes/idioms.ts';
+import { acceptIdioms, after, before, migrating, sql } from './passes/idioms.ts';
 import { type Calls, calling, type Edit, namesOf, run, twoLockers } from './passes/runs.ts';
 
 describe('a transfer', () => {
@@ -18,10 +18,12 @@ describe('a transfer', () => {
 
 	testCases((code) => runCards(calls, { change: inTx(code) }), {
 		warning: 'cards@1/change ignores that a statement changed no row',
-		lines: /no change .*balance \+ .*\n +relies on it .*balance - /,
+		lines: /no change .*balance \+ .*\n +relies on it .*update cards/,
 		bugs: {
 			'a credit to nobody after a debit': debit + credit,
 			'a credit to nobody before a debit': credit + debit,
+			'a credit to nobody by the statement of the debit': `const to = id, sum = amount;
+				for (const [id, amount] of [['c-1', -sum], [to, sum]]) ${credit}`,
 		},
 		idioms: {
 			'an unknown recipient as an error': `${debit} ${counted} if (!changes) throw errors.conflict({ id });`,
@@ -70,6 +72,30 @@ describe('a compensation', () => {
 		],
 	});
 
+	test('that refunds the payer and leaves the amount with the payee gets a warning', async () => {
+		const transfer: readonly Edit[] = [
+			migrating("insert into wallets values ('grace', 0, null)"),
+			after('await charge(t, 5);', "await store.charge(t, 'grace', -5);"),
+			refunding('await charge(t, -5);'),
+		];
+		assert.match(namesOf(await run(twoLockers, [...together, ...transfer])).join(), /incomplete/);
+	});
+
+	const sweeping: Calls = (world) => twoLockers(world).then(() => calling('enter')(world));
+	acceptIdioms(sweeping, together, {
+		'a compensation that leaves the counter to a sweeper': [
+			refunding(sql('update receipts set amount = 0 where amount = 5')),
+			after('await charge(t, 5);', 'await store.addReceipt(t, 5);'),
+			[
+				'enter: ({ id }) => tx((t) =>',
+				`enter: ({ id }) => tx(async (t) => {
+					${sql('delete from receipts where amount = 0')}
+					await t.run\`update wallets set "netBalance" = "netBalance" + 5 where holder = 'ada'\`;
+				}) ?? tx((t) =>`,
+			],
+		],
+	});
+
 	acceptIdioms(twoLockers, together, { 'a counter that never moves back': [] });
 });
 
@@ -97,6 +123,29 @@ describe('a saga that undoes a step by hand, and then fails', () => {
 		]);
 	});
 
+	const step = (name: string, code: string) => `await s.tx('${name}', async (t) => { ${code} });`;
+	const charge = (holder: string, fee: number) => `await store.charge(t, '${holder}', ${fee});`;
+	const unfinished = {
+		'a transfer to somebody else':
+			step('debit', charge('ada', 5)) + step('credit', charge('grace', -5)),
+		'a state beside a counter that stays':
+			step('hold', `${charge('ada', 5)} await store.addPass(t, id, 'ada');`) +
+			step('fail', "await setState(t, id, 'failed');"),
+	};
+	for (const [name, steps] of Object.entries(unfinished)) {
+		test(`is not undone by ${name}`, async () => {
+			const grace = migrating("insert into wallets values ('grace', 0, null)");
+			const report = await run(rent, [grace, ...byHand(steps + byCall)]);
+			assert.match(report.warnings[0]?.message ?? '', /had written 'wallets'/);
+		});
+	}
+
+	test('is not undone by an earlier job about something else', async () => {
+		const asking = `${step('ask', 't.enqueue.self.enter({ id });')} await s.sleep('wait', 1_000);`;
+		const report = await run(rent, byHand(byCall + step('fee', charge('ada', 5)) + asking));
+		assert.match(report.warnings[0]?.message ?? '', /had written 'wallets'/);
+	});
+
 	acceptIdioms(rent, [], {
 		'an undo by a call': byHand(byCall),
 		'an undo by a job that ends before the saga': byHand(`${byJob} await s.sleep('wait', 1_000);`),
@@ -110,6 +159,17 @@ describe('a saga that undoes a step by hand, and then fails', () => {
 			world.sleep(50).then(() => calling('issue', 'giveBack')(world)),
 		]);
 	};
+
+	test('still loses an update if its last step writes a number that it has read', async () => {
+		const fee = step('fee', "await store.setBalance(t, 'ada', balance - 2);");
+		const edits = [
+			...byHand(byCall + fee),
+			before("await s.tx('look', (t) => store.wallet(t, 'ada').then", 'const balance ='),
+		];
+		assert.deepEqual(namesOf(await run(withRival, edits)), [
+			'suspected race in passes@1/rentLocker',
+		]);
+	});
 
 	acceptIdioms(withRival, byHand(byJob), { 'an undo after a change of what it has read': [] });
 });
@@ -140,6 +200,17 @@ describe('a state', () => {
 		'another event': [after(setting, "t.emit.entered({ passId: id, guestId: 'a', gate: 'b' });")],
 		'a way from another state': [
 			before("await setState(t, id, 'paid');", "await setState(t, id, 'waived');"),
+		],
+		'a row that began in another state': [
+			[
+				'await store.addPass(t, id, principal.subject);',
+				`if (id === 'p-1') ${sql("insert into passes values (:id, 'ada', 'billed', 30)")}
+				else await store.addPass(t, id, principal.subject);`,
+			],
+		],
+		'an event whose name only ends in the letters of the state': [
+			["SETTLED = 'paid'", "SETTLED = 'aid'"],
+			["await setState(t, id, 'paid');", "await setState(t, id, 'aid');"],
 		],
 		'an event without subscribers': [
 			[

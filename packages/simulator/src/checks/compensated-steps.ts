@@ -15,6 +15,8 @@ export interface Compensated {
 	readonly step: Action;
 	readonly writer: HandlerRun;
 	readonly failed: HandlerRun;
+	/** The writes of the compensation. */
+	readonly undo: readonly RecordedStatement[];
 	/** The statement with which the compensation has missed the rows. Absent if it has changed something. */
 	readonly miss: RecordedStatement | undefined;
 }
@@ -46,6 +48,6 @@ function compensatedIn(trace: readonly HandlerRun[]): Compensated[] {
 			);
 		if (attempts.length === 0) return [];
 		const miss = attempts.some(hasEffect) ? undefined : attempts[0]?.statements.find(isOfStep);
-		return { step, writer, failed, miss };
+		return { step, writer, failed, undo: attempts.flatMap(writesOf), miss };
 	});
 }

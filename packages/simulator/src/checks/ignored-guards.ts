@@ -9,6 +9,7 @@ import {
 	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
+	tableOf,
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -94,7 +95,7 @@ function consequenceOf(
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
 	const increments = others.filter((other) => countersOf(other).length > 0);
-	const debit = increments.find((other) => isDebitOf(other, write));
+	const debit = writesOf(transaction).find((other) => isDebitOf(other, write));
 	if (debit !== undefined) return debit;
 	if (!isMainWrite(write)) return increments.find((other) => isTotalOf(other, write));
 	if (shape.verb === 'update')
@@ -107,12 +108,16 @@ function consequenceOf(
 
 /** Whether one write takes from a counter what an update adds to it in another row. Without that row, the amount is lost. */
 function isDebitOf(debit: RecordedStatement, credit: RecordedStatement): boolean {
+	if (debit === credit || credit.shape.verb !== 'update') return false;
+	if (
+		tableOf(debit) !== tableOf(credit) ||
+		![debit, credit].every((one) => countersOf(one).length > 0)
+	)
+		return false;
 	const credits = movementsOf(credit).filter(({ direction }) => direction > 0);
 	return (
-		credit.shape.verb === 'update' &&
-		countersOf(credit).length > 0 &&
-		concernOtherRows(debit, credit, () => true) &&
-		movementsOf(debit).some((one) => credits.some((other) => reverses(one, other)))
+		movementsOf(debit).some((one) => credits.some((other) => reverses(one, other))) &&
+		concernOtherRows(debit, credit, () => true)
 	);
 }
 

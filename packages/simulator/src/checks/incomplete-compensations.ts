@@ -1,5 +1,7 @@
+import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, tableOf, writesOf } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
 import { type Compensated, compensatedByStep } from './compensated-steps.ts';
 import { countersOf } from './counters.ts';
 import type { Endings } from './endings.ts';
@@ -19,13 +21,15 @@ export function incompleteCompensations({ runs }: Recording, endings: Endings): 
 	return compensatedByStep(runs).flatMap((same) => {
 		const [first, ...others] = same.filter(({ miss }) => miss === undefined);
 		if (first === undefined) return [];
-		const kept = keptBy(first, endings).find(
-			(moved) =>
-				others.every((other) => keptBy(other, endings).some((one) => isSame(one, moved))) &&
-				endings.traces.some((traceId) =>
-					endings.inTrace(traceId).some((other) => reverses(other, moved)),
-				),
-		);
+		const movements = endings.traces.flatMap((traceId) => endings.inTrace(traceId));
+		const kept = keptBy(first, endings).find((moved) => {
+			const reversals = movements.filter((other) => reverses(other, moved));
+			return (
+				reversals.length > 0 &&
+				!reversals.some((reversal) => takesOver(reversal, first)) &&
+				others.every((other) => keptBy(other, endings).some((one) => isSame(one, moved)))
+			);
+		});
 		return kept === undefined ? [] : suspicionOf(first, kept);
 	});
 }
@@ -53,7 +57,22 @@ function movedBy(write: RecordedStatement): readonly Moved[] {
 
 function mayRestore(later: RecordedStatement, { write, column }: Moved): boolean {
 	const { verb, assigned } = later.shape;
-	return tableOf(later) === tableOf(write) && (verb === 'delete' || assigned.includes(column));
+	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write, () => true)) return false;
+	return verb === 'delete' || assigned.includes(column);
+}
+
+/** Whether other work may move the counter for the rows that a compensation has marked, as a sweeper of expired holds does. */
+function takesOver({ write }: Movement, { undo }: Compensated): boolean {
+	const marks = undo.filter(({ shape }) => shape.verb === 'update');
+	return write.transaction.statements.some((one) =>
+		marks.some(
+			(mark) =>
+				mark.shape.target !== write.shape.target &&
+				one.shape.tables.includes(mark.shape.target as string) &&
+				mark.shape.assigned.some((column) => mentions(one.shape.condition, column)) &&
+				!concernOtherRows(one, mark),
+		),
+	);
 }
 
 function isSame(one: Movement, other: Movement): boolean {

@@ -16,6 +16,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -41,7 +42,7 @@ interface Watch {
  * repeats the query on the committed data after each commit to its tables.
  */
 export class LostUpdates implements RecordingListener {
-	readonly #races: { readonly suspicion: Suspicion; readonly writer: HandlerRun }[] = [];
+	readonly #races: { readonly suspicion: Suspicion; readonly own: RecordedTransaction }[] = [];
 	readonly #rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
 	/** By service; then by command and query, so that a repeated query replaces the earlier one. */
 	readonly #watches = new Map<string, Map<string, Watch>>();
@@ -50,9 +51,8 @@ export class LostUpdates implements RecordingListener {
 		this.#rows = rows;
 	}
 
-	/** The races so far. The last step before a saga throws only records its failure, whatever has changed. */
 	get suspicions(): readonly Suspicion[] {
-		return this.#races.filter(({ writer }) => !endsFailedSaga(writer)).map((one) => one.suspicion);
+		return this.#races.filter(({ own }) => !recordsFailure(own)).map(({ suspicion }) => suspicion);
 	}
 
 	read(read: RecordedStatement): void {
@@ -97,8 +97,7 @@ export class LostUpdates implements RecordingListener {
 		const change = relevantChangeOf(watch, comparedAndWritten(read, own));
 		if (change === undefined) return !command.isSaga || watch.changes.length === 0;
 		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, read, change)) {
-			const writer = own.run as HandlerRun;
-			this.#races.push({ suspicion: suspicionOf(watch, change, own), writer });
+			this.#races.push({ suspicion: suspicionOf(watch, change, own), own });
 		}
 		return true;
 	}
@@ -125,10 +124,16 @@ export class LostUpdates implements RecordingListener {
 	}
 }
 
-function endsFailedSaga({ kind, cause }: HandlerRun): boolean {
+/** Whether a transaction is the last step before its saga throws, and writes no number that could be stale. */
+function recordsFailure(transaction: RecordedTransaction): boolean {
+	const { kind, cause } = transaction.run as HandlerRun;
 	if (kind !== 'step' || cause === undefined) return false;
 	const { actions, end } = cause.run;
-	return isDeclaredError(errorOf(end)) && actions.findLast((one) => one.kind === 'step') === cause;
+	return (
+		isDeclaredError(errorOf(end)) &&
+		actions.findLast((one) => one.kind === 'step') === cause &&
+		!writesOf(transaction).some(({ statement }) => statement.values.some(isQuantity))
+	);
 }
 
 /** Whether a writer may rely on a read. Another attempt of the handler that has read starts from nothing. */

@@ -1,7 +1,8 @@
+import { bindingsOf } from '../recording/bindings.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type Action, outermostOf } from '../recording/records.ts';
-import type { StateWrite } from '../recording/row-histories.ts';
-import { fieldKeyOf } from '../recording/used-columns.ts';
+import type { RowHistory, StateWrite } from '../recording/row-histories.ts';
+import { isStateColumn } from '../recording/values.ts';
 import type { Endings } from './endings.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -21,8 +22,11 @@ export function missingEvents({ runs, subscribers }: Recording, { rows }: Ending
 	const isSilent = ({ run, write }: StateWrite): boolean =>
 		write.transaction.actions.length === 0 && !emitting.has(outermostOf(run).key);
 	return rows.flatMap((ofTable) => {
-		const transitions = ofTable.flatMap(({ changes }) =>
-			changes.map((change, index) => ({ change, from: changes[index - 1]?.state })),
+		const transitions = ofTable.flatMap((row) =>
+			row.changes.map((change, index) => ({
+				change,
+				from: row.changes[index - 1]?.state ?? beginningOf(row),
+			})),
 		);
 		const alike = Map.groupBy(
 			transitions.filter(({ change, from }) => from !== change.state),
@@ -39,10 +43,23 @@ export function missingEvents({ runs, subscribers }: Recording, { rows }: Ending
 	});
 }
 
+/** Equal for rows that began in the same state. It may be a literal or a default, so the whole insert counts. */
+function beginningOf({ creation }: RowHistory): string {
+	if (creation === undefined) return '';
+	const { statement } = creation;
+	const states = bindingsOf(statement).filter(({ column }) => isStateColumn(column));
+	return [...statement.strings, ...states.map(({ value }) => value)].join();
+}
+
 function announcementsOf({ write, state }: StateWrite): readonly Action[] {
 	return write.transaction.actions.filter(
-		({ kind, target }) => kind === 'emit' && fieldKeyOf(target).endsWith(fieldKeyOf(state)),
+		({ kind, target }) => kind === 'emit' && wordsOf(target).endsWith(wordsOf(state)),
 	);
+}
+
+/** `orders@1/orderTimedOut` and `TIMED_OUT` both end in ` timed out`. */
+function wordsOf(name: string): string {
+	return ` ${name.replaceAll(/[\W_]+|(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase()}`;
 }
 
 /** A subscriber that copies a state would start a loop if it announced it again. */
@@ -53,7 +70,7 @@ function mirrors({ run }: StateWrite): boolean {
 function suspicionOf({ run, write, state }: StateWrite, event: Action): Suspicion {
 	return {
 		check: 'missing-event',
-		name: `${run.name} does not emit ${event.target}`,
+		name: `${run.kind === 'step' ? run.address : run.name} does not emit ${event.target}`,
 		summary: `${run.name} gave a row of '${write.shape.target}' the state '${state}' without an event. ${event.run.name} emits one after the same change, and its subscribers may rely on it.`,
 		lines: [
 			{ role: 'changed', sites: [write.site, write.transaction.site], isOwn: true },

@@ -1,6 +1,4 @@
 import { isDeclaredError } from 'flotilla';
-import { assignedValue } from '../recording/assignments.ts';
-import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	COMPENSATED,
@@ -13,13 +11,11 @@ import {
 	isWriteOfApp,
 	outermostOf,
 	type RecordedStatement,
-	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isCalledOff } from '../recording/values.ts';
 import { countersOf } from './counters.ts';
-import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
+import { undoneByHand } from './undone-by-hand.ts';
 
 /**
  * Finds commands and sagas that fail with a declared error, which has the effect `none`, although their steps or the
@@ -56,14 +52,14 @@ function leftBehind(
 	const isSaga = family.some((run) => run.isSaga);
 	// The last transaction before a saga throws usually records its failure.
 	const lastStep = family.findLast(({ kind, startMs }) => kind === 'step' && startMs <= rejectedMs);
-	const isReaction = (run: HandlerRun): boolean =>
-		run.startMs >= rejectedMs || run === lastStep || isSentBy(run, lastStep);
-	const undone = undoneByHand(family);
+	const isReaction = (run: HandlerRun): boolean => run.startMs >= rejectedMs || run === lastStep;
+	const undone = undoneByHand(isSaga ? family : []);
 	const mayUndo = (other: HandlerRun, writer: HandlerRun): boolean => {
 		if (other === writer || other.service !== writer.service || !hasCommitted(other)) return false;
 		const isInSameTable = tablesOf(other).some((table) => tablesOf(writer).includes(table));
 		// A plain command may undo a call by another one, and only then throw.
-		if (!isReaction(other)) return !isSaga && isInSameTable;
+		if (!isReaction(other) && !isSaga) return isInSameTable;
+		if (!isReaction(other) && !(isInSameTable && isSentBy(other, lastStep))) return false;
 		if (isInSameTable) return !missesCounter(other, writer);
 		if (other.kind !== 'command' || other.isSaga) return false;
 		// A compensation belongs to another step, so it counts only if it looks at the rows of this one.
@@ -87,26 +83,6 @@ function leftBehind(
 function isSentBy(run: HandlerRun, step: HandlerRun | undefined): boolean {
 	const sender = outermostOf(run).cause?.run;
 	return sender !== undefined && (sender.key === step?.key || isSentBy(sender, step));
-}
-
-/** The runs of a saga whose rows a later one has released or called off, and those later ones. */
-function undoneByHand(family: readonly HandlerRun[]): ReadonlySet<HandlerRun | undefined> {
-	if (!family.some((run) => run.isSaga)) return new Set();
-	const writes = family.flatMap(({ transactions }) => transactions.flatMap(writesOf));
-	const pairs = writes.flatMap((write) =>
-		writes.filter((later) => undoes(later, write)).flatMap((later) => [write, later]),
-	);
-	return new Set(pairs.map(({ transaction }) => transaction.run));
-}
-
-function undoes(later: RecordedStatement, write: RecordedStatement): boolean {
-	if (later.order < write.order || later.transaction === write.transaction) return false;
-	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write)) return false;
-	const states = later.shape.assigned.map((column) => String(assignedValue(later, column)));
-	return (
-		states.some(isCalledOff) ||
-		movementsOf(later).some((one) => movementsOf(write).some((other) => reverses(one, other)))
-	);
 }
 
 /** Whether a run has only changed other columns, where a writer has only moved counters. */

@@ -62,6 +62,10 @@ testCases((code) => run([body('get', code)]), {
 		/'acme' a row of 'notes' that belongs to 'globex'.*\n +inserted .*insert into notes.*\n +read .*select/,
 	bugs: {
 		'a list without the tenant': `return ${all('select id, text from notes')};`,
+		'a list without any key': `return ${all('select text from notes')};`,
+		'a query by an id that both tenants have, after a check': `
+			if ((${all('select id from notes where tenant = :tenant and id = :id')}).length === 0) return;
+			return ${all('select text from notes where id = :id')};`,
 		'a query by id alone': `return ${all('select text from notes where id = :id')};`,
 		'a query that selects the tenant and ignores it': `return ${all('select * from notes')};`,
 		'a query of a library': `return (await t.query('select id, text from notes', [])).rows;`,
@@ -103,6 +107,8 @@ testCases((code) => run([body('change', code)]), {
 		'an update by a key that has changed since the insert': `
 			${write('update notes set owner_id = :id where tenant = :tenant')}
 			${write("update notes set text = '' where owner_id = :id")}`,
+		'an update by the key of a subquery': `const other = 'n-2';
+			${write("update notes set owner_id = 'x' where text = (select 'of acme' from (select note_id as id from shares) as shared where id = :other)")}`,
 		'an update that is rolled back': `${byIdAlone} throw errors.notFound({ id });`,
 	},
 });

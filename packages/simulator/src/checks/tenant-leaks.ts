@@ -22,7 +22,8 @@ import type { Suspicion } from './suspicion.ts';
  * @see CWE-639, and API1 of the OWASP API Security Top 10: broken object level authorization
  */
 export function tenantLeaks({ transactions }: Recording): Suspicion[] {
-	return tenantTablesOf(transactions).flatMap((table) => {
+	const tables = tenantTablesOf(transactions);
+	return tables.flatMap((table) => {
 		// Callers with other scopes, such as operators, may be meant to see all tenants.
 		const scopes = new Set(table.statements.filter(namesTenant).map(scopeOf));
 		return table.statements
@@ -30,7 +31,7 @@ export function tenantLeaks({ transactions }: Recording): Suspicion[] {
 			.flatMap((one) => {
 				const insert =
 					one.shape.verb === 'select' ? revealedBy(one, table) : overwrittenBy(one, table);
-				return insert === undefined ? [] : suspicionOf(one, insert);
+				return insert === undefined || isGranted(one, tables) ? [] : suspicionOf(one, insert);
 			});
 	});
 }
@@ -40,10 +41,10 @@ function revealedBy(query: RecordedStatement, table: TenantTable): RecordedState
 	const ofOthers = new Map<SqlRow, RecordedStatement>();
 	for (const row of query.rows ?? []) {
 		if (showsTenantOf(query, row)) continue;
-		const { own, others } = table.insertsOf(query, row);
-		if (own.length === 0 && others[0] !== undefined) ofOthers.set(row, others[0]);
+		const insert = table.insertOfOther(query, row);
+		if (insert !== undefined && table.ownRows(query, row) === 0) ofOthers.set(row, insert);
 	}
-	if (ofOthers.size === 0 || isGranted(query)) return undefined;
+	if (ofOthers.size === 0) return undefined;
 	const { input, end } = outermostOf(runOf(query));
 	const response = new Set(scalarsIn(end !== undefined && 'result' in end ? end.result : []));
 	const otherRows = statementsOf(runOf(query))
@@ -66,20 +67,27 @@ function overwrittenBy(
 ): RecordedStatement | undefined {
 	const { shape, transaction, changes = 0 } = write;
 	if (shape.target !== table.name || shape.verb === 'insert') return undefined;
-	if (!writesOf(transaction).includes(write)) return undefined;
-	const { own, others } = table.insertsOf(write);
-	const ownRows = own.reduce((sum, insert) => sum + (insert.changes ?? 1), 0);
-	return changes <= ownRows || (ownRows === 0 && isGranted(write)) ? undefined : others[0];
+	const insert = table.insertOfOther(write);
+	if (insert === undefined || changes <= table.ownRows(write)) return undefined;
+	return writesOf(transaction).includes(write) ? insert : undefined;
 }
 
-/** Whether the handler has found the same key among the rows of its tenant, as in a table of shares. */
-function isGranted(statement: RecordedStatement): boolean {
+/**
+ * Whether the handler has found the same key among the rows of its tenant, as in a table of shares. That proves nothing if
+ * another tenant has that key there too.
+ */
+function isGranted(statement: RecordedStatement, tables: readonly TenantTable[]): boolean {
 	const keys = parametersOf(statement);
+	const isAmbiguous = (check: RecordedStatement): boolean =>
+		tables.some((table) => table.statements.includes(check) && table.insertOfOther(check));
 	return statementsOf(runOf(statement))
 		.filter(({ order }) => order < statement.order)
-		.filter((one) => one.rows?.some((row) => namesTenant(one) || showsTenantOf(one, row)))
+		.filter(({ rows = [] }) => rows.length > 0)
+		.filter((one) =>
+			namesTenant(one) ? !isAmbiguous(one) : one.rows?.every((row) => showsTenantOf(one, row)),
+		)
 		.flatMap((one) => [...parametersOf(one), ...scalarsIn(one.rows)])
-		.some((value) => keys.includes(value as string));
+		.some((value) => keys.includes(String(value)));
 }
 
 function showsTenantOf(statement: RecordedStatement, row: SqlRow): boolean {

@@ -37,13 +37,16 @@ export function tenantTablesOf(transactions: readonly RecordedTransaction[]): Te
 		.filter(({ inserts }) => inserts.length > 0 && inserts.every(namesTenant));
 }
 
-/** Traces the rows of a table back to their inserts, by the keys that no statement changes. */
+/** Traces the rows of a table back to their inserts, by the columns that no statement changes. */
 export class TenantTable {
 	readonly name: string;
 	/** All statements of tenants that name the table. */
 	readonly statements: readonly RecordedStatement[];
 	readonly inserts: readonly RecordedStatement[];
 	readonly #assigned: ReadonlySet<string>;
+	/** The columns that inserts name or return. */
+	readonly #inserted = new Set<string>();
+	readonly #insertsByValue = new Map<unknown, RecordedStatement[]>();
 
 	constructor(name: string, statements: readonly RecordedStatement[]) {
 		const writes = statements.filter(({ shape }) => shape.target === name);
@@ -51,35 +54,66 @@ export class TenantTable {
 		this.statements = statements;
 		this.inserts = writes.filter(({ shape }) => shape.verb === 'insert');
 		this.#assigned = new Set(writes.flatMap(({ shape }) => shape.assigned).map(fieldKeyOf));
+		for (const insert of this.inserts.filter(({ changes }) => changes !== 0)) {
+			for (const { column, value } of insertedCellsOf(insert)) {
+				this.#inserted.add(fieldKeyOf(column));
+				getOrAdd(this.#insertsByValue, value, () => []).push(insert);
+			}
+		}
 	}
 
-	/** The inserts that have the keys of a statement, and those of one of its rows. None if there is no key. */
-	insertsOf(
-		recorded: RecordedStatement,
-		row: SqlRow = {},
-	): Readonly<Record<'own' | 'others', readonly RecordedStatement[]>> {
-		const keys = [...conditionOf(recorded), ...cellsOf(row)].filter(
-			({ column, value }) =>
-				value !== null && isKeyColumn(column) && !this.#assigned.has(fieldKeyOf(column)),
-		);
-		// `in` has several values for one column.
-		const columns = [...Map.groupBy(keys, ({ column }) => fieldKeyOf(column)).values()];
-		const found = this.inserts.filter(
-			(insert) =>
-				columns.length > 0 &&
-				insert.changes !== 0 &&
-				columns.every((alternatives) => alternatives.some((key) => hasInserted(insert, key))),
-		);
-		const isOwn = (insert: RecordedStatement): boolean => tenantOf(insert) === tenantOf(recorded);
-		return {
-			own: found.filter(isOwn),
-			others: found.filter((one) => !isOwn(one) && isCommittedBy(one, recorded)),
-		};
+	/** Returns an insert of another tenant that has the keys of a statement, and those of one of its rows. */
+	insertOfOther(recorded: RecordedStatement, row: SqlRow = {}): RecordedStatement | undefined {
+		const keys = this.#keysOf(recorded, row);
+		const [rarest = []] = keys
+			.map((cells) => cells.map(({ value }) => this.#insertsByValue.get(value) ?? []))
+			.toSorted((left, right) => countOf(left) - countOf(right));
+		return rarest
+			.flat()
+			.find(
+				(insert) =>
+					tenantOf(insert) !== tenantOf(recorded) &&
+					isCommittedBy(insert, recorded) &&
+					keys.every((cells) => cells.some((key) => hasInserted(insert, key))),
+			);
+	}
+
+	/** Counts the rows that the statement's own tenant may have inserted with those keys. Too many rather than too few. */
+	ownRows(recorded: RecordedStatement, row: SqlRow = {}): number {
+		const keys = this.#keysOf(recorded, row);
+		const mayHave = (insert: RecordedStatement, key: Cell): boolean =>
+			hasInserted(insert, key) || leavesOut(insert, key);
+		return this.inserts
+			.filter((insert) => tenantOf(insert) === tenantOf(recorded))
+			.filter((insert) => keys.every((cells) => cells.some((key) => mayHave(insert, key))))
+			.reduce((sum, { changes = 1 }) => sum + changes, 0);
+	}
+
+	/** The cells that identify rows, by column: `in` has several values for one. */
+	#keysOf(recorded: RecordedStatement, row: SqlRow): readonly (readonly Cell[])[] {
+		// A number in a join may be the id of another table.
+		const mayBeNumber = recorded.shape.tables.length === 1;
+		const keys = [...conditionOf(recorded), ...cellsOf(row)].filter(({ column, value }) => {
+			const name = fieldKeyOf(column);
+			if (column === '' || this.#assigned.has(name) || value === tenantOf(recorded)) return false;
+			if (typeof value === 'number')
+				return mayBeNumber && isKeyColumn(column) && this.#inserted.has(name);
+			const mayBeInserted =
+				this.#inserted.has(name) || (this.#inserted.has('') && isKeyColumn(column));
+			return typeof value === 'string' && mayBeInserted;
+		});
+		return [...Map.groupBy(keys, ({ column }) => fieldKeyOf(column)).values()];
 	}
 }
 
+function countOf(lists: readonly (readonly unknown[])[]): number {
+	return lists.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** The parameters that all rows of a statement have. With a subquery, they may be those of other rows. */
 function conditionOf({ statement, shape }: RecordedStatement): readonly Cell[] {
-	if (mentions(shape.condition, 'or')) return [];
+	if (shape.tables.length > 1 || ['or', 'select'].some((word) => mentions(shape.condition, word)))
+		return [];
 	return bindingsOf(statement).filter(({ role }) => role === 'selecting');
 }
 
@@ -99,6 +133,13 @@ function hasInserted(insert: RecordedStatement, key: Cell): boolean {
 		({ column, value }) =>
 			value === key.value &&
 			(column === '' ? typeof value === 'string' : fieldKeyOf(column) === fieldKeyOf(key.column)),
+	);
+}
+
+/** Whether a column gets a literal or its default, which may be any value. */
+function leavesOut(insert: RecordedStatement, key: Cell): boolean {
+	return insertedCellsOf(insert).every(
+		({ column }) => column !== '' && fieldKeyOf(column) !== fieldKeyOf(key.column),
 	);
 }
 

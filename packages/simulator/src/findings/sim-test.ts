@@ -68,12 +68,19 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 	const { seeds = 10, regressions, strict = false } = runs;
 	const numbers = seedsFrom(seeds);
 	const body = async (): Promise<void> => {
-		for (const regression of earlier(regressions, subject.name)) {
-			await expectNothing(subject, replayOptionsOf(regression), strict);
-		}
+		const printed = new Set<string>();
+		const run = async (options: SeedOptions): Promise<Report> => {
+			const report = await runSeed(subject, options);
+			if (!strict) printNewWarnings(subject, report, printed);
+			const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
+			if (failure === undefined) return report;
+			const finding = await investigateSeed(subject, options, report, { failure, attemptsMax: 60 });
+			throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
+		};
+		for (const regression of earlier(regressions, subject.name))
+			await run(replayOptionsOf(regression));
 		const reports = [];
-		for (const seed of numbers) reports.push(await expectNothing(subject, { seed }, strict));
-		printWarnings(subject, reports);
+		for (const seed of numbers) reports.push(await run({ seed }));
 		const never = neverHappened(reports);
 		if (never.length === 0) return;
 		throw new Error(
@@ -97,24 +104,14 @@ function earlier(directoryUrl: string | undefined, name: string): readonly Saved
 	return directoryUrl === undefined ? [] : readRegressions(fileURLToPath(directoryUrl), name);
 }
 
-/** Prints each warning once. */
-function printWarnings({ name }: Simulation, reports: readonly Report[]): void {
-	const warnings = reports.flatMap(({ seed, warnings }) =>
-		warnings.map((one) => ({ ...one, seed })),
-	);
-	for (const warning of warnings) {
-		if (warnings.find((one) => one.name === warning.name) !== warning) continue;
-		const text = `${name}: warning: ${warning.name}\n${warning.message}\nseed ${warning.seed}`;
+/** @param printed The names of the earlier ones. */
+function printNewWarnings(subject: Simulation, report: Report, printed: Set<string>): void {
+	for (const { name, message } of report.warnings) {
+		if (printed.has(name)) continue;
+		printed.add(name);
+		const text = `${subject.name}: warning: ${name}\n${message}\nseed ${report.seed}`;
 		console.error(`${text.replaceAll('\n', '\n  ')}\n`);
 	}
-}
-
-async function expectNothing(subject: Simulation, options: SeedOptions, strict: boolean) {
-	const report = await runSeed(subject, options);
-	const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
-	if (failure === undefined) return report;
-	const finding = await investigateSeed(subject, options, report, { failure, attemptsMax: 60 });
-	throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
 }
 
 function replayHint({ name }: Simulation, { seed, only, calls }: Finding): string {

@@ -1,6 +1,7 @@
 // Files that a module reads while it loads, such as SQL or templates, are as constant as its own source.
 
 import fs from 'node:fs';
+import { resolve } from 'node:path';
 import { runningProcess, runOutside, type SimulatedProcess } from '../kernel/kernel.ts';
 import type { Callable, Patches } from './patch.ts';
 
@@ -15,9 +16,11 @@ export function allowSourceFiles(): Disposable {
 
 /** Call it after `forbid`, which rejects the same functions at all other times. */
 export function patchSourceFiles(patches: Patches): void {
-	const mayRead = (process: SimulatedProcess, [, options]: readonly unknown[]): boolean =>
-		loading.has(process) && ((options as { readonly flag?: unknown })?.flag ?? 'r') === 'r';
-	for (const name of ['readFileSync', 'readdirSync', 'existsSync']) {
+	const mayRead = (process: SimulatedProcess, [path, options]: readonly unknown[]): boolean =>
+		loading.has(process) &&
+		isOrdinary(path) &&
+		((options as { readonly flag?: unknown })?.flag ?? 'r') === 'r';
+	for (const name of ['readFileSync', 'readdirSync', 'existsSync', 'statSync']) {
 		patches.virtual(fs, name, (process, args, original) =>
 			mayRead(process, args) ? runOutside(original) : original(),
 		);
@@ -29,4 +32,11 @@ export function patchSourceFiles(patches: Patches): void {
 			mayRead(process, args) ? Promise.try(read, ...args) : original(),
 		);
 	}
+}
+
+/** A descriptor, a device and the files of the kernel change by themselves. */
+function isOrdinary(path: unknown): boolean {
+	if (typeof path !== 'string' && !(path instanceof URL)) return false;
+	const absolute = typeof path === 'string' ? resolve(path) : path.pathname;
+	return !/^\/(?:proc|sys|dev(?!\/shm\/))\//.test(absolute);
 }

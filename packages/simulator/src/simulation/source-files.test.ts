@@ -16,7 +16,7 @@ function run(top: string, start = '') {
 	const file = join(directory, `${++apps}.ts`);
 	writeFileSync(
 		file,
-		`import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+		`import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 		import { readdir, readFile } from 'node:fs/promises';
 		import { app, contract, service } from 'flotilla';
 		const path = import.meta.dirname + '/sql/';
@@ -40,6 +40,7 @@ const ways = {
 	'readdirSync and existsSync':
 		"const sql = existsSync(path) && readFileSync(path + readdirSync(path)[0], 'utf8');",
 	'readFile and readdir': "const sql = await readFile(path + (await readdir(path))[0], 'utf8');",
+	statSync: `${reading} if (!statSync(path).isDirectory()) throw new Error('It is one.');`,
 	'a file that may be missing': `${reading} await readFile(path + 'none').catch(() => {});`,
 };
 
@@ -57,13 +58,15 @@ test('a service that reads a file later is an escape, which says where to read i
 	assert.match(failures[0]?.message ?? '', /FLOTILLA_SIM_ESCAPE.*at the top of a module/);
 });
 
-test('a process may not write a file while it loads', async () => {
+test('a process may neither write a file nor read a device while it loads', async () => {
 	const inProcess = "(await import('node:os')).hostname().startsWith('rows-')";
-	for (const write of [
+	for (const access of [
 		"writeFileSync(path + 'new', '')",
 		"readFileSync(path + 'new', { flag: 'a+' })",
+		"readFileSync('/proc/sys/kernel/random/uuid')",
+		"await readFile(new URL('file:///dev/null'))",
 	]) {
-		const { failures } = await run(`${reading} if (${inProcess}) ${write};`)();
+		const { failures } = await run(`${reading} if (${inProcess}) ${access};`)();
 		assert.equal(failures[0]?.kind, 'escape');
 		assert.ok(!existsSync(join(directory, 'sql/new')));
 	}

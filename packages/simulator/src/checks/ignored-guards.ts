@@ -1,4 +1,5 @@
 import type { SqlValue } from 'flotilla/engine';
+import { memoized } from '../kernel/collections.ts';
 import { assignedValue } from '../recording/assignments.ts';
 import { type Binding, bindingsOf } from '../recording/bindings.ts';
 import { concernOtherRows, concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
@@ -9,7 +10,6 @@ import {
 	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
-	tableOf,
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -51,7 +51,7 @@ function counterpartOf(failed: Guard, passed: readonly Guard[]): Guard | undefin
 	const earlier = passed.findLast(({ write }) => isEarlierChange(write, failed.write));
 	if (earlier === undefined) {
 		if (!('statement' in failed.consequence)) return undefined;
-		if (isDebitOf(failed.consequence, failed.write)) return passed[0];
+		if (failed.consequence === debitOf(failed.write)) return passed[0];
 		return passed.find((other) => amountsOf(other) === amountsOf(failed));
 	}
 	// Equal inputs may lead to other numbers, as with `changes === 0 ? 100 : 50`.
@@ -95,7 +95,7 @@ function consequenceOf(
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
 	const increments = others.filter((other) => countersOf(other).length > 0);
-	const debit = writesOf(transaction).find((other) => isDebitOf(other, write));
+	const debit = debitOf(write);
 	if (debit !== undefined) return debit;
 	if (!isMainWrite(write)) return increments.find((other) => isTotalOf(other, write));
 	if (shape.verb === 'update')
@@ -106,20 +106,23 @@ function consequenceOf(
 		: increments[0];
 }
 
-/** Whether one write takes from a counter what an update adds to it in another row. Without that row, the amount is lost. */
-function isDebitOf(debit: RecordedStatement, credit: RecordedStatement): boolean {
-	if (debit === credit || credit.shape.verb !== 'update') return false;
-	if (
-		tableOf(debit) !== tableOf(credit) ||
-		![debit, credit].every((one) => countersOf(one).length > 0)
-	)
-		return false;
-	const credits = movementsOf(credit).filter(({ direction }) => direction > 0);
-	return (
-		movementsOf(debit).some((one) => credits.some((other) => reverses(one, other))) &&
-		concernOtherRows(debit, credit, () => true)
-	);
+/** Finds the write that takes from a counter what an update adds to it in another row. Without that row, the amount is lost. */
+function debitOf(credit: RecordedStatement): RecordedStatement | undefined {
+	if (credit.shape.verb !== 'update' || countersOf(credit).length === 0) return undefined;
+	const credits = movementsOf(credit);
+	return debitsOf(credit.transaction).find(
+		(debit) =>
+			credits.some((one) => reverses(one, debit)) &&
+			concernOtherRows(debit.write, credit, () => true),
+	)?.write;
 }
+
+const debitsOf = memoized((transaction: RecordedTransaction) =>
+	writesOf(transaction)
+		.filter((write) => countersOf(write).length > 0)
+		.flatMap(movementsOf)
+		.filter(({ direction }) => direction < 0),
+);
 
 /** Whether a counter totals the rows of an insert: it has some of their values, and lacks one of their ids. */
 function isTotalOf(counter: RecordedStatement, insert: RecordedStatement): boolean {

@@ -21,6 +21,7 @@ import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts'
 import { runNonTransactional } from './non-transactional.ts';
 import { withoutComments } from './portable-sql.ts';
 import { inSchema } from './service-schema.ts';
+import { separateReads } from './single-statement.ts';
 import { sql } from './sql.ts';
 import { runWithoutCascades } from './table-rebuild.ts';
 
@@ -201,21 +202,24 @@ async function applyPending(
 		pending: pending.filter((step) => !baselined.includes(step)),
 		isNew: pending.length === steps.length,
 	});
-	const merged = database.dialect === 'sqlite' ? mergedScripts(now) : [];
-	for (const [index, step] of now.entries()) {
-		const toRun = { ...step, sql: merged[index] ?? step.sql };
-		if (toRun.sql.trim() === '') continue;
-		await rejecting(database, step, runScript(session, { database, step: toRun }, waits));
-	}
+	const run = async (step: Step): Promise<void> => {
+		if (step.sql.trim() === '') return;
+		await rejecting(database, step, runScript(session, { database, step }, waits));
+	};
+	const leading = database.dialect === 'sqlite' ? mergedSteps(now) : [];
+	// Each of these is one request, so they need not wait for each other.
+	await Promise.all(leading.map(run));
+	for (const step of now.slice(leading.length)) await run(step);
 	await record(session, database, [...baselined, ...now], clock.wallMs());
 	return next;
 }
 
-/** The scripts of the platform that precede the first of a user, with fewer changes to the schema. */
-function mergedScripts(steps: readonly Step[]): readonly string[] {
+/** The steps of the platform that precede the first of a user, with fewer changes to the schema. */
+function mergedSteps(steps: readonly Step[]): readonly Step[] {
 	const end = steps.findIndex(({ owner }) => owner !== 'flotilla');
 	const leading = end === -1 ? steps : steps.slice(0, end);
-	return withColumnsMerged(leading.map((step) => step.sql));
+	const scripts = withColumnsMerged(leading.map((step) => step.sql));
+	return leading.map((step, index) => ({ ...step, sql: scripts[index] as string }));
 }
 
 /**
@@ -242,7 +246,9 @@ function schedule(
 /** PostgreSQL rejects the use of an enum value in the transaction that adds it. The statement may be in a `do` block. */
 function untilNewEnumValue({ now, next }: Schedule): Schedule {
 	const adding = /\balter\s+type\s+\S+\s+add\s+value\b/i;
-	const count = now.findIndex(({ sql }) => adding.test(withoutComments(sql))) + 1;
+	// Most scripts need not be parsed.
+	const adds = ({ sql }: Step) => /\btype\b/i.test(sql) && adding.test(withoutComments(sql));
+	const count = now.findIndex(adds) + 1;
 	if (count === 0 || count === now.length) return { now, next };
 	return { now: now.slice(0, count), next: ['commit'] };
 }
@@ -306,7 +312,8 @@ function applyOutside(outside: Outside, waits: MigrationWaits, clock: Clock): Pr
  */
 async function pendingSteps(target: Target): Promise<readonly Step[]> {
 	const { database, steps } = target;
-	const pending = (await database.snapshot((session) => missing(session, target))) ?? steps;
+	// The table of migrations only gains columns, so the two reads need no common snapshot.
+	const pending = (await missing(separateReads(database), target)) ?? steps;
 	for (const step of pending) examine(database, step);
 	return pending;
 }

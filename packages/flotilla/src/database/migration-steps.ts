@@ -85,9 +85,10 @@ function stepsOf(
 		const chosen = typeof text === 'string' ? text : text[database.dialect];
 		// Editors and git may change line ends.
 		const sql = chosen.replaceAll('\r\n', '\n');
-		const checksum = hex(crypto.digest(sql));
+		const known = knownOfText(sql);
+		known.checksum ??= hex(crypto.digest(sql));
 		const portable = typeof text === 'string';
-		return { owner, name, sql, checksum, portable, compatible, transaction };
+		return { owner, name, sql, checksum: known.checksum, portable, compatible, transaction };
 	});
 }
 
@@ -141,13 +142,26 @@ interface Known {
 	isCompatible?: boolean;
 }
 
+interface KnownText {
+	checksum?: string;
+	/** By the options of the steps that have this text. */
+	readonly steps: Map<string, Known>;
+}
+
 /** Cached, because all services, and all processes of a simulation, check the same migrations of the platform. */
-const knownSteps = new Map<string, Known>();
+const knownTexts = new Map<string, KnownText>();
+
+function knownOfText(sql: string): KnownText {
+	const known = knownTexts.get(sql) ?? { steps: new Map() };
+	knownTexts.set(sql, known);
+	return known;
+}
 
 function knownOf({ sql, portable, compatible, transaction, schema }: Step): Known {
-	const key = `${portable} ${compatible} ${transaction} ${schema}\0${sql}`;
-	const known = knownSteps.get(key) ?? {};
-	knownSteps.set(key, known);
+	const { steps } = knownOfText(sql);
+	const options = `${portable} ${compatible} ${transaction} ${schema}`;
+	const known = steps.get(options) ?? {};
+	steps.set(options, known);
 	return known;
 }
 

@@ -16,3 +16,14 @@ export async function singleStatement<T>(
 	}, 'read-committed');
 	return result as Promise<T>;
 }
+
+/**
+ * Makes a session in which each statement is a snapshot of its own, for reads that need not agree with each other. A server
+ * then needs no transaction, and a function with several statements does not repeat its first one.
+ */
+export function separateReads(database: Transactions): SqlSession {
+	return {
+		query: (statement) =>
+			singleStatement(database, 'snapshot', (session) => session.query(statement)),
+	};
+}

@@ -37,6 +37,8 @@ interface ParsedHash {
 	readonly hash: Buffer;
 }
 
+const scryptInPool = promisify<Uint8Array, Uint8Array, number, ScryptOptions, Buffer>(scrypt);
+
 /** Options of a hasher. The simulator replaces some parts. */
 export interface PasswordHasherOptions {
 	/** The maximum number of concurrent hashes. */
@@ -67,7 +69,7 @@ export class PasswordHasher {
 			runningMax: hashingsAtOnce(),
 			cost: usualCost,
 			randomBytes,
-			derive: promisify<Uint8Array, Uint8Array, number, ScryptOptions, Buffer>(scrypt),
+			derive: scryptInPool,
 			...options,
 		};
 	}

@@ -1,3 +1,4 @@
+import { separateReads } from '../database/single-statement.ts';
 import { list, type Sql, sql } from '../database/sql.ts';
 import type { Database, SqlSession } from '../host/database.ts';
 import type { App } from '../service/app.ts';
@@ -89,7 +90,7 @@ export async function warnOfUnusedFeatures(parts: UnusedFeaturesParts): Promise<
 	for (const { contract, uses } of services) {
 		const used = new Set([...app.features, ...uses].map(({ name }) => name));
 		const database = databases.get(contract.name);
-		const rows = await database?.snapshot((session) => leftoverRows(session, database, used));
+		const rows = database && (await leftoverRows(database, used));
 		for (const leftover of [...(rows ?? []), ...leftoverFiles(storage, contract.name, used)]) {
 			const fields = { service: contract.name, ...leftover };
 			telemetry.log('warn', 'a service has data of a feature that it does not use', fields);
@@ -98,6 +99,18 @@ export async function warnOfUnusedFeatures(parts: UnusedFeaturesParts): Promise<
 }
 
 async function leftoverRows(
+	database: Database,
+	used: ReadonlySet<string>,
+): Promise<readonly Leftover[]> {
+	const session = separateReads(database);
+	const [builtIn, others] = await Promise.all([
+		rowsOfBuiltIn(session, database, used),
+		tablesOfOthers(session, used),
+	]);
+	return [...builtIn, ...others];
+}
+
+async function rowsOfBuiltIn(
 	session: SqlSession,
 	{ dialect }: Database,
 	used: ReadonlySet<string>,
@@ -116,6 +129,14 @@ async function leftoverRows(
 		const first = await session.query(sql`select 1 as found from ${rows} limit 1`);
 		if (first.rows.length > 0) found.push(leftover);
 	}
+	return found;
+}
+
+async function tablesOfOthers(
+	session: SqlSession,
+	used: ReadonlySet<string>,
+): Promise<readonly Leftover[]> {
+	const found: Leftover[] = [];
 	const { rows: owners } = await session.query(
 		sql`select distinct owner from flotilla_migrations where owner like 'feature:%' order by owner`,
 	);

@@ -24,6 +24,7 @@ import { z } from 'zod';
 const Rows = contract('rows', {
 	version: 1,
 	commands: { add: { input: z.object({ id: z.string() }) } },
+	events: { added: { data: z.object({ id: z.string() }), key: 'id' } },
 });
 const rows = service(
 	Rows,

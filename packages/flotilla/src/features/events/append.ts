@@ -189,6 +189,13 @@ export async function hasPending(session: SqlSession): Promise<boolean> {
 	return rows.length > 0;
 }
 
+export async function isLogEmpty(session: SqlSession): Promise<boolean> {
+	const { rows } = await session.query(
+		sql`select 1 as found where ${newestPosition} > 0 or ${somePending}`,
+	);
+	return rows.length === 0;
+}
+
 /**
  * Gives positions to pending events.
  *

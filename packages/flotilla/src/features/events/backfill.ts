@@ -46,22 +46,21 @@ export async function alignCursor(
 	if (row === undefined) return undefined;
 	const { position, cursorEvents } = row;
 	const events = Object.keys(row.renewals).sort();
-	const { rows } = await session.query(sql`
-		update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}
-		returning ${newestPosition} as head`);
+	const hasChanged = events.join() !== cursorEvents.join();
+	const [{ rows }, start] = await Promise.all([
+		session.query(sql`
+			update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}
+			returning ${newestPosition} as head`),
+		claim ? claimShare(session, reader, claim, { position, hasChanged }) : position,
+	]);
 	const head = Number(rows[0]?.head);
 	const backfills: Backfill[] = [];
 	const added = events.filter((one) => !cursorEvents.includes(one));
 	const cursor = { position, events: cursorEvents };
-	if (head === 0)
-		await Promise.all(added.map((event) => removeStartPoints(session, { reader, event })));
-	else
-		for (const event of added)
-			backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
-	const hasChanged = events.join() !== cursorEvents.join();
-	const start = claim
-		? await claimShare(session, reader, claim, { position, hasChanged })
-		: position;
+	for (const event of added) {
+		if (head > 0) backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
+	}
+	removeStartPoints(session, reader, added);
 	return { position: start, events, backfills, head };
 }
 
@@ -75,7 +74,6 @@ async function backfill(
 		{ reader, event },
 		nowMs,
 	);
-	await removeStartPoints(session, { reader, event });
 	// The reader has a key's events up to its own position if it is parked, and up to the cursor if not.
 	const nextOfKey = sql`coalesce(
 		(select position from flotilla_parked

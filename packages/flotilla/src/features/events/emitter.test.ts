@@ -61,6 +61,7 @@ test('an event that commits between the two phases of another one is not lost', 
 		host,
 		telemetry,
 		instance: 'test',
+		hasEvents: true,
 		subscriberOf: (service) => ({ service, deliver }),
 		limits: defaultLimits,
 	});

@@ -85,13 +85,12 @@ export class Emitter implements TransactionPart {
 	}
 
 	/**
-	 * Makes every instance list the readers again. It does so without a change too, because an earlier attempt may have
-	 * crashed after its commit. But only a change justifies the empty message, which wakes all features and live queries.
+	 * Makes every instance list the readers again. Call it without a change too, because an earlier attempt may have crashed
+	 * after its commit.
 	 */
-	announceReaders(hasChanged: boolean): void {
+	announceReaders(): void {
 		this.dispatcher?.readersChanged();
-		if (hasChanged) this.dispatcher?.retryParked();
-		this.#parts.unit.database.notify(hasChanged ? '' : readersMessage);
+		this.#parts.unit.database.notify(readersMessage);
 	}
 
 	#committed(log: LogWriter, wasPrepared: boolean): void {

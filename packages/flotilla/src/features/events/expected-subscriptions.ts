@@ -34,13 +34,12 @@ const recentEvents = 10_000;
  * Prepares the log for the subscriptions that a rollout may bring. Runs before the emitter's first transaction.
  *
  * @param events The addresses of the emitter's durable events.
- * @returns Whether the subscriptions of a reader may have changed.
  */
 export async function expectSubscriptions(
 	session: SqlSession,
 	{ events, declared }: { events: readonly string[]; declared: readonly DeclaredReader[] },
 	nowMs: number,
-): Promise<boolean> {
+): Promise<void> {
 	const readers = await listWithDeclared(session, declared, nowMs);
 	// Instances that start together wait for these locks, so all readers share each round trip.
 	const rows = await Promise.all(readers.map(({ reader }) => lockReader(session, reader)));
@@ -52,25 +51,20 @@ export async function expectSubscriptions(
 		const [row, known = []] = [rows[index], declarationOf(reader)?.known];
 		return row === undefined ? [] : expectOfReader(session, { reader, row, events }, known, nowMs);
 	});
-	const [changes] = await Promise.all([Promise.all(expecting), markStart(session, remote, nowMs)]);
-	return changes.includes(true);
+	await Promise.all([...expecting, markStart(session, remote, nowMs)]);
 }
 
-/**
- * @param known The events in the contract that the app gives to the reader.
- * @returns Whether its subscriptions may have changed.
- */
+/** @param known The events in the contract that the app gives to the reader. */
 async function expectOfReader(
 	session: SqlSession,
 	locked: EventsOfReader,
 	known: readonly string[],
 	nowMs: number,
-): Promise<boolean> {
+): Promise<void> {
 	const unknown = await keepUnknown(session, locked, nowMs);
 	const expected = unknown.filter((event) => known.includes(event));
-	if (expected.length === 0 || Object.keys(locked.row.renewals).length === 0) return false;
+	if (expected.length === 0 || Object.keys(locked.row.renewals).length === 0) return;
 	await subscribeInAdvance(session, { ...locked, events: expected }, nowMs);
-	return true;
 }
 
 /** Lists the readers, after adding the declared ones that are missing. */

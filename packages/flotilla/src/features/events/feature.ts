@@ -2,6 +2,7 @@ import type { Administration } from '../../admin/administer.ts';
 import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import type { Contract } from '../../contract/contract.ts';
+import { separateReads } from '../../database/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
@@ -187,7 +188,7 @@ class Messaging implements FeatureInstance {
 		const database = this.#databaseOf(contract.name);
 		const stored = [...contract.events.values()].filter(({ reach }) => reach === 'durable');
 		await checkSchemaVersions(stored, { database, telemetry, code: 'FLOTILLA_EVENT_UNREADABLE' });
-		const reason = await database.snapshot((session) => findUnreadable(session, contract));
+		const reason = await findUnreadable(separateReads(database), contract);
 		if (reason === undefined) return;
 		if (!database.shared) throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', reason);
 		telemetry.log('warn', reason, { service: contract.name });
@@ -204,11 +205,11 @@ class Messaging implements FeatureInstance {
 		});
 		const events = durableEvents(contract);
 		const database = this.#databaseOf(contract.name);
-		const hasChanged = await database.transaction(
+		await database.transaction(
 			(session) => expectSubscriptions(session, { events, declared }, host.clock.wallMs()),
 			'read-committed',
 		);
-		this.#emitters.get(contract.name)?.announceReaders(hasChanged);
+		this.#emitters.get(contract.name)?.announceReaders();
 	}
 
 	/** The subscriptions of local services to each emitter that they need; may contain no events. */
@@ -252,7 +253,7 @@ class Messaging implements FeatureInstance {
 		) as Service;
 		const events = durableEvents(contract);
 		// A start must not wait for a prepared transaction, whose coordinator may wait for this process.
-		const { expired, hasChanged } = await unit.database.transaction(async (session) => {
+		const { expired } = await unit.database.transaction(async (session) => {
 			const renewal = await renewReader(session, subscription, nowMs);
 			await keepUnknown(session, { reader: subscriber, row: renewal.row, events }, nowMs);
 			return renewal;
@@ -261,7 +262,7 @@ class Messaging implements FeatureInstance {
 			const fields = { service: unit.database.name, subscriber, event };
 			telemetry.log('warn', 'no instance of a subscriber wants an event, so it is skipped', fields);
 		}
-		this.#emitters.get(serviceName(emitter))?.announceReaders(hasChanged);
+		this.#emitters.get(serviceName(emitter))?.announceReaders();
 		await this.#emitters.get(serviceName(emitter))?.broadcaster?.readSubscribers();
 	}
 
@@ -271,10 +272,12 @@ class Messaging implements FeatureInstance {
 
 	#dispatcherOf(service: string): LogDispatcher {
 		const { app, services, host, telemetry, peers, limits } = this.#parts;
-		const own = services.find(({ contract }) => contract.name === service)?.eventRetentionMs;
-		const outbound = app.services
-			.filter((one) => one.outbound)
-			.map(({ contract }) => contract.name);
+		const {
+			contract,
+			aggregates = [],
+			eventRetentionMs: own,
+		} = services.find((one) => one.contract.name === service) as Service;
+		const outbound = app.services.filter((one) => one.outbound).map((one) => one.contract.name);
 		return new LogDispatcher({
 			attempts: (this.#parts.units.get(service) as UnitOfWork).attempts,
 			database: this.#databaseOf(service),
@@ -286,6 +289,7 @@ class Messaging implements FeatureInstance {
 					? this.#subscriberOf(name)
 					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
 			instance: peers.instance,
+			hasEvents: durableEvents(contract).length + aggregates.length > 0,
 		});
 	}
 

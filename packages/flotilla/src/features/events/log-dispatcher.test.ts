@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { migrate } from '../../database/migrate.ts';
+import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
@@ -286,6 +287,20 @@ test('fault points repeat deliveries, make batches small, and leave the cursor b
 	}
 });
 
+test('on a server, a version without events joins the delivery only after another one has emitted', async () => {
+	await using world = await openWorld({ isHasty: true });
+	world.isShared = true;
+	world.hasEvents = false;
+	const seen: string[] = [];
+	await world.start(async ({ orderingKey }) => void seen.push(orderingKey));
+	while (world.accesses < 3) await world.turn();
+	assert.deepEqual(await world.leases(), []);
+	await world.emit(['a', 'b']);
+	await world.passed(2);
+	assert.deepEqual(seen, ['a', 'b']);
+	assert.equal((await world.leases()).length, 1);
+});
+
 async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
 	const directory = await mkdtemp(join(tmpdir(), 'dispatcher-'));
 	const host = nodeHost();
@@ -304,6 +319,10 @@ class World {
 	reject = 0;
 	/** The number of accesses that succeed before them. */
 	rejectAfter = 0;
+	/** The number of database accesses of the dispatcher so far. */
+	accesses = 0;
+	isShared = false;
+	hasEvents = true;
 	readonly telemetry: Telemetry;
 	readonly #directory: string;
 	readonly #clock: Clock;
@@ -332,6 +351,7 @@ class World {
 			database: this.#faulty(),
 			subscriberOf: (service) => ({ service, deliver }),
 			instance: 'test',
+			hasEvents: this.hasEvents,
 			host: { clock: this.#clock, random, ...(faults && { faults }) },
 			telemetry: this.telemetry,
 			limits: defaultLimits,
@@ -370,6 +390,11 @@ class World {
 		return this.#database.snapshot((session) => listParked(session, 'receiver', 10));
 	}
 
+	async leases(): Promise<readonly unknown[]> {
+		const query = sql`select name from flotilla_leases`;
+		return (await this.#database.snapshot((session) => session.query(query))).rows;
+	}
+
 	async position(): Promise<number> {
 		const [reader] = await this.#database.snapshot(listReaders);
 		return reader?.position ?? -1;
@@ -397,6 +422,7 @@ class World {
 	#faulty(): Database {
 		const database = this.#database;
 		const attempt = <T>(use: () => Promise<T>): Promise<T> => {
+			this.accesses++;
 			if (this.reject === 0 || this.rejectAfter-- > 0) return use();
 			this.reject--;
 			const message = 'It was lost on purpose.';
@@ -405,7 +431,7 @@ class World {
 		return {
 			name: database.name,
 			dialect: database.dialect,
-			shared: database.shared,
+			shared: this.isShared,
 			snapshot: (work) => attempt(() => database.snapshot(work)),
 			transaction: (work) => attempt(() => database.transaction(work)),
 			prepare: (id, work) => database.prepare(id, work),

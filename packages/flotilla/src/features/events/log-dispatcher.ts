@@ -8,7 +8,7 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
-import { catchUpSequence, hasPending, numberPending } from './append.ts';
+import { catchUpSequence, hasPending, isLogEmpty, numberPending } from './append.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { RetryPolicies } from './event-messages.ts';
@@ -27,6 +27,8 @@ export interface LogDispatcherParts {
 	readonly subscriberOf: (service: string) => Subscriber;
 	/** The name of this instance. */
 	readonly instance: string;
+	/** Whether this version of the service has durable events or aggregates. */
+	readonly hasEvents: boolean;
 	readonly host: Pick<Host, 'clock' | 'random' | 'faults' | 'onState'>;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
@@ -53,6 +55,8 @@ export class LogDispatcher {
 	#hasPending = false;
 	/** Set on a database server. */
 	readonly #deliverers: Deliverers | undefined;
+	/** Starts the deliverers of a service without events, if another version has written to its log. */
+	readonly #awaitingEvents: BackgroundTask;
 	/** Whether a queue waits for the next poll to be replaced. */
 	#hasLostClaim = false;
 	#policies: ReadonlyMap<string, RetryPolicies> = new Map();
@@ -95,6 +99,12 @@ export class LogDispatcher {
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => this.#log('events could not be numbered', { error: String(error) }),
 		});
+		this.#awaitingEvents = new BackgroundTask({
+			clock,
+			intervalMs: eventLimits.subscriptionPollIntervalMs,
+			run: () => this.#joinUnlessEmpty(),
+			onError: (error) => this.#log('the log could not be read', { error: String(error) }),
+		});
 	}
 
 	/** Call it before the service emits its first event. */
@@ -107,7 +117,8 @@ export class LogDispatcher {
 		this.#retention.start();
 		this.#numbering.start(Infinity);
 		if (this.#deliverers === undefined) this.#readers.start();
-		else this.#deliverers.start();
+		else if (this.#parts.hasEvents) this.#deliverers.start();
+		else this.#awaitingEvents.start();
 	}
 
 	/**
@@ -143,13 +154,21 @@ export class LogDispatcher {
 	/** Waits for the deliveries in progress, and saves the cursors. */
 	async close(): Promise<void> {
 		this.#readers.stop();
-		await Promise.all([this.#numbering.close(), this.#retention.close()]);
+		const tasks = [this.#awaitingEvents, this.#numbering, this.#retention];
+		await Promise.all(tasks.map((task) => task.close()));
 		await this.#readers.close();
 		await this.#deliverers?.close();
 	}
 
 	get #isReplicated(): boolean {
 		return this.#parts.database.shared && this.#deliverers === undefined;
+	}
+
+	async #joinUnlessEmpty(): Promise<void> {
+		const isEmpty = await singleStatement(this.#parts.database, 'snapshot', isLogEmpty);
+		if (isEmpty || !this.#awaitingEvents.isActive) return;
+		this.#awaitingEvents.stop();
+		this.#deliverers?.start();
 	}
 
 	#uniqueName(): string {

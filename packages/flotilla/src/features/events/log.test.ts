@@ -101,18 +101,14 @@ test('a reader that an app declares keeps its place, and renewals gather what it
 	assert.deepEqual(await readers(), [{ ...declared, events: ['new'], renewedAtMs: laterMs }]);
 });
 
-test('a renewal reports each kind of change once, and takes two statements without one', async () => {
+test('a renewal takes two statements after each kind of change', async () => {
 	await using opened = new AsyncDisposableStack();
 	const database = await openLog(opened);
 	const renew = (subscription: Omit<Subscription, 'subscriber'>, nowMs: number) =>
 		database.transaction(async (session) => {
 			const query = mock.fn(session.query.bind(session));
-			const { hasChanged } = await renewReader(
-				{ query },
-				{ subscriber: 'mail', ...subscription },
-				nowMs,
-			);
-			return { hasChanged, statements: query.mock.callCount() };
+			await renewReader({ query }, { subscriber: 'mail', ...subscription }, nowMs);
+			return query.mock.callCount();
 		});
 	const changes = [
 		['the first', { events: ['a'] }, 1],
@@ -123,8 +119,8 @@ test('a renewal reports each kind of change once, and takes two statements witho
 		['an expiry', { events: ['a'] }, 5 + eventLimits.subscriptionTtlMs],
 	] as const;
 	for (const [name, subscription, nowMs] of changes) {
-		assert.equal((await renew(subscription, nowMs)).hasChanged, true, name);
-		assert.deepEqual(await renew(subscription, nowMs), { hasChanged: false, statements: 2 }, name);
+		await renew(subscription, nowMs);
+		assert.equal(await renew(subscription, nowMs), 2, name);
 	}
 });
 

@@ -179,6 +179,7 @@ export class ReaderQueue {
 		this.#progress = new Progress(parts.position);
 		this.#savedPosition = parts.position;
 		this.#saveDueMs = this.#nextSaveMs();
+		if (parts.head === 0) this.#beginWithEmptyLog();
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
 			run: () => this.#round(),
@@ -193,6 +194,14 @@ export class ReaderQueue {
 
 	get mayHaveParked(): boolean {
 		return this.#mayHaveParked;
+	}
+
+	/** Without events, no key is parked and there is nothing to count. */
+	#beginWithEmptyLog(): void {
+		const { clock } = this.#parts;
+		this.#mayHaveParked = false;
+		this.#parkedDueMs = clock.wallMs() + eventLimits.parkedPollIntervalMs;
+		this.#countedMs = clock.monotonicMs();
 	}
 
 	#roundFailed(error: unknown): void {

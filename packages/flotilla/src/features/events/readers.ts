@@ -1,5 +1,6 @@
+import { issue } from '../../database/issue.ts';
 import { setBased } from '../../database/set-based.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
@@ -54,8 +55,6 @@ export interface Renewal {
 	readonly row: ReaderRow;
 	/** The events whose subscriptions have expired. */
 	readonly expired: readonly string[];
-	/** Whether more has changed than the times of the renewals. */
-	readonly hasChanged: boolean;
 }
 
 /**
@@ -147,16 +146,6 @@ export async function renewReader(
 	const kept = others.filter(([, atMs]) => atMs >= nowMs - eventLimits.subscriptionTtlMs);
 	const expired = others.filter((one) => !kept.includes(one)).map(([event]) => event);
 	const added = events.filter((event) => !(event in row.renewals));
-	await Promise.all([
-		// The cursor may move on before the dispatcher hears of a new subscription.
-		addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs),
-		...declined.map((event) => decline(session, reader, event)),
-		// The version that subscribes may come back, or may not have come yet.
-		addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs),
-	]);
-	for (const event of expired) await setParkedAside(session, reader, event);
-	// Keys may have waited for this version.
-	if (learned.length > 0) await retryParked(session, reader);
 	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
 	const renewed = {
 		...row,
@@ -164,20 +153,30 @@ export async function renewReader(
 		known: [...row.known, ...learned],
 		retry: retry && JSON.stringify(retry),
 	};
-	await saveSubscriptions(session, reader, renewed, nowMs);
-	const hasChanged =
-		added.length + expired.length + learned.length > 0 || renewed.retry !== row.retry;
-	return { row: renewed, expired, hasChanged };
+	for (const event of expired) await setParkedAside(session, reader, event);
+	decline(session, reader, declined);
+	await Promise.all([
+		// The cursor may move on before the dispatcher hears of a new subscription.
+		addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs),
+		// The version that subscribes may come back, or may not have come yet.
+		addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs),
+		// Keys may have waited for this version.
+		learned.length > 0 && retryParked(session, reader),
+		saveSubscriptions(session, reader, renewed, nowMs),
+	]);
+	return { row: renewed, expired };
 }
 
-/** Stops keeping an event for a reader that knows it and does not subscribe to it. */
-async function decline(session: SqlSession, reader: string, event: string): Promise<void> {
-	await Promise.all([
-		removeStartPoints(session, { reader, event }),
-		session.query(
-			setBased(sql`delete from flotilla_missed where reader = ${reader} and event = ${event}`),
+/** Stops keeping events for a reader that knows them and does not subscribe to them. */
+function decline(session: SqlSession, reader: string, events: readonly string[]): void {
+	if (events.length === 0) return;
+	removeStartPoints(session, reader, events);
+	issue(
+		session,
+		setBased(
+			sql`delete from flotilla_missed where reader = ${reader} and event in (${list(events)})`,
 		),
-	]);
+	);
 }
 
 /** Adds or renews a reader that gets no deliveries and stays at the start, so that the log keeps all events. */

@@ -1,7 +1,8 @@
 // A service may subscribe to an event later than its emitter begins to emit it, as in a rollout. A start point
 // records where in the log such a subscription begins. `backfill.ts` delivers what the cursor has passed since.
+import { issue } from '../../database/issue.ts';
 import { setBased } from '../../database/set-based.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';
@@ -92,12 +93,16 @@ export async function findStart(
 	};
 }
 
-export async function removeStartPoints(
+/** Does not wait for the statement. If it fails, the transaction fails. */
+export function removeStartPoints(
 	session: SqlSession,
-	{ reader, event }: Omit<StartPoint, 'position'>,
-): Promise<void> {
-	await session.query(
-		sql`delete from flotilla_start_points where reader = ${reader} and event = ${event}`,
+	reader: string,
+	events: readonly string[],
+): void {
+	if (events.length === 0) return;
+	issue(
+		session,
+		sql`delete from flotilla_start_points where reader = ${reader} and event in (${list(events)})`,
 	);
 }
 

@@ -105,8 +105,10 @@ export async function findUnreadable(
 	for (const one of readers) {
 		const { reader, events: wanted = [], position } = one;
 		if (wanted.length === 0) continue;
+		const waiting = await firstWaiting(session, { reader, events: wanted, after: position });
+		if (waiting.length === 0) continue;
 		const inAdvance = await subscribedInAdvance(session, one);
-		for (const event of await firstWaiting(session, { reader, events: wanted, after: position })) {
+		for (const event of waiting) {
 			// Such an event must not prevent a rollback of its emitter.
 			if (inAdvance.includes(event.event) || !wanted.includes(event.event)) continue;
 			const type = [...events.values()].find(({ address }) => address === event.event);

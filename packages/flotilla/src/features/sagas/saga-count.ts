@@ -1,4 +1,5 @@
 import type { Logger } from '../../call/logger.ts';
+import { separateReads } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
@@ -59,24 +60,31 @@ export class SagaCount {
 		if (nowMs - this.#countedMs < sagaLimits.countIntervalMs) return false;
 		this.#countedMs = nowMs;
 		const countsAll = nowMs - this.#asleepCountedMs >= sumOf(this.#asleep);
-		const [awake, asleep] = await database.snapshot(
-			(session) =>
-				Promise.all([
-					countSagas(session, sql`'running', 'undoing', 'blocked'`),
-					countsAll ? countSagas(session, sql`'sleeping', 'expected'`) : this.#asleep,
-				]),
-			'read-committed',
-		);
+		const session = separateReads(database);
+		const [awake, asleep] = await Promise.all([
+			countSagas(session, sql`'running', 'undoing', 'blocked'`),
+			countsAll ? countSagas(session, sql`'sleeping', 'expected'`) : this.#asleep,
+		]);
 		this.#asleep = asleep;
 		if (countsAll) this.#asleepCountedMs = nowMs;
-		const counts = [...awake, ...asleep];
+		this.#show([...awake, ...asleep]);
+		return true;
+	}
+
+	/** Takes the place of a count when the service is known to have no sagas. */
+	clear(): void {
+		this.#countedMs = this.#parts.clock.monotonicMs();
+		this.#asleep = [];
+		this.#show([]);
+	}
+
+	#show(counts: readonly Counted[]): void {
 		for (const [state, gauge] of this.#gauges) {
 			gauge.value = sumOf(counts.filter((count) => count.state === state));
 		}
 		this.expected = sumOf(counts.filter(({ state }) => state === 'expected'));
 		this.unfinished = sumOf(counts) - this.expected;
 		for (const { operation, state } of counts) if (state !== 'expected') this.#check(operation);
-		return true;
 	}
 
 	/** Warns once of sagas that wait for another version of the service. */

@@ -12,8 +12,8 @@ import type { SagaCount } from './saga-count.ts';
 import type { SagaOwners } from './saga-owners.ts';
 import {
 	findIdleSagas,
-	hasSagasInFlight,
 	type IdleSaga,
+	probeSagas,
 	readEpochs,
 	releaseSagas,
 	retryFailedSagas,
@@ -57,13 +57,7 @@ export class SagaKeeper {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
-			run: async () => {
-				await this.#abortLost();
-				const waitMs = await this.#takeIdle();
-				const hasCounted = await parts.count.refresh();
-				if (hasCounted || this.#hasMoreToSweep) this.#hasMoreToSweep = await sweepSagas(parts);
-				this.#task.wakeIn(this.#hasMoreToSweep ? 0 : waitMs);
-			},
+			run: async () => this.#task.wakeIn(await this.#poll()),
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => parts.log.warn('sagas could not be read', { error: String(error) }),
 		});
@@ -105,6 +99,21 @@ export class SagaKeeper {
 		await this.#parts.owners?.leave();
 	}
 
+	/** Returns the time until the next poll. Most services have no sagas, and need one statement for it. */
+	async #poll(): Promise<number> {
+		const { database, count } = this.#parts;
+		await this.#abortLost();
+		const { isEmpty, hasInFlight } = await database.snapshot(probeSagas, 'read-committed');
+		if (isEmpty) {
+			count.clear();
+			return sagaLimits.countIntervalMs;
+		}
+		const waitMs = hasInFlight ? await this.#takeIdle() : sagaLimits.countIntervalMs;
+		const hasCounted = await count.refresh();
+		if (hasCounted || this.#hasMoreToSweep) this.#hasMoreToSweep = await sweepSagas(this.#parts);
+		return this.#hasMoreToSweep ? 0 : waitMs;
+	}
+
 	/** Aborts the slow sagas that were cancelled or taken over. A fast one notices that at its next write. */
 	async #abortLost(): Promise<void> {
 		const { database, runner, clock } = this.#parts;
@@ -125,8 +134,6 @@ export class SagaKeeper {
 	/** Takes idle sagas, as far as there is room. Returns the time until the next poll. */
 	async #takeIdle(): Promise<number> {
 		const { database, owner, owners, runner, commands, clock } = this.#parts;
-		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
-		if (!hasSagas) return sagaLimits.countIntervalMs;
 		await this.#parts.versions.remember();
 		const living = (await owners?.find()) ?? [];
 		const others = living.filter((one) => one !== owner);

@@ -24,6 +24,13 @@ export interface IdleSagas {
 	readonly nextMs: number;
 }
 
+export interface SagaProbe {
+	/** Whether the service has no saga in any state, and no signal for one. */
+	readonly isEmpty: boolean;
+	/** Whether some saga resumes by itself. */
+	readonly hasInFlight: boolean;
+}
+
 /**
  * Finds sagas that are due and have no other living owner. Those that this instance owns may run here, or not: the
  * response to the COMMIT that made it the owner may have been lost. Those of commands that this version does not have
@@ -125,12 +132,17 @@ export async function retryFailedSagas(session: SqlSession): Promise<void> {
 	);
 }
 
-export async function hasSagasInFlight(session: SqlSession): Promise<boolean> {
-	const first = forEachState(
+export async function probeSagas(session: SqlSession): Promise<SagaProbe> {
+	const inFlight = forEachState(
 		(state) =>
-			sql`select 1 as found from flotilla_sagas where state = ${state} order by wake_at_ms limit 1`,
+			sql`select 1 as in_flight from flotilla_sagas where state = ${state} order by wake_at_ms limit 1`,
 	);
-	return (await session.query(first)).rows.length > 0;
+	const { rows } = await session.query(sql`
+		${inFlight} union all select * from (select 0 from flotilla_sagas order by state, wake_at_ms limit 1) as part`);
+	return {
+		isEmpty: rows.length === 0,
+		hasInFlight: rows.some((row) => Number(row.in_flight) === 1),
+	};
 }
 
 /** Returns those of some sagas that have not ended. */

@@ -16,8 +16,8 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	const { failures, entries } = await simulate(shop, options, (world) => world.sleep(70_000));
 	assert.deepEqual(failures, []);
 	const phases = [
-		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 5_400, statementsMax: 1_375 },
-		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 14_000, statementsMax: 4_325 },
+		{ name: 'start', fromMs: 0, untilMs: 1_000, eventsMax: 3_900, statementsMax: 1_075 },
+		{ name: 'idle', fromMs: 10_000, untilMs: 70_000, eventsMax: 8_200, statementsMax: 2_375 },
 	];
 	for (const { name, fromMs, untilMs, eventsMax, statementsMax } of phases) {
 		const events = entries.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs);
@@ -39,7 +39,36 @@ test('an emitter prepares the log for all of its readers in the same round trips
 			/ (?:into|update|from) flotilla_(?:readers|start_points|schema_versions)\b/.test(text),
 	);
 	t.diagnostic(`${roundTrips} round trips`);
-	assert.ok(roundTrips > 0 && roundTrips <= 36, `${roundTrips} round trips`);
+	assert.ok(roundTrips > 0 && roundTrips <= 34, `${roundTrips} round trips`);
+});
+
+test('a restart sends no statement twice in a row, and a service without events, jobs or sagas then sends six in ten seconds', async () => {
+	const tallies = import.meta.resolve('./tallies/app.ts');
+	const [restartMs, idleMs] = [5_000, 20_000];
+	const { failures, entries } = await simulate(
+		tallies,
+		{ ...options, instances: 1 },
+		async (world) => {
+			await world.sleep(restartMs);
+			for (const machine of ['tallies-1', 'mirror-1']) world.faults.crash(machine);
+			for (const machine of ['tallies-1', 'mirror-1']) world.faults.restart(machine);
+			await world.sleep(idleMs + 10_000);
+		},
+	);
+	assert.deepEqual(failures, []);
+	const statementsOf = (database: string, fromMs: number, untilMs: number) =>
+		entries
+			.filter(({ kind, machine }) => kind === 'sql' && machine === database)
+			.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs)
+			.map(({ text }) => text);
+	const starting = statementsOf('db-mirror', restartMs, idleMs);
+	assert.ok(starting.length > 0);
+	assert.deepEqual(
+		starting.filter((text, index) => text === starting[index - 1]),
+		[],
+	);
+	const idle = statementsOf('db-mirror', idleMs, idleMs + 10_000);
+	assert.ok(idle.length > 0 && idle.length <= 6, idle.join('\n'));
 });
 
 test('an event makes one of three instances read the log, and the cursors follow within a poll', async (t) => {

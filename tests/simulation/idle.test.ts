@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
 import { adminClient, JobsAdmin } from 'flotilla/admin';
+import { Appointments } from './reminders/contracts.ts';
 import { Tallies } from './tallies/contracts.ts';
 
 const shop = import.meta.resolve('../../examples/shop/app/src/app.ts');
@@ -35,6 +37,28 @@ test('idle instances hold no lease for jobs, sagas or projections, and take them
 		}
 	});
 	assert.deepEqual(failures, []);
+});
+
+test('an instance that has never seen a job takes over the first one of another in time', async () => {
+	const app = import.meta.resolve('./reminders/app.ts');
+	const source = readFileSync(new URL(app), 'utf8').replace(/schedules: .*/, '');
+	const replacements = new Map([[app, source]]);
+	for (const machine of ['appointments-1', 'appointments-2']) {
+		const { failures } = await simulate(
+			app,
+			{ seed: 1, faults: 'none', replacements },
+			async (world) => {
+				world.double('https://mail.example', async () => new Response(null, { status: 202 }));
+				await world.sleep(1_000);
+				await world.client(Appointments).book({ id: 'a', patient: 'ada', remindAfterMs: 2_000 });
+				await world.sleep(100);
+				world.faults.crash(machine);
+				await world.sleep(3_000);
+				assert.equal(world.rows('mailer')`select id from sent`.length, 1);
+			},
+		);
+		assert.deepEqual(failures, [], machine);
+	}
 });
 
 test('the processes of the shop write to the registry once a minute, until a connection to one of them fails', async () => {

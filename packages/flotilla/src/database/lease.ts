@@ -172,6 +172,8 @@ export class Lease implements TaskLease {
 	async #tryFor(): Promise<void> {
 		const isWanted = this.#isWanted || this.#parts.isBusy?.() !== false;
 		this.#isWanted = false;
+		// Only this process can have written a private lease.
+		if (this.#parts.isPrivate && this.#writes === 0) this.#state = 'free';
 		if (this.#parts.isPrivate && this.#state === 'free' && !isWanted) return;
 		const isTaken = isWanted && this.#state === 'free' && (await this.#take(undefined));
 		this.#state = isTaken ? 'held' : await this.#poll(isWanted);

@@ -137,6 +137,8 @@ export class JobDispatcher {
 			else this.#claimed.decline(job.id);
 		}
 		if (openings.length === 0) return;
+		// The others poll rarely so far, and must take over if this instance crashes.
+		if (!this.#watcher.isInUse && this.#parts.database.shared) this.wakeAll();
 		this.#added(openings);
 		if (this.#task.isActive) this.#wakeSoon();
 		else this.#announce();

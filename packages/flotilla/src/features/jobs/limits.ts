@@ -12,6 +12,8 @@ export const jobLimits = {
 	turnLength: 500_000,
 	/** Shortest interval at which the jobs of a service are counted. */
 	countIntervalMs: 10_000,
+	/** Interval at which a queue is polled if it is embedded, or has had no job since the start of the instance. */
+	quietPollIntervalMs: 10_000,
 	/** Jobs that are counted per second, on average, while few are enqueued. So a long queue is counted less often. */
 	countedPerSecond: 1_000,
 	/** The share of its time that an instance spends on looking for jobs that nobody has announced, and on counting. */

@@ -10,7 +10,7 @@ import { retryFailed } from './job-store.ts';
 import { jobLimits } from './limits.ts';
 import type { QueueClock } from './queue-clock.ts';
 import type { Schedule } from './schedule.ts';
-import { poll, type Survey, survey } from './survey.ts';
+import { poll, type Survey, showsJobs, survey } from './survey.ts';
 
 /** For so long after its start, a poll lets an instance start new jobs without a claim. A pause takes effect within it. */
 export const pollValidityMs: number = 2 * databaseLimits.pollIntervalMs;
@@ -29,6 +29,8 @@ export interface QueueWatcherParts {
 /**
  * Polls a queue for all that nobody has announced: paused lanes, workers that have crashed, jobs whose notification was lost,
  * and the schedules of other versions. It writes only when it finds something.
+ *
+ * Every service that needs a command can enqueue it, but most never do. So it polls rarely until it has seen a job.
  */
 export class QueueWatcher {
 	readonly #parts: QueueWatcherParts;
@@ -41,6 +43,7 @@ export class QueueWatcher {
 	#lastSurveyMs = 0;
 	/** Whether this instance has started, or the clock was set back, and the times of jobs have not been corrected since. */
 	#mustBegin = false;
+	#isInUse = false;
 
 	constructor(parts: QueueWatcherParts) {
 		this.#parts = parts;
@@ -58,6 +61,11 @@ export class QueueWatcher {
 		return this.#pollAtMs > -Infinity && this.#parts.clock.monotonicMs() < this.#validUntilMs;
 	}
 
+	/** Whether this instance has seen or heard of a job since its start. */
+	get isInUse(): boolean {
+		return this.#isInUse;
+	}
+
 	/** Brings the next poll forward. */
 	hurry(): void {
 		this.#pollAtMs = Math.min(this.#pollAtMs, this.#parts.clock.monotonicMs());
@@ -65,6 +73,7 @@ export class QueueWatcher {
 
 	/** Called when anything may have changed. */
 	invalidate(): void {
+		this.#isInUse = true;
 		this.#pollAtMs = -Infinity;
 		this.#surveyAtMs = -Infinity;
 		this.#validUntilMs = -Infinity;
@@ -74,8 +83,7 @@ export class QueueWatcher {
 	async poll(onPaused: (operations: readonly string[]) => void): Promise<Survey | undefined> {
 		const { database, clock, queueClock, worker, leaseMs } = this.#parts;
 		const startMs = clock.monotonicMs();
-		this.#pollAtMs =
-			startMs + (database.shared ? databaseLimits.pollIntervalMs : jobLimits.countIntervalMs);
+		this.#pollAtMs = startMs + this.#intervalMs;
 		try {
 			const { nowMs, paused, leases } = await singleStatement(database, 'snapshot', (session) =>
 				poll(session, sharedNow(database, clock)),
@@ -87,11 +95,19 @@ export class QueueWatcher {
 			const others = leases.filter(({ name }) => name !== worker);
 			const living = await this.#leases.expire(others, () => leaseMs);
 			const hasChanged = (await this.#correctTimes(nowMs)) || living.length < others.length;
-			return hasChanged || startMs >= this.#surveyAtMs ? await this.#survey() : undefined;
+			const found = hasChanged || startMs >= this.#surveyAtMs ? await this.#survey() : undefined;
+			this.#isInUse ||= leases.length > 0 || (found !== undefined && showsJobs(found));
+			this.#pollAtMs = Math.min(this.#pollAtMs, startMs + this.#intervalMs);
+			return found;
 		} catch (error) {
 			this.#pollAtMs = Math.min(this.#pollAtMs, startMs + databaseLimits.pollIntervalMs);
 			throw error;
 		}
+	}
+
+	get #intervalMs(): number {
+		const mayMissJobs = this.#parts.database.shared && this.#isInUse;
+		return mayMissJobs ? databaseLimits.pollIntervalMs : jobLimits.quietPollIntervalMs;
 	}
 
 	/** Returns whether it has written. After a start, jobs that have failed run again at once: an update may have fixed them. */

@@ -50,6 +50,13 @@ export interface Survey {
 	readonly own: readonly string[];
 }
 
+/** Whether some job waits or runs. */
+export function showsJobs({ openings, gone, own }: Survey): boolean {
+	const hasTime = (one: Opening) =>
+		'place' in one || ('dueMs' in one ? one.dueMs : one.checkMs) < Infinity;
+	return openings.some(hasTime) || gone.length + own.length > 0;
+}
+
 const firstLane = sql`select min(operation) from flotilla_jobs where ${isInLine}`;
 
 const heads = priorities.map(

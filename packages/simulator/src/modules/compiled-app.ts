@@ -91,9 +91,11 @@ function evaluate(factory: Factory, imported: (specifier: string) => Namespace):
 	);
 	const exports = new Map([...starExports(forwarded), ...own]);
 	const namespace = Object.create(null, { [Symbol.toStringTag]: { value: 'Module' } });
-	// Getters, because a proxy could not replace the value of a frozen property.
-	for (const name of [...exports.keys()].sort())
-		Object.defineProperty(namespace, name, { enumerable: true, get: () => exports.get(name) });
+	for (const name of [...exports.keys()].sort()) {
+		// Configurable, because a proxy could not replace the value of a frozen property.
+		const property = { value: exports.get(name), enumerable: true, configurable: true };
+		Object.defineProperty(namespace, name, property);
+	}
 	return Object.preventExtensions(namespace);
 }
 

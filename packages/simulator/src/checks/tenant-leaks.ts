@@ -13,6 +13,7 @@ import {
 	tenantOf,
 	tenantTablesOf,
 } from '../recording/tenant-tables.ts';
+import { fieldKeyOf } from '../recording/used-columns.ts';
 import { scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -46,18 +47,34 @@ function revealedBy(query: RecordedStatement, table: TenantTable): RecordedState
 	}
 	if (ofOthers.size === 0) return undefined;
 	const { input, end } = outermostOf(runOf(query));
-	const response = new Set(scalarsIn(end !== undefined && 'result' in end ? end.result : []));
+	const result = end !== undefined && 'result' in end ? end.result : [];
+	const response = new Set(scalarsIn(result));
 	const otherRows = statementsOf(runOf(query))
 		.flatMap(({ rows = [] }) => rows)
 		.filter((row) => !ofOthers.has(row));
 	const known = new Set([input, ...otherRows].flatMap((one) => scalarsIn(one)));
 	for (const [row, insert] of ofOthers) {
 		// The handler may have dropped a row that shows its tenant, and numbers are often equal by chance.
-		const types = showsTenantOf(insert, row) ? ['string'] : ['string', 'number'];
-		const values = Object.values(row).filter((value) => types.includes(typeof value));
+		const mayBeDropped = showsTenantOf(insert, row);
+		const isTelling = (column: string, value: unknown): boolean =>
+			typeof value === 'string' ||
+			(typeof value === 'number' && (!mayBeDropped || hasAmount(result, column, value)));
+		const values = Object.entries(row).flatMap(([column, value]) =>
+			isTelling(column, value) ? [value] : [],
+		);
 		if (values.some((value) => response.has(value) && !known.has(value))) return insert;
 	}
 	return undefined;
+}
+
+/** Whether a response has a number of a column under the name of that column. 0 and 1 may be defaults. */
+function hasAmount(result: unknown, column: string, value: number): boolean {
+	return (
+		Math.abs(value) > 1 &&
+		Object.entries(result ?? {}).some(
+			([field, own]) => own === value && fieldKeyOf(field) === fieldKeyOf(column),
+		)
+	);
 }
 
 /** Returns the insert of another tenant's row, if a write has changed more rows than its own tenant has with those keys. */

@@ -5,6 +5,7 @@ import type { Backlog } from './backlog.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
 import { unrequestedChanges } from './state-changes.ts';
+import { callsWithoutTenant } from './tenant-probes.ts';
 import { Traffic } from './traffic.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from './users.ts';
 
@@ -40,6 +41,7 @@ export class GeneratedUsers implements Users {
 			host.progressed();
 			if (round < ROUNDS) this.#passTime(await drain());
 		}
+		await this.#probeTenants();
 	}
 
 	raceWith(work: Promise<unknown>): Promise<boolean> {
@@ -62,6 +64,14 @@ export class GeneratedUsers implements Users {
 		);
 		await this.#traffic.callEach([...registering, ...registering, ...registering]);
 		await this.#traffic.callEach(queries);
+	}
+
+	async #probeTenants(): Promise<void> {
+		const { host, targets, log } = this.#parts;
+		const probes = callsWithoutTenant(host.recording, targets).flatMap(
+			(call) => this.#planner.fromOtherTenant(call) ?? [],
+		);
+		await Promise.all(probes.map((call) => log.send(call, {})));
 	}
 
 	/** Often skips to just before a timer, so that the next calls race with it. */

@@ -176,6 +176,12 @@ export class Planner {
 			.map((principal) => ({ ...this.twinOf(plan), principal }));
 	}
 
+	/** The same call from another tenant, if that has a caller for it. */
+	fromOtherTenant(call: PlannedCall): PlannedCall | undefined {
+		const principal = this.#principals.strangerTo(call.principal);
+		return principal && { ...call, principal };
+	}
+
 	/** Makes calls about a known entity that has one of some ids: of the command at `address` if possible, and of others. */
 	rivalsAbout(ids: ReadonlySet<string>, address: string): readonly Plan[] {
 		const keysOf = ({ fields }: Entity) =>

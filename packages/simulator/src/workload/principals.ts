@@ -89,6 +89,15 @@ export class Principals {
 			.slice(0, SUBJECTS.length - 1);
 	}
 
+	/** A caller of another tenant with the same scopes, if there is one. */
+	strangerTo(principal: Principal | undefined): Principal | undefined {
+		if (principal === undefined) return undefined;
+		const { tenant, scopes } = principal;
+		return (this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes))).find(
+			(one) => one.tenant !== tenant && scopes.every((scope) => one.scopes.includes(scope)),
+		);
+	}
+
 	#madeUp(tenant: string, scopes: readonly string[]): readonly Principal[] {
 		return this.subjects.map((subject) => ({ subject, issuer: 'simulator', tenant, scopes }));
 	}

@@ -22,6 +22,9 @@ describe('a transfer', () => {
 		bugs: {
 			'a credit to nobody after a debit': debit + credit,
 			'a credit to nobody before a debit': credit + debit,
+			'a credit to nobody after a debit that the handler has computed': `const from = 'c-1';
+				const left = (await t.one(Card)\`select balance, version from cards where id = \${from}\`).balance - amount;
+				${sql('update cards set balance = :left where id = :from')} ${credit}`,
 			'a credit to nobody by the statement of the debit': `const to = id, sum = amount;
 				for (const [id, amount] of [['c-1', -sum], [to, sum]]) ${credit}`,
 		},
@@ -30,6 +33,8 @@ describe('a transfer', () => {
 			'an unknown recipient as a flag': `${debit} ${counted} return { isPending: changes === 0 };`,
 			'a new row for an unknown recipient': `${debit} ${counted}
 				if (!changes) ${sql('insert into cards values (:id, :amount, 1)')}`,
+			'a new row unless the recipient has one':
+				debit + credit + sql('insert into cards values (:id, :amount, 1) on conflict do nothing'),
 			'a credit to nobody without a debit': credit,
 			'a previous holder that may not exist': (debit + credit).replace(/ [-+] /g, (sign) =>
 				sign === ' - ' ? ' + ' : ' - ',
@@ -64,7 +69,15 @@ describe('a compensation', () => {
 		assert.match(report.warnings[0]?.message ?? '', /'wallets.netbalance'.*\n.*step.*\n +written/i);
 	});
 
+	test('that moves the counter of its step the same way again gets a warning', async () => {
+		const report = await run(calls, [...together, refunding('await charge(t, 5);')]);
+		assert.match(namesOf(report).join(), /incomplete/);
+	});
+
 	acceptIdioms(calls, together, {
+		'a compensation whose direction is in an expression': [
+			refunding(sql('update wallets set "netBalance" = "netBalance" - 5 * -1')),
+		],
 		'a compensation of all writes': [refunding('await charge(t, -5);')],
 		'a compensation that computes the amount': [refunding("await credit(t, 'ada', 5);")],
 		'a compensation that recounts': [

@@ -1,7 +1,7 @@
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
-import type { RecordedStatement } from '../recording/records.ts';
-import { isQuantity } from '../recording/values.ts';
+import { outermostOf, type RecordedStatement } from '../recording/records.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
 
 const COUNTS_CALLS =
 	/(?:^|_)(?:version|revision|seq|attempt|retries|edit|update|change|hit|view|visit|click|download|ping|login|request|call)/;
@@ -19,13 +19,29 @@ export function countersOf({ shape }: RecordedStatement): readonly string[] {
 	return shape.incremented.filter((column) => !COUNTS_CALLS.test(column));
 }
 
+/** Also the columns to which a write assigns a number that it has read, changed by a number from the input of its call. */
+export function movedColumnsOf(write: RecordedStatement): readonly string[] {
+	const { run } = write.transaction;
+	const given = scalarsIn(run && outermostOf(run).input).filter(isQuantity);
+	const computed = write.shape.assigned.filter((column) => {
+		const change = COUNTS_CALLS.test(column) ? 0 : (computedChangeOf(write, column) ?? 0);
+		return change !== 0 && given.includes(Math.abs(change));
+	});
+	return [...countersOf(write), ...computed];
+}
+
+/** The difference between the number that a write assigns to a column and the one that its transaction has read there. */
+export function computedChangeOf(write: RecordedStatement, column: string): number | undefined {
+	const read = readBefore(write);
+	const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];
+	return isQuantity(old) && isQuantity(now) ? now - old : undefined;
+}
+
 /** The amounts above 1 by which a write may have moved a counter, in SQL or by adding to a number that it has read. */
 export function amountsOf(write: RecordedStatement): readonly number[] {
-	const read = readBefore(write);
-	const computed = write.shape.assigned.flatMap((column) => {
-		const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];
-		return isQuantity(old) && isQuantity(now) && !COUNTS_CALLS.test(column) ? now - old : [];
-	});
+	const computed = write.shape.assigned
+		.filter((column) => !COUNTS_CALLS.test(column))
+		.flatMap((column) => computedChangeOf(write, column) ?? []);
 	const operands = countersOf(write).length > 0 ? write.statement.values.filter(isQuantity) : [];
 	return [...computed, ...operands].map(Math.abs).filter((amount) => amount > 1);
 }

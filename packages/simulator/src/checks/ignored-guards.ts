@@ -14,7 +14,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, isState, isStateColumn, scalarsIn } from '../recording/values.ts';
-import { addsRow, countersOf } from './counters.ts';
+import { addsRow, countersOf, movedColumnsOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -109,6 +109,7 @@ function consequenceOf(
 /** Finds the write that takes from a counter what an update adds to it in another row. Without that row, the amount is lost. */
 function debitOf(credit: RecordedStatement): RecordedStatement | undefined {
 	if (credit.shape.verb !== 'update' || countersOf(credit).length === 0) return undefined;
+	if (credit.transaction.statements.some((one) => insertsRowOf(one, credit))) return undefined;
 	const credits = movementsOf(credit);
 	return debitsOf(credit.transaction).find(
 		(debit) =>
@@ -117,9 +118,16 @@ function debitOf(credit: RecordedStatement): RecordedStatement | undefined {
 	)?.write;
 }
 
+/** Whether a statement creates the row of an earlier update, in case that has missed it. */
+function insertsRowOf(other: RecordedStatement, update: RecordedStatement): boolean {
+	return (
+		other.shape.verb === 'insert' && other.order > update.order && concernSameRows(update, other)
+	);
+}
+
 const debitsOf = memoized((transaction: RecordedTransaction) =>
 	writesOf(transaction)
-		.filter((write) => countersOf(write).length > 0)
+		.filter((write) => movedColumnsOf(write).length > 0)
 		.flatMap(movementsOf)
 		.filter(({ direction }) => direction < 0),
 );

@@ -3,9 +3,9 @@ import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, tableOf, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { type Compensated, compensatedByStep } from './compensated-steps.ts';
-import { countersOf } from './counters.ts';
+import { movedColumnsOf } from './counters.ts';
 import type { Endings } from './endings.ts';
-import { type Movement, movementsOf, reverses } from './movements.ts';
+import { certainDirectionOf, type Movement, movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A counter that a step has moved. */
@@ -34,7 +34,7 @@ export function incompleteCompensations({ runs }: Recording, endings: Endings): 
 	});
 }
 
-/** The counters of a step that nothing in its trace has touched afterwards. */
+/** The counters of a step that nothing in its trace may have moved back. */
 function keptBy({ writer }: Compensated, endings: Endings): readonly Moved[] {
 	return writer.transactions
 		.flatMap(writesOf)
@@ -48,7 +48,7 @@ function keptBy({ writer }: Compensated, endings: Endings): readonly Moved[] {
 }
 
 function movedBy(write: RecordedStatement): readonly Moved[] {
-	return countersOf(write).flatMap((column) =>
+	return movedColumnsOf(write).flatMap((column) =>
 		movementsOf(write)
 			.filter(({ resource }) => resource === `${tableOf(write)} ${column}`)
 			.map((movement) => ({ ...movement, column })),
@@ -58,7 +58,9 @@ function movedBy(write: RecordedStatement): readonly Moved[] {
 function mayRestore(later: RecordedStatement, { write, column }: Moved): boolean {
 	const { verb, assigned } = later.shape;
 	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write, () => true)) return false;
-	return verb === 'delete' || assigned.includes(column);
+	if (verb === 'delete') return true;
+	const isSameWay = certainDirectionOf(later, column) * certainDirectionOf(write, column) > 0;
+	return assigned.includes(column) && !isSameWay;
 }
 
 /** Whether other work may move the counter for the rows that a compensation has marked, as a sweeper of expired holds does. */

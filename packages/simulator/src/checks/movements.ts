@@ -1,7 +1,7 @@
-import { assignedValue, returnedValue } from '../recording/assignments.ts';
-import { readBefore } from '../recording/identifiers.ts';
+import { assignedValue } from '../recording/assignments.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
-import { isQuantity, isStateColumn } from '../recording/values.ts';
+import { isStateColumn } from '../recording/values.ts';
+import { computedChangeOf } from './counters.ts';
 
 /** A change that another write can reverse. */
 export interface Movement {
@@ -35,18 +35,25 @@ export function reverses(one: Movement, other: Movement): boolean {
 /** Only its sign is reliable. 0 if that is unknown. */
 function differenceOf(write: RecordedStatement, column: string): number {
 	if (write.shape.incremented.includes(column)) return incrementOf(write, column);
-	const read = readBefore(write);
-	const [old, now] = [read && returnedValue(read, column), assignedValue(write, column)];
-	return isQuantity(old) && isQuantity(now) ? now - old : 0;
+	return computedChangeOf(write, column) ?? 0;
 }
 
-function incrementOf(
-	{ statement: { strings, values } }: RecordedStatement,
-	column: string,
-): number {
-	const text = strings.reduce((all, part, index) => `${all}?${index - 1} ${part}`);
+/** The direction in which a write moves a number, if it adds or subtracts nothing but one value. Otherwise 0. */
+export function certainDirectionOf(write: RecordedStatement, column: string): number {
+	const sum = `\\b${column}"?\\s*[-+]\\s*\\??\\d+\\s*(?:,|where\\b|returning\\b|$)`;
+	const isCertain =
+		!write.shape.incremented.includes(column) || new RegExp(sum, 'i').test(numberedText(write));
+	return isCertain ? Math.sign(differenceOf(write, column)) : 0;
+}
+
+function numberedText({ statement }: RecordedStatement): string {
+	return statement.strings.reduce((all, part, index) => `${all}?${index - 1} ${part}`);
+}
+
+function incrementOf(write: RecordedStatement, column: string): number {
+	const { values } = write.statement;
 	const sum = new RegExp(`\\b${column}"?\\s*([-+])\\s*(?:\\?(\\d+))?`, 'i');
-	const [, operator, index] = sum.exec(text) ?? [];
+	const [, operator, index] = sum.exec(numberedText(write)) ?? [];
 	if (operator === undefined) return 0;
 	const operand = index === undefined ? 1 : Number(values[Number(index)]);
 	return operator === '+' ? operand : -operand;

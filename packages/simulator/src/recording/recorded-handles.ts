@@ -114,7 +114,9 @@ export class RecordedHandles {
 				);
 			};
 			const compensating = (result: unknown, handle: Members) =>
-				part(`compensates '${name}'`, () => (compensate as Method)(result, withHandle(handle)));
+				part(`in the compensation of '${name}'`, () =>
+					(compensate as Method)(result, withHandle(handle)),
+				);
 			const stepKey = `${attempt.key} ${name} ${count}`;
 			const working = (handle: Members): unknown => {
 				const result = (work as Method)(withHandle(handle));

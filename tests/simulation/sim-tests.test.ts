@@ -112,6 +112,21 @@ for (const strict of [false, true]) {
 }
 `;
 
+test('with `strict`, a race in a scenario without a generated workload fails a test', async () => {
+	const { stdout } = await runTests({
+		'app.ts': racing,
+		'counter.sim.ts': `import { simulation } from '@flotilla/simulator';
+			import { Counter } from './app.ts';
+			export const generated = simulation('own', import.meta.resolve('./app.ts'), { faults: 'none', instances: 1, clients: 1 },
+				(world) => world.times(4, async () => void (await world.client(Counter).add({ id: 'a' }))));`,
+		'counter.test.ts': warned,
+	});
+	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'ok', 'not ok', 'not ok'], stdout);
+	assert.equal(stdout.match(/warning: suspected race in counter@1\/add/g)?.length, 2, stdout);
+	assert.match(stdout, /--simulation 'own' --strict/);
+	assert.match(stdout, /warnings: true, entries/);
+});
+
 test('a warning is printed, and fails a test only with `strict`', async () => {
 	const { stdout, stderr } = await runTests({
 		'app.ts': racing,

@@ -7,7 +7,6 @@ import { Notes } from './notes/contracts.ts';
 import { type Edit, namesOf } from './passes/runs.ts';
 
 const app = import.meta.resolve('./notes/app.ts');
-const exclude = ['list', 'get', 'audit', 'add', 'change'].map((name) => `notes.${name}`);
 
 function optionsWith(edits: readonly Edit[]): SimulateOptions {
 	const source = edits.reduce(
@@ -35,7 +34,7 @@ function clientOf(world: World, tenant: string) {
 
 /** Both tenants have `n-1`, and only globex has `n-2`. Then acme calls with the given ids. */
 function run(edits: readonly Edit[], ids: readonly string[] = ['n-1', 'n-2']): Promise<Report> {
-	return simulate(app, { ...optionsWith(edits), entries: 1 }, async (world) => {
+	return simulate(app, { ...optionsWith(edits), warnings: true }, async (world) => {
 		const [acme, globex] = [clientOf(world, 'acme'), clientOf(world, 'globex')];
 		await acme.add({ id: 'n-1', text: 'of acme' });
 		await globex.add({ id: 'n-1', text: 'of globex' });
@@ -46,8 +45,6 @@ function run(edits: readonly Edit[], ids: readonly string[] = ['n-1', 'n-2']): P
 			await acme.try.get({ id });
 			await acme.try.change({ id });
 		}
-		// Only a workload switches the checks on, and only `entries` records the calls before it.
-		await world.runWorkload({ calls: 1, exclude });
 	});
 }
 
@@ -68,6 +65,9 @@ testCases((code) => run([body('get', code)]), {
 			return ${all('select text from notes where id = :id')};`,
 		'a query by id alone': `return ${all('select text from notes where id = :id')};`,
 		'a query that selects the tenant and ignores it': `return ${all('select * from notes')};`,
+		'a number of a row that shows its tenant': `
+			const [note] = ${all('select *, 42 as word_count from notes where id = :id')};
+			return { id, wordCount: note.word_count };`,
 		'a query of a library': `return (await t.query('select id, text from notes', [])).rows;`,
 	},
 	idioms: {
@@ -76,6 +76,9 @@ testCases((code) => run([body('get', code)]), {
 			const [note] = ${all('select * from notes where id = :id')};
 			if (note?.tenant !== tenant) throw errors.notFound({ id });
 			return note;`,
+		'a default that equals a number of the dropped row': `
+			const [note] = ${all('select *, 0 as words, 42 as lines from notes where id = :id')};
+			return note.tenant === tenant ? note : { words: 0, limit: 42 };`,
 		'a filter in the handler': `return (${all('select * from notes')}).filter((one) => one.tenant === tenant);`,
 		'a check whether an id is free': `return { id, isFree: (${all('select id from notes where id = :id')}).length === 0 };`,
 		'a note that is shared with the tenant': `
@@ -141,6 +144,20 @@ test('an insert that does not name its columns is recognized too', async () => {
 	assert.deepEqual(namesOf(await run([...unnamed, body('change', byIdAlone)], ['n-2'])), [
 		'notes@1/change changes the data of another tenant',
 	]);
+});
+
+test('a generated workload tries the ids that it has used as another tenant', async () => {
+	const edits: readonly Edit[] = [
+		['add: ({ id, text }) =>', 'add: ({ text }, { commandId: id }) =>'],
+		['on conflict do nothing`;', 'on conflict do nothing`; return { id };'],
+		body('get', `return ${all('select text from notes where id = :id')};`),
+	];
+	for (const seed of [2, 3, 4]) {
+		const report = await simulate(app, { ...optionsWith(edits), seed }, (world) =>
+			world.runWorkload(),
+		);
+		assert.deepEqual(namesOf(report), ['notes@1/get returns the data of another tenant']);
+	}
 });
 
 test('a generated workload finds a forgotten tenant, and accepts the correct app', async () => {

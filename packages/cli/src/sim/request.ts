@@ -126,6 +126,7 @@ function runOptionsOf(
 		...(typed.only !== undefined && { only: onlyOf(typed.only, typed) }),
 		...(forMs !== undefined && { forMs }),
 		...(typed.focus !== undefined && { focus: typed.focus }),
+		...(typed.strict && { warnings: true }),
 		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
 		...(trace && { entries: TRACE_ENTRIES }),
 		...(regression !== undefined && replayOptionsOf(regression)),

@@ -20,7 +20,7 @@ export interface SimTestsOptions {
 	readonly jobs?: number;
 	/** The duration of the faults in virtual milliseconds. Default: each simulation's own. */
 	readonly forMs?: number;
-	/** Whether a warning fails the test. By default it is printed to standard error. */
+	/** Whether a warning fails the test, also one in a scenario of your own. By default it is printed to standard error. */
 	readonly strict?: boolean;
 }
 
@@ -55,7 +55,7 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		on: progressLines(title),
 		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),
-		...(forMs !== undefined && { options: { forMs } }),
+		options: { ...(forMs !== undefined && { forMs }), ...(strict && { warnings: true }) },
 	};
 	const vitest = runningVitest();
 	if (vitest === undefined) registerInNode({ title, batch, strict });
@@ -121,12 +121,13 @@ function problemOf(finding: BatchFinding): string {
 			? `${failure.kind}: ${failure.name}\n  ${failure.message}\n  seed ${seed}`
 			: findingText(simulation.name, investigated);
 	const path = relative(process.cwd(), regression ?? fileURLToPath(simulation.file));
+	const strict = failure.kind === 'warning' ? ' --strict' : '';
 	return [
 		what,
 		...(remark === undefined ? [] : ['', `  ${remark}`]),
 		'',
 		regression === undefined
-			? `  Save and draw it:  npx flotilla sim ${path} --seed ${seed} --simulation '${simulation.name}'`
+			? `  Save and draw it:  npx flotilla sim ${path} --seed ${seed} --simulation '${simulation.name}'${strict}`
 			: `  ${finding.hasComeBack ? 'An earlier finding has come back' : 'Replay'}:  npx flotilla sim ${path} --trace`,
 	].join('\n');
 }

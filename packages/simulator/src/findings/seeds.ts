@@ -14,6 +14,7 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 			| 'only'
 			| 'calls'
 			| 'focus'
+			| 'warnings'
 			| 'settings'
 			| 'entries'
 			| 'replacements'

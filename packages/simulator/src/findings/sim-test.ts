@@ -19,7 +19,7 @@ export interface SimTestRuns {
 	 * first. Default: none.
 	 */
 	readonly regressions?: string;
-	/** Whether a warning fails the test. By default it is printed to standard error. */
+	/** Whether a warning fails the test, also one in a scenario of your own. By default it is printed to standard error. */
 	readonly strict?: boolean;
 }
 
@@ -69,7 +69,8 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 	const numbers = seedsFrom(seeds);
 	const body = async (): Promise<void> => {
 		const printed = new Set<string>();
-		const run = async (options: SeedOptions): Promise<Report> => {
+		const run = async (given: SeedOptions): Promise<Report> => {
+			const options = { ...given, ...(strict && { warnings: true }) };
 			const report = await runSeed(subject, options);
 			if (!strict) printNewWarnings(subject, report, printed);
 			const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
@@ -114,9 +115,10 @@ function printNewWarnings(subject: Simulation, report: Report, printed: Set<stri
 	}
 }
 
-function replayHint({ name }: Simulation, { seed, only, calls }: Finding): string {
+function replayHint({ name }: Simulation, { seed, only, calls, failure }: Finding): string {
 	const script = calls === undefined ? '' : ` calls: ${JSON.stringify(calls)},`;
 	const faults = only === undefined ? '' : ` only: ${JSON.stringify(only)},`;
-	const options = `{ seed: ${seed},${faults}${script} entries: 1000 }`;
+	const warnings = failure.kind === 'warning' ? ' warnings: true,' : '';
+	const options = `{ seed: ${seed},${faults}${script}${warnings} entries: 1000 }`;
 	return `  Replay '${name}': simulate(app, ${options}, scenario)`;
 }

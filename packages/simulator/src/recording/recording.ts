@@ -59,9 +59,12 @@ export class Recording {
 	activity = 0;
 	/** For a workload, whose runs are always recorded. Unlike a listener, it may take part in the run. */
 	onCommit: ((transaction: RecordedTransaction) => void) | undefined;
-	/** Also for a workload. Takes the finished `read` of a command, and returns a delay for its result in milliseconds. */
+	/**
+	 * Takes the finished `read` of a command, and returns a delay for its result in milliseconds. While it is set, the recording
+	 * also notes which columns handlers use.
+	 */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
-	/** Also for a workload. Takes each run of a handler before it begins. */
+	/** For a workload. Takes each run of a handler before it begins. */
 	onRun: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */
 	onResult: ((statement: RecordedStatement) => void) | undefined;

@@ -72,7 +72,8 @@ export class Observer {
 		this.recording = new Recording(parts.kernel);
 		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
-		if (parts.options.entries) this.recording.start(this.#lostUpdates);
+		if (parts.options.entries || parts.options.warnings) this.recording.start(this.#lostUpdates);
+		if (parts.options.warnings) this.recording.onRead = () => 0;
 	}
 
 	/** Switches on the checks that need no author. */
@@ -189,7 +190,7 @@ export class Observer {
 			{ recording, lostUpdates: this.#lostUpdates, sources },
 			isComplete,
 		);
-		const reported = this.#logs.length > 0 ? firstOfEach(suspicions) : [];
+		const reported = firstOfEach(this.#reported(suspicions));
 		const found = reported.map((suspicion) => failureOf(suspicion, sources));
 		const warned = [...this.#warnings.values()];
 		const explained = (): readonly Explained[] => [
@@ -218,6 +219,13 @@ export class Observer {
 			...(options.entries ? this.#describe(explained(), sources) : { stories: {} }),
 			coverage: this.coverage.items(states),
 		};
+	}
+
+	/** A scenario of the user may cause on purpose what would be a failure of a generated workload. */
+	#reported(suspicions: readonly Suspicion[]): readonly Suspicion[] {
+		if (this.#logs.length > 0) return suspicions;
+		if (!this.#parts.options.warnings) return [];
+		return suspicions.map((suspicion) => ({ ...suspicion, isCertain: false }));
 	}
 
 	#describe(all: readonly Explained[], sources: Sources): Pick<Report, 'stories' | 'script'> {

@@ -60,6 +60,11 @@ export interface SimulateOptions {
 	 * a generated workload prefers an operation.
 	 */
 	readonly focus?: string;
+	/**
+	 * Whether to look for warnings, such as lost updates, in the calls of a scenario of your own too. A generated workload
+	 * always does. `strict` sets it. Default: `false`.
+	 */
+	readonly warnings?: boolean;
 	/** How many of the last events to describe. With any, the report has stories too. Default: 0. */
 	readonly entries?: number;
 	/** Source texts that replace files on disk, by file URL. For planted bugs. */
@@ -109,6 +114,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	only: true,
 	calls: true,
 	focus: true,
+	warnings: true,
 	entries: true,
 	replacements: true,
 	ownPlatform: true,
@@ -148,6 +154,8 @@ export function checkOptions(options: SimulateOptions): void {
 	if (!Array.isArray(expectedErrors) || !expectedErrors.every(isPattern)) {
 		throw new TypeError("'expectedErrors' is not a list of texts and regular expressions.");
 	}
+	if (![undefined, true, false].includes(options.warnings))
+		throw new TypeError(`'warnings' is ${options.warnings}, neither true nor false.`);
 	if (drain !== 'tick' && drain !== 'macrotask') {
 		throw new TypeError(`'drain' is ${drain}, neither 'tick' nor 'macrotask'.`);
 	}

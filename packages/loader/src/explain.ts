@@ -50,6 +50,13 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 
 const FRAME = /^\s+at (?:.*? \()?(?:async )?(file:\S+?|\/.+?|[A-Z]:\\.+?):(\d+):\d+\)?$/gm;
 
+/** A frame of a function that throws syntax errors about data. */
+const OF_BUILTIN = /^\s+at (?:JSON\.parse|BigInt|(?:new )?RegExp) \(/m;
+
+/** Node's codes for an import that leads to no module. */
+const LOAD_CODE =
+	/^ERR_(?:MODULE_NOT_FOUND|UNSUPPORTED_DIR_IMPORT|UNKNOWN_FILE_EXTENSION|PACKAGE_\w+)$/;
+
 /** How many of the user's calls an explanation names. */
 const PLACES_MAX = 3;
 
@@ -72,11 +79,14 @@ export function explainLoadFailure(
 		/ imported from .*|\.$/g,
 		'',
 	);
-	const [place, ...callers] = findPlaces(error);
+	const inSource = placeInSource(error);
+	const [place, ...callers] = findPlaces(error, inSource);
 	const line = place === undefined ? '' : textAt(place);
 	const [, known] = REMEDIES.find(([one]) => one.test(`${problem}\n${line}`)) ?? [];
 	if (place === undefined) return `${problem}. ${known ?? ''}`.trim();
-	const remedy = known ?? usualRemedy(error);
+	const isOfSyntax = error.name === 'SyntaxError' && inSource !== undefined;
+	const remedy =
+		known ?? (isOfSyntax ? 'Correct the syntax.' : 'Importing the module must not throw.');
 	const calls = callers.length === 0 ? '' : ` (called from ${callers.map(shown).join(', ')})`;
 	const between = quote && line !== '' ? `\n    ${line.slice(0, QUOTE_LENGTH_MAX)}\n` : ' ';
 	return `${shown(place)}${calls}: ${problem}.${between}${remedy}`;
@@ -89,22 +99,26 @@ function textOf(value: unknown, quote: boolean): string {
 	return inspect(value, options).slice(0, QUOTE_LENGTH_MAX);
 }
 
-function usualRemedy({ name, stack = '' }: Error): string {
-	const isOfSyntax = name === 'SyntaxError' && (PLACE.test(stack) || framesOf(stack).length === 0);
-	return isOfSyntax ? 'Correct the syntax.' : 'Importing the module must not throw.';
-}
-
 /** Returns where an error arose in the user's modules, as `file:line`, the innermost call first. */
 export function placesOf(error: Error): readonly string[] {
-	return findPlaces(error).map(shown);
+	return findPlaces(error, placeInSource(error)).map(shown);
 }
 
-function findPlaces(error: Error): readonly Place[] {
+/** Whether an error says that a module cannot be found, parsed or linked. An error that its code throws does not count. */
+export function isLoadFailure(error: NodeJS.ErrnoException): boolean {
+	return LOAD_CODE.test(error.code ?? '') || placeInSource(error) !== undefined;
+}
+
+function findPlaces({ stack = '' }: Error, inSource: Place | undefined): readonly Place[] {
+	return inSource === undefined ? framesOf(stack) : [inSource];
+}
+
+/** Returns the place of a mistake in the text of a module, which is in no frame. */
+function placeInSource(error: Error): Place | undefined {
 	const { name, stack = '' } = error;
 	const [, file, line] = PLACE.exec(stack) ?? [];
-	if (file !== undefined) return [{ url: urlOf(file), line: Number(line) }];
-	const found = name === 'SyntaxError' ? placeOfSyntaxError(error) : undefined;
-	return found === undefined ? framesOf(stack) : [found];
+	if (file !== undefined) return { url: urlOf(file), line: Number(line) };
+	return name === 'SyntaxError' && !OF_BUILTIN.test(stack) ? placeOfSyntaxError(error) : undefined;
 }
 
 /** Leaves out awaiting functions, which only wait for the import. */

@@ -1,7 +1,7 @@
 // For @flotilla/server, @flotilla/cli and @flotilla/simulator. Not a stable interface.
 
 export { compile } from './compile.ts';
-export { explainLoadFailure, placesOf } from './explain.ts';
+export { explainLoadFailure, isLoadFailure, placesOf } from './explain.ts';
 export { aliasesOf, findFile } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';
 export { importEntry, unlessStalled } from './import-entry.ts';

@@ -1,6 +1,6 @@
-import { messageOf } from '../kernel/assertions.ts';
 import { type Death, type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { MachineProcess } from '../kernel/process.ts';
+import { describeError } from '../modules/import-failure.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Machine } from './machine.ts';
 
@@ -212,7 +212,7 @@ export class FleetOfMachines {
 			if (machine.process === process && machine.app === app) machine.ready = true;
 			machine.startError = undefined;
 		} catch (error) {
-			machine.startError = messageOf(error);
+			machine.startError = describeError(error).text;
 			this.#options.kernel.note(machine.name, 'start failed', String(error), () => String(error));
 			this.#options.kernel.after(START_AGAIN_MS, process, 'start again', '', () =>
 				this.#startAgain(machine, process),

@@ -1,7 +1,8 @@
 import { errorTable, isFlotillaError } from 'flotilla';
 import { withCauses } from 'flotilla/engine';
-import { framesOf, messageOf } from '../kernel/assertions.ts';
+import { messageOf } from '../kernel/assertions.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
+import { describeError } from '../modules/import-failure.ts';
 
 /** An undeclared error of a handler that nothing explains. */
 export interface Crash {
@@ -81,10 +82,11 @@ export class CrashDetector {
 			this.#explain(error);
 			return undefined;
 		}
-		const text = causes.map(messageOf).join('\nCaused by: ');
+		const described = causes.map(describeError);
+		const text = described.map((cause) => cause.text).join('\nCaused by: ');
 		return {
 			name: `${handler} threw ${kindOf(error)}`,
-			message: `${handler} failed on ${process.machine}: ${text}${framesOf(error)}`,
+			message: `${handler} failed on ${process.machine}: ${text}${described[0]?.frames}`,
 		};
 	}
 

@@ -8,6 +8,7 @@ import {
 } from '../kernel/assertions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { MachineProcess } from '../kernel/process.ts';
+import { describeError } from '../modules/import-failure.ts';
 
 /** The world, for the phases of its run. */
 export interface RunTarget {
@@ -110,7 +111,7 @@ export class RunPhases {
 		} catch (error) {
 			// The drive reports escapes itself.
 			if (isFlotillaError(error, 'FLOTILLA_SIM_ESCAPE')) return;
-			this.fail('scenario', nameOf(error), messageOf(error));
+			this.fail('scenario', nameOf(error), describeError(error).text);
 		}
 		this.#played = true;
 		this.heal();

@@ -1,9 +1,10 @@
 import type { App } from 'flotilla';
 import { type DriveEnd, type DriveOptions, drive } from '../drive/drive.ts';
-import { framesOf, messageOf, nameOf } from '../kernel/assertions.ts';
+import { nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { clearPlatformCaches } from '../machine/machine-app.ts';
+import { describeError } from '../modules/import-failure.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
@@ -90,7 +91,8 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 			kind === 'unhandled-rejection'
 				? '\nNothing waits for this promise. Add `await`, or catch its error.'
 				: '';
-		const where = `on ${machine}: ${messageOf(error)}${remedy}${framesOf(error)}`;
+		const { text, frames } = describeError(error);
+		const where = `on ${machine}: ${text}${remedy}${frames}`;
 		const name = kind === 'escape' ? (escaped?.name ?? 'escape') : nameOf(error);
 		const failure = kind === 'uncaught' || kind === 'unhandled-rejection' ? 'unhandled' : kind;
 		world.fail(failure, name, where);

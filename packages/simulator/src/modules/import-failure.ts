@@ -1,0 +1,25 @@
+import { explainLoadFailure, isLoadFailure } from '@flotilla/loader';
+import { framesOf, messageOf } from '../kernel/assertions.ts';
+import { fullStackOf } from '../kernel/full-stack.ts';
+import { runOutside } from '../kernel/kernel.ts';
+
+/** Returns the message and the frames of an error. A failed `import()` gets its place and a remedy instead of the loader's frames. */
+export function describeError(error: unknown): { readonly text: string; readonly frames: string } {
+	const frames = framesOf(error);
+	const explanation = runOutside(() => explainImportFailure(error));
+	return explanation === undefined
+		? { text: messageOf(error), frames }
+		: { text: explanation, frames: '' };
+}
+
+function explainImportFailure(error: unknown): string | undefined {
+	try {
+		const { name, message, code = '' } = error as NodeJS.ErrnoException;
+		// The loader needs absolute paths, which the stack of a process lacks.
+		const copy = Object.assign(new Error(message), { name, code, stack: fullStackOf(error) });
+		return isLoadFailure(copy) ? explainLoadFailure(copy) : undefined;
+	} catch {
+		// Any value may be thrown, even one that throws when it is read.
+		return undefined;
+	}
+}

@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { resolve } from 'node:path';
 import { runningProcess, runOutside, type SimulatedProcess } from '../kernel/kernel.ts';
 import type { Callable, Patches } from './patch.ts';
+import { framesOfCaller } from './stacks.ts';
 
 const loading = new WeakSet<SimulatedProcess>();
 
@@ -14,10 +15,18 @@ export function allowSourceFiles(): Disposable {
 	return { [Symbol.dispose]: () => void (process && loading.delete(process)) };
 }
 
+/** The frames from which Node runs the top of a module. An `async` frame only waits for one. */
+const EVALUATION = /^\s+at (?:ModuleJob(?:Sync)?\.run(?:Sync)?|Module\._compile) \(node:/;
+
+/** A dynamic import shares its process with running handlers, so only the stack separates its code from theirs. */
+function isLoading(process: SimulatedProcess): boolean {
+	return loading.has(process) || framesOfCaller().some((frame) => EVALUATION.test(frame));
+}
+
 /** Call it after `forbid`, which rejects the same functions at all other times. */
 export function patchSourceFiles(patches: Patches): void {
 	const mayRead = (process: SimulatedProcess, [path, options]: readonly unknown[]): boolean =>
-		loading.has(process) &&
+		isLoading(process) &&
 		isOrdinary(path) &&
 		((options as { readonly flag?: unknown })?.flag ?? 'r') === 'r';
 	for (const name of ['readFileSync', 'readdirSync', 'existsSync', 'statSync']) {

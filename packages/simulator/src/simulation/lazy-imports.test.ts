@@ -70,3 +70,50 @@ test('a syntax error in the data of a handler is no failure of an import', async
 	const { failures } = await appWith({}, handler("await new Response('{').json()"))();
 	assert.doesNotMatch(failures[0]?.message ?? '', /Correct the/);
 });
+
+const reading =
+	"import { readFileSync } from 'node:fs'; export const read = () => readFileSync(import.meta.filename);";
+
+const readers = {
+	'a module': { 'm.ts': `${reading} read();` },
+	'an ES package': {
+		'm.ts': "import 'reads/index.mjs';",
+		'node_modules/reads/index.mjs': `${reading} read();`,
+	},
+	'a CommonJS package': {
+		'm.ts': "import 'reads/index.cjs';",
+		'node_modules/reads/index.cjs': "require('node:fs').readFileSync(__filename);",
+	},
+};
+
+for (const [name, files] of Object.entries(readers)) {
+	test(`${name} may read a file while a handler imports it, with the same trace in each run`, async () => {
+		const run = appWith(files, importing);
+		const [first, second] = [await run(), await run()];
+		assert.deepEqual([...first.failures, ...second.failures], []);
+		assert.equal(second.traceHash, first.traceHash);
+	});
+}
+
+test('a read of the handler is an escape, also during and after its import', async () => {
+	for (const body of [
+		"(await import('./m.ts')).read()",
+		"const loading = import('./m.ts'); process.getBuiltinModule('node:fs').existsSync('.'); await loading",
+	]) {
+		const { failures } = await appWith({ 'm.ts': reading }, handler(body))();
+		assert.match(failures[0]?.message ?? '', /FLOTILLA_SIM_ESCAPE: lazy-1 used node:fs/);
+	}
+});
+
+test('the escape of a package names its line, also when a later run gets the same error', async () => {
+	const run = appWith(
+		{
+			'm.ts': "import 'opens/index.mjs';",
+			'node_modules/opens/index.mjs':
+				"import fs from 'node:fs';\nfs.openSync(import.meta.filename);",
+		},
+		importing,
+	);
+	for (const { failures } of [await run(), await run()])
+		assert.match(failures[0]?.message ?? '', /openSync.*opens\/index\.mjs:2:/s);
+});

@@ -48,8 +48,8 @@ function withoutPlatformStack(
 	const place = sources.locate({ stack: inner.join('') })?.place;
 	if (place !== undefined) return { ...failure, message: head + inner.join(''), place };
 	if (kind !== 'crash') return failure;
-	// An error without a code may be a bug of the platform or of a library, which only its stack locates.
-	const text = / threw FLOTILLA_\w+$/.test(name) ? head : message;
+	// An error without a code may be a bug of the platform or of a library, which only its stack locates. So may an escape.
+	const text = / threw FLOTILLA_(?!SIM_ESCAPE)\w+$/.test(name) ? head : message;
 	const source = run && lastLineOf(run, sources);
 	const shortened = { ...failure, message: text };
 	return source ? withLine(shortened, 'after', source) : shortened;

@@ -20,7 +20,7 @@ export interface Forbidden {
 }
 
 const FILES =
-	'Services have no files. Read a constant one with readFileSync at the top of a module that the app imports statically, or use the database of the service.';
+	'Services have no files. Read a constant one at the top of a module that the app imports statically, with readFileSync and not with a stream, a callback or a descriptor, or use the database of the service.';
 const NETWORK = 'Services reach each other through the contracts that they need.';
 const OUTSIDE = 'Use fetch, and give the other side a double in the scenario.';
 const THREADS = 'Work that needs threads belongs outside of a service.';

@@ -75,7 +75,6 @@ const ENDING = [
 	'setgid',
 	'dlopen',
 	'binding',
-	'loadEnvFile',
 	'openStdin',
 ];
 const LISTENING = [
@@ -92,7 +91,7 @@ const LISTENING = [
 const CONFIGURE = 'A service ends and starts with its machine: leave it to the platform.';
 const SIGNALS = 'The platform hears signals; errors reach its log.';
 const TERMINAL = 'A service has no terminal: it is asked through its contract.';
-const SETTINGS = 'Pass settings as arguments: the environment is the same for all machines.';
+export const SETTINGS = 'Pass settings as arguments: the environment is the same for all machines.';
 
 /** Patches `process` and `node:os`. */
 export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, unknown>>): void {

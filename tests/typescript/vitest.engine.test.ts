@@ -25,6 +25,18 @@ const files = {
 		import usual from './usual.sim';
 		simTests(import.meta.resolve('./two.sim.ts'), { seeds: 1, jobs: 1 });
 		simTest(usual, { seeds: 1 });`,
+	'src/expect.test.ts': `import { simTest } from '@flotilla/simulator';
+		import { expect } from 'vitest';
+		import usual from './usual.sim';
+		const options = { seeds: 1, instances: 1, faults: 'none', settleMs: 1000 };
+		simTest('holds', usual.app, options, async (world) => {
+			world.eventually('one', () => expect(1).toBe(1));
+			world.eventually('each', () => [1, 2].map((one) => expect(one).toBeGreaterThan(0)));
+			world.eventually('later', () => expect(Promise.resolve(1)).resolves.toBe(1));
+		});
+		simTest('violated', usual.app, options, async (world) => {
+			world.eventually('later', () => expect(Promise.resolve(1)).resolves.toBe(2));
+		});`,
 };
 
 interface Result {
@@ -33,23 +45,41 @@ interface Result {
 	readonly failureMessages: readonly string[];
 }
 
-test('under Vitest each simulation is a test, without its timeout', { skip }, async () => {
+/** Runs one test file, in which some test fails. */
+async function resultsOf(file: string, ...options: string[]): Promise<readonly Result[]> {
 	using project = writeProject();
 	const cwd = project.path;
 	writeFiles(cwd, files);
 	symlinkSync(vitest, join(cwd, 'node_modules/vitest'));
-	const args = [join(vitest, 'vitest.mjs'), 'run', '--reporter=json', '--outputFile=results.json'];
+	const reporting = ['--reporter=json', '--outputFile=results.json'];
+	const args = [join(vitest, 'vitest.mjs'), 'run', file, ...reporting, ...options];
 	const { code, stdout, stderr } = await ended(spawn(process.execPath, args, { cwd }));
 	assert.equal(code, 1, stdout + stderr);
-	const [file] = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')).testResults;
-	const results: readonly Result[] = file.assertionResults;
-	assert.deepEqual(
-		results.map(({ fullName, status }) => `${fullName}: ${status}`),
-		['two.sim.ts broken: failed', 'two.sim.ts usual: passed', 'usual: passed'],
-		JSON.stringify(file),
-	);
+	const [report] = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8')).testResults;
+	assert.notEqual(report.assertionResults.length, 0, report.message);
+	return report.assertionResults;
+}
+
+function assertStatuses(results: readonly Result[], expected: readonly string[]): void {
+	const statuses = results.map(({ fullName, status }) => `${fullName}: ${status}`);
+	assert.deepEqual(statuses, expected, JSON.stringify(results));
+}
+
+test('under Vitest each simulation is a test, without its timeout', { skip }, async () => {
+	const results = await resultsOf('src/usual.test.ts');
+	assertStatuses(results, [
+		'two.sim.ts broken: failed',
+		'two.sim.ts usual: passed',
+		'usual: passed',
+	]);
 	assert.match(
 		results[0]?.failureMessages[0] ?? '',
 		/It is broken.*npx flotilla sim src\/two\.sim\.ts --seed 1/s,
 	);
+});
+
+test('a check may return the result of a matcher of Vitest', { skip }, async () => {
+	const results = await resultsOf('src/expect.test.ts');
+	assertStatuses(results, ['holds: passed', 'violated: failed']);
+	assert.match(results[1]?.failureMessages[0] ?? '', /expected 1 to be 2/);
 });

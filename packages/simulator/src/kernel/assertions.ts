@@ -72,16 +72,22 @@ const OFFENDERS_SHOWN = 3;
 /** A check fails by returning `false`, or the rows that violate it. So does one whose result has no meaning. */
 export function violationIn(result: unknown): string | undefined {
 	if (result === false) return 'it was false';
-	if (result === true || result === undefined) return undefined;
+	if (result === true || isOfPassedAssertion(result)) return undefined;
 	if (!Array.isArray(result)) {
 		const shown = inspectRows(result, { depth: 0, breakLength: Infinity });
 		return `The check returned ${shown}. Return a boolean or a list of offending rows: use \`some\` or \`filter\` instead of \`find\`.`;
 	}
-	const offenders = result.filter((one) => one !== undefined);
+	const offenders = result.filter((one) => !isOfPassedAssertion(one));
 	if (offenders.length === 0) return undefined;
 	const lines = offenders.slice(0, OFFENDERS_SHOWN).map((one) => inspected(one, inspectRows));
 	const others = offenders.length - lines.length;
 	return ['It is violated by:', ...lines, ...(others > 0 ? [`and ${others} more`] : [])].join('\n');
+}
+
+/** `node:assert` returns nothing. The matchers of Vitest and chai return their assertion, which unlike a row has methods. */
+function isOfPassedAssertion(value: unknown): boolean {
+	if (typeof value !== 'object' || value === null) return value === undefined;
+	return Object.hasOwn(value, '__flags') && typeof Reflect.get(value, 'assert') === 'function';
 }
 
 export function isPromise(value: unknown): value is Promise<unknown> {

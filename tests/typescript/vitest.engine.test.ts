@@ -16,6 +16,14 @@ const files = {
 		ssr: { resolve: { conditions: ['flotilla-src'] } },
 		test: { testTimeout: 1, execArgv: ['--conditions=flotilla-src'], server: { deps: { external: [/packages/] } } },
 	};`,
+	// Only Vite can load TypeScript into a context of node:vm.
+	'vm.config.mjs': `export default {
+		ssr: { resolve: { conditions: ['flotilla-src'] } },
+		environments: { __vitest_vm__: { resolve: { conditions: ['flotilla-src'] } } },
+		test: { pool: 'vmForks', execArgv: ['--conditions=flotilla-src'] },
+	};`,
+	'src/vm.test.ts': `import { simTest } from '@flotilla/simulator';
+		simTest('in a context', new URL('./app.ts', import.meta.url).href, { seeds: 1 }, () => {});`,
 	'src/two.sim.ts': `import { simulation } from '@flotilla/simulator';
 		export { default as usual } from './usual.sim';
 		export const broken = simulation('broken', import.meta.resolve('./app'), { instances: 1, faults: 'none' }, () => {
@@ -82,4 +90,9 @@ test('a check may return the result of a matcher of Vitest', { skip }, async () 
 	const results = await resultsOf('src/expect.test.ts');
 	assertStatuses(results, ['holds: passed', 'violated: failed']);
 	assert.match(results[1]?.failureMessages[0] ?? '', /expected 1 to be 2/);
+});
+
+test('simTest rejects a pool that uses node:vm, and names the alternatives', { skip }, async () => {
+	const [result] = await resultsOf('src/vm.test.ts', '--config=vm.config.mjs');
+	assert.match(result?.failureMessages[0] ?? '', /context of node:vm.*'forks'.*simTests/);
 });

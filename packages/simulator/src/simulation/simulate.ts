@@ -1,3 +1,4 @@
+import { runInThisContext } from 'node:vm';
 import { uninterrupted } from '../drive/interruption.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type AppUrl, checkOptions, type SimulateOptions } from './options.ts';
@@ -26,6 +27,7 @@ export async function simulate(
 	scenario: Scenario,
 ): Promise<Report> {
 	checkOptions(options);
+	requireMainContext();
 	// Runs one simulation at a time, because they use the globals of the thread.
 	const report = turn.then(async () => {
 		// On demand, because the thread that leads a batch imports this package and simulates nothing.
@@ -40,3 +42,12 @@ export async function simulate(
 }
 
 let turn: Promise<void> = Promise.resolve();
+
+/** Node loads the app into the main context, whose globals a simulator in another context cannot patch. */
+function requireMainContext(): void {
+	if (runInThisContext('globalThis') === globalThis) return;
+	throw new TypeError(
+		"A simulation cannot run in a context of node:vm, as in Vitest's pools 'vmThreads' and 'vmForks', because it cannot replace the globals of the app from there. " +
+			"Use the default pool 'forks', or simTests, which starts its own threads.",
+	);
+}

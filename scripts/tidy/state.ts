@@ -23,7 +23,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/database/server/statement-traits.ts known':
 		'a pure function of a template, kept',
 	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
-	'packages/flotilla/src/database/migration-steps.ts knownSteps':
+	'packages/flotilla/src/database/migration-steps.ts knownTexts':
 		'a pure function of a migration, kept',
 	'packages/flotilla/src/call/error-makers.ts made': 'a pure function of an operation, kept',
 };

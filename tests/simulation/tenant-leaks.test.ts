@@ -146,7 +146,7 @@ test('an insert that does not name its columns is recognized too', async () => {
 	]);
 });
 
-test('a generated workload tries the ids that it has used as another tenant', async () => {
+test('a generated workload repeats some of its calls as another tenant', async () => {
 	const edits: readonly Edit[] = [
 		['add: ({ id, text }) =>', 'add: ({ text }, { commandId: id }) =>'],
 		['on conflict do nothing`;', 'on conflict do nothing`; return { id };'],

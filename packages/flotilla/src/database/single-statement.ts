@@ -18,7 +18,7 @@ export async function singleStatement<T>(
 }
 
 /**
- * Makes a session in which each statement is a snapshot of its own, for reads that need not agree with each other. A server
+ * Makes a session in which each statement is a separate snapshot, for reads that need not agree with each other. A server
  * then needs no transaction, and a function with several statements does not repeat its first one.
  */
 export function separateReads(database: Transactions): SqlSession {

@@ -56,11 +56,11 @@ function revealedBy(query: RecordedStatement, table: TenantTable): RecordedState
 	for (const [row, insert] of ofOthers) {
 		// The handler may have dropped a row that shows its tenant, and numbers are often equal by chance.
 		const mayBeDropped = showsTenantOf(insert, row);
-		const isTelling = (column: string, value: unknown): boolean =>
+		const isEvidence = (column: string, value: unknown): boolean =>
 			typeof value === 'string' ||
 			(typeof value === 'number' && (!mayBeDropped || hasAmount(result, column, value)));
 		const values = Object.entries(row).flatMap(([column, value]) =>
-			isTelling(column, value) ? [value] : [],
+			isEvidence(column, value) ? [value] : [],
 		);
 		if (values.some((value) => response.has(value) && !known.has(value))) return insert;
 	}

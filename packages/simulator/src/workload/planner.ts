@@ -178,7 +178,7 @@ export class Planner {
 
 	/** The same call from another tenant, if that has a caller for it. */
 	fromOtherTenant(call: PlannedCall): PlannedCall | undefined {
-		const principal = this.#principals.strangerTo(call.principal);
+		const principal = this.#principals.ofOtherTenant(call.principal);
 		return principal && { ...call, principal };
 	}
 

@@ -90,7 +90,7 @@ export class Principals {
 	}
 
 	/** A caller of another tenant with the same scopes, if there is one. */
-	strangerTo(principal: Principal | undefined): Principal | undefined {
+	ofOtherTenant(principal: Principal | undefined): Principal | undefined {
 		if (principal === undefined) return undefined;
 		const { tenant, scopes } = principal;
 		return (this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes))).find(

@@ -34,9 +34,12 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 
 	const countsOf = (states: string): number =>
 		texts.filter((text) => text.includes(`state in (${states}) group by`)).length;
-	// Both services count their other sagas every 10 seconds, and so does the one without sleeping ones.
-	const rounds = countsOf("'running', 'undoing', 'blocked'") / 2;
-	assert.ok(rounds > 20 && countsOf("'sleeping', 'expected'") <= rounds + 5);
+	// The other sagas are counted every 10 seconds. The service without any counts nothing.
+	const [awake, asleep] = ["'running', 'undoing', 'blocked'", "'sleeping', 'expected'"].map(
+		countsOf,
+	);
+	assert.ok(Number(awake) > 20 && Number(awake) <= 35, `${awake} counts`);
+	assert.ok(Number(asleep) > 0 && Number(asleep) <= 5, `${asleep} counts`);
 	for (const text of new Set(texts)) {
 		const plan = database.prepare(`explain query plan ${text}`).all();
 		const details = plan.map(({ detail }) => detail).join();

@@ -137,8 +137,8 @@ export async function probeSagas(session: SqlSession): Promise<SagaProbe> {
 		(state) =>
 			sql`select 1 as in_flight from flotilla_sagas where state = ${state} order by wake_at_ms limit 1`,
 	);
-	const { rows } = await session.query(sql`
-		${inFlight} union all select * from (select 0 from flotilla_sagas order by state, wake_at_ms limit 1) as part`);
+	const any = sql`select 0 from flotilla_sagas where state > '' order by state, wake_at_ms limit 1`;
+	const { rows } = await session.query(sql`${inFlight} union all select * from (${any}) as part`);
 	return {
 		isEmpty: rows.length === 0,
 		hasInFlight: rows.some((row) => Number(row.in_flight) === 1),

@@ -133,7 +133,8 @@ test('a finding is shrunk, saved and drawn, and replayed first from then on', as
 });
 
 test('a saved finding keeps the faults that --faults has added to its simulation', async () => {
-	const lines = `await world.sleep(1_000);
+	// The pools are complete after the first of the polls that come every ten seconds.
+	const lines = `await world.sleep(11_000);
 		const { connections } = world.effort();
 		await world.sleep(20_000);
 		if (world.effort().connections > connections) throw new Error('reconnected');`;

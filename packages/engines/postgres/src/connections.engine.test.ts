@@ -28,10 +28,17 @@ test('busy services of one process stay within its connections', { skip }, async
 	const admin = connect(server ?? '', { max: 1, onnotice: () => {} });
 	opened.defer(() => admin.end());
 	const contracts = Array.from({ length: SERVICES }, (_, index) =>
-		contract(`${prefix.replaceAll('_', '-')}${index}`, { version: 1, commands: { wait: {} } }),
+		contract(`${prefix.replaceAll('_', '-')}${index}`, {
+			version: 1,
+			queries: { watch: {} },
+			commands: { wait: {} },
+		}),
 	);
 	const services = contracts.map((one) =>
-		service(one, { migrations: [] }, ({ tx }) => ({
+		service(one, { migrations: [] }, ({ read, tx }) => ({
+			queries: {
+				watch: () => read(async (t) => void (await t.query('select pg_sleep(0.05)', []))),
+			},
 			commands: { wait: () => tx(async (t) => void (await t.run`select pg_sleep(0.05)`)) },
 		})),
 	);
@@ -47,10 +54,14 @@ test('busy services of one process stay within its connections', { skip }, async
 		limits: { databaseConnectionsPerProcess: CONNECTIONS },
 	});
 	opened.defer(() => fleet.close());
+	const options = { timeoutMs: 60_000 };
 	const calls = contracts.flatMap((one) =>
-		Array.from({ length: 20 }, () => fleet.client(one).wait(undefined, { timeoutMs: 60_000 })),
+		Array.from({ length: 20 }, (_, index) =>
+			fleet.client(one)[index % 2 === 0 ? 'wait' : 'watch'](undefined, options),
+		),
 	);
-	await Promise.all(calls);
+	// A health check uses the reserved connection.
+	await Promise.all([...calls, fleet.health()]);
 	// Connections stay open after the load.
 	const names = contracts.map(({ name }) => `flotilla ${name}`);
 	const [row] = await admin`

@@ -502,7 +502,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 503,
 		remedy:
-			'No action is needed: another instance gets the event, or it is dropped if none subscribes.',
+			'Complete the update. Another instance gets the event, or it is dropped if none subscribes. If the emitter runs in the same process, its key waits until that instance stops.',
 	},
 	FLOTILLA_FRAME_MALFORMED: {
 		when: 'Another process sent data that is not a valid frame in this protocol version.',

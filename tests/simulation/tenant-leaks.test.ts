@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
 import { testCases } from './cards/runs.ts';
 import { Notes } from './notes/contracts.ts';
@@ -32,13 +32,14 @@ function clientOf(world: World, tenant: string) {
 	return world.client(Notes, { principal });
 }
 
-/** Both tenants have `n-1`, and only globex has `n-2`. Then acme calls with the given ids. */
+/** Both tenants have `n-1`, and only globex has `n-2` and `n-3`. Then acme calls with the given ids. */
 function run(edits: readonly Edit[], ids: readonly string[] = ['n-1', 'n-2']): Promise<Report> {
 	return simulate(app, { ...optionsWith(edits), warnings: true }, async (world) => {
 		const [acme, globex] = [clientOf(world, 'acme'), clientOf(world, 'globex')];
 		await acme.add({ id: 'n-1', text: 'of acme' });
 		await globex.add({ id: 'n-1', text: 'of globex' });
 		await globex.add({ id: 'n-2', text: 'only of globex' });
+		await globex.add({ id: 'n-3', text: 'also only of globex' });
 		await acme.list();
 		await acme.audit();
 		for (const id of ids) {
@@ -65,9 +66,6 @@ testCases((code) => run([body('get', code)]), {
 			return ${all('select text from notes where id = :id')};`,
 		'a query by id alone': `return ${all('select text from notes where id = :id')};`,
 		'a query that selects the tenant and ignores it': `return ${all('select * from notes')};`,
-		'a number of a row that shows its tenant': `
-			const [note] = ${all('select *, 42 as word_count from notes where id = :id')};
-			return { id, wordCount: note.word_count };`,
 		'a query of a library': `return (await t.query('select id, text from notes', [])).rows;`,
 	},
 	idioms: {
@@ -76,9 +74,6 @@ testCases((code) => run([body('get', code)]), {
 			const [note] = ${all('select * from notes where id = :id')};
 			if (note?.tenant !== tenant) throw errors.notFound({ id });
 			return note;`,
-		'a default that equals a number of the dropped row': `
-			const [note] = ${all('select *, 0 as words, 42 as lines from notes where id = :id')};
-			return note.tenant === tenant ? note : { words: 0, limit: 42 };`,
 		'a filter in the handler': `return (${all('select * from notes')}).filter((one) => one.tenant === tenant);`,
 		'a check whether an id is free': `return { id, isFree: (${all('select id from notes where id = :id')}).length === 0 };`,
 		'a note that is shared with the tenant': `
@@ -87,6 +82,31 @@ testCases((code) => run([body('get', code)]), {
 		'a rule about scopes': `if (principal.scopes.includes('operator')) return ${all('select * from notes')};`,
 		'a dismissed list': `${dismissal}return ${all('select id, text from notes')};`,
 	},
+});
+
+describe('a number of a row that shows its tenant', () => {
+	const responding = (size: string) =>
+		run(
+			[
+				body(
+					'get',
+					`const [note] = ${all('select *, length(text) as text_size from notes where id = :id')};
+					return { id, textSize: ${size} };`,
+				),
+			],
+			['n-2', 'n-3'],
+		);
+
+	test('gets a warning', async () => {
+		assert.deepEqual(namesOf(await responding('note.text_size')), [
+			'notes@1/get returns the data of another tenant',
+		]);
+	});
+
+	test('may equal the default with which the handler replaces it', async () => {
+		const size = "note.tenant === tenant ? note.text_size : 'only of globex'.length";
+		assert.deepEqual(namesOf(await responding(size)), []);
+	});
 });
 
 const byIdAlone = write("update notes set text = 'changed' where id = :id");

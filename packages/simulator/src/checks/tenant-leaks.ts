@@ -37,15 +37,37 @@ export function tenantLeaks({ transactions }: Recording): Suspicion[] {
 	});
 }
 
+/** A value of another tenant's row that is in the response to a client. */
+interface Match {
+	readonly insert: RecordedStatement;
+	readonly value: unknown;
+	/** Whether the handler may have dropped the row, and responded with a default that is equal by chance. */
+	readonly mayBeDefault: boolean;
+}
+
 /** Returns the insert of another tenant's row that a query has passed on to its client. */
 function revealedBy(query: RecordedStatement, table: TenantTable): RecordedStatement | undefined {
+	// A default is the same for all rows.
+	const varies = ({ value }: Match): boolean =>
+		table.statements
+			.filter((other) => other !== query && other.shape.text === query.shape.text)
+			.filter((other) => runOf(other).name === runOf(query).name)
+			.some((other) => isOtherAmount(matchesOf(other, table), value));
+	return matchesOf(query, table).find((match) => !match.mayBeDefault || varies(match))?.insert;
+}
+
+function isOtherAmount(matches: readonly Match[], value: unknown): boolean {
+	return matches.length > 0 && matches.every((match) => match.value !== value);
+}
+
+function matchesOf(query: RecordedStatement, table: TenantTable): readonly Match[] {
 	const ofOthers = new Map<SqlRow, RecordedStatement>();
 	for (const row of query.rows ?? []) {
 		if (showsTenantOf(query, row)) continue;
 		const insert = table.insertOfOther(query, row);
 		if (insert !== undefined && table.ownRows(query, row) === 0) ofOthers.set(row, insert);
 	}
-	if (ofOthers.size === 0) return undefined;
+	if (ofOthers.size === 0) return [];
 	const { input, end } = outermostOf(runOf(query));
 	const result = end !== undefined && 'result' in end ? end.result : [];
 	const response = new Set(scalarsIn(result));
@@ -53,27 +75,22 @@ function revealedBy(query: RecordedStatement, table: TenantTable): RecordedState
 		.flatMap(({ rows = [] }) => rows)
 		.filter((row) => !ofOthers.has(row));
 	const known = new Set([input, ...otherRows].flatMap((one) => scalarsIn(one)));
-	for (const [row, insert] of ofOthers) {
-		// The handler may have dropped a row that shows its tenant, and numbers are often equal by chance.
-		const mayBeDropped = showsTenantOf(insert, row);
-		const isEvidence = (column: string, value: unknown): boolean =>
-			typeof value === 'string' ||
-			(typeof value === 'number' && (!mayBeDropped || hasAmount(result, column, value)));
-		const values = Object.entries(row).flatMap(([column, value]) =>
-			isEvidence(column, value) ? [value] : [],
-		);
-		if (values.some((value) => response.has(value) && !known.has(value))) return insert;
-	}
-	return undefined;
+	return [...ofOthers].flatMap(([row, insert]) =>
+		Object.entries(row).flatMap(([column, value]) => {
+			if (typeof value !== 'string' && typeof value !== 'number') return [];
+			if (!response.has(value) || known.has(value)) return [];
+			const mayBeDefault = typeof value === 'number' && showsTenantOf(insert, row);
+			return mayBeDefault && !hasField(result, column, value)
+				? []
+				: { insert, value, mayBeDefault };
+		}),
+	);
 }
 
-/** Whether a response has a number of a column under the name of that column. 0 and 1 may be defaults. */
-function hasAmount(result: unknown, column: string, value: number): boolean {
-	return (
-		Math.abs(value) > 1 &&
-		Object.entries(result ?? {}).some(
-			([field, own]) => own === value && fieldKeyOf(field) === fieldKeyOf(column),
-		)
+/** Whether a response has the value of a column under the name of that column. */
+function hasField(result: unknown, column: string, value: unknown): boolean {
+	return Object.entries(result ?? {}).some(
+		([field, own]) => own === value && fieldKeyOf(field) === fieldKeyOf(column),
 	);
 }
 

@@ -6,8 +6,7 @@ import { Audit, Bank } from './bank/contracts.ts';
 export const registry: Simulation = simulation(
 	'a fleet finds its instances by its database',
 	import.meta.resolve('./bank/app.ts'),
-	// A twin leaves a row with an address that works. Nobody probes it, so it expires only after three minutes.
-	{ instances: 2, forMs: 20_000, settleMs: 200_000, registry: 'database' },
+	{ instances: 2, forMs: 20_000, registry: 'database' },
 	async (world) => {
 		world.eventually('every process is listed once', () => {
 			const leases = world.rows('flotilla-registry')`select holder from flotilla_leases`;

@@ -1,5 +1,5 @@
 import { uuidV7 } from '../../context/identifiers.ts';
-import { type Grant, readGrants } from '../../database/lease-table.ts';
+import { readGrants } from '../../database/lease-table.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { isProbed, Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
@@ -62,6 +62,7 @@ export class DatabaseRegistry implements Registry {
 	readonly #listeners = new RegistryListeners();
 	/** The living instances, as they described themselves. */
 	#living = '';
+	#addresses: readonly string[] = [];
 	#known = staticRegistry({});
 	readonly #poll: BackgroundTask;
 	#heartbeat: BackgroundTask | undefined;
@@ -201,9 +202,7 @@ export class DatabaseRegistry implements Registry {
 			const living = await membership.watch(rows);
 			this.#update(living.map(({ holder }) => holder));
 			// Failures come together, and the loss of a machine breaks no idle connection, so all are probed.
-			const isSuspect = ({ holder }: Grant): boolean =>
-				suspects.includes(addressOf(decodeEntry(holder)));
-			if (suspects.length > 0 && living.some(isSuspect)) await membership.probe(rows);
+			if (this.#hasSuspect(suspects)) await membership.probe(rows);
 			for (const address of suspects) this.#suspects.delete(address);
 			this.#listeners.read(NAME);
 		} catch (error) {
@@ -211,12 +210,22 @@ export class DatabaseRegistry implements Registry {
 		}
 	}
 
+	/** If two processes have one address, the one that has ended causes no failed connection. */
+	#hasSuspect(failed: readonly string[]): boolean {
+		const addresses = this.#addresses;
+		return (
+			new Set(addresses).size < addresses.length || failed.some((one) => addresses.includes(one))
+		);
+	}
+
 	#update(living: readonly string[]): void {
 		const text = living.join('\n');
 		if (text === this.#living) return;
 		this.#living = text;
 		const instances = new Map<string, Endpoint[]>();
-		for (const { serves, ...endpoint } of living.map(decodeEntry)) {
+		const entries = living.map(decodeEntry);
+		this.#addresses = entries.map(addressOf);
+		for (const { serves, ...endpoint } of entries) {
 			for (const service of serves) {
 				const own = instances.get(service);
 				if (own === undefined) instances.set(service, [endpoint]);

@@ -12,7 +12,6 @@ import {
 	readRegression,
 	replayOptionsOf,
 	runSeed,
-	type ScriptedCall,
 	type Simulation,
 	saveRegression,
 	simulation,
@@ -93,25 +92,9 @@ test('calls take their ids from the setup of the scenario, also after that has g
 		});
 	const { calls = [], failure } = await find(withSetup());
 	const grown = withSetup((world) => world.client(Lots).expire({ lotId: 9 }));
-	// The bug needs a job that runs at the first poll after the skipped time, which may come after the last call.
-	const later = calls.flatMap((call) =>
-		call.operation === 'lots.extend' ? repeated(call, { times: 6, everyMs: 250 }) : call,
-	);
-	const { failures } = await runSeed(grown, { seed: 77, only: [], calls: later });
+	const { failures } = await runSeed(grown, { seed: 78, only: [], calls });
 	assert.equal(failures[0]?.name, failure.name);
 });
-
-function repeated(
-	call: ScriptedCall,
-	{ times, everyMs }: { readonly times: number; readonly everyMs: number },
-): readonly ScriptedCall[] {
-	return Array.from({ length: times }, (_, index) => ({
-		...call,
-		id: call.id + 1_000 * index,
-		idempotencyKey: `${call.idempotencyKey}-${index}`,
-		startMs: call.startMs + everyMs * index,
-	}));
-}
 
 const needingTheGenerator: Readonly<Record<string, (world: World) => unknown>> = {
 	'expects many calls': (world) => assert.ok(world.rows('lots')`select * from lots`.length > 2),

@@ -22,7 +22,7 @@ export function run(calls: Calls, bodies: { change: string; review?: string }): 
 		{ seed: 1, faults: 'none', instances: 1, entries: 1, replacements },
 		async (world) => {
 			await calls(world);
-			// Only a workload switches the checks on, and only `entries` records the calls before it.
+			// The workload switches the checks on, and `entries` records the calls before it.
 			await world.runWorkload({ calls: 1, exclude: ['cards.get'] });
 		},
 	);

@@ -33,7 +33,7 @@ export function run(
 	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
 	return simulate(app, { ...options, replacements, ...more }, async (world) => {
 		await calls(world);
-		// Only a workload switches the checks on.
+		// The workload switches the checks on.
 		await briefWorkload(world);
 	});
 }
@@ -56,7 +56,7 @@ export function calling(
 }
 
 export const payByAnother: Calls = async (world) => {
-	// Only a workload watches which columns a handler uses.
+	// From a workload on, the checks watch which columns a handler uses.
 	await briefWorkload(world);
 	await calling('issue', ['get', 'grace'], ['pay', 'grace'])(world);
 };

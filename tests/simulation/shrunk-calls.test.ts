@@ -92,8 +92,11 @@ test('calls take their ids from the setup of the scenario, also after that has g
 		});
 	const { calls = [], failure } = await find(withSetup());
 	const grown = withSetup((world) => world.client(Lots).expire({ lotId: 9 }));
-	const { failures } = await runSeed(grown, { seed: 78, only: [], calls });
-	assert.equal(failures[0]?.name, failure.name);
+	// The call must follow a job that has just become due, whenever a seed's poll notices that.
+	for (let seed = 70; seed < 82; seed++) {
+		const { failures } = await runSeed(grown, { seed, only: [], calls });
+		assert.equal(failures[0]?.name, failure.name, `seed ${seed}`);
+	}
 });
 
 const needingTheGenerator: Readonly<Record<string, (world: World) => unknown>> = {

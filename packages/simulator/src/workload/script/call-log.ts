@@ -24,6 +24,12 @@ interface LoggedCall extends SendOptions {
 	output?: unknown;
 }
 
+/** The end of the first handler that a skip of time has made due. */
+interface WakeUp {
+	readonly atMs: number;
+	readonly skippedMs: number;
+}
+
 /** Sends the calls of users, and keeps them for a script. */
 export class CallLog {
 	/** The calls that the scenario has made before, by the `call` of a link. */
@@ -71,6 +77,7 @@ export class CallLog {
 			links.responded(name, operation, output);
 		}
 		const inFlight = new Set<LoggedCall>();
+		const wakeUps = this.#wakeUps();
 		const calls = this.#calls.map((logged) => {
 			for (const other of inFlight) {
 				if ((other.endMs ?? Infinity) > logged.startMs) continue;
@@ -78,11 +85,30 @@ export class CallLog {
 				links.responded(other.id, other.call.target.operation, other.output);
 			}
 			inFlight.add(logged);
-			const call = this.#unlinked(logged);
+			const call = this.#unlinked(logged, wakeUps);
 			const own = links.requested(logged.call.target.operation, call);
 			return own.length === 0 ? call : { ...call, links: own };
 		});
 		return calls.sort((left, right) => left.startMs - right.startMs);
+	}
+
+	#wakeUps(): readonly WakeUp[] {
+		const { runs, skips } = this.#host.recording;
+		let skippedMs = 0;
+		return skips.items.flatMap((skip, index, all) => {
+			skippedMs += skip.ms;
+			const untilMs = all[index + 1]?.atMs ?? Infinity;
+			const later = this.#calls.filter(({ startMs }) => startMs >= skip.atMs).map(({ id }) => id);
+			const first = runs.find(
+				(run) =>
+					(run.kind === 'command' || run.kind === 'step') &&
+					run.startMs >= skip.atMs &&
+					run.startMs < untilMs &&
+					hasResponded(run) &&
+					!this.callsBehind(run).some((id) => later.includes(id)),
+			);
+			return first?.end === undefined ? [] : { atMs: first.end.atMs, skippedMs };
+		});
 	}
 
 	/** When the attempt ran that decided a call. Faults may have delayed it until long after later calls. */
@@ -97,11 +123,12 @@ export class CallLog {
 		return { startMs: run.startMs, endMs: hasResponded(run) ? run.end?.atMs : logged.endMs };
 	}
 
-	#unlinked(logged: LoggedCall): ScriptedCall {
+	#unlinked(logged: LoggedCall, wakeUps: readonly WakeUp[]): ScriptedCall {
 		const { id, skippedMs, mayGiveUp, rivalOf } = logged;
 		const { startMs, endMs } = this.#timesOf(logged);
 		const { target, input, principal, idempotencyKey } = logged.call;
 		const [call] = rivalOf ? this.callsBehind(rivalOf) : [];
+		const wakeUp = wakeUps.findLast(({ atMs }) => atMs <= startMs);
 		return {
 			id,
 			operation: shortNameOf(target.operation),
@@ -111,6 +138,7 @@ export class CallLog {
 			startMs: rounded(startMs),
 			...(endMs !== undefined && { endMs: rounded(endMs) }),
 			...(skippedMs > 0 && { skippedMs }),
+			...(wakeUp && { afterTimersMs: rounded(wakeUp.atMs + wakeUp.skippedMs) }),
 			...(mayGiveUp && { mayGiveUp }),
 			...(rivalOf && {
 				rivalOf: { handler: rivalOf.name, atMs: rounded(logged.startMs), ...(call && { call }) },

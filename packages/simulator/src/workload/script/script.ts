@@ -15,6 +15,8 @@ export interface ScriptedCall {
 	readonly endMs?: number;
 	/** How far the wall clocks had skipped ahead. Absent for 0. */
 	readonly skippedMs?: number;
+	/** When skipped time had last made a timer or a schedule run, in virtual time plus the skips. A replay lets those run first. */
+	readonly afterTimersMs?: number;
 	/** Present if it is not retried after a failure without an effect. */
 	readonly mayGiveUp?: true;
 	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
@@ -55,10 +57,11 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		startMs,
 		endMs = 0,
 		skippedMs = 0,
+		afterTimersMs = 0,
 		links = [],
 	} = call ?? {};
 	return (
-		[id, startMs, endMs, skippedMs].every(Number.isFinite) &&
+		[id, startMs, endMs, skippedMs, afterTimersMs].every(Number.isFinite) &&
 		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
 		Array.isArray(links) &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))

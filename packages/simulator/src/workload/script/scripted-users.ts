@@ -41,6 +41,7 @@ export class ScriptedUsers implements Users {
 	readonly #inScenario = AsyncLocalStorage.snapshot();
 	readonly #pace: Pace;
 	#skippedMs = 0;
+	#afterTimersMs = 0;
 
 	/** @throws {TypeError} A call does not fit the app. */
 	constructor(parts: UsersParts, calls: readonly ScriptedCall[]) {
@@ -103,6 +104,8 @@ export class ScriptedUsers implements Users {
 				endMs + overlapMs <= startMs || links.some((link) => link.call === id),
 		);
 		await Promise.all(ended.map((one) => this.#sent.get(one)));
+		// A call that overlaps another must not fall behind it.
+		if (ended.length === earlier.length) await this.#runTimersBefore(call);
 		await this.#skipTimeFor(call);
 		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
 			const untilMs = world.nowMs() + RIVAL_WAITS_MS;
@@ -116,14 +119,26 @@ export class ScriptedUsers implements Users {
 		await world.sleep(ended.includes(last) ? gapMs : gapMs * spread);
 	}
 
-	/** Also makes up for the shortened gaps, so that the same timers are due. */
+	/** Otherwise the call would race with those timers, also with the ones of earlier skips whose calls were removed. */
+	async #runTimersBefore({ afterTimersMs = 0 }: ScriptedCall): Promise<void> {
+		if (afterTimersMs <= this.#afterTimersMs) return;
+		this.#afterTimersMs = afterTimersMs;
+		await this.#skipTo(afterTimersMs);
+		await this.#parts.drain();
+	}
+
 	async #skipTimeFor({ startMs, skippedMs = 0 }: ScriptedCall): Promise<void> {
 		if (skippedMs <= this.#skippedMs) return;
+		await this.#skipTo(startMs + skippedMs);
+		this.#skippedMs = skippedMs;
+	}
+
+	/** Also makes up for the shortened gaps, so that the same timers are due. */
+	async #skipTo(timeMs: number): Promise<void> {
 		const { host, drain } = this.#parts;
 		if (this.#sent.size > 0) await drain();
-		const behindMs = startMs + skippedMs - host.world.nowMs() - host.skippedMs();
+		const behindMs = timeMs - host.world.nowMs() - host.skippedMs();
 		host.world.skipTime(Math.max(0, Math.round(behindMs)));
-		this.#skippedMs = skippedMs;
 	}
 
 	#send(call: ScriptedCall, rivalOf?: HandlerRun): void {

@@ -69,9 +69,56 @@ describe('a compensation', () => {
 		assert.match(report.warnings[0]?.message ?? '', /'wallets.netbalance'.*\n.*step.*\n +written/i);
 	});
 
+	const wrongAmount = "the compensation of 'begin' in passes@1/rentLocker has the wrong amount";
+	/** The second and the third call fail, and are charged 3 and 4. */
+	const threeFees: Calls = calling(
+		'rentLocker',
+		['rentLocker', 'ada', 'p-2'],
+		['rentLocker', 'ada', 'p-33'],
+	);
+	const byLength: Edit = ['await charge(t, 5);', 'await charge(t, id.length);'];
+	const wrongRefunds = {
+		'more than its step has taken': 'await charge(t, -6);',
+		'more, and computes the sum': "await credit(t, 'ada', 6);",
+		'the amount twice': 'await charge(t, -id.length); await charge(t, -id.length);',
+		'one amount whatever its step has taken': 'await charge(t, -2);',
+		'a literal whatever its step has taken': sql(
+			'update wallets set "netBalance" = "netBalance" + 1',
+		),
+	};
+	for (const [name, refund] of Object.entries(wrongRefunds)) {
+		test(`that gives back ${name} gets a warning`, async () => {
+			const report = await run(threeFees, [...together, byLength, refunding(refund)]);
+			assert.deepEqual(namesOf(report), [wrongAmount]);
+			assert.match(report.warnings[0]?.message ?? '', /by 3.*by [126]\b.*\n +moved back /s);
+		});
+	}
+
+	acceptIdioms(threeFees, [...together, byLength], {
+		'a refund of the same amount': [refunding('await charge(t, -id.length);')],
+		'a refund in two parts': [refunding('await charge(t, -1); await charge(t, 1 - id.length);')],
+		'a refund without a fee': [refunding('await charge(t, 1 - id.length);')],
+		'a refund for two steps': [
+			before(
+				"await s.tx('begin'",
+				"await s.tx('fee', (t) => charge(t, 2), { compensate: () => {} });",
+			),
+			refunding('await charge(t, -2 - id.length);'),
+		],
+		'a refund and a correction': [
+			refunding('await charge(t, -9); await charge(t, 9 - id.length);'),
+		],
+	});
+
 	test('that moves the counter of its step the same way again gets a warning', async () => {
 		const report = await run(calls, [...together, refunding('await charge(t, 5);')]);
 		assert.match(namesOf(report).join(), /incomplete/);
+		const story = Object.values(report.stories).flat();
+		const failure = story.findIndex(({ text }) => text.includes('fails with'));
+		assert.ok(
+			failure >= 0 && story.slice(failure).some(({ text }) => text.includes('netBalance')),
+			'the story shows the compensation',
+		);
 	});
 
 	acceptIdioms(calls, together, {

@@ -9,6 +9,7 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
+import type { Suspicion } from './suspicion.ts';
 
 /** A step that has written, and whose saga has failed. */
 export interface Compensated {
@@ -19,6 +20,22 @@ export interface Compensated {
 	readonly undo: readonly RecordedStatement[];
 	/** The statement with which the compensation has missed the rows. Absent if it has changed something. */
 	readonly miss: RecordedStatement | undefined;
+}
+
+/** The part of a suspicion that makes its story show the step and its compensation. */
+export function storyOfUndo({
+	writer,
+	failed,
+	undo,
+}: Compensated): Pick<Suspicion, 'runs' | 'atMs'> {
+	const transactions = undo.map(({ transaction }) => transaction);
+	return {
+		runs: [...new Set([writer, ...transactions.flatMap(({ run }) => run ?? []), failed])],
+		atMs: Math.max(
+			failed.end?.atMs ?? 0,
+			...transactions.map(({ committedMs = 0 }) => committedMs),
+		),
+	};
 }
 
 /** Finds the steps whose compensations have run, and groups them by their saga and their name. */

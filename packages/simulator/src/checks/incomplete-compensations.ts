@@ -2,10 +2,10 @@ import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, tableOf, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { type Compensated, compensatedByStep } from './compensated-steps.ts';
+import { type Compensated, compensatedByStep, storyOfUndo } from './compensated-steps.ts';
 import { movedColumnsOf } from './counters.ts';
 import type { Endings } from './endings.ts';
-import { certainDirectionOf, type Movement, movementsOf, reverses } from './movements.ts';
+import { certainChangeOf, type Movement, movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A counter that a step has moved. */
@@ -59,7 +59,7 @@ function mayRestore(later: RecordedStatement, { write, column }: Moved): boolean
 	const { verb, assigned } = later.shape;
 	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write, () => true)) return false;
 	if (verb === 'delete') return true;
-	const isSameWay = certainDirectionOf(later, column) * certainDirectionOf(write, column) > 0;
+	const isSameWay = certainChangeOf(later, column) * certainChangeOf(write, column) > 0;
 	return assigned.includes(column) && !isSameWay;
 }
 
@@ -81,7 +81,8 @@ function isSame(one: Movement, other: Movement): boolean {
 	return one.resource === other.resource && one.direction === other.direction;
 }
 
-function suspicionOf({ step, writer, failed }: Compensated, { write, column }: Moved): Suspicion {
+function suspicionOf(compensated: Compensated, { write, column }: Moved): Suspicion {
+	const { step, writer, failed } = compensated;
 	return {
 		check: 'partial-effect',
 		name: `the compensation of '${step.target}' in ${failed.name} is incomplete`,
@@ -91,7 +92,6 @@ function suspicionOf({ step, writer, failed }: Compensated, { write, column }: M
 			{ role: 'written', sites: [write.site, write.transaction.site], isOwn: true },
 		],
 		remedy: 'Undo every write of the step in its compensation.',
-		runs: [writer, failed],
-		atMs: failed.end?.atMs as number,
+		...storyOfUndo(compensated),
 	};
 }

@@ -32,18 +32,18 @@ export function reverses(one: Movement, other: Movement): boolean {
 	return one.resource === other.resource && one.direction !== other.direction;
 }
 
-/** Only its sign is reliable. 0 if that is unknown. */
+/** Only its sign is reliable, because the sum may have further terms. 0 if it is unknown. */
 function differenceOf(write: RecordedStatement, column: string): number {
 	if (write.shape.incremented.includes(column)) return incrementOf(write, column);
 	return computedChangeOf(write, column) ?? 0;
 }
 
-/** The direction in which a write moves a number, if it adds or subtracts nothing but one value. Otherwise 0. */
-export function certainDirectionOf(write: RecordedStatement, column: string): number {
+/** The change of a number in each row, if a write adds or subtracts nothing but one value. Otherwise 0. */
+export function certainChangeOf(write: RecordedStatement, column: string): number {
 	const sum = `\\b${column}"?\\s*[-+]\\s*\\??\\d+\\s*(?:,|where\\b|returning\\b|$)`;
 	const isCertain =
 		!write.shape.incremented.includes(column) || new RegExp(sum, 'i').test(numberedText(write));
-	return isCertain ? Math.sign(differenceOf(write, column)) : 0;
+	return isCertain ? differenceOf(write, column) : 0;
 }
 
 function numberedText({ statement }: RecordedStatement): string {
@@ -52,10 +52,10 @@ function numberedText({ statement }: RecordedStatement): string {
 
 function incrementOf(write: RecordedStatement, column: string): number {
 	const { values } = write.statement;
-	const sum = new RegExp(`\\b${column}"?\\s*([-+])\\s*(?:\\?(\\d+))?`, 'i');
-	const [, operator, index] = sum.exec(numberedText(write)) ?? [];
+	const sum = new RegExp(`\\b${column}"?\\s*([-+])\\s*(?:\\?(\\d+)|([1-9]\\d*))?`, 'i');
+	const [, operator, index, literal = 1] = sum.exec(numberedText(write)) ?? [];
 	if (operator === undefined) return 0;
-	const operand = index === undefined ? 1 : Number(values[Number(index)]);
+	const operand = Number(index === undefined ? literal : values[Number(index)]);
 	return operator === '+' ? operand : -operand;
 }
 

@@ -32,6 +32,7 @@ import { tenantLeaks } from './tenant-leaks.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
 import { usesAfterRelease } from './uses-after-release.ts';
+import { wrongAmounts } from './wrong-amounts.ts';
 
 /**
  * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss.
@@ -56,6 +57,7 @@ export function suspicionsOf(
 					...abandonedSteps(recording),
 					...idleCompensations(recording),
 					...incompleteCompensations(recording, endings),
+					...wrongAmounts(recording, endings),
 					...missingEvents(recording, endings),
 					...missingReleases(endings),
 					...usesAfterRelease(endings),

@@ -97,6 +97,34 @@ test('the processes of the shop write to the registry once a minute, until a con
 	assert.deepEqual(failures, []);
 });
 
+test('two living processes with one address are probed once a minute, and one that ends is dropped then', async () => {
+	const options = {
+		seed: 1,
+		instances: 2,
+		faults: 'none',
+		registry: 'database',
+		forMs: 300_000,
+	} as const;
+	const tallies = import.meta.resolve('./tallies/app.ts');
+	const { failures } = await simulate(tallies, options, async (world) => {
+		const leases = () => world.rows('flotilla-registry')`select renewal from flotilla_leases`;
+		await world.client(Tallies).add({ key: 'k', isRejected: false });
+		const twin = world.faults.twin('tallies-1');
+		await world.sleep(20_000);
+		let probedSeconds = 0;
+		for (let second = 0; second < 60; second++) {
+			await world.sleep(1_000);
+			if (leases().some(({ renewal }) => Number(renewal) < 0)) probedSeconds++;
+		}
+		assert.ok(probedSeconds > 0 && probedSeconds < 30, `${probedSeconds} s`);
+		const { length } = leases();
+		twin.end();
+		await world.sleep(70_000);
+		assert.equal(leases().length, length - 1);
+	});
+	assert.deepEqual(failures, []);
+});
+
 test('the others take over the events of an instance that has died while it was idle', async () => {
 	const options = {
 		seed: 1,

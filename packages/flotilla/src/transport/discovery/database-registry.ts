@@ -47,6 +47,9 @@ const SOON_MS = 20;
 /** The shortest lease lasts for three of these. */
 const HEARTBEAT_MS = limitTable.leaseMs.min / 3;
 
+/** Two living processes may keep one address for good. Each probe makes the whole fleet write. */
+const DUPLICATES_PROBED_EVERY_MS = 60_000;
+
 /** Earlier versions drop a process that is idle. Beside them it renews at each heartbeat, for an hour at a time. */
 const RENEWALS_BESIDE_EARLIER = 2_160;
 
@@ -71,6 +74,8 @@ export class DatabaseRegistry implements Registry {
 	readonly #suspects = new Set<string>();
 	/** When this process last found its own row idle, on the monotonic clock. */
 	#idleAtMs = -Infinity;
+	/** When this process last probed these instances, on the same clock. */
+	#probedAtMs = -Infinity;
 
 	/**
 	 * Resolves when the instances are known.
@@ -202,7 +207,10 @@ export class DatabaseRegistry implements Registry {
 			const living = await membership.watch(rows);
 			this.#update(living.map(({ holder }) => holder));
 			// Failures come together, and the loss of a machine breaks no idle connection, so all are probed.
-			if (this.#hasSuspect(suspects)) await membership.probe(rows);
+			if (this.#hasSuspect(suspects)) {
+				await membership.probe(rows);
+				this.#probedAtMs = this.#parts.host.clock.monotonicMs();
+			}
 			for (const address of suspects) this.#suspects.delete(address);
 			this.#listeners.read(NAME);
 		} catch (error) {
@@ -213,15 +221,16 @@ export class DatabaseRegistry implements Registry {
 	/** If two processes have one address, the one that has ended causes no failed connection. */
 	#hasSuspect(failed: readonly string[]): boolean {
 		const addresses = this.#addresses;
-		return (
-			new Set(addresses).size < addresses.length || failed.some((one) => addresses.includes(one))
-		);
+		if (failed.some((one) => addresses.includes(one))) return true;
+		const sinceMs = this.#parts.host.clock.monotonicMs() - this.#probedAtMs;
+		return sinceMs >= DUPLICATES_PROBED_EVERY_MS && new Set(addresses).size < addresses.length;
 	}
 
 	#update(living: readonly string[]): void {
 		const text = living.join('\n');
 		if (text === this.#living) return;
 		this.#living = text;
+		this.#probedAtMs = -Infinity;
 		const instances = new Map<string, Endpoint[]>();
 		const entries = living.map(decodeEntry);
 		this.#addresses = entries.map(addressOf);

@@ -164,6 +164,18 @@ test('with --no-save nothing is written, and the line to replay can be typed as 
 	});
 });
 
+test('the names and the output of a simulation cannot steer the terminal', async () => {
+	const lines =
+		"console.log('\\u001b[2J'); world.always('\\u001b]0;title\\u0007\\u202e', 'counter', () => false);";
+	await inDirectory({ 'hostile.sim.ts': simulationOf('\\u001b[2J', lines) }, async (directory) => {
+		for (const view of ['--no-save', '--trace']) {
+			const { stdout, stderr } = await flotilla(directory, 'sim', '--seed', '1', view);
+			assert.match(stdout, /\\u001b\]0;title/);
+			assert.doesNotMatch(stdout + stderr, /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u);
+		}
+	});
+});
+
 test('what never happened in twenty seeds is a finding, in fewer a remark', async () => {
 	const never = simulationOf('never', "world.sometimes('pigs fly', false);");
 	await inDirectory({ 'never.sim.ts': never }, async (directory) => {

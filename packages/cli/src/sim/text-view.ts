@@ -3,6 +3,7 @@ import {
 	Progress,
 	type ProgressState,
 	paint,
+	printableLines,
 	quantity,
 	rate,
 	readableColumnsOf,
@@ -20,7 +21,7 @@ import { caveatOf, coverageLines } from './coverage-lines.ts';
 import { regressionLine, replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
-import type { View } from './view.ts';
+import { print, type View } from './view.ts';
 
 const SEEDS_SHOWN = 8;
 const SIGNIFICANT_RUNS = 3;
@@ -52,7 +53,7 @@ export class TextView implements View {
 		const earlier = runs - simulations.length * seeds.length;
 		const also = earlier === 0 ? '' : `, after ${quantity(earlier, 'earlier finding')}`;
 		this.#progress.around(() => {
-			console.log(`${quantity(simulations.length, 'simulation')}, ${which}${also}`);
+			print(`${quantity(simulations.length, 'simulation')}, ${which}${also}`);
 		});
 	}
 
@@ -70,7 +71,7 @@ export class TextView implements View {
 		// Shrinking may take longer than the search, and the line is often enough.
 		if (attempts === 1 && failure.place !== undefined) {
 			const line = `Seed ${seed} points to ${failure.place}: ${failure.name.replace(/\.$/, '')}. Its story follows.`;
-			this.#progress.around(() => console.log(`\n${line}`));
+			this.#progress.around(() => print(`\n${line}`));
 		}
 		const parts = [calls && quantity(calls.length, 'call'), only && quantity(only.length, 'fault')];
 		this.#shrinking = `shrinking seed ${seed}: attempt ${attempts}, testing ${parts.filter(Boolean).join(' and ')}`;
@@ -79,16 +80,16 @@ export class TextView implements View {
 	found(finding: BatchFinding): void {
 		this.#shrinking = '';
 		const saved = this.#request.saves ? saveFinding(finding, this.#request) : undefined;
-		this.#progress.around(() => console.log(`\n${this.#textOf(finding, saved)}`));
+		this.#progress.around(() => print(`\n${this.#textOf(finding, saved)}`));
 	}
 
 	output(text: string): void {
-		this.#progress.around(() => process.stderr.write(text));
+		this.#progress.around(() => process.stderr.write(printableLines(text)));
 	}
 
 	ended(result: BatchResult): void {
 		this.#progress.end();
-		console.log(`\n${summaryOf(result, this.#planned)}`);
+		print(`\n${summaryOf(result, this.#planned)}`);
 	}
 
 	abandoned(): void {

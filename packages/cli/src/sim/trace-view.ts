@@ -1,7 +1,7 @@
-import { duration, paint, quantity, UsageError } from '@flotilla/server/cli';
+import { duration, paint, printableLines, quantity, UsageError } from '@flotilla/server/cli';
 import type { BatchResult, SeedRun, SimulationName, TraceEntry } from '@flotilla/simulator';
 import type { SimArguments } from './request.ts';
-import type { View } from './view.ts';
+import { print, type View } from './view.ts';
 
 /** The colours of trace entries by kind. */
 const colourOf: Readonly<Record<string, 'red' | 'yellow' | 'cyan' | 'gray'>> = {
@@ -33,17 +33,17 @@ export class TraceView implements View {
 		if (this.#json) return;
 		for (const { kind, name, message } of [...failures, ...(report?.warnings ?? [])]) {
 			const title = paint(kind === 'warning' ? 'yellow' : 'red', `${kind}: ${name}`);
-			console.log(`\n${title}\n  ${message.replaceAll('\n', '\n  ')}`);
+			print(`\n${title}\n  ${message.replaceAll('\n', '\n  ')}`);
 		}
 		if (report === undefined) return;
 		const { events, virtualMs, traceHash } = report;
-		console.log(
+		print(
 			`\nseed ${seed}: ${quantity(events, 'event')} in ${duration(virtualMs)} of virtual time, trace ${traceHash}`,
 		);
 	}
 
 	output(text: string): void {
-		process.stderr.write(text);
+		process.stderr.write(printableLines(text));
 	}
 
 	ended({ isStopped }: BatchResult): void {
@@ -52,7 +52,7 @@ export class TraceView implements View {
 
 	#entries(entries: readonly TraceEntry[], events: number): void {
 		if (this.#json) {
-			for (const entry of entries) console.log(JSON.stringify(entry));
+			for (const entry of entries) print(JSON.stringify(entry));
 			return;
 		}
 		const machineWidth = widthOf(entries.map(({ machine }) => machine));
@@ -61,9 +61,9 @@ export class TraceView implements View {
 			const where = `${stamp(atMs)}  ${machine.padEnd(machineWidth)}  ${kind.padEnd(kindWidth)}`;
 			const line = `${where}  ${text.replaceAll('\n', ' ')}`;
 			const colour = colourOf[kind];
-			console.log(colour === undefined ? line : paint(colour, line));
+			print(colour === undefined ? line : paint(colour, line));
 		}
-		if (entries.length === 0) console.log(`None of the ${events} events has a description.`);
+		if (entries.length === 0) print(`None of the ${events} events has a description.`);
 	}
 }
 

@@ -7,7 +7,7 @@ export function printable(value: unknown): string {
 export function printableLines(text: string): string {
 	return text.replaceAll(
 		// biome-ignore lint/suspicious/noControlCharactersInRegex: colours begin with one.
-		/(?![\n\t]|\u001b\[(?:[12]|22|3[1-69])m)[\p{Cc}\p{Bidi_Control}]/gu,
+		/(?![\n\t]|\u001b\[(?:[12]|22|3[1-69]|90)m)[\p{Cc}\p{Bidi_Control}]/gu,
 		escaped,
 	);
 }

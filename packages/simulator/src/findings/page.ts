@@ -1,6 +1,7 @@
 import type { Finding } from './investigate.ts';
 import { byRole } from './sequence-of.ts';
 import { escapeXml } from './sequence-picture.ts';
+import { shortMessageOf } from './text.ts';
 import {
 	callsOf,
 	faultText,
@@ -32,7 +33,7 @@ export function findingPage(name: string, finding: Finding): string {
 <header>
 <p class="where">${escapeXml(name)} · seed ${seed} · after ${stamp(failure.atMs)}</p>
 <h1><span class="kind ${failure.kind === 'warning' ? 'warning' : 'failure'}">${failure.kind}</span> ${escapeXml(failure.name)}</h1>
-<pre>${escapeXml(failure.message.trimEnd())}</pre>
+<pre>${escapeXml(shortMessageOf(finding))}</pre>
 ${callListOf(finding)}
 <p>${escapeXml(takesText(finding))}</p>
 <ul>${struck.join('')}</ul>

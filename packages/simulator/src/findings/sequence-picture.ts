@@ -105,7 +105,10 @@ function within(value: number, least: number, most: number): number {
 }
 
 export function escapeXml(text: string): string {
-	// XML forbids most control characters, even as entities.
-	const printable = text.replaceAll(/(?![\t\n\r])\p{Cc}/gu, '\ufffd');
+	// XML forbids most of these, even as entities. The others would reverse the text behind them.
+	const printable = text.replaceAll(
+		/(?![\t\n\r])[\p{Cc}\p{Cs}\p{Bidi_Control}\ufffe\uffff]/gu,
+		'\ufffd',
+	);
 	return printable.replaceAll(/[&<>"']/g, (mark) => `&#${mark.charCodeAt(0)};`);
 }

@@ -159,3 +159,12 @@ test('the page has a column for each process, escapes what it shows, and loads n
 	assert.match(page, /<summary>shop\/src\/orders.ts:12<\/summary>if \(a &#60; b\)/);
 	assert.doesNotMatch(page, /<script|src=|href=|url\(/);
 });
+
+test('a value of any length, or one that would reverse the text, does not spoil a finding', () => {
+	const finding = findingOf(story);
+	const message = `first\u202e\uffff\ud800 ${'x'.repeat(50_000)} last\nsecond line`;
+	const hostile = { ...finding, failure: { ...finding.failure, message } };
+	for (const text of [findingText('shop', hostile), findingPage('shop', hostile)])
+		assert.match(text, /first.{900,1000} last\n *second line/);
+	assert.match(findingPage('shop', hostile), /first\ufffd{3} /);
+});

@@ -15,6 +15,8 @@ const TEXT_MIN = 50;
 /** A terminal can open only a whole path, but a longer one would leave no room for the text. */
 const PLACE_MAX = 44;
 
+const MESSAGE_LINE_MAX = 1_000;
+
 /** The share of a shortened line that its end keeps. */
 const END_SHARE = 0.45;
 
@@ -41,7 +43,7 @@ export function findingText(name: string, finding: Finding, lineLength = 150): s
 	const listed = hasFewFaults(finding) ? faults : [];
 	return [
 		`${name}: ${failure.kind}: ${failure.name}`,
-		`  ${failure.message.trimEnd().replaceAll('\n', '\n  ')}`,
+		`  ${shortMessageOf(finding).replaceAll('\n', '\n  ')}`,
 		`  seed ${seed}, after ${Math.round(failure.atMs)} virtual ms`,
 		'',
 		...callLinesOf(finding, lineLength),
@@ -49,6 +51,11 @@ export function findingText(name: string, finding: Finding, lineLength = 150): s
 		...listed.map((fault) => `  ${stamp(fault.atMs)}  ${faultText(fault)}`),
 		...(timeline.length === 0 ? [] : ['', '  What happened:', ...linesOf(timeline, lineLength)]),
 	].join('\n');
+}
+
+/** The message of the failure. A row or an error may have a value of any length. */
+export function shortMessageOf({ failure }: Finding): string {
+	return failure.message.trimEnd().replaceAll(/[^\n]+/g, (line) => shorten(line, MESSAGE_LINE_MAX));
 }
 
 function callLinesOf(finding: Finding, lineLength: number): readonly string[] {

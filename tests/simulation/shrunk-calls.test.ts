@@ -55,6 +55,7 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 	const finding = await find(withBug('lots.buy'));
 	assert.deepEqual(operationsOf(finding), ['offer', 'buy', 'buy']);
 	assert.deepEqual(finding.faults, []);
+	assert.deepEqual(finding.calls?.at(-1)?.rivalOf?.tables, ['lots']);
 	assert.match(
 		findingText('buy', finding),
 		/calls reproduce it:\n.*lots\.buy {"lotId":1} by .*no fault at all/s,
@@ -164,5 +165,67 @@ test('calls of another shape are rejected', async () => {
 			runSeed(withBug('lots.buy'), { seed: 1, calls: calls as never }),
 			/'calls' is not a list/,
 		);
+	}
+});
+
+test('a saved race with a job survives a further read, and a longer delay', async (t) => {
+	const source = readFileSync(new URL(app), 'utf8');
+	const racy = source.replace(
+		/expire: \(\{ lotId \}\) =>.*?\}\),/s,
+		`expire: async ({ lotId }) => {
+				/* first */
+				const lot = await read((t) => t.first(Row)\`select * from lots where id = \${lotId}\`);
+				if (lot?.state === 'open')
+					await tx(async (t) => void (await t.run\`update lots set state = 'expired' where id = \${lotId}\`));
+			},`,
+	);
+	const subject = simulation('job', app, { faults: 'none' }, async (world) => {
+		world.always(
+			'no sold lot expires',
+			'lots',
+			"select id from lots join sales on lot_id = id where state = 'expired'",
+		);
+		await world.runWorkload({ exclude: ['lots.promote', 'lots.extend'] });
+	});
+	const principal = { subject: '', issuer: 'test', scopes: ['user'] };
+	const asUser = { to: ['principal', 'subject'], call: 1, from: ['id'] };
+	const ofLot = { to: ['input', 'lotId'], call: 2, from: ['lotId'] };
+	const calls = [
+		{ id: 1, operation: 'lots.register', idempotencyKey: 'a', startMs: 300, endMs: 310 },
+		{
+			id: 2,
+			operation: 'lots.offer',
+			idempotencyKey: 'b',
+			startMs: 400,
+			endMs: 410,
+			principal,
+			links: [asUser],
+		},
+		{
+			id: 3,
+			operation: 'lots.buy',
+			input: { lotId: 1 },
+			idempotencyKey: 'c',
+			startMs: 2_000,
+			skippedMs: 3_600_000,
+			principal,
+			links: [asUser, ofLot],
+			rivalOf: { handler: 'lots@1/expire', atMs: 2_000, call: 2, tables: ['lots'] },
+		},
+	];
+	const changes = {
+		'no change': racy,
+		'a further read': racy.replace(
+			'/* first */',
+			'await read((t) => t.all(z.object({}))`select 1 from users`);',
+		),
+		'a longer delay': racy.replace('3_600_000', '9_000_000'),
+	};
+	for (const [name, changed] of Object.entries(changes)) {
+		await t.test(name, async () => {
+			const replacements = new Map([[app, changed]]);
+			const { failures } = await runSeed(subject, { seed: 1, only: [], calls, replacements });
+			assert.equal(failures[0]?.name, 'no sold lot expires');
+		});
 	}
 });

@@ -119,6 +119,8 @@ export interface RecordedTransaction {
 	readonly isSnapshot: boolean;
 	/** Where a handler has called `tx` or `read`. */
 	readonly site: CallSite | undefined;
+	/** Where it has last called `db(t)`. See `watchBindings`. */
+	bindingSite?: CallSite;
 	/** Absent for a projection, and for the platform's own work. */
 	run: HandlerRun | undefined;
 	statements: RecordedStatement[];
@@ -165,6 +167,11 @@ export function writesOf({ committedMs, statements }: RecordedTransaction): Reco
 	return statements.filter(
 		(one) => isWriteOfApp(one) && one.changes !== 0 && one.error === undefined,
 	);
+}
+
+/** The tables of the app that a transaction names. */
+export function tablesIn({ statements }: RecordedTransaction): readonly string[] {
+	return [...new Set(statements.flatMap(({ shape }) => (shape.isPlatform ? [] : shape.tables)))];
 }
 
 /** The table of a write, with its service: two services may use one name. */

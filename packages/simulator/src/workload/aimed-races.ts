@@ -51,15 +51,17 @@ export class AimedRaces {
 	}
 
 	/** Returns whether it has sent rivals. */
-	race(run: HandlerRun, { statements }: RecordedTransaction): boolean {
+	race(run: HandlerRun, read: RecordedTransaction): boolean {
 		const earlier = this.#raced?.get(run.address) ?? [];
 		const useful = earlier.filter(({ end }) => !isDeclaredError(errorOf(end)));
 		if (!this.#raced || useful.length >= RACES_MAX || earlier.length >= ATTEMPTS_MAX) return false;
-		const ids = new Set(statements.filter(({ shape }) => !shape.isPlatform).flatMap(identifiersOf));
+		const ids = new Set(
+			read.statements.filter(({ shape }) => !shape.isPlatform).flatMap(identifiersOf),
+		);
 		const rivals = this.#inScenario(() => this.#rivalsOf(run, ids));
 		if (rivals.length === 0) return false;
 		this.#raced.set(run.address, [...earlier, run]);
-		this.#inScenario(() => this.#traffic.add(rivals, run));
+		this.#inScenario(() => this.#traffic.add(rivals, { run, read }));
 		return true;
 	}
 

@@ -1,4 +1,3 @@
-import type { HandlerRun } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { World } from '../scenario/scenario.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
@@ -6,7 +5,7 @@ import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
 import { isKey } from './names.ts';
 import type { Plan, Planner } from './planner.ts';
-import type { CallLog } from './script/call-log.ts';
+import type { CallLog, RacedRead } from './script/call-log.ts';
 import type { Target } from './targets.ts';
 
 const USERS = 3;
@@ -62,7 +61,7 @@ export class Traffic {
 	}
 
 	/** Sends calls that race with a handler, besides those of the users. */
-	add(plans: readonly Plan[], rivalOf: HandlerRun): void {
+	add(plans: readonly Plan[], rivalOf: RacedRead): void {
 		const { planner, log } = this.#parts;
 		const send = async (plan: Plan) => planner.ended(plan, await log.send(plan, { rivalOf }));
 		this.#inFlight.push(...plans.map(send));

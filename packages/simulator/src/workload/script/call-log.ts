@@ -1,4 +1,10 @@
-import { type HandlerRun, hasCommitted, hasResponded } from '../../recording/records.ts';
+import {
+	type HandlerRun,
+	hasCommitted,
+	hasResponded,
+	type RecordedTransaction,
+	tablesIn,
+} from '../../recording/records.ts';
 import type { Exchange } from '../../scenario/call-monitor.ts';
 import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../callers.ts';
 import { shortNameOf } from '../targets.ts';
@@ -6,13 +12,18 @@ import type { WorkloadWorld } from '../workload-world.ts';
 import { Links } from './links.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
+/** A read of a handler, with whose next write a call races. */
+export interface RacedRead {
+	readonly run: HandlerRun;
+	readonly read: RecordedTransaction;
+}
+
 interface SendOptions {
 	/** Default: the next number. */
 	readonly id?: number;
 	/** See `Callers.send`. */
 	readonly mayGiveUp?: boolean;
-	/** The handler that it races with. */
-	readonly rivalOf?: HandlerRun | undefined;
+	readonly rivalOf?: RacedRead | undefined;
 }
 
 interface LoggedCall extends SendOptions {
@@ -127,7 +138,7 @@ export class CallLog {
 		const { id, skippedMs, mayGiveUp, rivalOf } = logged;
 		const { startMs, endMs } = this.#timesOf(logged);
 		const { target, input, principal, idempotencyKey } = logged.call;
-		const [call] = rivalOf ? this.callsBehind(rivalOf) : [];
+		const [call] = rivalOf ? this.callsBehind(rivalOf.run) : [];
 		const wakeUp = wakeUps.findLast(({ atMs }) => atMs <= startMs);
 		return {
 			id,
@@ -141,7 +152,12 @@ export class CallLog {
 			...(wakeUp && { afterTimersMs: rounded(wakeUp.atMs + wakeUp.skippedMs) }),
 			...(mayGiveUp && { mayGiveUp }),
 			...(rivalOf && {
-				rivalOf: { handler: rivalOf.name, atMs: rounded(logged.startMs), ...(call && { call }) },
+				rivalOf: {
+					handler: rivalOf.run.name,
+					atMs: rounded(logged.startMs),
+					...(call && { call }),
+					tables: tablesIn(rivalOf.read),
+				},
 			}),
 		};
 	}

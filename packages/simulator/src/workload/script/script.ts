@@ -22,7 +22,13 @@ export interface ScriptedCall {
 	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
 	readonly links?: readonly CallLink[];
 	/** Present if it was sent just after this handler had read, on behalf of that call if there was one. */
-	readonly rivalOf?: { readonly handler: string; readonly atMs: number; readonly call?: number };
+	readonly rivalOf?: {
+		readonly handler: string;
+		readonly atMs: number;
+		readonly call?: number;
+		/** The tables of that read. A replay lets the handler's reads of other tables pass. */
+		readonly tables?: readonly string[];
+	};
 }
 
 /** Says that a value in a call comes from an earlier response. */
@@ -59,10 +65,12 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		skippedMs = 0,
 		afterTimersMs = 0,
 		links = [],
+		rivalOf,
 	} = call ?? {};
 	return (
 		[id, startMs, endMs, skippedMs, afterTimersMs].every(Number.isFinite) &&
 		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
+		Array.isArray(rivalOf?.tables ?? []) &&
 		Array.isArray(links) &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
 	);

@@ -1,9 +1,15 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { getOrAdd } from '../../kernel/collections.ts';
-import { type HandlerRun, outermostOf } from '../../recording/records.ts';
+import {
+	type HandlerRun,
+	outermostOf,
+	type RecordedTransaction,
+	tablesIn,
+} from '../../recording/records.ts';
 import type { Outcome } from '../callers.ts';
 import { shortNameOf, type Target } from '../targets.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from '../users.ts';
+import type { RacedRead } from './call-log.ts';
 import { linked } from './links.ts';
 import { mismatchOf } from './mismatch.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
@@ -63,12 +69,15 @@ export class ScriptedUsers implements Users {
 		return false;
 	}
 
-	read(run: HandlerRun): number {
-		const rivals = this.#calls.filter((call) => !this.#sent.has(call) && this.#isRival(call, run));
+	read(run: HandlerRun, read: RecordedTransaction): number {
+		const raced = { run, read };
+		const rivals = this.#calls.filter(
+			(call) => !this.#sent.has(call) && this.#isRival(call, raced),
+		);
 		// Those of a later race wait for the next read.
 		const raceMs = rivals[0]?.rivalOf?.atMs;
 		for (const rival of rivals.filter(({ rivalOf }) => rivalOf?.atMs === raceMs))
-			this.#inScenario(() => this.#send(rival, run));
+			this.#inScenario(() => this.#send(rival, raced));
 		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
 	}
 
@@ -90,8 +99,10 @@ export class ScriptedUsers implements Users {
 		return others.length === 0 ? 0 : Math.min(PLACE_MAX, 1 + ahead.length);
 	}
 
-	#isRival({ rivalOf, skippedMs = 0 }: ScriptedCall, run: HandlerRun): boolean {
+	#isRival({ rivalOf, skippedMs = 0 }: ScriptedCall, { run, read }: RacedRead): boolean {
 		if (rivalOf?.handler !== run.name || skippedMs > this.#skippedMs) return false;
+		const { tables = [] } = rivalOf;
+		if (tables.length > 0 && !tablesIn(read).some((table) => tables.includes(table))) return false;
 		return rivalOf.call === undefined || this.#parts.log.callsBehind(run).includes(rivalOf.call);
 	}
 
@@ -108,8 +119,9 @@ export class ScriptedUsers implements Users {
 		if (ended.length === earlier.length) await this.#runTimersBefore(call);
 		await this.#skipTimeFor(call);
 		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
-			const untilMs = world.nowMs() + RIVAL_WAITS_MS;
-			while (!this.#sent.has(call) && world.nowMs() < untilMs) await world.sleep(POLL_EVERY_MS);
+			await this.#untilRaced(call);
+			if (!this.#sent.has(call) && (await this.#skipToTimerOf(rivalOf.handler)))
+				await this.#untilRaced(call);
 			return;
 		}
 		const last = earlier.at(-1);
@@ -117,6 +129,21 @@ export class ScriptedUsers implements Users {
 		const lastMs = Math.max(last.startMs, ...ended.map(({ endMs = 0 }) => endMs));
 		const gapMs = Math.max(0, Math.min(startMs - lastMs, GAP_MAX_MS));
 		await world.sleep(ended.includes(last) ? gapMs : gapMs * spread);
+	}
+
+	async #untilRaced(rival: ScriptedCall): Promise<void> {
+		const { world } = this.#parts.host;
+		const untilMs = world.nowMs() + RIVAL_WAITS_MS;
+		while (!this.#sent.has(rival) && world.nowMs() < untilMs) await world.sleep(POLL_EVERY_MS);
+	}
+
+	/** The app may have a longer delay by now. Returns whether the handler has a timer. */
+	async #skipToTimerOf(handler: string): Promise<boolean> {
+		const { timers } = await this.#parts.drain();
+		const timer = timers.find(({ command }) => handler.split(' ', 1)[0] === command);
+		if (timer !== undefined)
+			this.#parts.host.world.skipTime(Math.max(0, Math.ceil(timer.atMs - Date.now())));
+		return timer !== undefined;
 	}
 
 	/** Otherwise the call would race with those timers, also with the ones of earlier skips whose calls were removed. */
@@ -141,7 +168,7 @@ export class ScriptedUsers implements Users {
 		host.world.skipTime(Math.max(0, Math.round(behindMs)));
 	}
 
-	#send(call: ScriptedCall, rivalOf?: HandlerRun): void {
+	#send(call: ScriptedCall, rivalOf?: RacedRead): void {
 		void getOrAdd(this.#sent, call, async () => {
 			const { log, callers } = this.#parts;
 			const { id, idempotencyKey, mayGiveUp = false } = call;

@@ -1,9 +1,9 @@
 // The projects of `flotilla new --orm`, on the packages of this checkout. `npm run soak -- orms` installs them.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { runBatch } from '@flotilla/simulator';
+import { runBatch, simulate } from '@flotilla/simulator';
 import { must } from '../packages/commands.ts';
 import { noPeers } from './peer-packages.ts';
 import { writeProject } from './template-projects.ts';
@@ -21,6 +21,32 @@ test('nothing is found in the project of each library', async () => {
 		[],
 	);
 	assert.equal(runs, projects.length);
+});
+
+test('a story has the line of a statement that Prisma sends from a later tick', {
+	skip: noPeers,
+}, async () => {
+	const app = new URL('src/app.ts', prisma).href;
+	const original = 'const [left] =';
+	const source = readFileSync(new URL(app), 'utf8').replace(
+		original,
+		`await db(t).card.deleteMany({ where: { card: '' } });
+		await db(t).card.findUnique({ where: { card } });
+		if (card) throw new RangeError('crash');
+		${original}`,
+	);
+	const options = {
+		seed: 1,
+		faults: 'none',
+		entries: 1,
+		replacements: new Map([[app, source]]),
+	} as const;
+	const { stories } = await simulate(app, options, (world) => world.runWorkload({ calls: 10 }));
+	const queries = Object.values(stories)
+		.flat()
+		.filter(({ text }) => /^select/i.test(text));
+	assert.ok(queries.length > 0);
+	for (const query of queries) assert.match(query.source?.code ?? '', /findUnique/);
 });
 
 // `npm run check` covers the other templates, which need no generated code.

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runBatch, runSeed, type SeedRun, simulate } from '@flotilla/simulator';
+import { Documents } from './documents/app.ts';
+import { namesOf } from './passes/runs.ts';
 import * as features from './postgres.sim.ts';
 import { tickets } from './tickets.sim.ts';
 
@@ -69,6 +71,53 @@ test('replicated databases and a change of the dialect are rejected before the r
 		/The two versions of 'seats' differ in the dialect/,
 	);
 });
+
+/** Two tenants add a document each, two users like one at once, and its tenant lists its documents. */
+async function warningsOfDocuments(original = '', replacement = ''): Promise<readonly string[]> {
+	const url = import.meta.resolve('./documents/app.ts');
+	const source = readFileSync(new URL(url), 'utf8');
+	assert.ok(source.includes(original), original);
+	const replacements = new Map([[url, source.replace(original, () => replacement)]]);
+	const options = { seed: 1, faults: 'none', instances: 1, warnings: true, replacements } as const;
+	const report = await simulate(url, options, async (world) => {
+		const clientOf = (tenant: string) =>
+			world.client(Documents, {
+				principal: { subject: 'ada', issuer: 'test', tenant, scopes: ['user'] },
+			});
+		const [acme, globex] = [clientOf('acme'), clientOf('globex')];
+		const { id } = await acme.add({ title: 'of acme' });
+		await globex.add({ title: 'of globex' });
+		await world.times(2, () => acme.like({ id }));
+		await acme.list();
+	});
+	return namesOf(report);
+}
+
+test('a policy separates tenants, and a column that a query library only selects makes no race', async () => {
+	assert.deepEqual(await warningsOfDocuments(), []);
+});
+
+test('a forgotten policy is found, although the tenant of a row is a default', async () => {
+	assert.deepEqual(await warningsOfDocuments('enable row level', 'disable row level'), [
+		'documents@1/list returns the data of another tenant',
+	]);
+});
+
+const racing = {
+	'after the read': ['!found?.title', 'found?.likeCount !== 0'],
+	'within the read': [
+		'.where(byId));',
+		'.where(byId).then((rows) => rows.filter((row) => row.likeCount === 0)));',
+	],
+} as const;
+
+for (const [place, [original, replacement]] of Object.entries(racing)) {
+	test(`a column of a query library that the handler uses ${place} makes a race`, async () => {
+		assert.deepEqual(await warningsOfDocuments(original, replacement), [
+			'suspected race in documents@1/like',
+		]);
+	});
+}
 
 for (const simulation of Object.values(features)) {
 	test(simulation.name, async () => {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { Cards } from './cards/contracts.ts';
+import { inTx, run as runCards } from './cards/runs.ts';
 import { Garden, wet } from './garden/app.ts';
 
 const app = import.meta.resolve('./garden/app.ts');
@@ -120,4 +122,20 @@ test('an escape ends with its remedy and the line of the app', async () => {
 test('a statement that is cut ends with an ellipsis', async () => {
 	const { story } = await find((world) => world.client(Garden).claim({ id: 'x'.repeat(500) }));
 	assert.match(story, /insert into claims values \("x+… @/);
+});
+
+test('a story shortens a loop, but keeps a write between two of them', async () => {
+	const loop = 'for (let n = 0; n < 20; n++) await t.run`update cards set version = 2`;';
+	const write = 'await t.run`update cards set balance = 77`;';
+	const { stories } = await runCards(
+		(world) => world.client(Cards).change({ id: 'c-1', amount: 1 }),
+		{
+			change: inTx([loop, write, loop, "throw new RangeError('crash');"].join('\n')),
+		},
+	);
+	const statements = Object.values(stories)
+		.flat()
+		.filter(({ kind }) => kind === 'statement');
+	assert.ok(statements.length < 20);
+	assert.ok(statements.some(({ text }) => text.includes('balance = 77')));
 });

@@ -15,11 +15,12 @@ export type Binding<Client> = (t: Handle) => Client;
 export function binding<Client>(create: (t: Handle) => Client): Binding<Client> {
 	const clients = new WeakMap<Handle, Client>();
 	return (t) => {
-		const known = clients.get(t);
-		if (known !== undefined) return known;
-		if (typeof t?.query !== 'function') {
+		// At each call, because the simulator finds the line of the app by the read of `dialect`.
+		if (t?.dialect === undefined || typeof t.query !== 'function') {
 			throw new TypeError('A client needs the handle of a transaction: tx((t) => db(t).…).');
 		}
+		const known = clients.get(t);
+		if (known !== undefined) return known;
 		const client = create(t);
 		clients.set(t, client);
 		return client;

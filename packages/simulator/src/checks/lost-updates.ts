@@ -114,9 +114,19 @@ export class LostUpdates implements RecordingListener {
 		if (by !== undefined) changes.push({ by, result });
 	}
 
-	#resultOf({ transaction, original }: RecordedStatement): readonly SqlRow[] | undefined {
+	#resultOf({
+		transaction,
+		original,
+		rows = [],
+	}: RecordedStatement): readonly SqlRow[] | undefined {
+		// PostgreSQL gives the statement of a query library its rows as lists.
+		const names = Object.keys(rows[0] ?? {});
+		const named = (row: SqlRow): SqlRow =>
+			Array.isArray(row)
+				? Object.fromEntries(row.map((value, index) => [names[index] ?? index, value]))
+				: row;
 		try {
-			return this.#rows(transaction.service, original);
+			return this.#rows(transaction.service, original).map(named);
 		} catch {
 			// It depends on its transaction, as a cursor does.
 			return undefined;
@@ -242,7 +252,8 @@ function remedyOf(
 	if (writes.some((one) => overwritesNumber(one, read, change)))
 		return 'Read in the transaction that writes, or compute the new value in SQL.';
 	const usual = 'Read in the transaction that writes, or repeat the condition in its `where`.';
-	// A query library selects all columns by default, and nothing shows which of them a handler uses.
-	if (!read.original.isRaw || change.shape.verb !== 'update') return usual;
+	// A query library selects all columns by default, and often nothing shows which of them a handler uses.
+	if (!read.original.isRaw || read.used !== undefined || change.shape.verb !== 'update')
+		return usual;
 	return `${usual} If it does not depend on '${change.shape.assigned.join("' or '")}', select only the columns that it needs.`;
 }

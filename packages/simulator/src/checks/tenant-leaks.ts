@@ -22,11 +22,13 @@ import type { Suspicion } from './suspicion.ts';
  *
  * @see CWE-639, and API1 of the OWASP API Security Top 10: broken object level authorization
  */
-export function tenantLeaks({ transactions }: Recording): Suspicion[] {
-	const tables = tenantTablesOf(transactions);
+export function tenantLeaks(recording: Recording): Suspicion[] {
+	const tables = tenantTablesOf(recording);
 	return tables.flatMap((table) => {
 		// Callers with other scopes, such as operators, may be meant to see all tenants.
-		const scopes = new Set(table.statements.filter(namesTenant).map(scopeOf));
+		const scopes = new Set(
+			[...table.inserts, ...table.statements.filter(namesTenant)].map(scopeOf),
+		);
 		return table.statements
 			.filter((one) => !namesTenant(one) && scopes.has(scopeOf(one)) && !checksScopes(runOf(one)))
 			.flatMap((one) => {
@@ -165,7 +167,8 @@ function suspicionOf(statement: RecordedStatement, insert: RecordedStatement): S
 				isOwn: true,
 			},
 		],
-		remedy: 'Add `currentTenant()` to the condition of the statement.',
+		remedy:
+			'Add `currentTenant()` to the condition of the statement, or check that a policy applies to it.',
 		runs: [runOf(insert), run],
 		atMs: statement.transaction.committedMs ?? statement.atMs,
 	};

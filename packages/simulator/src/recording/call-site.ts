@@ -3,6 +3,8 @@ import { fullStackOf } from '../kernel/full-stack.ts';
 /** The stack of a moment. V8 formats it on first use, and most are never used. */
 export interface CallSite {
 	readonly stack?: string;
+	/** Counts if the stack has no line of the app. */
+	readonly fallback?: CallSite | undefined;
 }
 
 /** A line in the code of the app. */
@@ -17,8 +19,8 @@ interface Frame extends SourceLine {
 	readonly isInNamedFunction: boolean;
 }
 
-export function captureCallSite(): CallSite {
-	const site = {};
+export function captureCallSite(fallback?: CallSite): CallSite {
+	const site = { fallback };
 	Error.captureStackTrace(site, captureCallSite);
 	return site;
 }
@@ -34,6 +36,11 @@ const packages = new URL('../../', import.meta.resolve('flotilla')).href;
 
 /** Returns the lines of the app in a stack, from the inside out. It also takes an error. */
 export function linesOf(site: CallSite | undefined): readonly Frame[] {
+	const own = ownLinesOf(site);
+	return own.length === 0 && site?.fallback !== undefined ? ownLinesOf(site.fallback) : own;
+}
+
+function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
 	const { stackTraceLimit } = Error;
 	Error.stackTraceLimit = FRAMES_MAX;
 	try {

@@ -14,6 +14,7 @@ import {
 	WAITS,
 } from './records.ts';
 import { watchForUnreadError } from './unread-errors.ts';
+import { watchBindings } from './watch-bindings.ts';
 
 /** Wraps the clients, the transactions and the sagas of a service, so that their use is recorded as actions. */
 export class RecordedHandles {
@@ -37,6 +38,7 @@ export class RecordedHandles {
 		const { contract } = this.#service;
 		const { onRead, scope } = this.#recording;
 		if (onRead && scope.transaction) withUsedColumns(t, scope.transaction);
+		watchBindings(t, this.#recording);
 		const { emit, enqueue, startSaga, signal, cancelSaga } = t as Record<
 			string,
 			Members | undefined

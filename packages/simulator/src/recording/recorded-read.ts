@@ -1,3 +1,4 @@
+import { isPromise } from '../kernel/assertions.ts';
 import type { Members } from './members.ts';
 import type { Recording } from './recording.ts';
 import type { RecordedTransaction } from './records.ts';
@@ -15,17 +16,29 @@ export function recordedRead(read: Open, recording: Recording): Open {
 		if (!onRead || !run || run.kind === 'query' || run.isSaga || scope.transaction)
 			return read(work, options);
 		let snapshot: RecordedTransaction | undefined;
+		let isBareQuery = false;
 		const watched = (t: Members): unknown => {
 			snapshot = recording.scope.transaction;
-			return work(snapshot === undefined ? t : withUsedColumns(t, snapshot));
+			const outcome = work(snapshot === undefined ? t : withUsedColumns(t, snapshot));
+			isBareQuery = isPromise(outcome) && !(outcome instanceof Promise);
+			return outcome;
 		};
 		return read(watched, options).then((result) => {
+			if (snapshot !== undefined && isBareQuery) watchResult(snapshot, result);
 			const delayMs = snapshot === undefined ? 0 : onRead(run, snapshot);
 			return delayMs === 0
 				? result
 				: new Promise((resolve) => setTimeout(resolve, delayMs, result));
 		});
 	};
+}
+
+/** Drizzle and Prisma have their own kind of promise. If `read` gets one, no code of the app has seen its rows yet. */
+function watchResult({ statements }: RecordedTransaction, result: unknown): void {
+	const [query, ...others] = statements.filter(({ shape }) => !shape.isPlatform);
+	const [row] = query?.rows ?? [];
+	if (query?.original.isRaw && row !== undefined && others.length === 0)
+		query.used = UsedColumns.watchResult(row, result);
 }
 
 /** Changes the handle itself, because query libraries recognise it by identity. */

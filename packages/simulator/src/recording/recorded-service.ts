@@ -9,6 +9,7 @@ import { RecordedHandles } from './recorded-handles.ts';
 import { type Open, recordedRead } from './recorded-read.ts';
 import { recordedStream } from './recorded-stream.ts';
 import type { Recording } from './recording.ts';
+import { watchBindings } from './watch-bindings.ts';
 import { type Handler, withHandlers } from './with-handlers.ts';
 
 type Implementation = ReturnType<Service['implement']>;
@@ -108,7 +109,7 @@ class RecordedService {
 			...(typeof lock === 'function' && { lock: this.#handles.lock(lock) }),
 			call: this.#handles.clients(call as Members),
 			tx: opening(tx, (t) => this.#handles.transaction(t)),
-			read: opening(recordedRead(read as Open, recording), (t) => t),
+			read: opening(recordedRead(read as Open, recording), (t) => watchBindings(t, recording)),
 			saga: (work: (s: Members) => unknown) => {
 				const { operation } = (this.#process.currentContext() ?? {}) as { operation?: Operation };
 				const watched = operation && this.#process.onSaga(operation, work);

@@ -72,6 +72,8 @@ export class Recording {
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
+	/** The tables, as `SERVICE TABLE`, that take the tenant of a new row from a setting of the session. */
+	readonly withDefaultTenant: Set<string> = new Set();
 	readonly stepResults: StepResults = new StepResults();
 	readonly projections: ProjectionRuns = new ProjectionRuns();
 	readonly sideRuns: SideRuns = new SideRuns();
@@ -242,7 +244,8 @@ export class Recording {
 			(hasTablesOfApp && this.#isInApp(transaction)) ||
 			(shape.target !== undefined && !UPKEEP.test(shape.target));
 		if (!isForChecks && sideRun === undefined) return issue();
-		const site = shape.isPlatform && this.scope.run === undefined ? undefined : captureCallSite();
+		const isOfPlatform = shape.isPlatform && this.scope.run === undefined;
+		const site = isOfPlatform ? undefined : captureCallSite(transaction.bindingSite);
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
 		const recorded: RecordedStatement = {

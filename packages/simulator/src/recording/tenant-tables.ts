@@ -1,9 +1,11 @@
+import type { Service } from 'flotilla';
 import type { SqlRow } from 'flotilla/engine';
 import { getOrAdd, memoized } from '../kernel/collections.ts';
 import { bindingsOf } from './bindings.ts';
 import { isKeyColumn } from './identifiers.ts';
-import type { RecordedStatement, RecordedTransaction } from './records.ts';
-import { mentions } from './sql-shape.ts';
+import type { Recording } from './recording.ts';
+import type { RecordedStatement } from './records.ts';
+import { mentions, shapeOf } from './sql-shape.ts';
 import { fieldKeyOf } from './used-columns.ts';
 
 interface Cell {
@@ -22,8 +24,20 @@ export function namesTenant(recorded: RecordedStatement): boolean {
 	return recorded.original.values.includes(tenantOf(recorded) as string);
 }
 
+const DEFAULT_TENANT =
+	/^(?:create|alter) table (?:if (?:not )?exists )?(?:only )?(?:\w+\.)?(\w+).*\bdefault [^,]*?\b(?:current_setting|[\w.]*tenant\w*) ?\(/;
+
+/** The tables whose inserts need not name the tenant, as is usual with row-level security. */
+export function tablesWithDefaultTenant({ migrations = [] }: Service): readonly string[] {
+	return migrations
+		.map(({ sql }) => (typeof sql === 'string' ? sql : sql.postgres))
+		.filter((script) => /current_setting|tenant/i.test(script))
+		.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/))
+		.flatMap((statement) => DEFAULT_TENANT.exec(statement)?.[1] ?? []);
+}
+
 /** Finds the tables of an app in which every insert of a tenant has stored that tenant. */
-export function tenantTablesOf(transactions: readonly RecordedTransaction[]): TenantTable[] {
+export function tenantTablesOf({ transactions, withDefaultTenant }: Recording): TenantTable[] {
 	const uses = new Map<string, { name: string; statements: RecordedStatement[] }>();
 	for (const { service, statements } of transactions) {
 		for (const one of statements) {
@@ -32,9 +46,11 @@ export function tenantTablesOf(transactions: readonly RecordedTransaction[]): Te
 				getOrAdd(uses, `${service} ${name}`, () => ({ name, statements: [] })).statements.push(one);
 		}
 	}
-	return [...uses.values()]
-		.map(({ name, statements }) => new TenantTable(name, statements))
-		.filter(({ inserts }) => inserts.length > 0 && inserts.every(namesTenant));
+	return [...uses].flatMap(([key, { name, statements }]) => {
+		const table = new TenantTable(name, statements);
+		const storesTenant = withDefaultTenant.has(key) || table.inserts.every(namesTenant);
+		return table.inserts.length > 0 && storesTenant ? table : [];
+	});
 }
 
 /** Traces the rows of a table back to their inserts, by the columns that no statement changes. */

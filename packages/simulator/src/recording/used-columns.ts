@@ -16,9 +16,21 @@ export class UsedColumns {
 
 	/** Turns the fields of rows into accessors. Returns `undefined` if the schema may have combined columns. */
 	static watch(schema: unknown, decoded: unknown): UsedColumns | undefined {
-		const rows = [decoded].flat();
 		const fields = fieldsOf(schema);
-		if (fields === undefined || rows.length === 0 || !rows.every(isWatchable)) return undefined;
+		return fields && UsedColumns.#watch(fields, decoded);
+	}
+
+	/** Does the same for the result of a query library. Returns `undefined` unless each field is named after a column of `row`. */
+	static watchResult(row: SqlRow, result: unknown): UsedColumns | undefined {
+		const columns = Object.keys(row).map(fieldKeyOf);
+		const fields = Object.keys([result].flat()[0] ?? {});
+		const isPlain = fields.every((name) => columns.includes(fieldKeyOf(name)));
+		return isPlain ? UsedColumns.#watch(fields, result) : undefined;
+	}
+
+	static #watch(fields: readonly string[], decoded: unknown): UsedColumns | undefined {
+		const rows = [decoded].flat();
+		if (rows.length === 0 || !rows.every(isWatchable)) return undefined;
 		const columns = new UsedColumns();
 		columns.#original = decoded;
 		columns.#fields = fields;

@@ -11,6 +11,7 @@ import { type RecordedProcess, recordedApp } from '../recording/recorded-service
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
+import { tablesWithDefaultTenant } from '../recording/tenant-tables.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withRejectedStatement } from '../story/rejected-statement.ts';
@@ -72,14 +73,22 @@ export class Observer {
 		this.recording = new Recording(parts.kernel);
 		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
-		if (parts.options.entries || parts.options.warnings) this.recording.start(this.#lostUpdates);
+		if (parts.options.entries || parts.options.warnings) this.#startRecording();
 		if (parts.options.warnings) this.recording.onRead = () => 0;
+	}
+
+	#startRecording(): void {
+		this.recording.start(this.#lostUpdates);
+		for (const service of this.#parts.app.services) {
+			for (const table of tablesWithDefaultTenant(service))
+				this.recording.withDefaultTenant.add(`${service.contract.name} ${table}`);
+		}
 	}
 
 	/** Switches on the checks that need no author. */
 	startChecks(log: CallLog): void {
 		this.#logs.push(log);
-		this.recording.start(this.#lostUpdates);
+		this.#startRecording();
 	}
 
 	/** Wraps the app of a process. */

@@ -86,6 +86,10 @@ for (const instances of [1, 'one process'] as const) {
 					() => world.rows('rowz')`select id from rows`,
 					/There is no database of 'rowz'. There are: rows/,
 				);
+				assert.throws(
+					() => Reflect.apply(world.always, world, ['few', () => true]),
+					/'few' lacks its service or its check/,
+				);
 				await world.client(Rows).add({ id: 'b' });
 			},
 			{ instances },

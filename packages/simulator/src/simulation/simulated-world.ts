@@ -472,6 +472,11 @@ export class SimulatedWorld implements World {
 	}
 
 	always(name: string, service: string, check: string | ((rows: ReadRows) => unknown)): void {
+		if (check === undefined) {
+			throw new TypeError(
+				`The invariant '${name}' lacks its service or its check. Write world.always(name, service, check).`,
+			);
+		}
 		const rows = this.rows(service);
 		const query = typeof check === 'string' ? Object.assign([check], { raw: [check] }) : undefined;
 		const evaluate = () =>

@@ -289,7 +289,7 @@ class StepWriter {
 		const { service, machine, run, committedMs, statements } = transaction;
 		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
-		const some = firstAndLast(shown);
+		const some = withoutLoops(shown);
 		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
@@ -338,6 +338,17 @@ class StepWriter {
 		);
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
+}
+
+/** Also keeps the first write of each line and text: a long transaction need not be a loop. */
+function withoutLoops(statements: readonly RecordedStatement[]): readonly RecordedStatement[] {
+	const writes = Map.groupBy(
+		statements.filter(isWriteOfApp),
+		({ shape, site }) => `${lineAndCallerOf([site])[0]?.line} ${shape.text}`,
+	);
+	const firstWrites = [...writes.values()].slice(0, LOOP_MAX).map(([first]) => first);
+	const kept = new Set([...firstAndLast(statements), ...firstWrites]);
+	return statements.filter((one) => kept.has(one));
 }
 
 function firstAndLast<T>(items: readonly T[]): readonly T[] {

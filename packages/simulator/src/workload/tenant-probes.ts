@@ -11,10 +11,10 @@ const INPUTS_MAX = 4;
  * the last ones that have read or changed rows with a statement that does not name their tenant.
  */
 export function callsWithoutTenant(
-	{ transactions }: Recording,
+	recording: Recording,
 	targets: readonly Target[],
 ): readonly PlannedCall[] {
-	const runs = tenantTablesOf(transactions)
+	const runs = tenantTablesOf(recording)
 		.flatMap(({ statements }) => statements.filter((one) => !namesTenant(one)))
 		.filter(({ rows = [], changes = 0 }) => rows.length + changes > 0)
 		.map(({ transaction }) => outermostOf(transaction.run as HandlerRun))

@@ -81,10 +81,8 @@ describe('a compensation', () => {
 		'more than its step has taken': 'await charge(t, -6);',
 		'more, and computes the sum': "await credit(t, 'ada', 6);",
 		'the amount twice': 'await charge(t, -id.length); await charge(t, -id.length);',
-		'one amount whatever its step has taken': 'await charge(t, -2);',
-		'a literal whatever its step has taken': sql(
-			'update wallets set "netBalance" = "netBalance" + 1',
-		),
+		'less than its step has taken': 'await charge(t, 1 - id.length);',
+		'a literal': sql('update wallets set "netBalance" = "netBalance" + 1'),
 	};
 	for (const [name, refund] of Object.entries(wrongRefunds)) {
 		test(`that gives back ${name} gets a warning`, async () => {
@@ -97,7 +95,6 @@ describe('a compensation', () => {
 	acceptIdioms(threeFees, [...together, byLength], {
 		'a refund of the same amount': [refunding('await charge(t, -id.length);')],
 		'a refund in two parts': [refunding('await charge(t, -1); await charge(t, 1 - id.length);')],
-		'a refund without a fee': [refunding('await charge(t, 1 - id.length);')],
 		'a refund for two steps': [
 			before(
 				"await s.tx('begin'",

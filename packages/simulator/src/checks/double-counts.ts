@@ -36,10 +36,19 @@ export function doubleCounts({ transactions }: Recording): Suspicion[] {
 			if (first === undefined || !setSameState(first, again)) return [];
 			const count = isMainWrite(again)
 				? (repeatedCount(first, again) ?? repeatedRow(first, again) ?? movedAgain(first, again))
-				: movedAgain(first, again);
+				: (movedAgain(first, again) ?? (endsStage(again) ? repeatedRow(first, again) : undefined));
 			return count === undefined ? [] : suspicionOf(first, again, count);
 		}),
 	);
+}
+
+function isOngoing(write: RecordedStatement): boolean {
+	return stateColumnsOf(write).some((column) => ONGOING.test(String(assignedValue(write, column))));
+}
+
+/** Whether a handler only sets a state, and announces it. The rest of its input, such as a grade, travels in the event. */
+function endsStage(write: RecordedStatement): boolean {
+	return writesOf(write.transaction).length === 1 && !isOngoing(write);
 }
 
 /** An amount from the input may be another one of the same size, but not one from the row that has got the state. */
@@ -47,8 +56,7 @@ function movedAgain(
 	first: RecordedStatement,
 	again: RecordedStatement,
 ): RecordedStatement | undefined {
-	if (stateColumnsOf(again).some((column) => ONGOING.test(String(assignedValue(again, column)))))
-		return undefined;
+	if (isOngoing(again)) return undefined;
 	const { statements, run } = again.transaction;
 	const own = statements.filter((one) => one.order <= again.order && concernSameRows(again, one));
 	const given = scalarsIn(run?.input);

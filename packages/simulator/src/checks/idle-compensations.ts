@@ -46,6 +46,7 @@ function suspicionOf({ step, writer, failed, miss }: Compensated): Suspicion {
 		summary: `${failed.name} failed after ${writer.name} had written. The compensation ran, but changed no row.`,
 		lines: [
 			{ role: 'step', sites: [step.site], isOwn: true },
+			{ role: 'compensation', sites: [step.compensationSite], isOwn: true },
 			{ role: 'no change', sites: [site, transaction.site], isOwn: true },
 		],
 		remedy:

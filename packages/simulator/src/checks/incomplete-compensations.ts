@@ -1,3 +1,4 @@
+import { assignedValue, conditionHas } from '../recording/assignments.ts';
 import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, tableOf, writesOf } from '../recording/records.ts';
@@ -71,10 +72,20 @@ function takesOver({ write }: Movement, { undo }: Compensated): boolean {
 			(mark) =>
 				mark.shape.target !== write.shape.target &&
 				one.shape.tables.includes(mark.shape.target as string) &&
-				mark.shape.assigned.some((column) => mentions(one.shape.condition, column)) &&
+				mark.shape.assigned.some((column) => mayLookFor(one, mark, column)) &&
 				!concernOtherRows(one, mark),
 		),
 	);
+}
+
+/** A query for another state, such as the next one who is `waiting`, does not find the marked rows. */
+function mayLookFor(query: RecordedStatement, mark: RecordedStatement, column: string): boolean {
+	const { condition } = query.shape;
+	const state = assignedValue(mark, column);
+	const namesStates = new RegExp(`\\b${column} ?(?:=|in\\b)`).test(condition);
+	return typeof state === 'string' && namesStates
+		? conditionHas(query, state)
+		: mentions(condition, column);
 }
 
 function isSame(one: Movement, other: Movement): boolean {
@@ -89,6 +100,7 @@ function suspicionOf(compensated: Compensated, { write, column }: Moved): Suspic
 		summary: `${failed.name} failed after ${writer.name} had changed '${write.shape.target}.${column}'. The compensation ran, but did not change it back.`,
 		lines: [
 			{ role: 'step', sites: [step.site], isOwn: true },
+			{ role: 'compensation', sites: [step.compensationSite], isOwn: true },
 			{ role: 'written', sites: [write.site, write.transaction.site], isOwn: true },
 		],
 		remedy: 'Undo every write of the step in its compensation.',

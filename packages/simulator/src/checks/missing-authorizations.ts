@@ -188,7 +188,9 @@ function rejectsOtherUser(
 		return false;
 	const values = scalarsIn(last.rows);
 	if (values.length > 0) return !values.includes(caller) && values.some((one) => subjects.has(one));
-	const keys = bindingsOf(last.statement).filter(({ role }) => role === 'selecting');
+	const keys = bindingsOf(last.statement).filter(
+		({ role, value }) => role === 'selecting' && value !== run.principal?.tenant,
+	);
 	// A workload also sends the names of users as ids.
 	if (keys.length === 1 && scalarsIn(run.input).includes(caller)) return false;
 	return keys.some(({ value }) => value === caller);

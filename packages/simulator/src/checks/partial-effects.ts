@@ -28,10 +28,10 @@ export function partialEffects({ runs }: Recording): Suspicion[] {
 		const attempts = family.filter((run) => outermostOf(run) === run && !run.isDelegated);
 		const failed = attempts.findLast(({ end }) => end !== undefined);
 		if (failed?.kind !== 'command' || !isDeclaredError(errorOf(failed.end))) return [];
-		// The caller gets the response of the attempt that has committed.
+		// The caller gets the response of the attempt that has committed. A stale attempt of a saga may fail after its end.
 		const hasWon = (run: HandlerRun): boolean =>
 			run.transactions.some(hasEffect) || hasSucceeded(run);
-		if (!failed.isSaga && attempts.some(hasWon)) return [];
+		if (attempts.some(failed.isSaga ? hasSucceeded : hasWon)) return [];
 		const traces = new Set(family.map(({ traceId }) => traceId));
 		const left = leftBehind(
 			family,

@@ -6,6 +6,7 @@ import {
 	errorOf,
 	type HandlerRun,
 	hasEffect,
+	mayHaveEffect,
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
@@ -55,7 +56,7 @@ function intendedCalls(run: HandlerRun, calls: readonly Action[]): number {
 function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
-		.filter(({ kind, target }) => kind === 'fetch' && /^(?:POST|PATCH) /.test(target));
+		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target));
 	const [first] = requests;
 	const again = requests.find(({ run, target }) => run !== first?.run && target === first?.target);
 	if (first === undefined || again === undefined) return [];

@@ -8,6 +8,7 @@ import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
 import { droppedWrites } from './dropped-writes.ts';
+import { earlyTimers } from './early-timers.ts';
 import { Endings } from './endings.ts';
 import { eventOrder } from './event-order.ts';
 import { idleCompensations } from './idle-compensations.ts';
@@ -73,6 +74,7 @@ export function suspicionsOf(
 		...lateWrites(recording),
 		...cancelledRows(recording),
 		...staleTimers(recording),
+		...earlyTimers(recording),
 		...missingAuthorizations(recording),
 		...tenantLeaks(recording),
 		...ignoredGuards(recording),

@@ -116,7 +116,7 @@ export function takesText(finding: Finding): string {
 	const { only, faults: struck, faultsBefore } = finding;
 	const count = `${struck.length} fault${struck.length === 1 ? '' : 's'}`;
 	if (!hasFewFaults(finding))
-		return `It was not shrunk below ${count}. Those near its story are marked there. A higher --shrink-attempts may remove more.`;
+		return `It was not shrunk below ${count}. Any that struck the machines of its story are marked there. A higher --shrink-attempts may remove more.`;
 	if (only === undefined) return `It was not shrunk. ${count} struck:`;
 	if (struck.length > 0) return `It takes ${count} (of ${faultsBefore} that struck):`;
 	const hasOwn = faultsByHandOf(finding).length > 0;

@@ -130,7 +130,7 @@ export class RecordedHandles {
 				(handle: Members) => part(`in step '${name}'`, () => working(handle)),
 				typeof compensate === 'function'
 					? { ...(options as object), compensate: compensating }
-					: options,
+					: withCompensationSite(options, cause),
 			);
 			watchForUnreadError(cause, outcome);
 			recording.stepResults.arriving(stepKey, outcome);
@@ -169,4 +169,22 @@ export class RecordedHandles {
 			return outcome;
 		};
 	}
+}
+
+/** The command of `compensateWith` runs later from the journal, with a stack that does not show who has chosen its input. */
+function withCompensationSite(options: unknown, step: Action | undefined): unknown {
+	const { compensateWith } = (options ?? {}) as Members;
+	if (typeof compensateWith !== 'function' || step === undefined) return options;
+	const noting = (_name: string, choose: unknown) => (input: unknown) => {
+		step.compensationSite = captureCallSite();
+		return (choose as Method)(input);
+	};
+	return {
+		...(options as object),
+		compensateWith: (needs: Members, result: unknown) =>
+			compensateWith(
+				mapped(needs, (_need, commands) => mapped(commands as Members, noting)),
+				result,
+			),
+	};
 }

@@ -256,6 +256,7 @@ export class Recording {
 			share: shape.isPlatform ? undefined : this.scope.share,
 			site,
 			atMs,
+			wallMs: Date.now(),
 			order,
 			randomNumbers,
 			randomDraws,

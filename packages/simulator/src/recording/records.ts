@@ -90,6 +90,8 @@ export interface Action {
 	readonly wallMs: number;
 	/** Grows with each action and statement of a simulation. */
 	readonly order: number;
+	/** Where the `compensateWith` of a step has chosen its command. */
+	compensationSite?: CallSite;
 	/** The runs that it has caused. */
 	readonly effects: HandlerRun[];
 	/** The code of the error in its result, as `try` returns it, until the handler reads that result. */
@@ -142,6 +144,8 @@ export interface RecordedStatement {
 	/** Absent for a statement of the platform. */
 	readonly site: CallSite | undefined;
 	readonly atMs: number;
+	/** The wall clock of its machine then. */
+	readonly wallMs: number;
 	readonly order: number;
 	/** See `Kernel.randomNumbers`. */
 	readonly randomNumbers: number;
@@ -233,6 +237,11 @@ export function isSuperseded(run: HandlerRun): boolean {
 /** Whether a run has used neither its database nor another service. */
 export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
 	return transactions.length + actions.length === 0;
+}
+
+/** Whether a request is not idempotent by its method. @param target That of its action. */
+export function mayHaveEffect(target: string): boolean {
+	return /^(?:POST|PATCH) /.test(target);
 }
 
 /** Whether an action enqueues a job without a delay. */

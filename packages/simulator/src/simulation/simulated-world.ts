@@ -103,6 +103,7 @@ export class SimulatedWorld implements World {
 	readonly #observer: Observer;
 	/** Present once a generated workload has begun. */
 	#guesses: GuessedDoubles | undefined;
+	#aimed: AimedFaults | undefined;
 	readonly #newEvents: NewEvents;
 	readonly #crashes: CrashDetector;
 	readonly #phases: RunPhases;
@@ -309,14 +310,20 @@ export class SimulatedWorld implements World {
 	fetch(process: SimulatedProcess, request: Request): Promise<Response> {
 		const { method, url, headers } = request;
 		const options = headers.get('idempotency-key') ?? undefined;
-		this.#observer.recording.act({
+		const action = this.#observer.recording.act({
 			kind: 'fetch',
 			target: `${method} ${url}`,
 			input: undefined,
 			options,
 		});
 		this.#guesses?.serve(request);
-		return this.#crashes.watched(process, this.#doubles.fetch(process, request));
+		const responding = this.#crashes.watched(process, this.#doubles.fetch(process, request));
+		const aimed = this.#aimed;
+		if (aimed === undefined || action === undefined) return responding;
+		return responding.then((response) => {
+			aimed.responded(action);
+			return response;
+		});
 	}
 
 	// The interface of a scenario.
@@ -395,6 +402,7 @@ export class SimulatedWorld implements World {
 			log: running.log,
 			isReplay: options.calls !== undefined,
 		});
+		this.#aimed = aimed;
 		aimed.skewClocks();
 		const lagging = new LaggingSubscriptions(this.#kernel);
 		this.#hardware.aimedDelayMs = (subscriber, event) => lagging.delayMs(subscriber, event);

@@ -2,9 +2,11 @@ import { faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import {
+	type Action,
 	dueMsOf,
 	type HandlerRun,
 	hasEffect,
+	mayHaveEffect,
 	type RecordedTransaction,
 } from '../recording/records.ts';
 import { block, pairs } from '../scenario/nemesis.ts';
@@ -27,6 +29,8 @@ const PROBABILITIES = {
 } as const;
 /** At each commit of `s.tx`, until one has been struck. It is low, so that later steps get their turn. */
 const STEP_PROBABILITY = 0.08;
+/** At each response of another server. Few handlers send requests, so there are few occasions. */
+const REQUEST_PROBABILITY = 0.5;
 /** Recovery takes seconds of virtual time. */
 const STRIKES_MAX = 3;
 const SKEW_MS = 60_000;
@@ -89,7 +93,7 @@ export class AimedFaults {
 	#afterStep(run: HandlerRun): void {
 		if (this.#hasStruckStep) return;
 		const { name, machine } = run;
-		const place = `after ${name}`.replaceAll(/[^\w@/ -]/g, '');
+		const place = placeOf(`after ${name}`);
 		const text = (): string => `the process on ${machine} ends after the commit of ${name}`;
 		const { faults } = this.#parts.kernel;
 		const { count, call } = this.#occasion(place, run);
@@ -102,6 +106,29 @@ export class AimedFaults {
 			call,
 		);
 		if (this.#hasStruckStep) this.#crash(machine);
+	}
+
+	/** Makes a handler send a request again that another server has already handled. */
+	responded({ run, target }: Action): void {
+		const place = placeOf(`after a request of ${run.name}`);
+		if (!mayHaveEffect(target) || this.#struck.has(place) || this.#struck.size >= STRIKES_MAX)
+			return;
+		const { count, call } = this.#occasion(place, run);
+		const text = (): string => `the process on ${run.machine} ends after the response to ${target}`;
+		const { faults } = this.#parts.kernel;
+		if (
+			!faults.strikesAimed(
+				'process.crash',
+				faultScope(place),
+				count,
+				REQUEST_PROBABILITY,
+				text,
+				call,
+			)
+		)
+			return;
+		this.#struck.add(place);
+		this.#crash(run.machine);
 	}
 
 	/** @param machine That of the caller. */
@@ -161,4 +188,9 @@ export class AimedFaults {
 			kernel.after(forMs, undefined, 'nemesis', 'aimed ends', begin());
 		});
 	}
+}
+
+/** The id of a fault must survive a shell. */
+function placeOf(text: string): string {
+	return text.replaceAll(/[^\w@/ -]/g, '');
 }

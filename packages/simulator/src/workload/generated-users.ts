@@ -4,7 +4,6 @@ import { AimedRaces } from './aimed-races.ts';
 import type { Backlog } from './backlog.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
-import { unrequestedChanges } from './state-changes.ts';
 import { callsWithoutTenant } from './tenant-probes.ts';
 import { Traffic } from './traffic.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from './users.ts';
@@ -53,7 +52,7 @@ export class GeneratedUsers implements Users {
 	}
 
 	committed(transaction: RecordedTransaction): void {
-		this.#planner.changed(unrequestedChanges(transaction));
+		this.#planner.committed(transaction);
 	}
 
 	/** Registers users, and reads the data with which the app starts. */

@@ -1,9 +1,11 @@
+import type { RecordedTransaction } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
 import type { Entity, Scalar } from './entity.ts';
 import { type Generated, Inputs } from './inputs.ts';
+import { LeftAlone } from './left-alone.ts';
 import type { Schema } from './literals.ts';
 import { Memory } from './memory.ts';
 import { type Move, Moves } from './moves.ts';
@@ -11,7 +13,7 @@ import { ends, type Field, isKey } from './names.ts';
 import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
 import type { Roles } from './sources.ts';
-import type { StateChange } from './state-changes.ts';
+import { unrequestedChanges } from './state-changes.ts';
 import { problemOf, shortNameOf, type Target } from './targets.ts';
 import { isBeginning, type Transition, Transitions } from './transitions.ts';
 import type { WorkloadWorld } from './workload-world.ts';
@@ -62,6 +64,7 @@ export class Planner {
 	readonly #permissions: Permissions;
 	readonly #transitions = new Transitions();
 	readonly #moves: Moves;
+	readonly #leftAlone: LeftAlone;
 	/** Swarm testing: each run has its own mix of operations. */
 	readonly #weights: ReadonlyMap<Target, number>;
 	readonly #successes = new Map<Target, number>();
@@ -87,6 +90,7 @@ export class Planner {
 		this.#commands = targets.filter(({ operation }) => operation.kind === 'command').length || 1;
 		this.#memory = new Memory(targets.map(({ operation }) => operation));
 		this.#moves = new Moves(targets, this.#memory, this.#transitions);
+		this.#leftAlone = new LeftAlone(host.recording, choices);
 		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
 		this.#inputs =
@@ -156,8 +160,9 @@ export class Planner {
 		return this.#oneOf(moves.filter(({ target }) => mayEnd || !this.#isRationed(target)))?.target;
 	}
 
-	changed(changes: readonly StateChange[]): void {
-		for (const change of changes) this.#memory.changed(change);
+	committed(transaction: RecordedTransaction): void {
+		for (const change of unrequestedChanges(transaction)) this.#memory.changed(change);
+		this.#leftAlone.committed(transaction);
 	}
 
 	timePassed(): void {
@@ -198,7 +203,7 @@ export class Planner {
 			.map((plan) => ({ ...plan, learn: () => {} }));
 	}
 
-	/** Makes a call with a valid input; `undefined` if it finds none. */
+	/** Makes a call with a valid input; `undefined` if it finds none, or the call would disturb a row that is left alone. */
 	plan(target: Target, about?: Entity, isFirst = false): Plan | undefined {
 		const tenant = this.#principals.tenant(about);
 		const entities = this.#memory.entities.filter(
@@ -216,6 +221,8 @@ export class Planner {
 		);
 		const principal = this.#callerOf(target, tenant, generated);
 		const learn = this.#choices.take();
+		if (target.operation.kind === 'command' && this.#leftAlone.isNamedIn(generated?.input))
+			return undefined;
 		const transitions = this.#moves.transitionsIn(target, generated?.input);
 		const isPromising = this.#isPromising(target, transitions);
 		return (

@@ -1,4 +1,5 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
+import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Backlog, Timer } from './backlog.ts';
@@ -23,6 +24,7 @@ const LAST_SKIPS = 4;
 const LAST_SKIPS_MAX = 40;
 /** An exponential backoff would otherwise lead them centuries ahead. */
 const PATIENCE_MS = 4 * 365 * DAY_MS;
+const OLD_DEADLINES_MAX = 3;
 const PATIENT_SHARE = 0.25;
 const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
@@ -68,6 +70,7 @@ export class Workload {
 		recording.onResult = (statement) => statementLoops.returned(statement);
 		await this.#users.run();
 		await this.#revisitCaches();
+		await this.#visitOldDeadlines();
 		await this.#runOutTimers();
 		world.faults.heal();
 		this.#callers.checkEffects();
@@ -95,6 +98,19 @@ export class Workload {
 		const cached = queries().filter(({ isCached }) => isCached);
 		if (cached.length > 0) world.skipTime(STALE_MIN_MS);
 		for (const call of cached.flatMap(({ calls }) => calls)) await sendTwice(call);
+	}
+
+	/** The job of a postponed deadline is only too early if time stops between the old one and the new one. */
+	async #visitOldDeadlines(): Promise<void> {
+		const { world, recording } = this.#host;
+		const deadlines = movedDeadlines(recording).toSorted(
+			(left, right) => left.fromMs - right.fromMs,
+		);
+		const ahead = () => deadlines.find(({ fromMs }) => fromMs > Date.now());
+		for (let stops = 0; stops < OLD_DEADLINES_MAX && ahead() !== undefined; stops++) {
+			world.skipTime(Math.ceil(Number(ahead()?.fromMs) + SAME_TIME_MS - Date.now()));
+			await this.#drain();
+		}
 	}
 
 	/** Skips to the last timer until none is left. */

@@ -1,0 +1,159 @@
+// Bugs that a blind trial had missed, and correct code of which it was warned.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { type Calls, type Edit, namesOf } from './passes/runs.ts';
+import { Permits } from './permits/contracts.ts';
+
+const app = import.meta.resolve('./permits/app.ts');
+const DAY_MS = 86_400_000;
+
+function run(
+	calls: Calls,
+	edits: readonly Edit[] = [],
+	more: Partial<SimulateOptions> = {},
+): Promise<Report> {
+	const source = edits.reduce(
+		(text, [original, replacement]) => {
+			assert.ok(text.includes(original), original);
+			return text.replaceAll(original, () => replacement);
+		},
+		readFileSync(new URL(app), 'utf8'),
+	);
+	const options = { seed: 1, faults: 'none', instances: 1, warnings: true } as const;
+	return simulate(
+		app,
+		{ ...options, replacements: new Map([[app, source]]), ...more },
+		async (world) => {
+			world.double('https://print.example', () => Response.json({}));
+			await calls(world);
+			await world.sleep(3_000);
+		},
+	);
+}
+
+function clientOf(world: World, subject = 'ada') {
+	const principal = { subject, issuer: 'test', tenant: 'acme', scopes: ['user', 'clerk'] };
+	return world.client(Permits, { principal });
+}
+
+/** Counts the seeds of six in which a generated workload gets this warning, and allows no other. */
+async function seedsWith(
+	warning: string,
+	exclude: readonly string[],
+	edits: readonly Edit[],
+	more = {},
+): Promise<number> {
+	const workload = {
+		calls: 45,
+		exclude: [...exclude, 'reserve'].map((name) => `permits.${name}`),
+	};
+	const names = [];
+	for (const seed of [1, 2, 3, 4, 5, 6])
+		names.push(
+			...namesOf(await run((world) => world.runWorkload(workload), edits, { ...more, seed })),
+		);
+	assert.deepEqual(
+		names.filter((name) => name !== warning),
+		[],
+	);
+	return names.length;
+}
+
+describe('a job that expires a row', () => {
+	const warning = 'permits@1/expire ignores a postponed deadline';
+	const bug: Edit = [' || due.validUntil > stored(Date.now() + 60_000)', ''];
+	const extending =
+		(skippedMs: number): Calls =>
+		async (world) => {
+			await clientOf(world).extend(await clientOf(world).request());
+			world.skipTime(skippedMs);
+		};
+	const asNumber: readonly Edit[] = [
+		['(ms: number): string => new Date(ms).toISOString()', '(ms: number) => ms'],
+		['validUntil: z.string()', 'validUntil: z.int()'],
+		['valid_until text', 'valid_until bigint'],
+		['Date.parse(permit.validUntil)', 'permit.validUntil'],
+	];
+
+	test('at its old deadline gets a warning, whether that is a string or a number', async () => {
+		for (const edits of [[bug], [bug, ...asNumber]]) {
+			const report = await run(extending(DAY_MS), edits);
+			assert.deepEqual(namesOf(report), [warning]);
+			assert.match(report.warnings[0]?.message ?? '', /postponed .*set valid_until.*\n +ended /s);
+		}
+	});
+
+	test('is no problem if it checks the deadline, or runs after the new one', async () => {
+		assert.deepEqual(namesOf(await run(extending(DAY_MS))), []);
+		assert.deepEqual(namesOf(await run(extending(3 * DAY_MS))), []);
+	});
+
+	test('is no problem if another time has moved', async () => {
+		const appointment: Edit = ['stored(Date.now() + DAY_MS)', 'stored(Date.now() + 5 * DAY_MS)'];
+		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, appointment])), []);
+	});
+
+	test('runs between the two deadlines in a generated workload', async () => {
+		assert.ok((await seedsWith(warning, ['grade', 'revoke'], [bug])) >= 3);
+		assert.equal(await seedsWith(warning, ['grade', 'revoke'], []), 0);
+	});
+});
+
+test('a generated workload crashes a job after its request, so a missing key shows', async () => {
+	const warning = 'permits@1/print repeats a request';
+	const faults = { faults: ['process.crash'] };
+	assert.ok((await seedsWith(warning, ['extend'], [[', headers }', ' }']], faults)) >= 4);
+	assert.equal(await seedsWith(warning, ['extend'], [], faults), 0);
+});
+
+test('a subscriber must not add its row again for a state that a command repeats', async () => {
+	const gradeTwice: Calls = async (world) => {
+		const { id } = await clientOf(world).request();
+		for (const _ of [1, 2]) await clientOf(world).grade({ id, score: 2 });
+	};
+	const alwaysAdding: readonly Edit[] = [
+		['if (changes > 0) return;', ''],
+		['where permit_id', 'where id'],
+	];
+	assert.deepEqual(namesOf(await run(gradeTwice)), []);
+	assert.deepEqual(namesOf(await run(gradeTwice, alwaysAdding)), [
+		'permits@1/grade counts the same change twice',
+	]);
+});
+
+describe('a compensation', () => {
+	const reserving: Calls = async (world) => {
+		await clientOf(world).try.reserve({ id: 'place-1' });
+		await clientOf(world).withdraw(await clientOf(world).request());
+	};
+
+	test('is not complete because another handler looks for rows in another state', async () => {
+		const elsewhere: Edit = [
+			"await setState(t, id, 'withdrawn');",
+			"await passOn (t); await setState(t, id, 'withdrawn');",
+		];
+		assert.deepEqual(namesOf(await run(reserving, [elsewhere])), []);
+		assert.deepEqual(namesOf(await run(reserving, [elsewhere, ['await passOn(t);', '']])), [
+			"the compensation of 'take' in permits@1/reserve is incomplete",
+		]);
+	});
+
+	test('with the wrong amount has the line that chooses its command', async () => {
+		const { warnings } = await run(reserving, [['amount: -9', 'amount: -3']]);
+		assert.match(
+			warnings[0]?.message ?? '',
+			/by 9\..* by 3\.\n.*\n +compensation .*compensateWith/,
+		);
+	});
+});
+
+test('an unknown id that equals the name of its caller is no check of the owner', async () => {
+	const report = await run(async (world) => {
+		const { id } = await clientOf(world).request();
+		await clientOf(world, 'grace').try.revoke({ id: 'grace' });
+		await clientOf(world, 'grace').grade({ id, score: 1 });
+	});
+	assert.deepEqual(namesOf(report), []);
+});

@@ -101,6 +101,22 @@ describe('a job that expires a row', () => {
 	});
 });
 
+test('a long timer in the place of a job gets a warning, unless it has no effect or is cleared', async () => {
+	const namesWith = async (code: string) =>
+		namesOf(
+			await run(
+				(world) => clientOf(world).request(),
+				[['t.enqueue.self.expire({ id }, { delayMs: DAY_MS });', code]],
+			),
+		);
+	const timer = 'setTimeout(() => void call.self.expire({ id }), DAY_MS)';
+	assert.deepEqual(await namesWith(`${timer};`), [
+		'permits@1/request leaves work to a timer in memory',
+	]);
+	assert.deepEqual(await namesWith(`clearTimeout(${timer});`), []);
+	assert.deepEqual(await namesWith('setTimeout(() => new Map().delete(id), DAY_MS);'), []);
+});
+
 test('a generated workload crashes a job after its request, so a missing key shows', async () => {
 	const warning = 'permits@1/print repeats a request';
 	const faults = { faults: ['process.crash'] };

@@ -76,7 +76,7 @@ function suspicionOf(
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${name}`,
-		summary: `${name} overwrote a row of '${write.shape.target}' without a condition on its state. Since its own last write, ${change.transaction.run?.name ?? 'a projection'} had changed that row.`,
+		summary: `${name} overwrote a row of '${write.shape.target}' without a condition on its state. Since the last write of its trace, ${change.transaction.run?.name ?? 'a projection'} had changed that row.`,
 		lines: [
 			{ role: 'written', sites: [first.site, first.transaction.site], isOwn: false },
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },

@@ -112,7 +112,7 @@ function suspicionOf(
 			{ role: 'step', sites: [step.site], isOwn: true },
 			{ role: 'undone', sites: [undo.site, site], isOwn: true },
 		],
-		remedy: 'Throw the error inside the step, or check its result in the compensation.',
+		remedy: 'Throw the error inside the step, so that it is not compensated.',
 		runs: [run as HandlerRun, ...takers],
 		atMs: committedMs as number,
 	};

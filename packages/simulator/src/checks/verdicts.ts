@@ -18,6 +18,7 @@ import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { incompleteCompensations } from './incomplete-compensations.ts';
 import { lateWrites } from './late-writes.ts';
+import { lostTimers } from './lost-timers.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { missingAuthorizations } from './missing-authorizations.ts';
 import { missingEvents } from './missing-events.ts';
@@ -75,6 +76,7 @@ export function suspicionsOf(
 		...cancelledRows(recording),
 		...staleTimers(recording),
 		...earlyTimers(recording),
+		...lostTimers(recording),
 		...missingAuthorizations(recording),
 		...tenantLeaks(recording),
 		...ignoredGuards(recording),

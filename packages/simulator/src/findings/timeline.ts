@@ -75,14 +75,20 @@ function faultsByHandOf({ report }: Finding): readonly { atMs: number; text: str
 	return report.entries.filter(({ kind }) => kind === 'fault by hand');
 }
 
-function outputOf({ report }: Finding, steps: readonly StoryStep[]): readonly Moment[] {
+function outputOf(
+	{ report, faults: struck }: Finding,
+	steps: readonly StoryStep[],
+): readonly Moment[] {
 	const stepsNear = ({ machine, atMs }: TraceEntry): readonly StoryStep[] =>
 		steps.filter((step) => step.machine === machine && Math.abs(step.atMs - atMs) < 1);
 	// The platform logs the end of each handler that fails.
 	const repeatsEnd = (entry: TraceEntry): boolean =>
 		/ outcome=\S+ duration_ms=/.test(entry.text) &&
 		stepsNear(entry).some(({ kind }) => kind === 'end');
+	// The platform takes skipped time for a wrong clock. The story has the skip itself.
+	const hasJumped = struck.some(({ fault }) => fault === 'clock.jump');
 	const output = report.entries
+		.filter(({ text }) => hasJumped || !text.includes('the clock of jobs has jumped'))
 		.filter(({ kind }) => kind === 'log' || kind === 'console' || kind === 'start failed')
 		.filter((entry) => steps.length === 0 || (stepsNear(entry).length > 0 && !repeatsEnd(entry)))
 		.map(({ atMs, machine, kind, text }): Moment => {

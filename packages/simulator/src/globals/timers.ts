@@ -100,6 +100,11 @@ class VirtualTimer {
 		this.#place = timers.line(this, delayMs);
 	}
 
+	/** Static, because Node's timers have no such member. */
+	static isCleared(timer: VirtualTimer): boolean {
+		return timer.#isCleared;
+	}
+
 	fire(): void {
 		this.#place = undefined;
 		if (!this.#repeats) this.#timers.forget(this);
@@ -171,10 +176,14 @@ export function patchTimers(patches: Patches, timers: Readonly<Record<string, un
 			const delayMs = name === 'setImmediate' ? IMMEDIATELY : ownDelay(args.shift());
 			const repeats = name === 'setInterval';
 			const own = getOrAdd(timersOf, process, () => new ProcessTimers(process));
-			return new VirtualTimer(own, callback as Callable, args, {
-				delayMs,
-				repeats,
-			});
+			const timer = new VirtualTimer(own, callback as Callable, args, { delayMs, repeats });
+			if (name === 'setTimeout')
+				process.kernel.onTimeout?.({
+					callback,
+					delayMs,
+					isCleared: () => VirtualTimer.isCleared(timer),
+				});
+			return timer;
 		});
 		patches.value(globalThis, name, timers[name]);
 	}

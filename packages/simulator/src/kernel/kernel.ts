@@ -41,6 +41,12 @@ export interface KernelOptions {
 	readonly entries: number;
 }
 
+export interface PendingTimeout {
+	readonly callback: unknown;
+	readonly delayMs: number;
+	readonly isCleared: () => boolean;
+}
+
 /** A callback for the end of an event. */
 interface Ending {
 	readonly process: SimulatedProcess;
@@ -98,6 +104,8 @@ export class Kernel {
 	randomDraws = 0;
 	/** Gets the result of each of those draws. */
 	onDraw: ((value: unknown) => void) | undefined;
+	/** Gets each `setTimeout` of a process. */
+	onTimeout: ((timeout: PendingTimeout) => void) | undefined;
 	readonly #scheduler: Scheduler;
 	#eventMachine = 'world';
 	#endings: Ending[] = [];

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { SqlResult, SqlStatement } from 'flotilla/engine';
 import { getOrAdd, Latest } from '../kernel/collections.ts';
-import type { Kernel } from '../kernel/kernel.ts';
+import type { Kernel, PendingTimeout } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
@@ -47,6 +47,8 @@ type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options' | 'data'
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
 
 const DRAWS_MAX = 8;
+const TIMERS_MAX = 8;
+const LONG_TIMER_MS = 60_000;
 
 const scopes = new AsyncLocalStorage<Scope>();
 
@@ -117,6 +119,7 @@ export class Recording {
 	start(listener: RecordingListener): void {
 		this.#listener = listener;
 		this.#kernel.onDraw = (value) => this.#drawn(value);
+		this.#kernel.onTimeout = (timeout) => this.#timeoutSet(timeout);
 	}
 
 	within<T>(scope: Scope, work: () => T): T {
@@ -315,6 +318,13 @@ export class Recording {
 		run.draws ??= [];
 		if (run.draws.length < DRAWS_MAX)
 			run.draws.push({ texts: drawnTexts(value), site: captureCallSite() });
+	}
+
+	#timeoutSet(timeout: PendingTimeout): void {
+		const { run } = this.scope;
+		if (run === undefined || timeout.delayMs < LONG_TIMER_MS) return;
+		run.timers ??= [];
+		if (run.timers.length < TIMERS_MAX) run.timers.push({ ...timeout, site: captureCallSite() });
 	}
 
 	#list(transaction: RecordedTransaction): void {

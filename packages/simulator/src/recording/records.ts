@@ -1,6 +1,7 @@
 import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
+import type { PendingTimeout } from '../kernel/kernel.ts';
 import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
 import type { UsedColumns } from './used-columns.ts';
@@ -50,6 +51,7 @@ export interface HandlerRun {
 	draws?: Draw[];
 	/** Its calls of `lock`. They are no actions, because they have no lasting effect. */
 	locks?: LockRequest[];
+	timers?: LongTimer[];
 	/** Absent while it runs, and if its process has died or its saga waits. */
 	end?: Ending;
 }
@@ -59,6 +61,11 @@ export interface LockRequest {
 	readonly site: CallSite;
 	/** Its grant or its rejection. */
 	end?: Ending;
+}
+
+/** A `setTimeout` that may well outlive its process. */
+export interface LongTimer extends PendingTimeout {
+	readonly site: CallSite;
 }
 
 export interface Draw {

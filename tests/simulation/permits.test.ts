@@ -38,19 +38,19 @@ function clientOf(world: World, subject = 'ada') {
 	return world.client(Permits, { principal });
 }
 
-/** Counts the seeds of six in which a generated workload gets this warning, and allows no other. */
+/** Counts the seeds in which a generated workload gets this warning, and allows no other. */
 async function seedsWith(
 	warning: string,
 	exclude: readonly string[],
 	edits: readonly Edit[],
-	more = {},
+	{ seeds = 6, ...more }: Partial<SimulateOptions> & { readonly seeds?: number } = {},
 ): Promise<number> {
 	const workload = {
 		calls: 45,
 		exclude: [...exclude, 'reserve'].map((name) => `permits.${name}`),
 	};
 	const names = [];
-	for (const seed of [1, 2, 3, 4, 5, 6])
+	for (let seed = 1; seed <= seeds; seed++)
 		names.push(
 			...namesOf(await run((world) => world.runWorkload(workload), edits, { ...more, seed })),
 		);
@@ -119,7 +119,7 @@ test('a long timer in the place of a job gets a warning, unless it has no effect
 
 test('a generated workload crashes a job after its request, so a missing key shows', async () => {
 	const warning = 'permits@1/print repeats a request';
-	const faults = { faults: ['process.crash'] };
+	const faults = { faults: ['process.crash'] } as const;
 	assert.ok((await seedsWith(warning, ['extend'], [[', headers }', ' }']], faults)) >= 4);
 	assert.equal(await seedsWith(warning, ['extend'], [], faults), 0);
 });
@@ -163,6 +163,20 @@ describe('a compensation', () => {
 			/by 9\..* by 3\.\n.*\n +compensation .*compensateWith/,
 		);
 	});
+});
+
+test('a generated workload lets a colleague try each command before its owner', async () => {
+	const checkInExtend: readonly Edit[] = [
+		['z.object({ state: z.string(),', 'z.object({ holder: z.string(), state: z.string(),'],
+		['extend: ({ id }, { errors })', 'extend: ({ id }, { errors, principal })'],
+		[
+			'const permit = await find(t, id);',
+			'const permit = await find(t, id); if (permit?.holder !== principal.subject) throw errors.notFound({});',
+		],
+	];
+	const warning = 'permits@1/withdraw lets a caller change the data of another';
+	// By chance alone, a colleague withdraws a permit in 13 of them.
+	assert.ok((await seedsWith(warning, ['grade', 'revoke'], checkInExtend, { seeds: 30 })) >= 19);
 });
 
 test('an unknown id that equals the name of its caller is no check of the owner', async () => {

@@ -181,6 +181,16 @@ export class Planner {
 			.map((principal) => ({ ...this.twinOf(plan), principal }));
 	}
 
+	/** The same command from a colleague, if it is about data that its caller has created. */
+	fromColleague(plan: Plan): Plan | undefined {
+		const { target, input, principal } = plan;
+		if (target.operation.kind !== 'command' || principal === undefined) return undefined;
+		if (!this.#memory.sources.isCreator(principal.subject, target.operation, input))
+			return undefined;
+		const [colleague] = this.#principals.colleaguesOf(principal);
+		return colleague && { ...this.twinOf(plan), principal: colleague };
+	}
+
 	/** The same call from another tenant, if that has a caller for it. */
 	fromOtherTenant(call: PlannedCall): PlannedCall | undefined {
 		const principal = this.#principals.ofOtherTenant(call.principal);

@@ -37,6 +37,17 @@ export class Sources {
 		}
 	}
 
+	/** Whether a subject has created one of the ids of an input, by a command with the same scope. */
+	isCreator(subject: string, operation: Operation, input: unknown): boolean {
+		return this.#ids
+			.ofInput(operation, input)
+			.flatMap((id) => this.#byId.get(id) ?? [])
+			.filter(
+				(source) => source.operation.kind === 'command' && source.operation.auth === operation.auth,
+			)
+			.some(({ entity }) => entity.principal?.subject === subject);
+	}
+
 	/** Follows the ids of an input to the subjects that have created them, or that their objects name. */
 	rolesOf(operation: Operation, input: unknown, subjects: readonly string[]): Roles {
 		const roles = new Map<string, string>();

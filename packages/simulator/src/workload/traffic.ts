@@ -12,6 +12,10 @@ const USERS = 3;
 /** How long a user waits for a response before it continues with something else. */
 const PATIENCE_MS = 800;
 const FOLLOW_UPS_MAX = 10;
+/** For each command in a run. */
+const COLLEAGUES_MAX = 3;
+/** The share of the runs that have them. With colleagues, the end of a long process is reached a little less often. */
+const SHARE_WITH_COLLEAGUES = 0.5;
 const RARE_IMITATION = 0.04;
 const FREQUENT_IMITATION = 0.5;
 
@@ -31,6 +35,9 @@ export class Traffic {
 	readonly #imitations = new Map<Target, number>();
 	/** The calls of users, by the key of their runs. */
 	readonly #sent = new Map<string, Plan>();
+	/** How many more calls of each command `#moveAfterColleague` may add. */
+	readonly #colleagues = new Map<Target, number>();
+	#hasColleagues: boolean | undefined;
 	#calls = 0;
 
 	constructor(parts: TrafficParts) {
@@ -85,13 +92,33 @@ export class Traffic {
 			this.#calls++;
 			return;
 		}
-		const moving = this.#move(plan).then((entity) => this.#imitate(plan, entity));
+		const moving = this.#moveAfterColleague(plan).then((entity) => this.#imitate(plan, entity));
 		this.#inFlight.push(moving);
 		// After a failure, the entity may be ready for another command.
 		const entity = (await Promise.race([moving, world.sleep(PATIENCE_MS)])) ?? about;
 		if (entity === undefined || depth >= FOLLOW_UPS_MAX) return;
 		const next = planner.targetAbout(entity);
 		if (next !== undefined) await this.#follow(next, entity, depth + 1);
+	}
+
+	/**
+	 * Lets somebody else try a command before its owner, until that has shown whether they may. Otherwise a forgotten check of
+	 * the owner would rarely meet a row in the right state.
+	 */
+	async #moveAfterColleague(plan: Plan): Promise<Entity | undefined> {
+		const { choices, planner } = this.#parts;
+		const { target } = plan;
+		const left = this.#colleagues.get(target) ?? COLLEAGUES_MAX;
+		const colleague = left > 0 ? planner.fromColleague(plan) : undefined;
+		if (colleague === undefined) return this.#move(plan);
+		this.#hasColleagues ??= choices.chance(SHARE_WITH_COLLEAGUES);
+		if (!this.#hasColleagues) return this.#move(plan);
+		this.#colleagues.set(target, left - 1);
+		const outcome = await this.#call(colleague, false);
+		const entity =
+			outcome.kind === 'result' ? planner.ended(colleague, outcome) : await this.#move(plan);
+		if (entity !== undefined) this.#colleagues.set(target, 0);
+		return entity;
 	}
 
 	#move(plan: Plan): Promise<Entity | undefined> {

@@ -50,7 +50,9 @@ test('a service leaves a pooler whose server has become a standby', {
 	if (servers === undefined) return t.skip('the server binaries are elsewhere');
 	const primary = await servers.start();
 	const standby = await servers.follow(primary);
-	await using pooler = await startPooler(primary.url, 'pool_mode = transaction');
+	// A redirect aborts the logins in flight, after which PgBouncer would attempt no other for 15 seconds.
+	const settings = ['pool_mode = transaction', 'server_login_retry = 0'];
+	await using pooler = await startPooler(primary.url, ...settings);
 	await using replay = new Replay();
 	const url = `postgres://postgres@${new URL(pooler.url).host},127.0.0.1:${primary.port}/postgres`;
 	const { write } = (

@@ -5,9 +5,9 @@ import { serialize } from 'pg-protocol';
 import type { ResultColumn, ResultFields } from './decoding.ts';
 import { encodeParameters, needsTypes, type Parameter } from './encoding.ts';
 import {
-	commitUnknown,
 	connectionError,
 	isStale,
+	lostCommit,
 	onStandby,
 	postgresError,
 	rolledBack,
@@ -182,7 +182,7 @@ export class Pipeline {
 		const cause = flight?.error ?? reason;
 		for (const [index, step] of flight?.steps.entries() ?? []) {
 			const isDone = index < (flight?.completed ?? 0) && step.role !== 'standalone';
-			const errorOf = step.role === 'commit' ? commitUnknown : connectionError;
+			const errorOf = step.role === 'commit' ? lostCommit : connectionError;
 			this.#finish(step, isDone ? undefined : errorOf(name, cause));
 		}
 		for (const step of this.#queue.splice(0)) this.#finish(step, this.#unsent());

@@ -7,12 +7,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { databaseSuite } from '@flotilla/conformance';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
+import connect from 'postgres';
 import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
 import { drop, freshName, open } from './testing-databases.ts';
 import { startPooler, withoutPooler } from './testing-pooler.ts';
 import { openPostgresProxy } from './testing-proxy.ts';
-import { runAsAdministrator, testServers } from './testing-server.ts';
+import { freePort, runAsAdministrator, testServers } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = (server === '' && 'FLOTILLA_POSTGRES_URL is not set') || withoutPooler;
@@ -58,6 +59,60 @@ else {
 		open(url, { layout: 'schema', listenUrl: server }),
 	);
 }
+
+/** Opens a database behind a pooler with one server connection. Its `write` is sent together with its COMMIT. */
+async function openBehindPooler(opened: AsyncDisposableStack, serverUrl: string) {
+	const settings = ['pool_mode = transaction', 'default_pool_size = 1', 'query_wait_timeout = 2'];
+	const pooler = opened.use(await startPooler(serverUrl, ...settings));
+	const { database, close } = await open(pooler.url, { layout: 'schema', listenUrl: server });
+	opened.defer(close);
+	await database.exclusive((t) => t.script('create table notes (text text)'));
+	const strings = ['insert into notes (text) values (', ')'];
+	const write = (text: string) =>
+		database.transaction(async (t) => {
+			await t.query({ strings, values: [text], isWrite: true });
+		});
+	await write('first');
+	const notes = async () => {
+		const table = `${database.name.replace('-', '_')}.notes`;
+		return (await runAsAdministrator(server, `select text from ${table}`)).map(({ text }) => text);
+	};
+	return { pooler, write, notes };
+}
+
+describe('the effect of a transaction whose connection PgBouncer closes', { skip }, () => {
+	const rejected = { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' };
+
+	test('is none if the pool had no free connection', async () => {
+		await using opened = new AsyncDisposableStack();
+		const { pooler, write, notes } = await openBehindPooler(opened, server);
+		const neighbor = connect(pooler.url, { max: 1, prepare: false });
+		opened.defer(() => neighbor.end());
+		await neighbor.begin(() =>
+			assert.rejects(write('second'), { ...rejected, message: /query_wait_timeout/ }),
+		);
+		assert.deepEqual(await notes(), ['first']);
+	});
+
+	test('is none if the pooler cannot log in to its server', async () => {
+		await using opened = new AsyncDisposableStack();
+		const { pooler, write, notes } = await openBehindPooler(opened, server);
+		await pooler.redirect(await freePort());
+		// The first client waits for the login. The pooler rejects later ones at once.
+		await assert.rejects(runAsAdministrator(pooler.url, 'select 1'));
+		await assert.rejects(write('second'), { ...rejected, message: /server_login_retry/ });
+		assert.deepEqual(await notes(), ['first']);
+	});
+
+	test('is unknown if the pooler loses its server', async () => {
+		await using opened = new AsyncDisposableStack();
+		const proxy = opened.use(await openPostgresProxy(server));
+		const { write, notes } = await openBehindPooler(opened, proxy.url);
+		proxy.breakAt('second', 'deliver and cut');
+		await assert.rejects(write('second'), { code: 'FLOTILLA_COMMIT_UNKNOWN', effect: 'unknown' });
+		assert.deepEqual(await notes(), ['first', 'second']);
+	});
+});
 
 describe('PgBouncer', { skip, concurrency: true }, () => {
 	for (const mode of ['session', 'transaction']) {

@@ -91,8 +91,19 @@ export function onStandby(database: string): FlotillaError {
 	return connectionError(database, new Error('the server is a standby, which accepts no writes'));
 }
 
-/** The error of a COMMIT that was sent, and got no response. */
-export function commitUnknown(database: string, cause: Error): FlotillaError {
+/**
+ * The messages with which PgBouncer disconnects a client that waits for a server connection. They share their code
+ * with those that it sends after it has forwarded a request.
+ */
+const NOT_FORWARDED =
+	/^(?:query_wait_timeout|server login has been failing|pgbouncer cannot connect to server)/;
+const PROTOCOL_VIOLATION = '08P01';
+
+/** The error of a COMMIT that was sent, and whose connection ended before the response. */
+export function lostCommit(database: string, cause: Error): FlotillaError {
+	const { code } = cause as Partial<ServerError>;
+	if (code === PROTOCOL_VIOLATION && NOT_FORWARDED.test(cause.message))
+		return connectionError(database, cause);
 	const message = `Database ${database} was lost while it committed: ${cause.message}.`;
 	return new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', message, { cause });
 }

@@ -127,6 +127,23 @@ test('with `strict`, a race in a scenario without a generated workload fails a t
 	assert.match(stdout, /warnings: true, entries/);
 });
 
+test('the text of an app cannot steer the terminal of the test runner', async () => {
+	const { stdout, stderr } = await runTests({
+		'app.ts': racing.replace('limit 1`);', '$& // \u001b[2J\u202e'),
+		'counter.sim.ts': `import { simulation } from '@flotilla/simulator';
+			export const generated = simulation('generated', import.meta.resolve('./app.ts'), { faults: 'none' }, (world) => {
+				world.eventually('\\u001b]0;title\\u0007\\u202e', () => false);
+				return world.runWorkload({ calls: 10 });
+			});`,
+		'counter.test.ts': `import { simTest, simTests } from '@flotilla/simulator';
+			import { generated } from './counter.sim.ts';
+			simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 1, jobs: 1 });
+			simTest(generated, { seeds: 1 });`,
+	});
+	assert.equal(stdout.match(/eventually: .*title/g)?.length, 2, stdout);
+	assert.doesNotMatch(stdout + stderr, /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u);
+});
+
 test('a warning is printed, and fails a test only with `strict`', async () => {
 	const { stdout, stderr } = await runTests({
 		'app.ts': racing,

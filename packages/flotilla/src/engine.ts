@@ -133,6 +133,7 @@ export { serviceOfRecord } from './node/log-line.ts';
 export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
+export { printable } from './node/printable.ts';
 export { keepingLastValid, secretReader } from './node/secret-file.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';

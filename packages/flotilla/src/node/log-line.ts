@@ -1,4 +1,5 @@
 import { styleText } from 'node:util';
+import { printable } from './printable.ts';
 import { ownStack } from './stack-frames.ts';
 
 type Style = Parameters<typeof styleText>[0];
@@ -54,14 +55,6 @@ export function readableLine(record: LogFields): string {
 	const long = fields.filter(([, value]) => isLong(value)).map(([, value]) => String(value));
 	const line = [...head, ...(short.length === 0 ? [] : [paintError('dim', short.join(' '))])];
 	return [line.join(' '), ...long.map(below)].join('\n');
-}
-
-/** Escapes control characters, which could steer the terminal: the log contains parts of requests. */
-function printable(text: string): string {
-	return text.replaceAll(
-		/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu,
-		(character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-	);
 }
 
 /** Colours only where standard error is a terminal, and not with NO_COLOR. */

@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { findFile } from '@flotilla/loader';
 import { seedsFrom } from '../findings/sim-test.ts';
-import { NO_TIMEOUT, runningVitest, type Vitest } from '../findings/test-runner.ts';
+import {
+	NO_TIMEOUT,
+	printableLines,
+	printWarning,
+	runningVitest,
+	type Vitest,
+} from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
 import { progressLines } from './progress-lines.ts';
@@ -90,11 +96,10 @@ function registerInVitest({ title, batch, strict }: Registration, vitest: Vitest
 /** Throws the problems of a simulation, and otherwise returns remarks. */
 function checkResult(result: BatchResult, name: string, strict: boolean): readonly string[] {
 	const warnings = textsOf(result.warnings, name);
-	// The runners show remarks of a test that passes only on request.
-	if (!strict) for (const warning of warnings) console.error(`${warning}\n`);
+	if (!strict) for (const warning of warnings) printWarning(warning);
 	const problems = [...problemsOf(result, name), ...(strict ? warnings : [])];
-	if (problems.length > 0) throw new Error(problems.join('\n\n'));
-	return neverIn(result, name).map((never) => `never happened: ${never}`);
+	if (problems.length > 0) throw new Error(printableLines(problems.join('\n\n')));
+	return neverIn(result, name).map((never) => printableLines(`never happened: ${never}`));
 }
 
 function problemsOf(result: BatchResult, name: string): readonly string[] {

@@ -7,7 +7,7 @@ import { type Simulation, type SimulationOptions, simulation } from '../simulati
 import type { Finding } from './investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from './regression.ts';
 import { investigateSeed, neverHappened, runSeed, type SeedOptions } from './seeds.ts';
-import { NO_TIMEOUT, runningVitest } from './test-runner.ts';
+import { NO_TIMEOUT, printableLines, printWarning, runningVitest } from './test-runner.ts';
 import { findingText } from './text.ts';
 
 /** The runs of a test. */
@@ -76,7 +76,8 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 			const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
 			if (failure === undefined) return report;
 			const finding = await investigateSeed(subject, options, report, { failure, attemptsMax: 60 });
-			throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
+			const text = `${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`;
+			throw new Error(printableLines(text));
 		};
 		for (const regression of earlier(regressions, subject.name))
 			await run(replayOptionsOf(regression));
@@ -84,9 +85,8 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 		for (const seed of numbers) reports.push(await run({ seed }));
 		const never = neverHappened(reports);
 		if (never.length === 0) return;
-		throw new Error(
-			`Over ${reports.length} seeds these never happened, so they were not tested: ${never.join('; ')}.`,
-		);
+		const text = `Over ${reports.length} seeds these never happened, so they were not tested: ${never.join('; ')}.`;
+		throw new Error(printableLines(text));
 	};
 	const vitest = runningVitest();
 	if (vitest === undefined) test(subject.name, body);
@@ -111,7 +111,7 @@ function printNewWarnings(subject: Simulation, report: Report, printed: Set<stri
 		if (printed.has(name)) continue;
 		printed.add(name);
 		const text = `${subject.name}: warning: ${name}\n${message}\nseed ${report.seed}`;
-		console.error(`${text.replaceAll('\n', '\n  ')}\n`);
+		printWarning(text.replaceAll('\n', '\n  '));
 	}
 }
 

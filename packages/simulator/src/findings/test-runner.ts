@@ -1,5 +1,6 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { printable } from 'flotilla/engine';
 
 /** The part of Vitest that is used here. */
 export interface Vitest {
@@ -13,6 +14,16 @@ interface VitestContext {
 
 /** Vitest would end a test after 5 s. A run that hangs is a finding of the simulator instead. */
 export const NO_TIMEOUT = 0;
+
+/** Escapes the control characters within lines. Test runners print them, and names and rows come from the app. */
+export function printableLines(text: string): string {
+	return text.replaceAll(/[^\n\t]+/g, printable);
+}
+
+/** Prints a warning to standard error, because the runners show remarks of a test that passes only on request. */
+export function printWarning(text: string): void {
+	console.error(`${printableLines(text)}\n`);
+}
 
 /** Returns Vitest if it is running the current test file. */
 export function runningVitest(): Vitest | undefined {

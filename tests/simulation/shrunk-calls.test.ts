@@ -168,6 +168,14 @@ test('calls of another shape are rejected', async () => {
 	}
 });
 
+test('a saved call that came after a job still does when its delay has grown', async () => {
+	const subject = withBug('lots.extend');
+	const { seed, calls = [], failure } = await find(subject);
+	const replacements = edited('3_600_000', '30 * 86_400_000');
+	const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
+	assert.equal(failures[0]?.name, failure.name);
+});
+
 test('a saved race with a job survives a further read, and a longer delay', async (t) => {
 	const source = readFileSync(new URL(app), 'utf8');
 	const racy = source.replace(

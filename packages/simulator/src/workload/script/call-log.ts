@@ -41,6 +41,13 @@ interface WakeUp {
 	readonly skippedMs: number;
 }
 
+/** A handler that has run on behalf of a call, after time was skipped. */
+interface DelayedRun {
+	readonly handler: string;
+	readonly call: number;
+	readonly endMs: number;
+}
+
 /** Sends the calls of users, and keeps them for a script. */
 export class CallLog {
 	/** The calls that the scenario has made before, by the `call` of a link. */
@@ -89,6 +96,7 @@ export class CallLog {
 		}
 		const inFlight = new Set<LoggedCall>();
 		const wakeUps = this.#wakeUps();
+		const delayed = this.#delayedRuns();
 		const calls = this.#calls.map((logged) => {
 			for (const other of inFlight) {
 				if ((other.endMs ?? Infinity) > logged.startMs) continue;
@@ -98,7 +106,9 @@ export class CallLog {
 			inFlight.add(logged);
 			const call = this.#unlinked(logged, wakeUps);
 			const own = links.requested(logged.call.target.operation, call);
-			return own.length === 0 ? call : { ...call, links: own };
+			if (own.length === 0) return call;
+			const afterHandlers = lastOfEach(delayed, own, call.startMs);
+			return { ...call, ...(afterHandlers.length > 0 && { afterHandlers }), links: own };
 		});
 		return calls.sort((left, right) => left.startMs - right.startMs);
 	}
@@ -120,6 +130,22 @@ export class CallLog {
 			);
 			return first?.end === undefined ? [] : { atMs: first.end.atMs, skippedMs };
 		});
+	}
+
+	#delayedRuns(): readonly DelayedRun[] {
+		const { runs, skips } = this.#host.recording;
+		const skipsMs = skips.items.filter(({ ms }) => ms > 0).map(({ atMs }) => atMs);
+		return runs
+			.filter((run) => (run.kind === 'command' || run.kind === 'step') && hasResponded(run))
+			.filter((run) => run.cause?.kind !== 'call' && run.startMs >= Number(skipsMs[0]))
+			.flatMap((run) => {
+				const [call] = this.callsBehind(run);
+				const sentMs = this.#calls.find(({ id }) => id === call)?.startMs ?? Infinity;
+				const isDelayed = skipsMs.some((atMs) => sentMs < atMs && atMs <= run.startMs);
+				return isDelayed
+					? { handler: run.name, call: Number(call), endMs: Number(run.end?.atMs) }
+					: [];
+			});
 	}
 
 	/** When the attempt ran that decided a call. Faults may have delayed it until long after later calls. */
@@ -161,6 +187,18 @@ export class CallLog {
 			}),
 		};
 	}
+}
+
+/** Returns, for each linked call, its last handler that had ended by some time. */
+function lastOfEach(
+	delayed: readonly DelayedRun[],
+	links: readonly CallLink[],
+	untilMs: number,
+): NonNullable<ScriptedCall['afterHandlers']> {
+	return [...new Set(links.map(({ call }) => call))].flatMap((linked) => {
+		const last = delayed.findLast(({ call, endMs }) => call === linked && endMs <= untilMs);
+		return last === undefined ? [] : { handler: last.handler, call: last.call };
+	});
 }
 
 /** Numbers the calls of each operation, so that a new call of another one changes no name. */

@@ -17,6 +17,8 @@ export interface ScriptedCall {
 	readonly skippedMs?: number;
 	/** When skipped time had last made a timer or a schedule run, in virtual time plus the skips. A replay lets those run first. */
 	readonly afterTimersMs?: number;
+	/** For the calls in its `links`: the last job or step that a timer had begun on their behalf. A replay waits for it, however long its delay is by now. */
+	readonly afterHandlers?: readonly { readonly handler: string; readonly call: number }[];
 	/** Present if it is not retried after a failure without an effect. */
 	readonly mayGiveUp?: true;
 	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
@@ -64,6 +66,7 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		endMs = 0,
 		skippedMs = 0,
 		afterTimersMs = 0,
+		afterHandlers = [],
 		links = [],
 		rivalOf,
 	} = call ?? {};
@@ -71,6 +74,8 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		[id, startMs, endMs, skippedMs, afterTimersMs].every(Number.isFinite) &&
 		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
 		Array.isArray(rivalOf?.tables ?? []) &&
+		Array.isArray(afterHandlers) &&
+		afterHandlers.every((one) => typeof one?.handler === 'string') &&
 		Array.isArray(links) &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
 	);

@@ -19,6 +19,8 @@ const GAP_MAX_MS = 250;
 /** How long a rival waits for its handler, which may be that of a job that has just become due. */
 const RIVAL_WAITS_MS = 6_000;
 const POLL_EVERY_MS = 50;
+/** The timers of other rows may come first. A fixed app may never run the awaited handler. */
+const TIMER_SKIPS_MAX = 4;
 /** Longer delays would add up to the timeout of a call. */
 const PLACE_MAX = 3;
 
@@ -116,12 +118,17 @@ export class ScriptedUsers implements Users {
 		);
 		await Promise.all(ended.map((one) => this.#sent.get(one)));
 		// A call that overlaps another must not fall behind it.
-		if (ended.length === earlier.length) await this.#runTimersBefore(call);
+		if (ended.length === earlier.length) {
+			await this.#runTimersBefore(call);
+			await this.#runHandlersBefore(call);
+		}
 		await this.#skipTimeFor(call);
 		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
 			await this.#untilRaced(call);
-			if (!this.#sent.has(call) && (await this.#skipToTimerOf(rivalOf.handler)))
+			for (let skips = 0; skips < TIMER_SKIPS_MAX && !this.#sent.has(call); skips++) {
+				if (!(await this.#skipToTimerOf(rivalOf.handler))) return;
 				await this.#untilRaced(call);
+			}
 			return;
 		}
 		const last = earlier.at(-1);
@@ -152,6 +159,19 @@ export class ScriptedUsers implements Users {
 		this.#afterTimersMs = afterTimersMs;
 		await this.#skipTo(afterTimersMs);
 		await this.#parts.drain();
+	}
+
+	async #runHandlersBefore({ afterHandlers = [] }: ScriptedCall): Promise<void> {
+		const { host, log, drain } = this.#parts;
+		for (const { handler, call } of afterHandlers) {
+			const isDone = (run: HandlerRun) =>
+				run.name === handler && log.callsBehind(run).includes(call);
+			if (!this.#calls.some(({ id }) => id === call)) continue;
+			for (let skips = 0; skips < TIMER_SKIPS_MAX && !host.recording.runs.some(isDone); skips++) {
+				if (!(await this.#skipToTimerOf(handler))) break;
+				await drain();
+			}
+		}
 	}
 
 	async #skipTimeFor({ startMs, skippedMs = 0 }: ScriptedCall): Promise<void> {

@@ -97,7 +97,7 @@ test('a child saga that does not start is reported at its line', async () => {
 test('an error of the platform has a line of the handler instead of a stack', async () => {
 	const { message, place } = await find((world) => world.client(Garden).claim({ id: 'p-1' }));
 	assert.ok(message.includes(`  ${place}  `));
-	assert.match(message, /^.*TX_RESULT_MISMATCH.*\n {2}after .*insert into claims.*$/);
+	assert.match(message, /^.*TX_RESULT_MISMATCH.*\n {2}nearest .*insert into claims.*$/);
 });
 
 test('equal jobs that have all completed are not stalled', async () => {

@@ -69,5 +69,5 @@ test('a missing row is reported at its statement, without the stack of the platf
 		'ping: () => tx((t) => t.one(Passes.definition.commands.pay.input)`select id from passes`), issue',
 	];
 	const [failure] = (await run(async () => {}, [direct])).failures;
-	assert.match(failure?.message ?? '', /^.*ROW_COUNT.*\n {2}after {2}.*app\.ts:\d+ .*$/);
+	assert.match(failure?.message ?? '', /^.*ROW_COUNT.*\n {2}nearest {2}.*app\.ts:\d+ .*$/);
 });

@@ -45,7 +45,7 @@ test('an invalid value shows its own stream and the write behind it, without pol
 		}
 		await world.client(Pond).add({ id: 'f-1' });
 	});
-	assert.match(message, /after .*select \* from fish/);
+	assert.match(message, /nearest .*select \* from fish/);
 	assert.match(story, /insert into fish.*yields 0\.5.*watch fails with FLOTILLA_OUTPUT_INVALID/s);
 	assert.equal(story.match(/^select \*/gm)?.length, 2);
 	assert.doesNotMatch(story, /f-2/);

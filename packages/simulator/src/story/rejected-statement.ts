@@ -52,7 +52,7 @@ function withoutPlatformStack(
 	const text = / threw FLOTILLA_(?!SIM_ESCAPE)\w+$/.test(name) ? head : message;
 	const source = run && lastLineOf(run, sources);
 	const shortened = { ...failure, message: text };
-	return source ? withLine(shortened, 'after', source) : shortened;
+	return source ? withLine(shortened, 'nearest', source) : shortened;
 }
 
 function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefined {

@@ -1,6 +1,6 @@
 /**
  * The possible effect of a failed call.
- * - `none`: nothing took effect; a retry is safe.
+ * - `none`: nothing took effect; a retry is safe. An earlier call with the same idempotency key may still have.
  * - `unknown`: it may have taken effect; only a retry with the same idempotency key is safe.
  * - `done`: it took effect; the error arose afterwards.
  */

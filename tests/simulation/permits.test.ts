@@ -1,9 +1,9 @@
 // Bugs that a blind trial had missed, and correct code of which it was warned.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
-import { type Calls, type Edit, namesOf } from './passes/runs.ts';
+import { type Edit, edited } from './edited.ts';
+import { type Calls, namesOf } from './passes/runs.ts';
 import { Permits } from './permits/contracts.ts';
 
 const app = import.meta.resolve('./permits/app.ts');
@@ -14,23 +14,12 @@ function run(
 	edits: readonly Edit[] = [],
 	more: Partial<SimulateOptions> = {},
 ): Promise<Report> {
-	const source = edits.reduce(
-		(text, [original, replacement]) => {
-			assert.ok(text.includes(original), original);
-			return text.replaceAll(original, () => replacement);
-		},
-		readFileSync(new URL(app), 'utf8'),
-	);
 	const options = { seed: 1, faults: 'none', instances: 1, warnings: true } as const;
-	return simulate(
-		app,
-		{ ...options, replacements: new Map([[app, source]]), ...more },
-		async (world) => {
-			world.double('https://print.example', () => Response.json({}));
-			await calls(world);
-			await world.sleep(3_000);
-		},
-	);
+	return simulate(app, { ...options, replacements: edited(app, edits), ...more }, async (world) => {
+		world.double('https://print.example', () => Response.json({}));
+		await calls(world);
+		await world.sleep(3_000);
+	});
 }
 
 function clientOf(world: World, subject = 'ada') {
@@ -85,6 +74,22 @@ describe('a job that expires a row', () => {
 		}
 	});
 
+	test('gets it also if SQL computes the new deadline', async () => {
+		const adding: Edit = [
+			`set valid_until = \${stored(untilMs)}`,
+			`set valid_until = valid_until + ${DAY_MS}`,
+		];
+		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, ...asNumber, adding])), [warning]);
+	});
+
+	test('is no problem if it has seen the new deadline, and notes that in the row', async () => {
+		const noting: Edit = [
+			"await setState(t, id, 'expired');",
+			"await setState(t, id, due.validUntil > stored(Date.now() + 60_000) ? 'overtime' : 'expired');",
+		];
+		assert.equal(await seedsWith(warning, ['grade', 'revoke'], [bug, noting], { seeds: 3 }), 0);
+	});
+
 	test('is no problem if it checks the deadline, or runs after the new one', async () => {
 		assert.deepEqual(namesOf(await run(extending(DAY_MS))), []);
 		assert.deepEqual(namesOf(await run(extending(3 * DAY_MS))), []);
@@ -101,20 +106,47 @@ describe('a job that expires a row', () => {
 	});
 });
 
-test('a long timer in the place of a job gets a warning, unless it has no effect or is cleared', async () => {
+describe('a long timer in the place of a job', () => {
+	const warning = 'permits@1/request leaves work to a timer in memory';
+	const job = 't.enqueue.self.expire({ id }, { delayMs: DAY_MS });';
+	const helper: Edit = [
+		'const find =',
+		'const expire = (id: string) => call.self.expire({ id }).catch(() => {}); const find =',
+	];
+	const exclude = ['extend', 'grade', 'revoke', 'withdraw', 'reserve'].map(
+		(name) => `permits.${name}`,
+	);
 	const namesWith = async (code: string) =>
-		namesOf(
-			await run(
-				(world) => clientOf(world).request(),
-				[['t.enqueue.self.expire({ id }, { delayMs: DAY_MS });', code]],
-			),
-		);
-	const timer = 'setTimeout(() => void call.self.expire({ id }), DAY_MS)';
-	assert.deepEqual(await namesWith(`${timer};`), [
-		'permits@1/request leaves work to a timer in memory',
-	]);
-	assert.deepEqual(await namesWith(`clearTimeout(${timer});`), []);
-	assert.deepEqual(await namesWith('setTimeout(() => new Map().delete(id), DAY_MS);'), []);
+		namesOf(await run((world) => world.runWorkload({ calls: 3, exclude }), [helper, [job, code]]));
+
+	test('gets a warning, however it is written', async () => {
+		for (const code of [
+			'setTimeout(() => void call.self.expire({ id }), DAY_MS);',
+			'setTimeout(expire, DAY_MS, id);',
+			'new Promise((resolve) => setTimeout(resolve, DAY_MS)).then(() => expire(id));',
+			'const dueMs = Date.now() + DAY_MS; setTimeout(() => Date.now() >= dueMs && expire(id), DAY_MS);',
+			"setTimeout(() => fetch('https://print.example', { method: 'POST' }), DAY_MS);",
+		])
+			assert.deepEqual(await namesWith(code), [warning], code);
+	});
+
+	test('is no problem if it is cleared, or changes only memory', async () => {
+		for (const code of [
+			'clearTimeout(setTimeout(expire, DAY_MS, id));',
+			'setTimeout(() => new Map().delete(id) /* until the next fetch() */, DAY_MS);',
+			"setTimeout(() => fetch('https://print.example/token'), DAY_MS);",
+		])
+			assert.deepEqual(await namesWith(code), [], code);
+	});
+
+	test('gets the warning in a scenario that waits for it', async () => {
+		const waiting: Calls = (world) =>
+			clientOf(world)
+				.request()
+				.then(() => world.sleep(60_000));
+		const report = await run(waiting, [helper, [job, 'setTimeout(expire, 60_000, id);']]);
+		assert.deepEqual(namesOf(report), [warning]);
+	});
 });
 
 test('a generated workload crashes a job after its request, so a missing key shows', async () => {
@@ -153,6 +185,24 @@ describe('a compensation', () => {
 		assert.deepEqual(namesOf(await run(reserving, [elsewhere])), []);
 		assert.deepEqual(namesOf(await run(reserving, [elsewhere, ['await passOn(t);', '']])), [
 			"the compensation of 'take' in permits@1/reserve is incomplete",
+		]);
+	});
+
+	test('of a transfer must give back what it takes', async () => {
+		const transfer = (back: number): readonly Edit[] => [
+			['insert into totals values (0, 0)', 'insert into totals values (0, 0), (100, 50)'],
+			[
+				'await t.run`update totals set taken = taken + 1`;',
+				'await t.run`update totals set taken = taken - 5 where fees >= 50`; await t.run`update totals set taken = taken + 5 where fees < 50`;',
+			],
+			[
+				'await passOn(t);',
+				`await t.run\`update totals set taken = taken + ${back} where fees >= 50\`; await t.run\`update totals set taken = taken - 5 where fees < 50\`;`,
+			],
+		];
+		assert.deepEqual(namesOf(await run(reserving, transfer(5))), []);
+		assert.deepEqual(namesOf(await run(reserving, transfer(1))), [
+			"the compensation of 'take' in permits@1/reserve has the wrong amount",
 		]);
 	});
 

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import type { Edit } from '../edited.ts';
 import { Passes } from './contracts.ts';
 
-export type Edit = readonly [original: string, replacement: string];
+export type { Edit };
 export type Calls = (world: World) => Promise<unknown>;
 type Operation = Exclude<keyof typeof Passes.definition.commands, 'ping' | 'remind'> | 'get';
 

@@ -17,7 +17,11 @@ export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 		// The time alone does not say what came first, because an embedded database takes none.
 		const isLate = ({ atMs, order }: Action): boolean =>
 			atMs >= committedMs && order > (statements[0]?.order ?? 0);
-		const late = run.actions.find((action) => isLate(action) && writes(action));
+		// `lostTimers` reports those that a long timer has made.
+		const untilMs = Math.min(
+			...(run.timers ?? []).map(({ timeout }) => timeout.firedMs ?? Infinity),
+		);
+		const late = run.actions.find((one) => isLate(one) && one.atMs < untilMs && writes(one));
 		if (late === undefined) return [];
 		return {
 			check: 'partial-effect',

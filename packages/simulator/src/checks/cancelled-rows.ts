@@ -11,6 +11,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isCancelled } from '../recording/values.ts';
+import { movementsOf, reverses } from './movements.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -29,8 +30,10 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 			const cause = run?.kind === 'step' ? outermostOf(run).cause : run?.cause;
 			if (cause === undefined || cause.kind === 'call') return [];
 			if (write.shape.assigned.length === 0 || !namesRows(write)) return [];
-			const cancelled = cancellationOf(write, writes.slice(0, index));
+			const earlier = writes.slice(0, index);
+			const cancelled = cancellationOf(write, earlier);
 			if (cancelled === undefined || mayHaveChecked(write, cancelled)) return [];
+			if (givesBack(write, earlier)) return [];
 			const isHarmful = revives(write, cancelled) || continuesWork(write, cause, cancelled);
 			return isHarmful && isUnaware(cause, cancelled) ? suspicionOf(cause, cancelled, write) : [];
 		}),
@@ -72,6 +75,16 @@ function mayHaveChecked(late: RecordedStatement, { write }: Cancellation): boole
 	return (late.transaction.run as HandlerRun).transactions
 		.flatMap(({ statements }) => statements)
 		.some((query) => query.order < late.order && mayHaveSeen(query, write));
+}
+
+/** Whether a write only reverses the counters that its own trace has moved, as when a hold expires. */
+function givesBack(late: RecordedStatement, earlier: readonly RecordedStatement[]): boolean {
+	const { traceId } = late.transaction.run as HandlerRun;
+	const own = earlier.filter(({ transaction }) => transaction.run?.traceId === traceId);
+	const taken = own.flatMap(movementsOf);
+	const reversing = movementsOf(late).filter((one) => taken.some((other) => reverses(one, other)));
+	const { assigned, incremented } = late.shape;
+	return incremented.length === assigned.length && reversing.length === assigned.length;
 }
 
 function revives(late: RecordedStatement, { column }: Cancellation): boolean {

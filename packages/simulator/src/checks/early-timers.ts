@@ -3,6 +3,7 @@ import { concernSameRows, readBefore } from '../recording/identifiers.ts';
 import { type MovedDeadline, movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
 import { isStateColumn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -12,7 +13,9 @@ export function earlyTimers(recording: Recording): Suspicion[] {
 		const early = moved.job.effects
 			.flatMap(({ transactions }) => transactions.flatMap(writesOf))
 			.filter(({ wallMs }) => wallMs < moved.toMs - SAME_TIME_MS)
-			.find((write) => endsRow(write) && follows(write, moved.write));
+			.find(
+				(write) => endsRow(write) && follows(write, moved.write) && !checks(write, moved.column),
+			);
 		return early === undefined || isMovedAgain(moved, early, recording)
 			? []
 			: suspicionOf(moved, early);
@@ -23,6 +26,11 @@ function endsRow(write: RecordedStatement): boolean {
 	const { verb, assigned } = write.shape;
 	const isSet = (column: string): boolean => typeof assignedValue(write, column) === 'string';
 	return verb === 'delete' || (verb === 'update' && assigned.filter(isStateColumn).some(isSet));
+}
+
+/** A job that has seen the new deadline may have a reason to change the row. */
+function checks(write: RecordedStatement, column: string): boolean {
+	return mentions(write.shape.condition, column) || readBefore(write)?.used?.has(column) === true;
 }
 
 function follows(later: RecordedStatement, write: RecordedStatement): boolean {

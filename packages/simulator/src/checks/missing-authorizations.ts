@@ -227,7 +227,7 @@ function suspicionOf(
 			{ role: 'rejected', sites: [errorOf(strict.run.end) as Error], isOwn: false },
 		],
 		remedy: 'Compare the owner of the row with `principal.subject`.',
-		runs: [run],
+		runs: [run, strict.run],
 		atMs: write.transaction.committedMs as number,
 	};
 }

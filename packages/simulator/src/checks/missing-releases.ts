@@ -4,7 +4,7 @@ import { type HandlerRun, tableOf, writesOf } from '../recording/records.ts';
 import type { RowHistory, StateWrite } from '../recording/row-histories.ts';
 import { isCalledOff } from '../recording/values.ts';
 import { type Ending, type Endings, followsFrom, writesTo } from './endings.ts';
-import { type Movement, reverses } from './movements.ts';
+import { isOfHold, type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** After such a state, a failure has nothing to give back. */
@@ -18,20 +18,32 @@ const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|ret
  */
 export function missingReleases(endings: Endings): Suspicion[] {
 	return endings.rows.flatMap((rows) => {
-		const holding = rows
-			.flatMap((row) => endings.of(row) ?? [])
-			.filter(({ acquired }) => acquired.length > 0);
-		const ways = [...Map.groupBy(holding, wayOf).values()];
-		const models = ways.filter((way) => way.every(({ released }) => released.length > 0));
-		return models.flatMap(([first]) => {
-			const model = first as Ending;
-			return ways.flatMap((way) => {
-				const suspects = way.filter((one) => isComparable(one, model));
-				const [suspect] = suspects;
-				if (suspect === undefined || !suspects.every((one) => keeps(one, model, endings)))
-					return [];
-				return isReleasedApart(rows, model, endings) ? [] : suspicionOf(suspect, model);
-			});
+		const all = rows.flatMap((row) => endings.of(row) ?? []);
+		// One that releases something may keep money on purpose, but hardly a reservation.
+		return [all, all.map(withOnlyHolds)].flatMap((some) => deviationsIn(some, rows, endings));
+	});
+}
+
+function withOnlyHolds(ending: Ending): Ending {
+	const { acquired, released } = ending;
+	return { ...ending, acquired: acquired.filter(isOfHold), released: released.filter(isOfHold) };
+}
+
+function deviationsIn(
+	all: readonly Ending[],
+	rows: readonly RowHistory[],
+	endings: Endings,
+): Suspicion[] {
+	const holding = all.filter(({ acquired }) => acquired.length > 0);
+	const ways = [...Map.groupBy(holding, wayOf).values()];
+	const models = ways.filter((way) => way.every(({ released }) => released.length > 0));
+	return models.flatMap(([first]) => {
+		const model = first as Ending;
+		return ways.flatMap((way) => {
+			const suspects = way.filter((one) => isComparable(one, model));
+			const [suspect] = suspects;
+			if (suspect === undefined || !suspects.every((one) => keeps(one, model, endings))) return [];
+			return isReleasedApart(rows, model, endings) ? [] : suspicionOf(suspect, model);
 		});
 	});
 }

@@ -28,6 +28,11 @@ export function movementsOf(write: RecordedStatement): readonly Movement[] {
 	return [...ofNumbers, ofRows].filter(({ direction }) => Math.abs(direction) === 1);
 }
 
+/** Whether a movement occupies or frees a row of a table such as `reservations`. */
+export function isOfHold({ write, resource }: Movement): boolean {
+	return resource === tableOf(write) && HOLDS.test(write.shape.target ?? '');
+}
+
 export function reverses(one: Movement, other: Movement): boolean {
 	return one.resource === other.resource && one.direction !== other.direction;
 }
@@ -40,7 +45,7 @@ function differenceOf(write: RecordedStatement, column: string): number {
 
 /** The change of a number in each row, if a write adds or subtracts nothing but one value. Otherwise 0. */
 export function certainChangeOf(write: RecordedStatement, column: string): number {
-	const sum = `\\b${column}"?\\s*[-+]\\s*\\??\\d+\\s*(?:,|where\\b|returning\\b|$)`;
+	const sum = `\\b${column}"?\\s*[-+]\\s*\\??\\d+\\s*(?:::\\w+\\s*)?(?:,|where\\b|returning\\b|$)`;
 	const isCertain =
 		!write.shape.incremented.includes(column) || new RegExp(sum, 'i').test(numberedText(write));
 	return isCertain ? differenceOf(write, column) : 0;

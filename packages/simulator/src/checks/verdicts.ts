@@ -26,6 +26,7 @@ import { missingReleases } from './missing-releases.ts';
 import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
+import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleTimers } from './stale-timers.ts';
@@ -70,6 +71,7 @@ export function suspicionsOf(
 		...randomSagas(recording),
 		...repeatedEffects(recording),
 		...doubleCounts(recording),
+		...recountedRows(recording),
 		...staleCaches(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),

@@ -74,6 +74,12 @@ function mismatchOf(
 		all.some((other) => changeOf(other) === -changeOf(one));
 	const undo = undos.findLast((one) => !isMatched(one)) ?? undos.at(-1);
 	if (undo === undefined) return undefined;
+	// A transfer moves the counter in both directions, and so does its compensation.
+	const ofStep = all.filter((one) => writesOfStep(compensated).includes(one));
+	const netOf = (writes: readonly RecordedStatement[]): number =>
+		Math.abs(writes.reduce((sum, one) => sum + changeOf(one), 0));
+	if (netOf(ofStep) < TOLERANCE && netOf(all) > TOLERANCE && !isMatched(undo))
+		return { ...counter, undo, moved: changeOf(write), movedBack: sumOf(undos) };
 	if (sumOf(undos) > sumOf(forth) + TOLERANCE)
 		return { ...counter, undo, moved: sumOf(forth), movedBack: sumOf(undos) };
 	// Then another step lacks the amount.
@@ -94,7 +100,8 @@ function suspicionOf({ compensated, write, undo, column, moved, movedBack }: Mis
 			{ role: 'moved', sites: [write.site, write.transaction.site], isOwn: true },
 			{ role: 'moved back', sites: [undo.site, undo.transaction.site], isOwn: true },
 		],
-		remedy: 'Return the amount from the step, and let the compensation use that result.',
+		remedy:
+			'Give back exactly what the step has taken. If it computes that amount, return it for the compensation.',
 		...storyOfUndo(compensated),
 	};
 }

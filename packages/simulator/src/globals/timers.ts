@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { getOrAdd } from '../kernel/collections.ts';
-import type { SimulatedProcess } from '../kernel/kernel.ts';
+import type { SimulatedProcess, Timeout } from '../kernel/kernel.ts';
 import { MICROSECOND_MS, type Scheduled } from '../kernel/scheduler.ts';
 import type { Callable, Patches } from './patch.ts';
 import { currentRun, inside } from './run.ts';
@@ -83,6 +83,7 @@ class VirtualTimer {
 	#place: { event: Scheduled; leave: () => void } | undefined;
 	#isCleared = false;
 	#hasRef = true;
+	#timeout: Timeout | undefined;
 
 	constructor(
 		timers: ProcessTimers,
@@ -101,12 +102,23 @@ class VirtualTimer {
 	}
 
 	/** Static, because Node's timers have no such member. */
-	static isCleared(timer: VirtualTimer): boolean {
-		return timer.#isCleared;
+	static timeoutOf(timer: VirtualTimer, process: SimulatedProcess): Timeout {
+		const timeout: Timeout = {
+			delayMs: timer.#delayMs,
+			isPending: () => process.alive && timer.#place !== undefined,
+			expire: () => {
+				if (!timeout.isPending()) return;
+				timer.#leave();
+				timer.#place = timer.#timers.line(timer, 0);
+			},
+		};
+		timer.#timeout = timeout;
+		return timeout;
 	}
 
 	fire(): void {
 		this.#place = undefined;
+		if (this.#timeout !== undefined) this.#timeout.firedMs ??= currentRun().kernel.nowMs;
 		if (!this.#repeats) this.#timers.forget(this);
 		this.#run();
 		if (this.#repeats && !this.#isCleared && this.#place === undefined) this.#start();
@@ -177,12 +189,7 @@ export function patchTimers(patches: Patches, timers: Readonly<Record<string, un
 			const repeats = name === 'setInterval';
 			const own = getOrAdd(timersOf, process, () => new ProcessTimers(process));
 			const timer = new VirtualTimer(own, callback as Callable, args, { delayMs, repeats });
-			if (name === 'setTimeout')
-				process.kernel.onTimeout?.({
-					callback,
-					delayMs,
-					isCleared: () => VirtualTimer.isCleared(timer),
-				});
+			if (name === 'setTimeout') process.kernel.onTimeout?.(VirtualTimer.timeoutOf(timer, process));
 			return timer;
 		});
 		patches.value(globalThis, name, timers[name]);

@@ -41,10 +41,15 @@ export interface KernelOptions {
 	readonly entries: number;
 }
 
-export interface PendingTimeout {
-	readonly callback: unknown;
+/** A `setTimeout` of a process. */
+export interface Timeout {
 	readonly delayMs: number;
-	readonly isCleared: () => boolean;
+	/** When it has first fired, in virtual time. */
+	firedMs?: number;
+	/** Whether it will fire, unless its process ends. */
+	isPending(): boolean;
+	/** Makes a pending timer fire now. */
+	expire(): void;
 }
 
 /** A callback for the end of an event. */
@@ -105,7 +110,7 @@ export class Kernel {
 	/** Gets the result of each of those draws. */
 	onDraw: ((value: unknown) => void) | undefined;
 	/** Gets each `setTimeout` of a process. */
-	onTimeout: ((timeout: PendingTimeout) => void) | undefined;
+	onTimeout: ((timeout: Timeout) => void) | undefined;
 	readonly #scheduler: Scheduler;
 	#eventMachine = 'world';
 	#endings: Ending[] = [];

@@ -44,15 +44,17 @@ export class RecordedHandles {
 			Members | undefined
 		>;
 		const emitter = (name: string, method: unknown) =>
-			this.#acting('emit', contract.events.get(name)?.address ?? name, method);
+			this.#acting({ kind: 'emit', target: contract.events.get(name)?.address ?? name }, method);
 		const enqueuers = (members: Members, needed: Contract) =>
 			this.#operations('enqueue', members, needed);
 		return Object.assign(t, {
 			...(emit && { emit: mapped(emit, emitter) }),
 			...(enqueue && { enqueue: this.#byNeed(enqueue, enqueuers) }),
 			...(startSaga && { startSaga: this.#operations('start saga', startSaga, contract) }),
-			...(signal && { signal: this.#acting('other', SIGNALS, signal) }),
-			...(cancelSaga && { cancelSaga: this.#acting('other', CANCELS, cancelSaga) }),
+			...(signal && { signal: this.#acting({ kind: 'other', target: SIGNALS }, signal) }),
+			...(cancelSaga && {
+				cancelSaga: this.#acting({ kind: 'other', target: CANCELS }, cancelSaga),
+			}),
 		});
 	}
 
@@ -65,13 +67,17 @@ export class RecordedHandles {
 			child: mapped(s.child as Members, (name, start) =>
 				this.#child(name, start as Method, attempt),
 			),
-			continueAsNew: this.#acting('start saga', attempt.address, s.continueAsNew),
-			sleep: this.#acting('wait', 'sleeps', s.sleep),
-			wait: this.#acting('wait', WAITS, s.wait, (name, _schema, options) => [name, options]),
-			waitForAny: this.#acting('wait', WAITS, s.waitForAny, (schemas, options) => [
-				Object.keys(schemas ?? {}),
+			continueAsNew: this.#acting({ kind: 'start saga', target: attempt.address }, s.continueAsNew),
+			sleep: this.#acting({ kind: 'wait', target: 'sleeps' }, s.sleep),
+			wait: this.#acting({ kind: 'wait', target: WAITS }, s.wait, (name, _schema, options) => [
+				name,
 				options,
 			]),
+			waitForAny: this.#acting(
+				{ kind: 'wait', target: WAITS },
+				s.waitForAny,
+				(schemas, options) => [Object.keys(schemas ?? {}), options],
+			),
 		};
 	}
 
@@ -148,24 +154,25 @@ export class RecordedHandles {
 	#operations(kind: Action['kind'], members: Members, contract: Contract): Members {
 		return mapped(members, (name, method) => {
 			const operation = contract.operations.get(name);
-			return operation === undefined ? method : this.#acting(kind, operation.address, method);
+			if (operation === undefined) return method;
+			const isQuery = operation.kind === 'query';
+			return this.#acting({ kind, target: operation.address, isQuery }, method);
 		});
 	}
 
 	/** @param recorded Returns the input and the options of the action, if they are not the first two arguments. */
 	#acting(
-		kind: Action['kind'],
-		target: string,
+		what: Pick<Action, 'kind' | 'target' | 'isQuery'>,
 		method: unknown,
 		recorded?: (...values: readonly unknown[]) => readonly unknown[],
 	): Method {
 		return (...values) => {
 			const [input, options, data] = recorded?.(...values) ?? values;
 			const perform = () => (method as Method)(...values);
-			const action = this.#recording.act({ kind, target, input, options, data });
+			const action = this.#recording.act({ ...what, input, options, data });
 			if (action === undefined) return perform();
 			const outcome = this.#recording.ending(action, perform);
-			if (kind === 'call') watchForUnreadError(action, outcome);
+			if (what.kind === 'call') watchForUnreadError(action, outcome);
 			return outcome;
 		};
 	}

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { SqlResult, SqlStatement } from 'flotilla/engine';
 import { getOrAdd, Latest } from '../kernel/collections.ts';
-import type { Kernel, PendingTimeout } from '../kernel/kernel.ts';
+import type { Kernel, Timeout } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
@@ -41,7 +41,7 @@ export interface RecordingListener {
 }
 
 type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
-type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options' | 'data'>;
+type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options' | 'data' | 'isQuery'>;
 
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
@@ -320,11 +320,11 @@ export class Recording {
 			run.draws.push({ texts: drawnTexts(value), site: captureCallSite() });
 	}
 
-	#timeoutSet(timeout: PendingTimeout): void {
+	#timeoutSet(timeout: Timeout): void {
 		const { run } = this.scope;
 		if (run === undefined || timeout.delayMs < LONG_TIMER_MS) return;
 		run.timers ??= [];
-		if (run.timers.length < TIMERS_MAX) run.timers.push({ ...timeout, site: captureCallSite() });
+		if (run.timers.length < TIMERS_MAX) run.timers.push({ timeout, site: captureCallSite() });
 	}
 
 	#list(transaction: RecordedTransaction): void {

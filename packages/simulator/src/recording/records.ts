@@ -1,7 +1,7 @@
 import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
-import type { PendingTimeout } from '../kernel/kernel.ts';
+import type { Timeout } from '../kernel/kernel.ts';
 import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
 import type { UsedColumns } from './used-columns.ts';
@@ -64,7 +64,8 @@ export interface LockRequest {
 }
 
 /** A `setTimeout` that may well outlive its process. */
-export interface LongTimer extends PendingTimeout {
+export interface LongTimer {
+	readonly timeout: Timeout;
 	readonly site: CallSite;
 }
 
@@ -87,6 +88,8 @@ export interface Action {
 	readonly input: unknown;
 	/** The options of a job or a wait, the milliseconds of a sleep, the name of a signal, or the idempotency key of a request. */
 	readonly options?: unknown;
+	/** Whether it calls a query. */
+	readonly isQuery?: boolean;
 	/** The data of a signal. */
 	readonly data?: unknown;
 	readonly run: HandlerRun;

@@ -1,6 +1,6 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
-import type { RecordedTransaction } from '../recording/records.ts';
+import { hasSucceeded, type RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
@@ -24,7 +24,10 @@ const LAST_SKIPS = 4;
 const LAST_SKIPS_MAX = 40;
 /** An exponential backoff would otherwise lead them centuries ahead. */
 const PATIENCE_MS = 4 * 365 * DAY_MS;
+const EXPIRY_MS = 40 * DAY_MS;
 const OLD_DEADLINES_MAX = 3;
+/** How long the callback of a `setTimeout` may read before it has an effect. */
+const TIMEOUT_WORK_MS = 1_000;
 const PATIENT_SHARE = 0.25;
 const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
@@ -72,6 +75,7 @@ export class Workload {
 		await this.#revisitCaches();
 		await this.#visitOldDeadlines();
 		await this.#runOutTimers();
+		await this.#fireTimeouts();
 		world.faults.heal();
 		this.#callers.checkEffects();
 		if (await this.#callers.checkTimeouts()) await this.#drain();
@@ -118,14 +122,30 @@ export class Workload {
 		const untilMs = Date.now() + PATIENCE_MS;
 		let { timers, schedulesMs } = await this.#drain();
 		for (let skips = 0; skips < LAST_SKIPS_MAX; skips++) {
-			// A schedule usually looks for data that has expired.
-			const leastMs = skips === 0 && schedulesMs.length > 0 ? 40 * DAY_MS : 0;
-			const ms = Math.max(leastMs, (timers.at(-1)?.atMs ?? 0) - Date.now());
+			const ms = Math.max(
+				skipForSchedules(schedulesMs, skips),
+				(timers.at(-1)?.atMs ?? 0) - Date.now(),
+			);
 			if (ms <= 0 || (skips >= LAST_SKIPS && Date.now() + ms > untilMs)) return;
 			if (skips === LAST_SKIPS && !this.#isPatientWith(timers)) return;
 			this.#host.world.skipTime(ms);
 			({ timers, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
 		}
+	}
+
+	/** Skipped time does not move a `setTimeout`. This fires the long ones that handlers have left behind, to see what they do. */
+	async #fireTimeouts(): Promise<void> {
+		const { world, recording } = this.#host;
+		const timeouts = recording.runs
+			.filter(hasSucceeded)
+			.flatMap(({ timers = [] }) => timers.map(({ timeout }) => timeout))
+			.filter((timeout) => timeout.isPending())
+			.sort((left, right) => left.delayMs - right.delayMs);
+		if (timeouts.length === 0) return;
+		world.skipTime(Number(timeouts.at(-1)?.delayMs));
+		for (const timeout of timeouts) timeout.expire();
+		await world.sleep(TIMEOUT_WORK_MS);
+		await this.#drain();
 	}
 
 	/** Some work of a command has ended if it has fewer timers than after the last drain. */
@@ -171,4 +191,11 @@ export class Workload {
 			}
 		}
 	}
+}
+
+/** A schedule usually looks for data that has expired. A weekly or monthly one also runs again, on the data that it has left. */
+function skipForSchedules(schedulesMs: readonly number[], skips: number): number {
+	if (skips === 0) return schedulesMs.length > 0 ? EXPIRY_MS : 0;
+	const delaysMs = skips === 1 ? schedulesMs.map((atMs) => atMs - Date.now()) : [];
+	return delaysMs.findLast((ms) => ms > DAY_MS && ms <= EXPIRY_MS) ?? 0;
 }

@@ -74,8 +74,8 @@ export class Workload {
 		await this.#users.run();
 		await this.#revisitCaches();
 		await this.#visitOldDeadlines();
-		await this.#runOutTimers();
 		await this.#fireTimeouts();
+		await this.#runOutTimers();
 		world.faults.heal();
 		this.#callers.checkEffects();
 		if (await this.#callers.checkTimeouts()) await this.#drain();

@@ -90,6 +90,11 @@ describe('a job that expires a row', () => {
 		assert.equal(await seedsWith(warning, ['grade', 'revoke'], [bug, noting], { seeds: 3 }), 0);
 	});
 
+	test('is no problem if a large number has grown', async () => {
+		const size: Edit = [`set valid_until = \${stored(untilMs)}`, 'set valid_until = 5000000000'];
+		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, ...asNumber, size])), []);
+	});
+
 	test('is no problem if it checks the deadline, or runs after the new one', async () => {
 		assert.deepEqual(namesOf(await run(extending(DAY_MS))), []);
 		assert.deepEqual(namesOf(await run(extending(3 * DAY_MS))), []);
@@ -134,7 +139,10 @@ describe('a long timer in the place of a job', () => {
 		for (const code of [
 			'clearTimeout(setTimeout(expire, DAY_MS, id));',
 			'setTimeout(() => new Map().delete(id) /* until the next fetch() */, DAY_MS);',
-			"setTimeout(() => fetch('https://print.example/token'), DAY_MS);",
+			"setTimeout(() => fetch('https://print.example/prices'), DAY_MS);",
+			"setTimeout(() => fetch('https://print.example/oauth/token', { method: 'POST' }), DAY_MS);",
+			'const watchdog = setTimeout(expire, DAY_MS, id); setInterval(() => watchdog.refresh(), 600_000);',
+			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(() => setTimeout(clearTimeout, 50, guard), 600_000);',
 		])
 			assert.deepEqual(await namesWith(code), [], code);
 	});

@@ -39,6 +39,12 @@ test('an expiry that gives back a counter must also release the reservation', as
 	assert.deepEqual(await namesAfter(bothEndings, ['t.emit.expired({ id })', 'return']), [
 		'suspected missing release in pharmacy@1/expire',
 	]);
+	const lapsing: readonly Edit[] = [
+		['t.emit.expired({ id })', 'return'],
+		['(fill_id text primary key,', '(fill_id text primary key, until_ms bigint not null,'],
+		[", 'held')", `, \${Date.now() + 86_400_000}, 'held')`],
+	];
+	assert.deepEqual(await namesAfter(bothEndings, ...lapsing), []);
 });
 
 test('a job may give back to a revoked row what its trace has taken, but must not take more', async () => {
@@ -58,6 +64,7 @@ test('a monthly schedule runs twice, and must not sum the rows that it has marke
 	assert.deepEqual(await namesAfter(filling, everything), [
 		'pharmacy@1/bill sums rows that it has already processed',
 	]);
+	assert.deepEqual(await namesAfter(filling, everything, ['total', 'balance']), []);
 	const lessEarlier: Edit = [
 		'await t.run`insert into invoices values',
 		'const billed = await t.one(Sum)`select coalesce(sum(total), 0) as total from invoices`; total -= billed.total; await t.run`insert into invoices values',
@@ -66,4 +73,17 @@ test('a monthly schedule runs twice, and must not sum the rows that it has marke
 		await namesAfter(filling, everything, lessEarlier, ['const { total }', 'let { total }']),
 		[],
 	);
+});
+
+test('a monthly schedule does not run twice in one month', async () => {
+	const byMonth: Edit = [
+		'bill: (_, { commandId: id })',
+		'bill: (_, __, id = new Date().toISOString().slice(0, 7))',
+	];
+	const options = { seed: 1, faults: 'none', instances: 1 } as const;
+	const replacements = edited(app, [byMonth, ['0 2 1 * *', '0 2 25 * *']]);
+	const report = await simulate(app, { ...options, replacements }, (world) =>
+		world.runWorkload({ calls: 1, exclude: ['pharmacy.fill'] }),
+	);
+	assert.deepEqual(namesOf(report), []);
 });

@@ -168,12 +168,13 @@ test('calls of another shape are rejected', async () => {
 	}
 });
 
-test('a saved call that came after a job still does when its delay has grown', async () => {
+test('a saved call that came after a job still does in a version with a longer delay', async () => {
 	const subject = withBug('lots.extend');
 	const { seed, calls = [], failure } = await find(subject);
-	const replacements = edited('3_600_000', '30 * 86_400_000');
+	const later = edited('3_600_000', '30 * 86_400_000').get(app) ?? '';
+	const replacements = new Map([[app, later.replaceAll('version: 1', 'version: 2')]]);
 	const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
-	assert.equal(failures[0]?.name, failure.name);
+	assert.equal(failures[0]?.name, failure.name.replace('@1', '@2'));
 });
 
 test('a saved race with a job survives a further read, and a longer delay', async (t) => {

@@ -12,6 +12,10 @@ import { isQuantity, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 const SUM = /^select [^?]*\bsum ?\(/;
+/** Such a sum is meant to cover all rows. */
+const CUMULATIVE = /balance|lifetime|cumul|running/;
+/** Unlike `seen_at`, such a column says that its row has been counted. */
+const MARK = /_id$|invoice|bill|settle|paid|process/;
 
 /**
  * Finds handlers that sum rows and then mark them, but whose sum includes those that are marked already: an invoice bills
@@ -29,6 +33,7 @@ export function recountedRows({ transactions }: Recording): Suspicion[] {
 			const sum = sums.at(-1);
 			// A statement may show a lifetime total beside the open amount.
 			if (sum === undefined || sums.some(({ shape }) => mentions(shape.text, column))) return [];
+			if (statements.some(({ shape }) => CUMULATIVE.test(shape.text))) return [];
 			return isStored(sum, transaction) ? suspicionOf(run, { sum, marking, column }) : [];
 		});
 	});
@@ -37,7 +42,9 @@ export function recountedRows({ transactions }: Recording): Suspicion[] {
 /** The column that an update sets in the rows where it is null. */
 function markOf({ shape: { verb, assigned, condition } }: RecordedStatement): string | undefined {
 	if (verb !== 'update') return undefined;
-	return assigned.find((column) => new RegExp(`\\b${column} is null\\b`).test(condition));
+	return assigned.find(
+		(column) => MARK.test(column) && new RegExp(`\\b${column} is null\\b`).test(condition),
+	);
 }
 
 /** Whether a query sums the rows of a later update, by the same keys. */

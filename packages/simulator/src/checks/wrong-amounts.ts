@@ -78,7 +78,9 @@ function mismatchOf(
 	const ofStep = all.filter((one) => writesOfStep(compensated).includes(one));
 	const netOf = (writes: readonly RecordedStatement[]): number =>
 		Math.abs(writes.reduce((sum, one) => sum + changeOf(one), 0));
-	if (netOf(ofStep) < TOLERANCE && netOf(all) > TOLERANCE && !isMatched(undo))
+	const ofUndo = all.filter((one) => compensated.undo.includes(one));
+	const isUnbalanced = netOf(ofUndo) > TOLERANCE && netOf(all) > TOLERANCE;
+	if (netOf(ofStep) < TOLERANCE && isUnbalanced && !isMatched(undo))
 		return { ...counter, undo, moved: changeOf(write), movedBack: sumOf(undos) };
 	if (sumOf(undos) > sumOf(forth) + TOLERANCE)
 		return { ...counter, undo, moved: sumOf(forth), movedBack: sumOf(undos) };

@@ -58,6 +58,10 @@ class ProcessTimers {
 		};
 	}
 
+	pending(): readonly VirtualTimer[] {
+		return [...this.#lines.values()].flat();
+	}
+
 	remember(timer: VirtualTimer): void {
 		this.#byId.set(timer.id, timer);
 	}
@@ -103,13 +107,17 @@ class VirtualTimer {
 
 	/** Static, because Node's timers have no such member. */
 	static timeoutOf(timer: VirtualTimer, process: SimulatedProcess): Timeout {
+		const place = timer.#place;
 		const timeout: Timeout = {
 			delayMs: timer.#delayMs,
-			isPending: () => process.alive && timer.#place !== undefined,
+			isPending: () => process.alive && timer.#place === place,
 			expire: () => {
-				if (!timeout.isPending()) return;
-				timer.#leave();
-				timer.#place = timer.#timers.line(timer, 0);
+				if (timeout.isPending()) timer.#makeDue();
+			},
+			tickIntervals: () => {
+				for (const one of timer.#timers.pending()) {
+					if (one.#repeats && one.#delayMs < timer.#delayMs) one.#makeDue();
+				}
 			},
 		};
 		timer.#timeout = timeout;
@@ -171,6 +179,11 @@ class VirtualTimer {
 
 	#start(): void {
 		this.#place = this.#timers.line(this, this.#delayMs);
+	}
+
+	#makeDue(): void {
+		this.#leave();
+		this.#place = this.#timers.line(this, 0);
 	}
 
 	#leave(): void {

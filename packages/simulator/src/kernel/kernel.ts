@@ -46,10 +46,12 @@ export interface Timeout {
 	readonly delayMs: number;
 	/** When it has first fired, in virtual time. */
 	firedMs?: number;
-	/** Whether it will fire, unless its process ends. */
+	/** Whether it is still due at its first time: it was not cleared or refreshed, and its process lives. */
 	isPending(): boolean;
 	/** Makes a pending timer fire now. */
 	expire(): void;
+	/** Makes the intervals of its process tick now, as they would before it is due. */
+	tickIntervals(): void;
 }
 
 /** A callback for the end of an event. */

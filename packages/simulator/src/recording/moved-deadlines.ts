@@ -17,6 +17,9 @@ export interface MovedDeadline {
 /** Times that differ by less count as the same: a job may have some grace, and a clock may be wrong. */
 export const SAME_TIME_MS = 120_000;
 
+/** Four years. A number beyond that is rather a size or an amount than a time in seconds. */
+const MOVE_MAX_MS = 4 * 365 * 86_400_000;
+
 export function movedDeadlines({ transactions }: Recording): MovedDeadline[] {
 	return writesByTable(transactions).flatMap((writes) => {
 		const scheduling = writes.filter((write) => delayedJobsOf(write).length > 0);
@@ -56,7 +59,8 @@ function moveOf(
 	for (const job of delayedJobsOf(first)) {
 		const old = values.find((value) => Math.abs(timeOf(value) - timeOfJob(job)) < SAME_TIME_MS);
 		const [fromMs, toMs] = [timeOf(old), assignedTime(write, column, old)];
-		if (toMs > fromMs + SAME_TIME_MS) return { write, column, job, fromMs, toMs };
+		if (toMs > fromMs + SAME_TIME_MS && toMs < fromMs + MOVE_MAX_MS)
+			return { write, column, job, fromMs, toMs };
 	}
 	return undefined;
 }

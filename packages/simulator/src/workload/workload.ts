@@ -1,6 +1,6 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
-import { hasSucceeded, type RecordedTransaction } from '../recording/records.ts';
+import type { RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
@@ -9,6 +9,7 @@ import { Choices } from './choices.ts';
 import { drain } from './drain.ts';
 import { earlierQueries } from './earlier-queries.ts';
 import { GeneratedUsers } from './generated-users.ts';
+import { fireLongTimeouts } from './long-timeouts.ts';
 import { checkRebuilds } from './rebuilds.ts';
 import { CallLog } from './script/call-log.ts';
 import { ScriptedUsers } from './script/scripted-users.ts';
@@ -26,8 +27,6 @@ const LAST_SKIPS_MAX = 40;
 const PATIENCE_MS = 4 * 365 * DAY_MS;
 const EXPIRY_MS = 40 * DAY_MS;
 const OLD_DEADLINES_MAX = 3;
-/** How long the callback of a `setTimeout` may read before it has an effect. */
-const TIMEOUT_WORK_MS = 1_000;
 const PATIENT_SHARE = 0.25;
 const WAITING_HINT = 'its saga has begun, and has kept waiting for a signal or a timer';
 
@@ -74,7 +73,7 @@ export class Workload {
 		await this.#users.run();
 		await this.#revisitCaches();
 		await this.#visitOldDeadlines();
-		await this.#fireTimeouts();
+		await fireLongTimeouts(this.#host);
 		await this.#runOutTimers();
 		world.faults.heal();
 		this.#callers.checkEffects();
@@ -133,21 +132,6 @@ export class Workload {
 		}
 	}
 
-	/** Skipped time does not move a `setTimeout`. This fires the long ones that handlers have left behind, to see what they do. */
-	async #fireTimeouts(): Promise<void> {
-		const { world, recording } = this.#host;
-		const timeouts = recording.runs
-			.filter(hasSucceeded)
-			.flatMap(({ timers = [] }) => timers.map(({ timeout }) => timeout))
-			.filter((timeout) => timeout.isPending())
-			.sort((left, right) => left.delayMs - right.delayMs);
-		if (timeouts.length === 0) return;
-		world.skipTime(Number(timeouts.at(-1)?.delayMs));
-		for (const timeout of timeouts) timeout.expire();
-		await world.sleep(TIMEOUT_WORK_MS);
-		await this.#drain();
-	}
-
 	/** Some work of a command has ended if it has fewer timers than after the last drain. */
 	#countEndedTimers({ timers }: Backlog): void {
 		const left = Map.groupBy(timers, ({ command }) => command);
@@ -193,9 +177,13 @@ export class Workload {
 	}
 }
 
-/** A schedule usually looks for data that has expired. A weekly or monthly one also runs again, on the data that it has left. */
+/**
+ * A schedule usually looks for data that has expired. A weekly or monthly one also runs again, on the data that it has left.
+ * The first run was late, so a shorter skip could put both into one month.
+ */
 function skipForSchedules(schedulesMs: readonly number[], skips: number): number {
-	if (skips === 0) return schedulesMs.length > 0 ? EXPIRY_MS : 0;
-	const delaysMs = skips === 1 ? schedulesMs.map((atMs) => atMs - Date.now()) : [];
-	return delaysMs.findLast((ms) => ms > DAY_MS && ms <= EXPIRY_MS) ?? 0;
+	const isRare = (atMs: number): boolean =>
+		atMs > Date.now() + DAY_MS && atMs <= Date.now() + EXPIRY_MS;
+	const isWanted = skips === 0 ? schedulesMs.length > 0 : skips === 1 && schedulesMs.some(isRare);
+	return isWanted ? EXPIRY_MS : 0;
 }

@@ -77,6 +77,7 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		Array.isArray(afterHandlers) &&
 		afterHandlers.every((one) => typeof one?.handler === 'string') &&
 		Array.isArray(links) &&
+		afterHandlers.length <= links.length &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
 	);
 }

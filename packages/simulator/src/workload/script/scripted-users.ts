@@ -20,7 +20,8 @@ const GAP_MAX_MS = 250;
 const RIVAL_WAITS_MS = 6_000;
 const POLL_EVERY_MS = 50;
 /** The timers of other rows may come first. A fixed app may never run the awaited handler. */
-const TIMER_SKIPS_MAX = 4;
+const TIMER_SKIPS_MAX = 40;
+const RIVAL_SKIPS_MAX = 4;
 /** Longer delays would add up to the timeout of a call. */
 const PLACE_MAX = 3;
 
@@ -102,7 +103,8 @@ export class ScriptedUsers implements Users {
 	}
 
 	#isRival({ rivalOf, skippedMs = 0 }: ScriptedCall, { run, read }: RacedRead): boolean {
-		if (rivalOf?.handler !== run.name || skippedMs > this.#skippedMs) return false;
+		if (!rivalOf || !isSameHandler(rivalOf.handler, run.name)) return false;
+		if (skippedMs > this.#skippedMs) return false;
 		const { tables = [] } = rivalOf;
 		if (tables.length > 0 && !tablesIn(read).some((table) => tables.includes(table))) return false;
 		return rivalOf.call === undefined || this.#parts.log.callsBehind(run).includes(rivalOf.call);
@@ -125,7 +127,7 @@ export class ScriptedUsers implements Users {
 		await this.#skipTimeFor(call);
 		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
 			await this.#untilRaced(call);
-			for (let skips = 0; skips < TIMER_SKIPS_MAX && !this.#sent.has(call); skips++) {
+			for (let skips = 0; skips < RIVAL_SKIPS_MAX && !this.#sent.has(call); skips++) {
 				if (!(await this.#skipToTimerOf(rivalOf.handler))) return;
 				await this.#untilRaced(call);
 			}
@@ -147,7 +149,9 @@ export class ScriptedUsers implements Users {
 	/** The app may have a longer delay by now. Returns whether the handler has a timer. */
 	async #skipToTimerOf(handler: string): Promise<boolean> {
 		const { timers } = await this.#parts.drain();
-		const timer = timers.find(({ command }) => handler.split(' ', 1)[0] === command);
+		const timer = timers.find(({ command }) =>
+			isSameHandler(handler.split(' ', 1)[0] as string, command),
+		);
 		if (timer !== undefined)
 			this.#parts.host.world.skipTime(Math.max(0, Math.ceil(timer.atMs - Date.now())));
 		return timer !== undefined;
@@ -165,7 +169,7 @@ export class ScriptedUsers implements Users {
 		const { host, log, drain } = this.#parts;
 		for (const { handler, call } of afterHandlers) {
 			const isDone = (run: HandlerRun) =>
-				run.name === handler && log.callsBehind(run).includes(call);
+				isSameHandler(handler, run.name) && log.callsBehind(run).includes(call);
 			if (!this.#calls.some(({ id }) => id === call)) continue;
 			for (let skips = 0; skips < TIMER_SKIPS_MAX && !host.recording.runs.some(isDone); skips++) {
 				if (!(await this.#skipToTimerOf(handler))) break;
@@ -215,4 +219,9 @@ export class ScriptedUsers implements Users {
 			`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
 		);
 	}
+}
+
+/** Saved calls outlive the version of their contract. */
+function isSameHandler(saved: string, current: string): boolean {
+	return saved.replace(/@\d+/, '') === current.replace(/@\d+/, '');
 }

@@ -18,6 +18,7 @@ import {
 	type World,
 } from '@flotilla/simulator';
 import { Lots } from './auction/app.ts';
+import { edited } from './edited.ts';
 
 const app = import.meta.resolve('./auction/app.ts');
 const BUGS = ['lots.buy', 'lots.promote', 'lots.extend'];
@@ -36,13 +37,7 @@ async function find(subject: Simulation): Promise<Finding> {
 	return assert.fail('No handler has crashed.');
 }
 
-function edited(before: string, after: string): ReadonlyMap<string, string> {
-	const source = readFileSync(new URL(app), 'utf8');
-	assert.ok(source.includes(before), before);
-	return new Map([[app, source.replaceAll(before, after)]]);
-}
-
-const fixed = () => edited("new RangeError('unexpected state')", 'errors.notOpen({})');
+const fixed = () => edited(app, [["new RangeError('unexpected state')", 'errors.notOpen({})']]);
 
 /** Leaves out the registrations, of which each caller has one. */
 function operationsOf({ calls }: Finding): readonly string[] | undefined {
@@ -129,10 +124,9 @@ test('a saved finding', async (t) => {
 	});
 
 	await t.test('still finds its bug when the app makes other ids', async () => {
-		const replacements = edited(
-			'create table sales',
-			"insert into lots values (500, 'sold'); create table sales",
-		);
+		const replacements = edited(app, [
+			['create table sales', "insert into lots values (500, 'sold'); create table sales"],
+		]);
 		const { failures } = await runSeed(subject, { ...saved, seed: 77, replacements });
 		assert.equal(failures[0]?.name, finding.failure.name);
 	});
@@ -146,10 +140,10 @@ test('a saved finding', async (t) => {
 
 	await t.test('fails, instead of testing nothing, when its contract has changed', async () => {
 		const changes = [
-			{ replacements: edited('extend', 'renew') },
-			{ replacements: edited('lotId', 'itemId') },
-			{ replacements: edited("'user'", "'bidder'") },
-			{ replacements: edited('output: Lot,', 'output: z.object({}),') },
+			{ replacements: edited(app, [['extend', 'renew']]) },
+			{ replacements: edited(app, [['lotId', 'itemId']]) },
+			{ replacements: edited(app, [["'user'", "'bidder'"]]) },
+			{ replacements: edited(app, [['output: Lot,', 'output: z.object({}),']]) },
 			{ calls: saved.calls?.slice(-1) ?? [] },
 		];
 		for (const change of changes) {
@@ -160,7 +154,9 @@ test('a saved finding', async (t) => {
 });
 
 test('calls of another shape are rejected', async () => {
-	for (const calls of [30, [null], [{ id: 1, operation: 'lots.buy' }]]) {
+	const call = { id: 1, operation: 'lots.register', idempotencyKey: 'a', startMs: 0 };
+	const unlinked = { ...call, afterHandlers: [{ handler: 'lots@1/expire', call: 1 }] };
+	for (const calls of [30, [null], [{ id: 1, operation: 'lots.buy' }], [unlinked]]) {
 		await assert.rejects(
 			runSeed(withBug('lots.buy'), { seed: 1, calls: calls as never }),
 			/'calls' is not a list/,
@@ -171,8 +167,10 @@ test('calls of another shape are rejected', async () => {
 test('a saved call that came after a job still does in a version with a longer delay', async () => {
 	const subject = withBug('lots.extend');
 	const { seed, calls = [], failure } = await find(subject);
-	const later = edited('3_600_000', '30 * 86_400_000').get(app) ?? '';
-	const replacements = new Map([[app, later.replaceAll('version: 1', 'version: 2')]]);
+	const replacements = edited(app, [
+		['3_600_000', '30 * 86_400_000'],
+		['version: 1', 'version: 2'],
+	]);
 	const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
 	assert.equal(failures[0]?.name, failure.name.replace('@1', '@2'));
 });

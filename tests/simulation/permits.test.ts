@@ -131,6 +131,7 @@ describe('a long timer in the place of a job', () => {
 			'new Promise((resolve) => setTimeout(resolve, DAY_MS)).then(() => expire(id));',
 			'const dueMs = Date.now() + DAY_MS; setTimeout(() => Date.now() >= dueMs && expire(id), DAY_MS);',
 			"setTimeout(() => fetch('https://print.example', { method: 'POST' }), DAY_MS);",
+			"setTimeout(() => fetch('https://print.example', { method: 'DELETE' }), DAY_MS);",
 		])
 			assert.deepEqual(await namesWith(code), [warning], code);
 	});
@@ -209,9 +210,20 @@ describe('a compensation', () => {
 			],
 		];
 		assert.deepEqual(namesOf(await run(reserving, transfer(5))), []);
-		assert.deepEqual(namesOf(await run(reserving, transfer(1))), [
-			"the compensation of 'take' in permits@1/reserve has the wrong amount",
-		]);
+		const wrong = "the compensation of 'take' in permits@1/reserve has the wrong amount";
+		assert.deepEqual(namesOf(await run(reserving, transfer(1))), [wrong]);
+		const feeAfterDeposit: readonly Edit[] = [
+			[
+				'taken - 5 where fees < 50`;\n\t\t\t\t\t\t},',
+				'taken - 5 where fees < 50`; await t.run`update totals set taken = taken + 1 where fees < 50`;},',
+			],
+			[
+				"await s.tx('take',",
+				"await s.tx('deposit', async (t) => void (await t.run`update totals set taken = taken + 20 where fees >= 50`)); await s.tx('take',",
+			],
+		];
+		const names = namesOf(await run(reserving, [...transfer(4), ...feeAfterDeposit]));
+		assert.ok(!names.includes(wrong), names.join());
 	});
 
 	test('with the wrong amount has the line that chooses its command', async () => {

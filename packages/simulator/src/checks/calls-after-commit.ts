@@ -1,5 +1,5 @@
 import type { Recording } from '../recording/recording.ts';
-import { type Action, hasEffect } from '../recording/records.ts';
+import { type Action, hasEffect, isWritingRequest } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -39,6 +39,6 @@ export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 }
 
 function writes({ kind, target, effects }: Action): boolean {
-	if (kind === 'fetch') return /^(?:POST|PUT|PATCH|DELETE) /.test(target);
+	if (kind === 'fetch') return isWritingRequest(target);
 	return kind === 'call' && effects.some(({ transactions }) => transactions.some(hasEffect));
 }

@@ -4,8 +4,8 @@ import {
 	type Action,
 	type HandlerRun,
 	hasSucceeded,
+	isWritingRequest,
 	type LongTimer,
-	mayHaveEffect,
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
@@ -32,7 +32,7 @@ export function lostTimers({ runs }: Recording): Suspicion[] {
 /** A timer that only empties or refreshes a cache has none. */
 function effectsOf({ actions, transactions }: HandlerRun): readonly Effect[] {
 	const changing = actions.filter(({ kind, target, isQuery }) =>
-		kind === 'fetch' ? mayHaveEffect(target) && !LOGS_IN.test(target) : !isQuery,
+		kind === 'fetch' ? isWritingRequest(target) && !LOGS_IN.test(target) : !isQuery,
 	);
 	return [...changing, ...transactions.flatMap(writesOf)];
 }

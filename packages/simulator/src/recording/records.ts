@@ -254,6 +254,11 @@ export function mayHaveEffect(target: string): boolean {
 	return /^(?:POST|PATCH) /.test(target);
 }
 
+/** Whether a request may change something by its method, even if it is safe to repeat. @param target That of its action. */
+export function isWritingRequest(target: string): boolean {
+	return /^(?:POST|PUT|PATCH|DELETE) /.test(target);
+}
+
 /** Whether an action enqueues a job without a delay. */
 export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };

@@ -128,6 +128,7 @@ describe('a long timer in the place of a job', () => {
 		for (const code of [
 			'setTimeout(() => void call.self.expire({ id }), DAY_MS);',
 			'setTimeout(expire, DAY_MS, id);',
+			'setTimeout(expire, DAY_MS, id); setTimeout(() => {}, 55_000);',
 			'new Promise((resolve) => setTimeout(resolve, DAY_MS)).then(() => expire(id));',
 			'const dueMs = Date.now() + DAY_MS; setTimeout(() => Date.now() >= dueMs && expire(id), DAY_MS);',
 			"setTimeout(() => fetch('https://print.example', { method: 'POST' }), DAY_MS);",
@@ -143,6 +144,8 @@ describe('a long timer in the place of a job', () => {
 			"setTimeout(() => fetch('https://print.example/prices'), DAY_MS);",
 			"setTimeout(() => fetch('https://print.example/oauth/token', { method: 'POST' }), DAY_MS);",
 			'const watchdog = setTimeout(expire, DAY_MS, id); setInterval(() => watchdog.refresh(), 600_000);',
+			'const watchdog = setTimeout(expire, DAY_MS, id); const beat = () => setTimeout(() => watchdog.refresh() && beat(), 55_000); beat();',
+			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(clearTimeout, 55_000, guard);',
 			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(() => setTimeout(clearTimeout, 50, guard), 600_000);',
 		])
 			assert.deepEqual(await namesWith(code), [], code);

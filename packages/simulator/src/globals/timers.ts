@@ -119,6 +119,8 @@ class VirtualTimer {
 					if (one.#repeats && one.#delayMs < timer.#delayMs) one.#makeDue();
 				}
 			},
+			pendingDelaysMs: () =>
+				timer.#timers.pending().flatMap((one) => (one.#repeats ? [] : one.#delayMs)),
 		};
 		timer.#timeout = timeout;
 		return timeout;

@@ -52,6 +52,8 @@ export interface Timeout {
 	expire(): void;
 	/** Makes the intervals of its process tick now, as they would before it is due. */
 	tickIntervals(): void;
+	/** The delays of the pending timeouts of its process. */
+	pendingDelaysMs(): readonly number[];
 }
 
 /** A callback for the end of an event. */

@@ -12,13 +12,14 @@ import {
 	readRegression,
 	replayOptionsOf,
 	runSeed,
+	type SeedOptions,
 	type Simulation,
 	saveRegression,
 	simulation,
 	type World,
 } from '@flotilla/simulator';
 import { Lots } from './auction/app.ts';
-import { edited } from './edited.ts';
+import { type Edit, edited } from './edited.ts';
 
 const app = import.meta.resolve('./auction/app.ts');
 const BUGS = ['lots.buy', 'lots.promote', 'lots.extend'];
@@ -29,10 +30,11 @@ function withBug(operation: string): Simulation {
 }
 
 /** Shrinks the first seed in which a handler crashes. */
-async function find(subject: Simulation): Promise<Finding> {
+async function find(subject: Simulation, more: Partial<SeedOptions> = {}): Promise<Finding> {
 	for (let seed = 1; seed <= 10; seed++) {
-		const report = await runSeed(subject, { seed });
-		if (report.failures[0]?.kind === 'crash') return investigateSeed(subject, { seed }, report);
+		const options = { ...more, seed };
+		const report = await runSeed(subject, options);
+		if (report.failures[0]?.kind === 'crash') return investigateSeed(subject, options, report);
 	}
 	return assert.fail('No handler has crashed.');
 }
@@ -66,6 +68,29 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 		assert.equal(failures[0]?.name, finding.failure.name, `seed ${seed}`);
 	}
 });
+
+const writes: Readonly<Record<string, readonly Edit[]>> = {
+	'a transaction': [],
+	'a call': [['await tx(async', 'await call.fees.charge({ id: String(lotId) }); await tx(async']],
+};
+
+for (const [name, edits] of Object.entries(writes)) {
+	test(`a saved race before ${name} survives further reads of its table`, async () => {
+		const subject = withBug('lots.buy');
+		const options = { faults: 'none', replacements: edited(app, edits) } as const;
+		const { seed, calls: aimed = [], failure } = await find(subject, options);
+		assert.ok(aimed.some(({ rivalOf }) => rivalOf !== undefined));
+		const overlapping = aimed.map(({ rivalOf: _, ...call }) => call);
+		const further = 'await read((t) => t.all(Row)`select * from lots`);';
+		for (const anchor of ['const lot = await read', "if (lot?.state !== 'open')"]) {
+			const replacements = edited(app, [...edits, [anchor, further.repeat(3) + anchor]]);
+			for (const [how, calls] of Object.entries({ aimed, overlapping })) {
+				const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
+				assert.equal(failures[0]?.name, failure.name, `${how}, before ${anchor}`);
+			}
+		}
+	});
+}
 
 test('a bug behind a retry keeps the one fault that causes the retry', async () => {
 	const finding = await find(withBug('lots.promote'));

@@ -171,7 +171,10 @@ export class RecordedHandles {
 			const perform = () => (method as Method)(...values);
 			const action = this.#recording.act({ ...what, input, options, data });
 			if (action === undefined) return perform();
-			const outcome = this.#recording.ending(action, perform);
+			const isCommand = what.kind === 'call' && !what.isQuery;
+			const outcome = this.#recording.ending(action, () =>
+				isCommand ? this.#recording.writing(perform) : perform(),
+			);
 			if (what.kind === 'call') watchForUnreadError(action, outcome);
 			return outcome;
 		};

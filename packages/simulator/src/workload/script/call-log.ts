@@ -10,6 +10,7 @@ import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../calle
 import { shortNameOf } from '../targets.ts';
 import type { WorkloadWorld } from '../workload-world.ts';
 import { Links } from './links.ts';
+import { readsThenWrites, writesNext } from './read-then-write.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
 /** A read of a handler, with whose next write a call races. */
@@ -148,21 +149,15 @@ export class CallLog {
 			});
 	}
 
-	/** When the attempt ran that decided a call. Faults may have delayed it until long after later calls. */
-	#timesOf(logged: LoggedCall): Pick<LoggedCall, 'startMs' | 'endMs'> {
-		const run = this.#host.recording.runs.find(
-			(one) =>
-				isAttemptOf(logged, one) &&
-				isDuring(logged, one) &&
-				(one.isDelegated || one.actions.length > 0 || hasCommitted(one) || hasResponded(one)),
-		);
-		if (run === undefined) return logged;
-		return { startMs: run.startMs, endMs: hasResponded(run) ? run.end?.atMs : logged.endMs };
-	}
-
 	#unlinked(logged: LoggedCall, wakeUps: readonly WakeUp[]): ScriptedCall {
 		const { id, skippedMs, mayGiveUp, rivalOf } = logged;
-		const { startMs, endMs } = this.#timesOf(logged);
+		const attempts = this.#host.recording.runs.filter(
+			(one) => isAttemptOf(logged, one) && isDuring(logged, one),
+		);
+		// Faults may have delayed it until long after later calls.
+		const run = attempts.find(decidesCall);
+		const { startMs } = run ?? logged;
+		const endMs = run && hasResponded(run) ? run.end?.atMs : logged.endMs;
 		const { target, input, principal, idempotencyKey } = logged.call;
 		const [call] = rivalOf ? this.callsBehind(rivalOf.run) : [];
 		const wakeUp = wakeUps.findLast(({ atMs }) => atMs <= startMs);
@@ -177,12 +172,14 @@ export class CallLog {
 			...(skippedMs > 0 && { skippedMs }),
 			...(wakeUp && { afterTimersMs: rounded(wakeUp.atMs + wakeUp.skippedMs) }),
 			...(mayGiveUp && { mayGiveUp }),
+			...(attempts.some(readsThenWrites) && { delaysWrite: true }),
 			...(rivalOf && {
 				rivalOf: {
 					handler: rivalOf.run.name,
 					atMs: rounded(logged.startMs),
 					...(call && { call }),
 					tables: tablesIn(rivalOf.read),
+					...(writesNext(rivalOf.run, rivalOf.read) && { delaysWrite: true }),
 				},
 			}),
 		};
@@ -217,6 +214,10 @@ function isAttemptOf(logged: LoggedCall, run: HandlerRun): boolean {
 	if (run.address !== logged.call.target.operation.address || run.cause !== undefined) return false;
 	// Each attempt of a query has its own key.
 	return run.kind === 'query' ? isDuring(logged, run) : run.key === runKeyOf(logged.call);
+}
+
+function decidesCall(run: HandlerRun): boolean {
+	return run.isDelegated || run.actions.length > 0 || hasCommitted(run) || hasResponded(run);
 }
 
 function isDuring({ startMs, endMs = Infinity }: LoggedCall, run: HandlerRun): boolean {

@@ -21,6 +21,8 @@ export interface ScriptedCall {
 	readonly afterHandlers?: readonly { readonly handler: string; readonly call: number }[];
 	/** Present if it is not retried after a failure without an effect. */
 	readonly mayGiveUp?: true;
+	/** Present if its handler had read once, and then written. Among overlapping calls, a replay delays that write instead of each read. */
+	readonly delaysWrite?: true;
 	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
 	readonly links?: readonly CallLink[];
 	/** Present if it was sent just after this handler had read, on behalf of that call if there was one. */
@@ -30,6 +32,8 @@ export interface ScriptedCall {
 		readonly call?: number;
 		/** The tables of that read. A replay lets the handler's reads of other tables pass. */
 		readonly tables?: readonly string[];
+		/** Present if the handler had written next. A replay sends the call just before that write, however often the handler reads by now. */
+		readonly delaysWrite?: true;
 	};
 }
 

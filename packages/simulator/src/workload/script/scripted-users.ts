@@ -47,6 +47,8 @@ export class ScriptedUsers implements Users {
 	readonly #sent = new Map<ScriptedCall, Promise<void>>();
 	/** The first one of each idempotency key. */
 	readonly #outcomes = new Map<string, Outcome>();
+	/** The races that begin when their handler is about to write. */
+	readonly #beforeWrite = new Map<HandlerRun, RacedRead>();
 	readonly #inScenario = AsyncLocalStorage.snapshot();
 	readonly #pace: Pace;
 	#skippedMs = 0;
@@ -74,25 +76,46 @@ export class ScriptedUsers implements Users {
 
 	read(run: HandlerRun, read: RecordedTransaction): number {
 		const raced = { run, read };
-		const rivals = this.#calls.filter(
-			(call) => !this.#sent.has(call) && this.#isRival(call, raced),
-		);
-		// Those of a later race wait for the next read.
-		const raceMs = rivals[0]?.rivalOf?.atMs;
-		for (const rival of rivals.filter(({ rivalOf }) => rivalOf?.atMs === raceMs))
-			this.#inScenario(() => this.#send(rival, raced));
-		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
+		const [rival] = this.#rivalsOf(raced);
+		const own = run.cause === undefined ? this.#callBehind(run) : undefined;
+		if (!(rival?.rivalOf ?? own)?.delaysWrite || !read.isSnapshot) return this.#race(raced);
+		if (rival !== undefined || !this.#beforeWrite.has(run)) this.#beforeWrite.set(run, raced);
+		return 0;
+	}
+
+	write(run: HandlerRun): number {
+		const raced = this.#beforeWrite.get(run);
+		this.#beforeWrite.delete(run);
+		return raced === undefined ? 0 : this.#race(raced);
 	}
 
 	committed(): void {}
+
+	/** Sends the rivals of a read, and returns how long its handler must wait. */
+	#race(raced: RacedRead): number {
+		const rivals = this.#rivalsOf(raced);
+		for (const rival of rivals) this.#inScenario(() => this.#send(rival, raced));
+		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(raced.run));
+	}
+
+	/** Those of a later race wait for the next read. */
+	#rivalsOf(raced: RacedRead): readonly ScriptedCall[] {
+		const all = this.#calls.filter((call) => !this.#sent.has(call) && this.#isRival(call, raced));
+		return all.filter(({ rivalOf }) => rivalOf?.atMs === all[0]?.rivalOf?.atMs);
+	}
+
+	/** The call that waits for a run. */
+	#callBehind(run: HandlerRun): ScriptedCall | undefined {
+		const [id] = outermostOf(run).cause ? [] : this.#parts.log.callsBehind(run);
+		return this.#calls.find((call) => call.id === id);
+	}
 
 	/**
 	 * The place in which a call ended among those that it overlapped, from 1; 0 if it was alone. With delays in that order, all
 	 * of them read before any writes, so that a race does not depend on luck.
 	 */
 	#placeInRace(run: HandlerRun): number {
-		const [id] = outermostOf(run).cause ? [] : this.#parts.log.callsBehind(run);
-		const own = this.#calls.find((call) => call.id === id);
+		const own = this.#callBehind(run);
 		if (own === undefined) return 0;
 		const endOf = ({ endMs = Infinity }: ScriptedCall): number => endMs;
 		const others = this.#calls.filter(

@@ -67,9 +67,9 @@ function optionsOfProject(file: string): CompilerOptions {
 
 function inherited(file: string, project: string, heirs: readonly string[]): CompilerOptions {
 	if (heirs.includes(file)) throw invalid(file, 'it extends itself', 1);
-	const { extends: names = [], compilerOptions = {} } = read(file, project);
-	const { baseUrl, paths } = compilerOptions;
-	const bases = [names].flat().flatMap((name) => findBase(name, file) ?? []);
+	const { extends: names, compilerOptions } = read(file, project);
+	const { baseUrl, paths } = compilerOptions ?? {};
+	const bases = [names ?? []].flat().flatMap((name) => findBase(name, file) ?? []);
 	return Object.assign(
 		{},
 		...bases.map((base) => inherited(base, project, [...heirs, file])),
@@ -106,10 +106,32 @@ function read(file: string, project: string = dirname(file)): Tsconfig {
 		.replace(/^\uFEFF/, '')
 		.replaceAll(COMMENT, blank)
 		.replaceAll(TRAILING_COMMA, blank);
+	const tsconfig = parsed(file, json, project);
+	const [name, expected] = mistypedOption(tsconfig) ?? [];
+	if (name === undefined) return tsconfig;
+	throw invalid(file, `'${name}' must be ${expected}`, lineAt(json, json.indexOf(`"${name}"`)));
+}
+
+/** Returns the name of an option that decides what runs and has the wrong type, and the right one. */
+function mistypedOption(tsconfig: Tsconfig): readonly [string, string] | undefined {
+	const { baseUrl, paths } = tsconfig.compilerOptions ?? {};
+	const references = tsconfig.references ?? [];
+	const areTexts = (list: unknown): boolean =>
+		Array.isArray(list) && list.every((one) => typeof one === 'string');
+	if (!areTexts([tsconfig.extends ?? []].flat())) return ['extends', 'a path or a list of paths'];
+	if (typeof (baseUrl ?? '') !== 'string') return ['baseUrl', 'a path'];
+	if (!Object.values(paths ?? {}).every(areTexts))
+		return ['paths', 'an object of lists, such as { "@/*": ["./src/*"] }'];
+	if (!Array.isArray(references) || !areTexts(references.map((one) => one?.path)))
+		return ['references', 'a list such as [{ "path": "./tsconfig.app.json" }]'];
+	return undefined;
+}
+
+function parsed(file: string, json: string, project: string): Tsconfig {
 	const expand = (_key: string, value: unknown): unknown =>
 		typeof value === 'string' ? value.replace(/^\$\{configDir\}/, () => project) : value;
 	try {
-		return json.trim() === '' ? {} : JSON.parse(json, expand);
+		return json.trim() === '' ? {} : (JSON.parse(json, expand) ?? {});
 	} catch (error) {
 		const { message } = error as SyntaxError;
 		const [position = 0] = /(?<=at position )\d+/.exec(message) ?? [];

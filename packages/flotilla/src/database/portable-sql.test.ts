@@ -18,6 +18,8 @@ const good = [
 	'create table t (c text, json jsonb, "timestamp" bigint); create index i on t (json, date)',
 	'alter table t add column date text; alter table t rename column time to moment',
 	'select date, time from t where time > 3 and date is not null order by date',
+	'create table devices (serial text primary key); create index i on devices (serial)',
+	'alter table t add column serial text; update t set serial = id where serial is null',
 	'create table money (id text primary key); select money.id from money',
 	'create table users ("user" text, "end" bigint, user_id text, end_ms bigint, "roomId" text)',
 	'CREATE TABLE T (ID TEXT, Name TEXT); select a, case when b then 1 end text from t',
@@ -32,6 +34,9 @@ const good = [
 
 const bad: readonly (readonly [string, string])[] = [
 	['create table t (id bigserial primary key)', 'bigserial'],
+	['create table t (c text, "id" serial)', 'serial'],
+	['create table t (key serial, c text)', 'serial'],
+	['alter table t add column view serial not null', 'serial'],
 	['create table t (id integer primary key autoincrement)', 'autoincrement'],
 	['create table t (id bigint generated always as identity)', 'identity'],
 	['create table t (a integer)', 'integer'],

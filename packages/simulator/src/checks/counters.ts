@@ -1,6 +1,7 @@
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement } from '../recording/records.ts';
+import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
 
 const COUNTS_CALLS =
@@ -10,7 +11,10 @@ const LISTS_CALLS = /(?:^|_)(?:log|audit|history|trail|event|activit|timeline|no
 
 /** Whether a statement adds a row whatever is there, to a table whose name does not say that it lists every call. */
 export function addsRow({ shape: { verb, text, target = '' } }: RecordedStatement): boolean {
-	if (verb !== 'insert' || / on conflict| or (?:replace|ignore) | where /.test(text)) return false;
+	if (verb !== 'insert' || / on conflict| or (?:replace|ignore) /.test(text)) return false;
+	// The `where` of a `select` may only find the values in another table.
+	const readsItself = text.split(/\W+/).filter((word) => word === target).length > 1;
+	if (text.includes(' where ') && (readsItself || mentions(text, 'exists'))) return false;
 	return !LISTS_CALLS.test(target) && !COUNTS_CALLS.test(target);
 }
 

@@ -18,7 +18,12 @@ import {
 import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
-import { addsToOldNumber, overwritesNumber } from './stale-numbers.ts';
+import {
+	addsToOldNumber,
+	missesStaleAmount,
+	overwritesNumber,
+	staleAmounts,
+} from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A query of a command that has yet to write. */
@@ -63,7 +68,9 @@ export class LostUpdates implements RecordingListener {
 		const result = command.kind === 'command' ? this.#resultOf(read) : undefined;
 		if (result === undefined) return;
 		const watches = getOrAdd(this.#watches, service, () => new Map());
-		const key = `${command.key} ${read.shape.text} ${textOf(read.statement.values)}`;
+		// Attempts of a command may overlap, and any of them may commit. Those of a saga continue each other.
+		const attempt = command.isSaga ? '' : `${command.machine} ${command.startMs}`;
+		const key = `${command.key} ${attempt} ${read.shape.text} ${textOf(read.statement.values)}`;
 		const earlier = watches.get(key);
 		const isRepeated =
 			earlier?.command === command && earlier.read.transaction !== read.transaction;
@@ -96,7 +103,7 @@ export class LostUpdates implements RecordingListener {
 		watch.hasWritten = true;
 		const change = relevantChangeOf(watch, comparedAndWritten(read, own));
 		if (change === undefined) return !command.isSaga || watch.changes.length === 0;
-		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, read, change)) {
+		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, watch, change)) {
 			this.#races.push({ suspicion: suspicionOf(watch, change, own), own });
 		}
 		return true;
@@ -180,13 +187,14 @@ function comparedAndWritten(
 /** Whether a transaction checks again, before or while it writes, what a statement of another one has changed. */
 function isGuarded(
 	{ statements }: RecordedTransaction,
-	read: RecordedStatement,
+	{ read, result, changes }: Watch,
 	change: RecordedStatement,
 ): boolean {
 	const { verb: changeVerb, assigned, target } = change.shape;
 	const isChecked = (text: string): boolean => assigned.some((column) => mentions(text, column));
 	const own = statements.filter(({ shape }) => !shape.isPlatform);
 	const firstWrite = own.findIndex(({ shape }) => shape.target !== undefined);
+	const stale = staleAmounts(result, changes.at(-1)?.result ?? result);
 	return own.some((statement, index) => {
 		const { verb, text, tables, condition } = statement.shape;
 		if (!tables.includes(target as string)) return false;
@@ -194,7 +202,9 @@ function isGuarded(
 			const checksRows =
 				/\bselect\b/.test(text) ||
 				(changeVerb === 'insert' && mayHaveConflicted(statement, change));
-			return checksRows || (isChecked(condition) && !overwritesNumber(statement, read, change));
+			const isBypassed =
+				overwritesNumber(statement, read, change) || missesStaleAmount(statement, read, stale);
+			return checksRows || (isChecked(condition) && !isBypassed);
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;
 		// If the first query has not seen this statement either, another one of its commit has changed the result.

@@ -12,6 +12,9 @@ import {
 } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
+/** A further access token does no harm (RFC 6749, section 3.2). */
+const TOKEN_ENDPOINT = /\/(?:access_)?token\/?(?:\?|$)/;
+
 /** Finds commands, jobs and steps whose retries have had their effect again. */
 export function repeatedEffects({ runs, transactions }: Recording): Suspicion[] {
 	const writes = transactions.flatMap(writesOf);
@@ -52,13 +55,18 @@ function intendedCalls(run: HandlerRun, calls: readonly Action[]): number {
 	return own.length - own.slice(0, -1).filter(hasFailed).length;
 }
 
-/** `options` of a request is its `Idempotency-Key`. */
 function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
-		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target));
+		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target))
+		.filter(({ target }) => !TOKEN_ENDPOINT.test(target));
+	return [...Map.groupBy(requests, ({ target }) => target).values()].flatMap(repeatedRequest);
+}
+
+/** @param requests Those to one URL. Their `options` are their `Idempotency-Key`. */
+function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 	const [first] = requests;
-	const again = requests.find(({ run, target }) => run !== first?.run && target === first?.target);
+	const again = requests.find(({ run }) => run !== first?.run);
 	if (first === undefined || again === undefined) return [];
 	if (first.options !== undefined && first.options === again.options) return [];
 	const suspicion: Suspicion = {

@@ -1,10 +1,12 @@
-import type { SqlStatement } from 'flotilla/engine';
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { numberOr } from '../recording/common-form.ts';
-import { outermostOf, type RecordedStatement } from '../recording/records.ts';
+import { isKeyColumn } from '../recording/identifiers.ts';
+import { outermostOf, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { addsRow, countersOf } from './counters.ts';
 
 const TOTAL = /total|sum|balance|count|funded|raised|paid|used|spent|sold|reserved/;
 
@@ -49,6 +51,47 @@ export function addsToOldNumber(
 		if (before === 0 && !TOTAL.test(column)) return false;
 		return value !== before && follows(before) && !follows(now);
 	});
+}
+
+/** The amounts in an old result, and the sums of its columns, that the current result no longer has. */
+export function staleAmounts(
+	old: readonly SqlRow[],
+	current: readonly SqlRow[],
+): readonly number[] {
+	const valid = new Set(amountsIn(current));
+	return amountsIn(old).filter((amount) => Math.abs(amount) > 1 && !valid.has(amount));
+}
+
+function amountsIn(rows: readonly SqlRow[]): readonly number[] {
+	return Object.keys(rows[0] ?? {})
+		.filter((column) => !isKeyColumn(column))
+		.flatMap((column) => {
+			const amounts = rows
+				.map((row) => row[column])
+				.filter(spellsQuantity)
+				.map(Number);
+			return [...amounts, amounts.reduce((sum, amount) => sum + amount, 0)];
+		});
+}
+
+/**
+ * Whether a conditional write protects only its own rows, while its transaction books a stale amount elsewhere: before that
+ * write finds nothing to change, or as a `sum`, which no condition on single rows can verify.
+ */
+export function missesStaleAmount(
+	guard: RecordedStatement,
+	read: RecordedStatement,
+	stale: readonly number[],
+): boolean {
+	const { run } = guard.transaction;
+	const given = scalarsIn(run && outermostOf(run).input);
+	const isStale = (value: unknown): boolean =>
+		spellsQuantity(value) && stale.includes(Number(value)) && !given.includes(value);
+	const isSum = mentions(read.shape.text, 'sum');
+	return writesOf(guard.transaction)
+		.filter((write) => write !== guard && (addsRow(write) || countersOf(write).length > 0))
+		.filter(({ order }) => isSum || (guard.changes === 0 && order < guard.order))
+		.some(({ statement }) => statement.values.some(isStale));
 }
 
 /** A template may pass a whole `numeric` or a `bigint` as text. */

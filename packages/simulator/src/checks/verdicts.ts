@@ -28,6 +28,7 @@ import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
 import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
+import { sharedJobKeys } from './shared-job-keys.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -63,6 +64,7 @@ export function suspicionsOf(
 					...wrongAmounts(recording, endings),
 					...missingEvents(recording, endings),
 					...missingReleases(endings),
+					...sharedJobKeys(recording),
 					...usesAfterRelease(endings),
 				]
 			: []),

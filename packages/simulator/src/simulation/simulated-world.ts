@@ -14,6 +14,7 @@ import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
+import { withSourceOrderOf } from '../machine/source-order.ts';
 import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
@@ -237,7 +238,8 @@ export class SimulatedWorld implements World {
 		const fleet = await start({
 			appUrl: this.#urlFor(machine),
 			watched: (app, { currentContext }) => {
-				const observed = this.#observer.watched(app, { machine, currentContext });
+				const ordered = withSourceOrderOf(options.seed, app);
+				const observed = this.#observer.watched(ordered, { machine, currentContext });
 				return this.#monitor.watched(isNew ? this.#newEvents.watched(observed) : observed, onRun);
 			},
 			watchDatabases: (databases) =>
@@ -662,8 +664,9 @@ export class SimulatedWorld implements World {
 	 */
 	#checkStart(machine: string, error: unknown): void {
 		if (
-			isFlotillaError(error, 'FLOTILLA_MIGRATION_FAILED') &&
-			isFlotillaError(error.cause, 'FLOTILLA_DATABASE_STATEMENT')
+			isFlotillaError(error, 'FLOTILLA_MIGRATION_NOT_PORTABLE') ||
+			(isFlotillaError(error, 'FLOTILLA_MIGRATION_FAILED') &&
+				isFlotillaError(error.cause, 'FLOTILLA_DATABASE_STATEMENT'))
 		) {
 			this.fail('no progress', 'the start', `${machine} (${error.message}) did not start`);
 		}

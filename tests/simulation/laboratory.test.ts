@@ -1,0 +1,164 @@
+// Bugs that a blind trial had missed, each beside correct code that looks alike.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { Office, Tests } from './laboratory/app.ts';
+import { type Calls, namesOf } from './passes/runs.ts';
+
+const app = import.meta.resolve('./laboratory/app.ts');
+const DAY_MS = 86_400_000;
+
+async function found(
+	calls: Calls,
+	edits: readonly Edit[] = [],
+	more: Partial<SimulateOptions> = {},
+): Promise<readonly string[]> {
+	const replacements = edited(app, edits);
+	const options = { seed: 1, faults: 'none', instances: 1, warnings: true, replacements } as const;
+	const report = await simulate(app, { ...options, ...more }, async (world) => {
+		await calls(world);
+		await world.sleep(3_000);
+	});
+	return namesOf(report);
+}
+
+async function finishTest(world: World): Promise<{ id: string }> {
+	const ordered = await world.client(Tests).order({ sample: 's-1' });
+	await world.sleep(1_000);
+	await world.client(Tests).finish(ordered);
+	await world.sleep(200);
+	return ordered;
+}
+
+function workloadOf(...names: readonly string[]): Calls {
+	const all = ['tests.order', 'tests.finish', 'tests.expire', 'office.invoice', 'office.post'];
+	const exclude = all.filter((name) => !names.includes(name));
+	return (world) => world.runWorkload({ calls: 3, exclude });
+}
+
+describe('a total from outside of the transaction', () => {
+	const warning = 'suspected race in office@1/invoice';
+	const outside: readonly Edit[] = [
+		['const cents = await dueIn(t);', ''],
+		[
+			'await environment.tx(',
+			'const cents = await environment.read(dueIn); await new Promise((resolve) => setTimeout(resolve, 3_000)); await environment.tx(',
+		],
+	];
+	const inSql: Edit = [
+		'select cents from charges where invoice_id',
+		'select coalesce(sum(cents), 0) as cents from charges where invoice_id',
+	];
+	const markingFirst = (code: string): readonly Edit[] => [
+		['await mark(t, id);', ''],
+		['if (cents === 0) return;', code],
+	];
+	/** @param starts The idempotency key of each call, and when it begins. */
+	const invoicing =
+		(...starts: readonly (readonly [key: string, atMs: number])[]): Calls =>
+		async (world) => {
+			await Promise.all([finishTest(world), finishTest(world)]);
+			const calls = starts.map(async ([idempotencyKey, atMs]) => {
+				await world.sleep(atMs);
+				await world.client(Office).invoice(undefined, { idempotencyKey });
+			});
+			await Promise.all(calls);
+		};
+	const twice = invoicing(['a', 0], ['b', 1_000]);
+
+	test('is a race, although a condition protects the rows that it marks', async () => {
+		for (const edits of [[], [inSql], [inSql, ...markingFirst('await mark(t, id);')]])
+			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
+		assert.deepEqual(await found(twice), []);
+	});
+
+	test('is no race with another invoice if nothing is stored without marked rows', async () => {
+		const checking = markingFirst('if ((await mark(t, id)).changes === 0) return;');
+		assert.deepEqual(await found(twice, [...outside, inSql, ...checking]), []);
+	});
+
+	test('is a race also while another attempt of the call reads the new rows', async () => {
+		const retried = invoicing(['a', 0], ['b', 1_000], ['b', 3_300], ['b', 3_400], ['b', 3_500]);
+		const unguarded: Edit = ['} where invoice_id is null', '}'];
+		assert.deepEqual(await found(retried, [...outside, unguarded], { instances: 3 }), [warning]);
+	});
+});
+
+test('a subscriber must not add its row again with `insert … select`', async () => {
+	const finishingTwice: Calls = async (world) =>
+		world.client(Tests).finish(await finishTest(world));
+	assert.deepEqual(await found(finishingTwice), []);
+	assert.deepEqual(await found(finishingTwice, [['if (known) return;', '']]), [
+		'tests@1/finish counts the same change twice',
+	]);
+});
+
+describe('one job key for two rows', () => {
+	const bySample: Edit = ['jobKey: id', 'jobKey: sample'];
+	const orderingTwice: Calls = async (world) => {
+		for (const _ of [1, 2]) await world.client(Tests).order({ sample: 's-1' });
+		world.skipTime(DAY_MS);
+		await world.sleep(10_000);
+	};
+
+	test('gets a warning, whichever job it drops', async () => {
+		assert.deepEqual(await found(orderingTwice), []);
+		for (const key of ['jobKey: sample', "jobKey: sample, ifExists: 'keep'"]) {
+			assert.deepEqual(await found(orderingTwice, [['jobKey: id', key]]), [
+				'jobs of tests@1/expire for different rows share a key',
+			]);
+		}
+	});
+
+	test('is no problem if the new row ends the old one, or the job covers both', async () => {
+		const insert = 'await t.run`insert into tests';
+		const idioms: readonly Edit[] = [
+			[insert, `await t.run\`delete from tests where sample = \${sample}\`; ${insert}`],
+			[`id = \${id} and state`, `sample = (select sample from tests where id = \${id}) and state`],
+		];
+		for (const idiom of idioms)
+			assert.deepEqual(await found(orderingTwice, [bySample, idiom]), [], idiom[1]);
+	});
+});
+
+test('one of two seeds finds a projection that relies on the order between services', async () => {
+	const updating: Edit = [
+		`insert into \${tables.lines} values (\${id}, true) on conflict (id) do update set is_charged = true`,
+		`update \${tables.lines} set is_charged = true where id = \${id}`,
+	];
+	const calls: Calls = (world) => finishTest(world).then(() => workloadOf('tests.order')(world));
+	const inBoth = async (edits: readonly Edit[]) => [
+		...(await found(calls, edits, { seed: 1 })),
+		...(await found(calls, edits, { seed: 2 })),
+	];
+	assert.deepEqual(await inBoth([updating]), ['the projection overview equals its rebuild']);
+	assert.deepEqual(await inBoth([]), []);
+});
+
+test('each request of a retry needs its key, except one for an access token', async () => {
+	const retried: Calls = async (world) => {
+		world.double('https://post.example', () => world.sleep(500).then(() => Response.json({})));
+		const posting = world.retry(() =>
+			world.client(Office).post(undefined, { idempotencyKey: 'a' }),
+		);
+		await world.sleep(900);
+		world.faults.crash('office-1');
+		world.faults.restart('office-1');
+		await posting;
+	};
+	const keyInFirst: readonly Edit[] = [
+		["'POST', headers }", "'POST' }"],
+		["oauth/token', { method: 'POST'", "labels', { headers, method: 'POST'"],
+	];
+	assert.deepEqual(await found(retried, keyInFirst), ['office@1/post repeats a request']);
+	assert.deepEqual(await found(retried), []);
+});
+
+test('a migration that is not portable ends the run at once', async () => {
+	const replacements = edited(app, [['sample text', 'sample varchar']]);
+	const options = { seed: 1, faults: 'none', replacements } as const;
+	const { failures, virtualMs } = await simulate(app, options, async () => {});
+	assert.match(failures[0]?.message ?? '', /'varchar' is not portable/);
+	assert.ok(virtualMs < 1_000, `${virtualMs} ms`);
+});

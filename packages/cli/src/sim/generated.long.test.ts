@@ -68,6 +68,14 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 		assert.match(replayed.stdout, /warning: suspected race in counter@1\/add\n/);
 		const strict = await flotilla(directory, 'sim', ...few, '--strict', '--shrink-attempts', '0');
 		assert.equal(strict.code, 1);
+
+		// The race is still there, but the saved calls no longer reach it.
+		assert.doesNotMatch(replayed.stderr, /diverged/);
+		writeFileSync(join(directory, 'app.ts'), racing.replace('values (0)', 'values (1000)'));
+		for (const words of [line, line.replace(' --trace', '')]) {
+			const { stderr } = await flotilla(directory, ...words.split(' '));
+			assert.match(stderr, /diverged: .*\n +counter\.add \(id \d+\): full instead of ok/);
+		}
 	});
 });
 

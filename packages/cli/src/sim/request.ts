@@ -128,6 +128,8 @@ function runOptionsOf(
 		...(typed.focus !== undefined && { focus: typed.focus }),
 		...(typed.strict && { warnings: true }),
 		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
+		// With entries, a report has the responses of the calls.
+		...(regression?.calls && { entries: 1 }),
 		...(trace && { entries: TRACE_ENTRIES }),
 		...(regression !== undefined && replayOptionsOf(regression)),
 	};

@@ -65,7 +65,7 @@ function usualModuleIn(path: string): string | undefined {
 
 function viewOf(request: SimRequest, typed: SimArguments): View {
 	if (request.shows === 'json') return new JsonLines(request, typed);
-	return request.shows === 'trace' ? new TraceView(typed) : new TextView(request, typed);
+	return request.shows === 'trace' ? new TraceView(request, typed) : new TextView(request, typed);
 }
 
 /** Names the simulations that say nothing about a rollout. @throws {UsageError} These are all. */

@@ -18,6 +18,7 @@ import {
 	type SimulationName,
 } from '@flotilla/simulator';
 import { caveatOf, coverageLines } from './coverage-lines.ts';
+import { divergenceOf } from './divergence.ts';
 import { regressionLine, replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
@@ -57,7 +58,11 @@ export class TextView implements View {
 		});
 	}
 
-	ran({ simulation, failures: [failure], report }: SeedRun): void {
+	ran(run: SeedRun): void {
+		const { simulation, failures, report } = run;
+		const [failure] = failures;
+		const divergence = divergenceOf(this.#request, run);
+		if (divergence !== '') this.output(divergence);
 		this.#runs++;
 		if (failure !== undefined) {
 			this.#failed.add(JSON.stringify([simulation, failure.kind, failure.name]));

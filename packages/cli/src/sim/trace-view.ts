@@ -1,6 +1,7 @@
 import { duration, paint, printableLines, quantity, UsageError } from '@flotilla/server/cli';
 import type { BatchResult, SeedRun, SimulationName, TraceEntry } from '@flotilla/simulator';
-import type { SimArguments } from './request.ts';
+import { divergenceOf } from './divergence.ts';
+import type { SimArguments, SimRequest } from './request.ts';
 import { print, type View } from './view.ts';
 
 /** The colours of trace entries by kind. */
@@ -14,9 +15,11 @@ const colourOf: Readonly<Record<string, 'red' | 'yellow' | 'cyan' | 'gray'>> = {
 
 /** Prints the trace of a single run, as text or JSON. */
 export class TraceView implements View {
+	readonly #request: SimRequest;
 	readonly #json: boolean;
 
-	constructor({ json = false }: SimArguments) {
+	constructor(request: SimRequest, { json = false }: SimArguments) {
+		this.#request = request;
 		this.#json = json;
 	}
 
@@ -28,7 +31,8 @@ export class TraceView implements View {
 		);
 	}
 
-	ran({ report, failures, seed }: SeedRun): void {
+	ran(run: SeedRun): void {
+		const { report, failures, seed } = run;
 		if (report !== undefined) this.#entries(report.entries, report.events);
 		if (this.#json) return;
 		for (const { kind, name, message } of [...failures, ...(report?.warnings ?? [])]) {
@@ -40,6 +44,7 @@ export class TraceView implements View {
 		print(
 			`\nseed ${seed}: ${quantity(events, 'event')} in ${duration(virtualMs)} of virtual time, trace ${traceHash}`,
 		);
+		this.output(divergenceOf(this.#request, run));
 	}
 
 	output(text: string): void {

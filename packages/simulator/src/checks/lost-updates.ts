@@ -248,18 +248,20 @@ function suspicionOf(
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
 			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
 		],
-		remedy: remedyOf(writes, read, change),
+		remedy: remedyOf(own, read, change),
 		runs: [read.transaction.run, other, own.run].filter((run) => run !== undefined),
 		atMs: own.committedMs as number,
 	};
 }
 
 function remedyOf(
-	writes: readonly RecordedStatement[],
+	own: RecordedTransaction,
 	read: RecordedStatement,
 	change: RecordedStatement,
 ): string {
-	if (writes.some((one) => overwritesNumber(one, read, change)))
+	// No condition verifies a sum.
+	if (mentions(read.shape.text, 'sum')) return 'Read in the transaction that writes.';
+	if (writesOf(own).some((one) => overwritesNumber(one, read, change)))
 		return 'Read in the transaction that writes, or compute the new value in SQL.';
 	const usual = 'Read in the transaction that writes, or repeat the condition in its `where`.';
 	// A query library selects all columns by default, and often nothing shows which of them a handler uses.

@@ -53,5 +53,17 @@ export async function investigate(
 	const replayed = sameIn(report, failure) ?? failure;
 	const { faults } = report;
 	const faultsBefore = first.faults.length;
-	return { failure: replayed, ...shrunk, faults, faultsBefore, report };
+	const calls = shrunk.calls && withResponsesOf(report, shrunk.calls);
+	return { failure: replayed, ...shrunk, ...(calls && { calls }), faults, faultsBefore, report };
+}
+
+/** Without the calls that were removed, the others may get other responses. */
+function withResponsesOf(
+	{ script }: Report,
+	calls: readonly ScriptedCall[],
+): readonly ScriptedCall[] {
+	return calls.map(({ response: _, ...call }) => {
+		const response = script?.calls.find(({ id }) => id === call.id)?.response;
+		return response === undefined ? call : { ...call, response };
+	});
 }

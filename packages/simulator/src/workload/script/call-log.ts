@@ -34,6 +34,7 @@ interface LoggedCall extends SendOptions {
 	readonly skippedMs: number;
 	endMs?: number | undefined;
 	output?: unknown;
+	response?: string | undefined;
 }
 
 /** The end of the first handler that a skip of time has made due. */
@@ -79,6 +80,7 @@ export class CallLog {
 		const outcome = await this.#callers.send(call, options.mayGiveUp ?? false);
 		logged.endMs = world.nowMs();
 		if (outcome.kind === 'result') logged.output = outcome.value;
+		logged.response = responseOf(outcome);
 		return outcome;
 	}
 
@@ -150,7 +152,7 @@ export class CallLog {
 	}
 
 	#unlinked(logged: LoggedCall, wakeUps: readonly WakeUp[]): ScriptedCall {
-		const { id, skippedMs, mayGiveUp, rivalOf } = logged;
+		const { id, response, skippedMs, mayGiveUp, rivalOf } = logged;
 		const attempts = this.#host.recording.runs.filter(
 			(one) => isAttemptOf(logged, one) && isDuring(logged, one),
 		);
@@ -169,6 +171,7 @@ export class CallLog {
 			idempotencyKey,
 			startMs: rounded(startMs),
 			...(endMs !== undefined && { endMs: rounded(endMs) }),
+			...(response !== undefined && { response }),
 			...(skippedMs > 0 && { skippedMs }),
 			...(wakeUp && { afterTimersMs: rounded(wakeUp.atMs + wakeUp.skippedMs) }),
 			...(mayGiveUp && { mayGiveUp }),
@@ -214,6 +217,11 @@ function isAttemptOf(logged: LoggedCall, run: HandlerRun): boolean {
 	if (run.address !== logged.call.target.operation.address || run.cause !== undefined) return false;
 	// Each attempt of a query has its own key.
 	return run.kind === 'query' ? isDuring(logged, run) : run.key === runKeyOf(logged.call);
+}
+
+function responseOf(outcome: Outcome): string | undefined {
+	if (outcome.kind === 'result') return 'ok';
+	return outcome.kind === 'declared' ? outcome.code : undefined;
 }
 
 function decidesCall(run: HandlerRun): boolean {

@@ -13,6 +13,8 @@ export interface ScriptedCall {
 	readonly startMs: number;
 	/** Absent if the run ended first. */
 	readonly endMs?: number;
+	/** `ok`, or the code of its declared error. Absent if it got neither. A replay does not depend on it. */
+	readonly response?: string;
 	/** How far the wall clocks had skipped ahead. Absent for 0. */
 	readonly skippedMs?: number;
 	/** When skipped time had last made a timer or a schedule run, in virtual time plus the skips. A replay lets those run first. */

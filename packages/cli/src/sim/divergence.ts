@@ -1,0 +1,23 @@
+import { quantity } from '@flotilla/server/cli';
+import type { SeedRun } from '@flotilla/simulator';
+import type { SimRequest } from './request.ts';
+
+const CALLS_SHOWN = 5;
+
+/**
+ * Describes the saved calls that got other responses in a replay without a failure; empty if there are none. Only the author
+ * knows whether that is the fix, or other timing that has led past the bug.
+ */
+export function divergenceOf({ batch }: SimRequest, { failures, report }: SeedRun): string {
+	const changes = (batch.options?.calls ?? []).flatMap(({ id, operation, response: before }) => {
+		const now = report?.script?.calls.find((call) => call.id === id)?.response ?? 'no response';
+		if (before === undefined || before === now) return [];
+		return `  ${operation} (id ${id}): ${now} instead of ${before}`;
+	});
+	if (failures.length > 0 || report?.script === undefined || changes.length === 0) return '';
+	return [
+		`The replay diverged: ${quantity(changes.length, 'saved call')} got another response.`,
+		...changes.slice(0, CALLS_SHOWN),
+		'If your fix does not explain this, the replay may have missed the bug. Search again with `npx flotilla sim`.\n',
+	].join('\n');
+}

@@ -35,6 +35,7 @@ const good = [
 const bad: readonly (readonly [string, string])[] = [
 	['create table t (id bigserial primary key)', 'bigserial'],
 	['create table t (c text, "id" serial)', 'serial'],
+	['create table t (clé serial primary key)', 'serial'],
 	['create table t (key serial, c text)', 'serial'],
 	['alter table t add column view serial not null', 'serial'],
 	['create table t (id integer primary key autoincrement)', 'autoincrement'],

@@ -53,8 +53,13 @@ const rules: readonly Rule[] = [
 		instead: numberedKey,
 	},
 	type('serial', numberedKey),
-	// SQLite would leave the column empty, so it also counts after the keywords that can name one.
-	{ pattern: /(?<=\b(?:key|index|view)\s+)serial\b(?!\s+(?:on|as)\b)/i, instead: numberedKey },
+	// SQLite would leave the column empty, so it also counts after unusual names, such as `key`.
+	{
+		pattern:
+			/(?<=(?:[(,]|\b(?:add|column|exists)\s)\s*(?!(?:select|distinct|not|case|column)\s)[\w$\u0080-\uffff]+\s+)serial\b/i,
+		required: /serial/i,
+		instead: numberedKey,
+	},
 	type('int|integer|smallint|int2|int4|int8|tinyint|mediumint', '`bigint`'),
 	type('blob', '`bytea`'),
 	type('real|float|float4|float8|double(?!\\s+precision)', '`double precision`'),

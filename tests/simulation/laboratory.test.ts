@@ -76,6 +76,11 @@ describe('a total from outside of the transaction', () => {
 	test('is no race with another invoice if nothing is stored without marked rows', async () => {
 		const checking = markingFirst('if ((await mark(t, id)).changes === 0) return;');
 		assert.deepEqual(await found(twice, [...outside, inSql, ...checking]), []);
+		const undoing: Edit = [
+			'await mark(t, id);',
+			`if ((await mark(t, id)).changes === 0) await t.run\`delete from invoices where id = \${id}\`;`,
+		];
+		assert.deepEqual(await found(twice, [...outside, undoing]), []);
 	});
 
 	test('is a race also while another attempt of the call reads the new rows', async () => {
@@ -111,32 +116,35 @@ describe('one job key for two rows', () => {
 		}
 	});
 
-	test('is no problem if the new row ends the old one, or the job covers both', async () => {
+	test('is no problem if the new row ends the old one, or the job covers both or ends none', async () => {
 		const insert = 'await t.run`insert into tests';
 		const idioms: readonly Edit[] = [
 			[insert, `await t.run\`delete from tests where sample = \${sample}\`; ${insert}`],
 			[`id = \${id} and state`, `sample = (select sample from tests where id = \${id}) and state`],
+			["'expired'", "'published'"],
+			[
+				"state = 'ordered'`;",
+				`state = 'ordered'\`; await t.run\`delete from tests where sample = (select sample from tests where id = \${id})\`;`,
+			],
 		];
 		for (const idiom of idioms)
 			assert.deepEqual(await found(orderingTwice, [bySample, idiom]), [], idiom[1]);
 	});
 });
 
-test('one of two seeds finds a projection that relies on the order between services', async () => {
+test('a projection must not rely on the order between services, whichever has the first handler', async () => {
 	const updating: Edit = [
 		`insert into \${tables.lines} values (\${id}, true) on conflict (id) do update set is_charged = true`,
 		`update \${tables.lines} set is_charged = true where id = \${id}`,
 	];
 	const calls: Calls = (world) => finishTest(world).then(() => workloadOf('tests.order')(world));
-	const inBoth = async (edits: readonly Edit[]) => [
-		...(await found(calls, edits, { seed: 1 })),
-		...(await found(calls, edits, { seed: 2 })),
-	];
-	assert.deepEqual(await inBoth([updating]), ['the projection overview equals its rebuild']);
-	assert.deepEqual(await inBoth([]), []);
+	const officeFirst: Edit = ['office: Office },\n\ton: {', 'office: Office }, on: { office: {},'];
+	for (const edits of [[updating], [updating, officeFirst]])
+		assert.deepEqual(await found(calls, edits), ['the projection overview equals its rebuild']);
+	assert.deepEqual(await found(calls), []);
 });
 
-test('each request of a retry needs its key, except one for an access token', async () => {
+test('each request of a retry needs its key, except one for an access token or a search', async () => {
 	const retried: Calls = async (world) => {
 		world.double('https://post.example', () => world.sleep(500).then(() => Response.json({})));
 		const posting = world.retry(() =>
@@ -151,7 +159,14 @@ test('each request of a retry needs its key, except one for an access token', as
 		["'POST', headers }", "'POST' }"],
 		["oauth/token', { method: 'POST'", "labels', { headers, method: 'POST'"],
 	];
-	assert.deepEqual(await found(retried, keyInFirst), ['office@1/post repeats a request']);
+	const bugs: readonly (readonly Edit[])[] = [
+		keyInFirst,
+		[...keyInFirst, ['labels', 'letters']],
+		[['oauth/token', 'meters/7/token']],
+	];
+	for (const edits of bugs)
+		assert.deepEqual(await found(retried, edits), ['office@1/post repeats a request'], `${edits}`);
+	assert.deepEqual(await found(retried, [['oauth/token', 'letters/search']]), []);
 	assert.deepEqual(await found(retried), []);
 });
 

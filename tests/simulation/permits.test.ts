@@ -128,7 +128,7 @@ describe('a long timer in the place of a job', () => {
 		for (const code of [
 			'setTimeout(() => void call.self.expire({ id }), DAY_MS);',
 			'setTimeout(expire, DAY_MS, id);',
-			'setTimeout(expire, DAY_MS, id); setTimeout(() => {}, 55_000);',
+			'setTimeout(expire, DAY_MS, id); const poll = () => setTimeout(poll, 55_000); poll();',
 			'new Promise((resolve) => setTimeout(resolve, DAY_MS)).then(() => expire(id));',
 			'const dueMs = Date.now() + DAY_MS; setTimeout(() => Date.now() >= dueMs && expire(id), DAY_MS);',
 			"setTimeout(() => fetch('https://print.example', { method: 'POST' }), DAY_MS);",
@@ -145,7 +145,7 @@ describe('a long timer in the place of a job', () => {
 			"setTimeout(() => fetch('https://print.example/oauth/token', { method: 'POST' }), DAY_MS);",
 			'const watchdog = setTimeout(expire, DAY_MS, id); setInterval(() => watchdog.refresh(), 600_000);',
 			'const watchdog = setTimeout(expire, DAY_MS, id); const beat = () => setTimeout(() => watchdog.refresh() && beat(), 55_000); beat();',
-			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(clearTimeout, 55_000, guard);',
+			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(() => setTimeout(clearTimeout, 40_000, guard), 40_000);',
 			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(() => setTimeout(clearTimeout, 50, guard), 600_000);',
 		])
 			assert.deepEqual(await namesWith(code), [], code);

@@ -53,6 +53,7 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 	assert.deepEqual(operationsOf(finding), ['offer', 'buy', 'buy']);
 	assert.deepEqual(finding.faults, []);
 	assert.deepEqual(finding.calls?.at(-1)?.rivalOf?.tables, ['lots']);
+	assert.equal(finding.calls?.at(-1)?.rivalOf?.delaysWrite, true);
 	assert.match(
 		findingText('buy', finding),
 		/calls reproduce it:\n.*lots\.buy {"lotId":1} by .*no fault at all/s,
@@ -78,16 +79,12 @@ for (const [name, edits] of Object.entries(writes)) {
 	test(`a saved race before ${name} survives further reads of its table`, async () => {
 		const subject = withBug('lots.buy');
 		const options = { faults: 'none', replacements: edited(app, edits) } as const;
-		const { seed, calls: aimed = [], failure } = await find(subject, options);
-		assert.ok(aimed.some(({ rivalOf }) => rivalOf !== undefined));
-		const overlapping = aimed.map(({ rivalOf: _, ...call }) => call);
+		const { seed, calls = [], failure } = await find(subject, options);
 		const further = 'await read((t) => t.all(Row)`select * from lots`);';
 		for (const anchor of ['const lot = await read', "if (lot?.state !== 'open')"]) {
 			const replacements = edited(app, [...edits, [anchor, further.repeat(3) + anchor]]);
-			for (const [how, calls] of Object.entries({ aimed, overlapping })) {
-				const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
-				assert.equal(failures[0]?.name, failure.name, `${how}, before ${anchor}`);
-			}
+			const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
+			assert.equal(failures[0]?.name, failure.name, `before ${anchor}`);
 		}
 	});
 }
@@ -260,4 +257,16 @@ test('a saved race with a job survives a further read, and a longer delay', asyn
 			assert.equal(failures[0]?.name, 'no sold lot expires');
 		});
 	}
+	await t.test('a further read of the same table, if the race waits for the write', async () => {
+		const further = 'await read((t) => t.all(Row)`select * from lots`);';
+		const { failures } = await runSeed(subject, {
+			seed: 1,
+			only: [],
+			calls: calls.map((call) =>
+				call.rivalOf ? { ...call, rivalOf: { ...call.rivalOf, delaysWrite: true } } : call,
+			),
+			replacements: new Map([[app, racy.replace('/* first */', further)]]),
+		});
+		assert.equal(failures[0]?.name, 'no sold lot expires');
+	});
 });

@@ -71,4 +71,6 @@ export interface FaultPoints {
 	 * @param event The address of the event.
 	 */
 	deliveryDelayMs(subscriber: string, event: string): number;
+	/** Whether projections now read their logs in the opposite order. No handler may rely on the order between services. */
+	reversesLogs?(): boolean;
 }

@@ -12,8 +12,9 @@ import {
 } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A further access token does no harm (RFC 6749, section 3.2). */
-const TOKEN_ENDPOINT = /\/(?:access_)?token\/?(?:\?|$)/;
+/** A further access token or search does no harm. */
+const HARMLESS =
+	/\b(?:o?auth\d?|connect|login)\b.*\/(?:access_)?tokens?(?:\?|$)|\/_?search(?:\?|$)/;
 
 /** Finds commands, jobs and steps whose retries have had their effect again. */
 export function repeatedEffects({ runs, transactions }: Recording): Suspicion[] {
@@ -59,8 +60,10 @@ function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
 		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target))
-		.filter(({ target }) => !TOKEN_ENDPOINT.test(target));
-	return [...Map.groupBy(requests, ({ target }) => target).values()].flatMap(repeatedRequest);
+		.filter(({ target }) => !HARMLESS.test(target));
+	return [...Map.groupBy(requests, ({ target }) => target).values()]
+		.flatMap((same) => [same, same.filter(({ options }) => options === undefined)])
+		.flatMap(repeatedRequest);
 }
 
 /** @param requests Those to one URL. Their `options` are their `Idempotency-Key`. */

@@ -1,3 +1,4 @@
+import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { identifiersIn, identifiersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -8,12 +9,15 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isStateColumn } from '../recording/values.ts';
+import { isCalledOff, isCancelled, isStateColumn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
+
+/** As in `is_expired` or `expired_at`. */
+const FLAG_OR_TIME = /^is_|_at(?:_ms)?$/;
 
 /**
  * Finds jobs that were dropped because a job for another row had the same `jobKey`, such as an expiry that is named after
- * the customer instead of the order. The row of the dropped job never leaves its first state.
+ * the customer instead of the order. The row of the dropped job never ends.
  */
 export function sharedJobKeys({ transactions }: Recording): Suspicion[] {
 	const committed = transactions.filter(({ committedMs }) => committedMs !== undefined);
@@ -63,36 +67,48 @@ function isOnlyAbout(statement: RecordedStatement, job: Action, other: Action): 
 	return ownIdsOf(job, other).some((id) => identifiersOf(statement).includes(id));
 }
 
-/** A debounced job covers the rows of the earlier ones too, or changes the state of none. */
+/** Other changes may be meant for the latest row alone, as when a debounced job publishes a draft. */
+function endsRow(write: RecordedStatement): boolean {
+	const { verb, assigned } = write.shape;
+	const words = assigned.map((column) =>
+		isStateColumn(column) ? String(assignedValue(write, column)) : column.replace(FLAG_OR_TIME, ''),
+	);
+	return verb === 'delete' || words.some((word) => isCalledOff(word) || isCancelled(word));
+}
+
 function endingOfOwnRow(kept: Action, dropped: Action): RecordedStatement | undefined {
 	return kept.effects
 		.flatMap((run) => run.transactions.flatMap(writesOf))
-		.filter(({ shape }) => shape.verb === 'delete' || shape.assigned.some(isStateColumn))
+		.filter(endsRow)
 		.find((write) => write.changes === 1 && isOnlyAbout(write, kept, dropped));
 }
 
-/** Whether the dropped job came with a new row of that table, which nothing has changed since. */
+/** Whether the dropped job came with a write to its row of that table, which nothing has changed since. */
 function isLeftBehind(
 	{ dropped, kept, ending }: Collision,
 	writes: readonly RecordedStatement[],
 ): boolean {
 	const ofTable = writes.filter((write) => tableOf(write) === tableOf(ending));
-	const insert = ofTable.find(
+	const last = ofTable.findLast(
 		(write) => write.transaction === dropped.transaction && isOnlyAbout(write, dropped, kept),
 	);
-	if (insert === undefined || !isPlainInsert(insert)) return false;
+	if (last === undefined) return false;
 	const key = selectorsOf(ending).find(({ id }) => ownIdsOf(kept, dropped).includes(id));
 	const mayChangeIt = (write: RecordedStatement): boolean => {
 		const selected = selectorsOf(write).filter(({ column }) => column === key?.column);
 		return selected.length === 0 || isOnlyAbout(write, dropped, kept);
 	};
 	return !ofTable.some(
-		(write) => write.order > insert.order && !isPlainInsert(write) && mayChangeIt(write),
+		(write) => write.order > last.order && !isPlainInsert(write) && mayChangeIt(write),
 	);
 }
 
-/** The comparisons of a write's condition with a parameter. */
-function selectorsOf({ statement }: RecordedStatement): readonly { column: string; id: string }[] {
+/** The parameters that all rows of a write are equal to. */
+function selectorsOf({
+	statement,
+	shape,
+}: RecordedStatement): readonly { column: string; id: string }[] {
+	if (/\b(?:select|or|from)\b/.test(shape.condition)) return [];
 	return bindingsOf(statement)
 		.filter(({ role, column }) => role === 'selecting' && column !== '')
 		.map(({ column, value }) => ({ column, id: String(value) }));

@@ -59,7 +59,7 @@ export function staleAmounts(
 	current: readonly SqlRow[],
 ): readonly number[] {
 	const valid = new Set(amountsIn(current));
-	return amountsIn(old).filter((amount) => Math.abs(amount) > 1 && !valid.has(amount));
+	return amountsIn(old).filter((amount) => amount > 1 && !valid.has(amount));
 }
 
 function amountsIn(rows: readonly SqlRow[]): readonly number[] {
@@ -70,7 +70,7 @@ function amountsIn(rows: readonly SqlRow[]): readonly number[] {
 				.map((row) => row[column])
 				.filter(spellsQuantity)
 				.map(Number);
-			return [...amounts, amounts.reduce((sum, amount) => sum + amount, 0)];
+			return [...amounts, amounts.reduce((sum, amount) => sum + amount, 0)].map(Math.abs);
 		});
 }
 
@@ -86,12 +86,20 @@ export function missesStaleAmount(
 	const { run } = guard.transaction;
 	const given = scalarsIn(run && outermostOf(run).input);
 	const isStale = (value: unknown): boolean =>
-		spellsQuantity(value) && stale.includes(Number(value)) && !given.includes(value);
+		spellsQuantity(value) && stale.includes(Math.abs(Number(value))) && !given.includes(value);
 	const isSum = mentions(read.shape.text, 'sum');
-	return writesOf(guard.transaction)
+	const writes = writesOf(guard.transaction);
+	const isCorrected = (write: RecordedStatement): boolean =>
+		writes.some(
+			({ order, shape }) =>
+				order > Math.max(write.order, guard.order) &&
+				shape.target === write.shape.target &&
+				shape.text !== write.shape.text,
+		);
+	return writes
 		.filter((write) => write !== guard && (addsRow(write) || countersOf(write).length > 0))
 		.filter(({ order }) => isSum || (guard.changes === 0 && order < guard.order))
-		.some(({ statement }) => statement.values.some(isStale));
+		.some((write) => write.statement.values.some(isStale) && !isCorrected(write));
 }
 
 /** A template may pass a whole `numeric` or a `bigint` as text. */

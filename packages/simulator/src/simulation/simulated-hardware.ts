@@ -53,6 +53,8 @@ const CONNECTIONS_MAX = 10;
 export class SimulatedHardware {
 	/** A generated workload replaces it. */
 	aimedDelayMs: FaultPoints['deliveryDelayMs'] = () => 0;
+	/** See `FaultPoints.reversesLogs`. A generated workload sets it. */
+	reversesLogs = false;
 	readonly #options: SimulatedHardwareOptions;
 	readonly #servers = new Map<string, DatabaseMachine>();
 	readonly #storages = new Map<string, EmbeddedStorage>();
@@ -84,7 +86,10 @@ export class SimulatedHardware {
 		return {
 			clock: clockOf(kernel, process),
 			random: process.random,
-			faults: faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),
+			faults: {
+				...faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),
+				reversesLogs: () => this.reversesLogs,
+			},
 			crypto: cryptographyOf(kernel, process),
 			disk: this.#disk(process.machine).of(process),
 			network: network.networkOf(process),

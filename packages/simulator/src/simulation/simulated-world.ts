@@ -14,7 +14,6 @@ import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
-import { withSourceOrderOf } from '../machine/source-order.ts';
 import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
@@ -238,8 +237,7 @@ export class SimulatedWorld implements World {
 		const fleet = await start({
 			appUrl: this.#urlFor(machine),
 			watched: (app, { currentContext }) => {
-				const ordered = withSourceOrderOf(options.seed, app);
-				const observed = this.#observer.watched(ordered, { machine, currentContext });
+				const observed = this.#observer.watched(app, { machine, currentContext });
 				return this.#monitor.watched(isNew ? this.#newEvents.watched(observed) : observed, onRun);
 			},
 			watchDatabases: (databases) =>
@@ -380,6 +378,9 @@ export class SimulatedWorld implements World {
 			settleMs: options.settleMs ?? defaults.settleMs,
 			isHealed: () => this.#phases.isHealed,
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
+			reverseLogs: (isOn) => {
+				this.#hardware.reversesLogs = isOn;
+			},
 			untested: guesses.untested,
 			warn: (name, message, run) => observer.warn(name, message, run),
 			fail: (kind, name, { message, ...clues }) => {

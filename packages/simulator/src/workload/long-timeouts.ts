@@ -7,6 +7,8 @@ const MINUTE_MS = 60_000;
 const WORK_MS = 1_000;
 /** Delays with jitter would otherwise make a run slow. */
 const DELAYS_MAX = 8;
+/** How long chains of short timeouts may take. Some never end. */
+const SHORT_TIMEOUTS_MS = 2 * MINUTE_MS;
 
 /**
  * Fires the long timeouts that handlers have left behind, to see what they do: skipped time does not move a `setTimeout`.
@@ -23,24 +25,23 @@ export async function fireLongTimeouts({
 		.filter((timeout) => timeout.isPending())
 		.sort((left, right) => left.delayMs - right.delayMs);
 	const byMinutes = Map.groupBy(pending, ({ delayMs }) => Math.ceil(delayMs / MINUTE_MS));
+	const untilMs = world.nowMs() + SHORT_TIMEOUTS_MS;
 	let skippedMinutes = 0;
 	for (const [minutes, timeouts] of [...byMinutes].slice(0, DELAYS_MAX)) {
 		world.skipTime((minutes - skippedMinutes) * MINUTE_MS);
 		skippedMinutes = minutes;
 		for (const timeout of timeouts) timeout.tickIntervals();
-		const waitMs = WORK_MS + untilShortOnesMs(timeouts);
-		progressed(waitMs);
-		await world.sleep(waitMs);
+		await world.sleep(WORK_MS);
+		while (world.nowMs() < untilMs && timeouts.some(waitsForShortOne)) {
+			progressed(WORK_MS);
+			await world.sleep(WORK_MS);
+		}
 		for (const timeout of timeouts) timeout.expire();
 		await world.sleep(WORK_MS);
 	}
 }
 
 /** Short timeouts run out by themselves. If they fired early, they could abort a request in flight. */
-function untilShortOnesMs(timeouts: readonly Timeout[]): number {
-	return timeouts
-		.filter((timeout) => timeout.isPending())
-		.flatMap((timeout) => timeout.pendingDelaysMs())
-		.filter((delayMs) => delayMs < MINUTE_MS)
-		.reduce((longest, delayMs) => Math.max(longest, delayMs), 0);
+function waitsForShortOne(timeout: Timeout): boolean {
+	return timeout.isPending() && timeout.pendingDelaysMs().some((delayMs) => delayMs < MINUTE_MS);
 }

@@ -27,6 +27,25 @@ export async function checkRebuilds(
 	if (all.length === 0) return;
 	world.skipTime(LATER_MS);
 	await drain();
+	await compareRebuilds(host, all, drain);
+	// A rebuild reads the logs in the order of the handlers, which is usually the one that their author expects.
+	const merging = all.filter(({ projection }) => readsSeveralLogs(projection));
+	if (merging.length === 0) return;
+	host.reverseLogs(true);
+	await compareRebuilds(host, merging, drain);
+	host.reverseLogs(false);
+}
+
+function readsSeveralLogs({ handlers }: Projection): boolean {
+	return new Set(handlers.values().map(({ type }) => type.service)).size > 1;
+}
+
+async function compareRebuilds(
+	host: WorkloadWorld,
+	all: readonly { readonly service: string; readonly projection: Projection }[],
+	drain: () => Promise<unknown>,
+): Promise<void> {
+	const { world } = host;
 	const tables = all.flatMap(({ service, projection }) =>
 		Object.entries(projection.tables).map(([name, table]) => {
 			const read = () => world.rows(service)`select * from ${table}`;

@@ -25,6 +25,8 @@ export interface WorkloadWorld {
 	isHealed(): boolean;
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */
 	progressed(waitMs?: number): void;
+	/** See `FaultPoints.reversesLogs`. */
+	reverseLogs(isOn: boolean): void;
 	/** The addresses of the handlers that have failed because of a server without a double. Their work cannot end. */
 	readonly untested: Set<string>;
 	/** Adds a warning with the story of a run. */

@@ -118,8 +118,9 @@ export class Projector {
 			sources.map(({ name, paced }) => [name, paced.head ?? Number.POSITIVE_INFINITY]),
 		);
 		const rewound: string[] = [];
+		const ordered = host.faults?.reversesLogs?.() ? sources.toReversed() : sources;
 		for (const writer of this.#writers) {
-			for (const source of sources) {
+			for (const source of ordered) {
 				if (writer.dueInMs(source) <= 0) {
 					if (!(await this.#claim())) return;
 					if (!(await writer.step(source))) this.reload();

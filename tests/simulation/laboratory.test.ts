@@ -73,6 +73,18 @@ describe('a total from outside of the transaction', () => {
 		assert.deepEqual(await found(twice), []);
 	});
 
+	test('is a race however it is summed and stored', async () => {
+		const stored = (text: string): readonly Edit[] => [['{cents})', text]];
+		const variants = [
+			markingFirst('await mark(t, id);'),
+			stored('{-cents})'),
+			stored('{cents}) on conflict do nothing'),
+			stored('{Math.round(cents * 1.19)})'),
+		];
+		for (const edits of variants)
+			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
+	});
+
 	test('is no race with another invoice if nothing is stored without marked rows', async () => {
 		const checking = markingFirst('if ((await mark(t, id)).changes === 0) return;');
 		assert.deepEqual(await found(twice, [...outside, inSql, ...checking]), []);
@@ -94,9 +106,15 @@ test('a subscriber must not add its row again with `insert … select`', async (
 	const finishingTwice: Calls = async (world) =>
 		world.client(Tests).finish(await finishTest(world));
 	assert.deepEqual(await found(finishingTwice), []);
-	assert.deepEqual(await found(finishingTwice, [['if (known) return;', '']]), [
-		'tests@1/finish counts the same change twice',
-	]);
+	for (const end of ['', ' returning charges.test_id']) {
+		const edits: readonly Edit[] = [
+			['if (known) return;', ''],
+			["'test'`", `'test'${end}\``],
+		];
+		assert.deepEqual(await found(finishingTwice, edits), [
+			'tests@1/finish counts the same change twice',
+		]);
+	}
 });
 
 describe('one job key for two rows', () => {
@@ -114,6 +132,28 @@ describe('one job key for two rows', () => {
 				'jobs of tests@1/expire for different rows share a key',
 			]);
 		}
+	});
+
+	test('gets a warning if the job sets a time, or is enqueued at a change of state', async () => {
+		const warnings = ['jobs of tests@1/expire for different rows share a key'];
+		const withTime: readonly Edit[] = [
+			['state text not null', 'state text not null, expired_at bigint'],
+			["'ordered')", "'ordered', null)"],
+			["set state = 'expired'", `set expired_at = \${Date.now()}`],
+		];
+		assert.deepEqual(await found(orderingTwice, [bySample, ...withTime]), warnings);
+		const enqueue = 't.enqueue.self.expire({ id }, { delayMs: DAY_MS, jobKey: id });';
+		const whenDone: readonly Edit[] = [
+			[enqueue, ''],
+			['if (changes > 0)', `${enqueue.replace(': id', ": 's-1'")} if (changes > 0)`],
+			["and state = 'ordered'", "and state = 'done'"],
+		];
+		const finishingTwo: Calls = async (world) => {
+			await Promise.all([finishTest(world), finishTest(world)]);
+			world.skipTime(DAY_MS);
+			await world.sleep(10_000);
+		};
+		assert.deepEqual(await found(finishingTwo, whenDone), warnings);
 	});
 
 	test('is no problem if the new row ends the old one, or the job covers both or ends none', async () => {
@@ -159,14 +199,22 @@ test('each request of a retry needs its key, except one for an access token or a
 		["'POST', headers }", "'POST' }"],
 		["oauth/token', { method: 'POST'", "labels', { headers, method: 'POST'"],
 	];
+	const secondKey = (key: string): readonly Edit[] => [
+		...keyInFirst,
+		['labels', 'letters'],
+		["{ method: 'POST' }", `{ method: 'POST', headers: { 'idempotency-key': ${key} } }`],
+	];
 	const bugs: readonly (readonly Edit[])[] = [
 		keyInFirst,
 		[...keyInFirst, ['labels', 'letters']],
 		[['oauth/token', 'meters/7/token']],
+		secondKey('crypto.randomUUID()'),
 	];
 	for (const edits of bugs)
 		assert.deepEqual(await found(retried, edits), ['office@1/post repeats a request'], `${edits}`);
-	assert.deepEqual(await found(retried, [['oauth/token', 'letters/search']]), []);
+	for (const path of ['letters/search', 'token', 'v2/login'])
+		assert.deepEqual(await found(retried, [['oauth/token', path]]), [], path);
+	assert.deepEqual(await found(retried, secondKey('commandId + 2')), []);
 	assert.deepEqual(await found(retried), []);
 });
 

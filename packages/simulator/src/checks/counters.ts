@@ -13,9 +13,20 @@ const LISTS_CALLS = /(?:^|_)(?:log|audit|history|trail|event|activit|timeline|no
 export function addsRow({ shape: { verb, text, target = '' } }: RecordedStatement): boolean {
 	if (verb !== 'insert' || / on conflict| or (?:replace|ignore) /.test(text)) return false;
 	// The `where` of a `select` may only find the values in another table.
-	const readsItself = text.split(/\W+/).filter((word) => word === target).length > 1;
+	const [query = ''] = text.split(' returning ');
+	const readsItself = query.split(/\W+/).filter((word) => word === target).length > 1;
 	if (text.includes(' where ') && (readsItself || mentions(text, 'exists'))) return false;
-	return !LISTS_CALLS.test(target) && !COUNTS_CALLS.test(target);
+	return !isAboutCalls(target);
+}
+
+/** Like `addsRow`, for a statement that has added one this time, whatever its conditions. */
+export function hasAddedRow({ shape, changes = 0 }: RecordedStatement): boolean {
+	const { verb, assigned, target = '' } = shape;
+	return verb === 'insert' && assigned.length === 0 && changes > 0 && !isAboutCalls(target);
+}
+
+function isAboutCalls(table: string): boolean {
+	return LISTS_CALLS.test(table) || COUNTS_CALLS.test(table);
 }
 
 /** The columns that a statement increments, except those whose names say that they count every call. */

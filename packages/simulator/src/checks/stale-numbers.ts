@@ -6,9 +6,12 @@ import { isKeyColumn } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
-import { addsRow, countersOf } from './counters.ts';
+import { countersOf, hasAddedRow } from './counters.ts';
 
 const TOTAL = /total|sum|balance|count|funded|raised|paid|used|spent|sold|reserved/;
+
+/** How much of a sum a tax, a fee or a discount may add or take. */
+const ADJUSTMENT_SHARE = 0.3;
 
 /**
  * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
@@ -76,7 +79,7 @@ function amountsIn(rows: readonly SqlRow[]): readonly number[] {
 
 /**
  * Whether a conditional write protects only its own rows, while its transaction books a stale amount elsewhere: before that
- * write finds nothing to change, or as a `sum`, which no condition on single rows can verify.
+ * write finds nothing to change, or as a sum, which no condition on single rows can verify.
  */
 export function missesStaleAmount(
 	guard: RecordedStatement,
@@ -85,9 +88,21 @@ export function missesStaleAmount(
 ): boolean {
 	const { run } = guard.transaction;
 	const given = scalarsIn(run && outermostOf(run).input);
-	const isStale = (value: unknown): boolean =>
-		spellsQuantity(value) && stale.includes(Math.abs(Number(value))) && !given.includes(value);
 	const isSum = mentions(read.shape.text, 'sum');
+	// A handler that has the rows may mark exactly those, and leave newer ones for later.
+	if (!isSum && guard.changes !== 0) return false;
+	const single = isSum ? [] : scalarsIn(read.rows).map(magnitudeOf);
+	const sums = stale.filter((amount) => !single.includes(amount));
+	const booksStale = ({ statement, order }: RecordedStatement): boolean => {
+		const amounts = statement.values
+			.filter((value) => spellsQuantity(value) && !given.includes(value))
+			.map(magnitudeOf);
+		if (guard.changes !== 0 || order > guard.order)
+			return amounts.some((one) => sums.includes(one));
+		return amounts.some(
+			(one) => stale.includes(one) || sums.some((sum) => mayFollowFrom(one, sum)),
+		);
+	};
 	const writes = writesOf(guard.transaction);
 	const isCorrected = (write: RecordedStatement): boolean =>
 		writes.some(
@@ -97,9 +112,16 @@ export function missesStaleAmount(
 				shape.text !== write.shape.text,
 		);
 	return writes
-		.filter((write) => write !== guard && (addsRow(write) || countersOf(write).length > 0))
-		.filter(({ order }) => isSum || (guard.changes === 0 && order < guard.order))
-		.some((write) => write.statement.values.some(isStale) && !isCorrected(write));
+		.filter((write) => write !== guard && (hasAddedRow(write) || countersOf(write).length > 0))
+		.some((write) => booksStale(write) && !isCorrected(write));
+}
+
+function mayFollowFrom(amount: number, sum: number): boolean {
+	return Math.abs(amount - sum) <= ADJUSTMENT_SHARE * sum;
+}
+
+function magnitudeOf(value: unknown): number {
+	return Math.abs(Number(value));
 }
 
 /** A template may pass a whole `numeric` or a `bigint` as text. */

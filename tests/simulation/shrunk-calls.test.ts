@@ -19,7 +19,7 @@ import {
 	type World,
 } from '@flotilla/simulator';
 import { Lots } from './auction/app.ts';
-import { type Edit, edited } from './edited.ts';
+import { edited } from './edited.ts';
 
 const app = import.meta.resolve('./auction/app.ts');
 const BUGS = ['lots.buy', 'lots.promote', 'lots.extend'];
@@ -53,7 +53,6 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 	assert.deepEqual(operationsOf(finding), ['offer', 'buy', 'buy']);
 	assert.deepEqual(finding.faults, []);
 	assert.deepEqual(finding.calls?.at(-1)?.rivalOf?.tables, ['lots']);
-	assert.equal(finding.calls?.at(-1)?.rivalOf?.delaysWrite, true);
 	assert.match(
 		findingText('buy', finding),
 		/calls reproduce it:\n.*lots\.buy {"lotId":1} by .*no fault at all/s,
@@ -69,25 +68,6 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 		assert.equal(failures[0]?.name, finding.failure.name, `seed ${seed}`);
 	}
 });
-
-const writes: Readonly<Record<string, readonly Edit[]>> = {
-	'a transaction': [],
-	'a call': [['await tx(async', 'await call.fees.charge({ id: String(lotId) }); await tx(async']],
-};
-
-for (const [name, edits] of Object.entries(writes)) {
-	test(`a saved race before ${name} survives further reads of its table`, async () => {
-		const subject = withBug('lots.buy');
-		const options = { faults: 'none', replacements: edited(app, edits) } as const;
-		const { seed, calls = [], failure } = await find(subject, options);
-		const further = 'await read((t) => t.all(Row)`select * from lots`);';
-		for (const anchor of ['const lot = await read', "if (lot?.state !== 'open')"]) {
-			const replacements = edited(app, [...edits, [anchor, further.repeat(3) + anchor]]);
-			const { failures } = await runSeed(subject, { seed, only: [], calls, replacements });
-			assert.equal(failures[0]?.name, failure.name, `before ${anchor}`);
-		}
-	});
-}
 
 test('a bug behind a retry keeps the one fault that causes the retry', async () => {
 	const finding = await find(withBug('lots.promote'));
@@ -178,7 +158,8 @@ test('a saved finding', async (t) => {
 test('calls of another shape are rejected', async () => {
 	const call = { id: 1, operation: 'lots.register', idempotencyKey: 'a', startMs: 0 };
 	const unlinked = { ...call, afterHandlers: [{ handler: 'lots@1/expire', call: 1 }] };
-	for (const calls of [30, [null], [{ id: 1, operation: 'lots.buy' }], [unlinked]]) {
+	const preempting = { ...call, preempts: { transaction: 0 } };
+	for (const calls of [30, [preempting], [null], [{ id: 1, operation: 'lots.buy' }], [unlinked]]) {
 		await assert.rejects(
 			runSeed(withBug('lots.buy'), { seed: 1, calls: calls as never }),
 			/'calls' is not a list/,
@@ -257,16 +238,4 @@ test('a saved race with a job survives a further read, and a longer delay', asyn
 			assert.equal(failures[0]?.name, 'no sold lot expires');
 		});
 	}
-	await t.test('a further read of the same table, if the race waits for the write', async () => {
-		const further = 'await read((t) => t.all(Row)`select * from lots`);';
-		const { failures } = await runSeed(subject, {
-			seed: 1,
-			only: [],
-			calls: calls.map((call) =>
-				call.rivalOf ? { ...call, rivalOf: { ...call.rivalOf, delaysWrite: true } } : call,
-			),
-			replacements: new Map([[app, racy.replace('/* first */', further)]]),
-		});
-		assert.equal(failures[0]?.name, 'no sold lot expires');
-	});
 });

@@ -11,6 +11,7 @@ export type {
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
 export type { CoverageItem } from './coverage/coverage.ts';
 export type { InvestigateOptions, Replay } from './findings/attempts.ts';
+export { type Replayed, replayRegression } from './findings/interleavings.ts';
 export { type Finding, investigate } from './findings/investigate.ts';
 export { findingPage } from './findings/page.ts';
 export {
@@ -56,4 +57,4 @@ export {
 	simulation,
 } from './simulation/simulation.ts';
 export type { StoryStep } from './story/story.ts';
-export type { CallLink, Script, ScriptedCall } from './workload/script/script.ts';
+export type { CallLink, PreemptionPoint, Script, ScriptedCall } from './workload/script/script.ts';

@@ -91,6 +91,7 @@ export function requestOf(
 				...(isApp && settings !== undefined && { settings }),
 				...runOptionsOf(typed, regression),
 			},
+			...(regression !== undefined && { found: regression.found }),
 			steer: true,
 			// With an explicit seed, or for a trace, only that seed runs.
 			regressions: typed.seed === undefined && !trace && regression === undefined,

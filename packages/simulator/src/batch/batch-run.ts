@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
+import { searchInterleavings } from '../findings/interleavings.ts';
 import { investigate } from '../findings/investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
 import { type SeedOptions, withSelectionOf } from '../findings/seeds.ts';
@@ -171,19 +172,23 @@ export class Batch {
 	}
 
 	async #run(task: Task): Promise<void> {
-		const { simulation, options, regression } = task;
+		const { simulation, regression } = task;
 		const { file, name } = simulation;
-		const { seed, focus } = options;
+		const { seed, focus } = task.options;
 		const run = {
 			simulation,
 			seed,
 			...(regression !== undefined && { regression: regression.path }),
 			...(focus !== undefined && { focus }),
 		};
-		const result = await this.#pool.ask({ kind: 'run', file, name, options });
+		const { found } = regression ?? this.#options;
+		const { result, options } = await searchInterleavings(task.options, found, async (options) => {
+			const result = await this.#pool.ask({ kind: 'run', file, name, options });
+			return { options, result, report: result.kind === 'ran' ? result.report : undefined };
+		});
 		if (result.kind === 'ran') {
 			const { report } = result;
-			await this.#ended({ ...run, failures: report.failures, report }, task);
+			await this.#ended({ ...run, failures: report.failures, report }, { ...task, options });
 		} else if (result.kind === 'lost' && result.how !== 'closed') {
 			await this.#ended({ ...run, failures: [failureOf(result)] }, task);
 		} else if (result.kind === 'rejected') {

@@ -1,6 +1,7 @@
 import type { CoverageItem } from '../coverage/coverage.ts';
 import type { Replay } from '../findings/attempts.ts';
 import type { Finding } from '../findings/investigate.ts';
+import type { Regression } from '../findings/regression.ts';
 import type { SeedOptions } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import type { Report } from '../simulation/report.ts';
@@ -78,6 +79,11 @@ export interface BatchOptions {
 	readonly steer?: boolean;
 	/** The options for each seed. */
 	readonly options?: Omit<SeedOptions, 'seed'>;
+	/**
+	 * The saved finding whose `calls` are in `options`. Other interleavings of calls are tried until a run fails or,
+	 * if this is a warning, has a warning.
+	 */
+	readonly found?: Regression['found'];
 	/**
 	 * The number of concurrent runs, each in a worker thread; one for each core, at most 8, when
 	 * absent.

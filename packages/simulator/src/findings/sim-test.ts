@@ -4,9 +4,10 @@ import type { Scenario } from '../scenario/scenario.ts';
 import type { AppUrl } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
 import { type Simulation, type SimulationOptions, simulation } from '../simulation/simulation.ts';
+import { type Replayed, replayRegression } from './interleavings.ts';
 import type { Finding } from './investigate.ts';
-import { readRegressions, replayOptionsOf, type SavedRegression } from './regression.ts';
-import { investigateSeed, neverHappened, runSeed, type SeedOptions } from './seeds.ts';
+import { readRegressions, type SavedRegression } from './regression.ts';
+import { investigateSeed, neverHappened, runSeed } from './seeds.ts';
 import { NO_TIMEOUT, printableLines, printWarning, runningVitest } from './test-runner.ts';
 import { findingText } from './text.ts';
 
@@ -69,9 +70,8 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 	const numbers = seedsFrom(seeds);
 	const body = async (): Promise<void> => {
 		const printed = new Set<string>();
-		const run = async (given: SeedOptions): Promise<Report> => {
-			const options = { ...given, ...(strict && { warnings: true }) };
-			const report = await runSeed(subject, options);
+		const common = strict ? { warnings: true } : {};
+		const check = async ({ options, report }: Replayed): Promise<Report> => {
 			if (!strict) printNewWarnings(subject, report, printed);
 			const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
 			if (failure === undefined) return report;
@@ -80,9 +80,12 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 			throw new Error(printableLines(text));
 		};
 		for (const regression of earlier(regressions, subject.name))
-			await run(replayOptionsOf(regression));
+			await check(await replayRegression(subject, regression, common));
 		const reports = [];
-		for (const seed of numbers) reports.push(await run({ seed }));
+		for (const seed of numbers) {
+			const options = { ...common, seed };
+			reports.push(await check({ options, report: await runSeed(subject, options) }));
+		}
 		const never = neverHappened(reports);
 		if (never.length === 0) return;
 		const text = `Over ${reports.length} seeds these never happened, so they were not tested: ${never.join('; ')}.`;

@@ -44,21 +44,31 @@ function instrument(database: Database, recording: Recording, machine: string): 
 	};
 	database.transaction = (work, isolation) => {
 		if (!recording.isOn) return transaction(work, isolation);
-		const recorded = begin(false);
-		return commitAfter(transaction(observed(work, recorded, recording), isolation), recorded);
+		return afterPause(recording, () => {
+			const recorded = begin(false);
+			return commitAfter(transaction(observed(work, recorded, recording), isolation), recorded);
+		});
 	};
-	database.snapshot = (work, isolation) =>
-		snapshot(recording.isOn ? observed(work, begin(true), recording) : work, isolation);
+	database.snapshot = (work, isolation) => {
+		if (!recording.isOn) return snapshot(work, isolation);
+		return afterPause(recording, () => snapshot(observed(work, begin(true), recording), isolation));
+	};
 	database.prepare = (id, work, limit) => {
 		if (!recording.isOn) return prepare(id, work, limit);
 		const recorded = begin(false);
 		recording.prepared.set(`${database.name} ${id}`, recorded);
-		return prepare(id, observed(work, recorded, recording), limit);
+		return afterPause(recording, () => prepare(id, observed(work, recorded, recording), limit));
 	};
 	database.decide = (id, outcome) => {
 		const recorded = recording.prepared.get(`${database.name} ${id}`);
 		return commitAfter(decide(id, outcome), outcome === 'commit' ? recorded : undefined);
 	};
+}
+
+/** To the platform, a pause looks like the wait for a connection. */
+function afterPause<T>({ scope, onBegin }: Recording, open: () => Promise<T>): Promise<T> {
+	const pause = scope.run && !scope.transaction ? onBegin?.(scope.run) : undefined;
+	return pause === undefined ? open() : pause.then(open);
 }
 
 function observed<T>(

@@ -171,10 +171,7 @@ export class RecordedHandles {
 			const perform = () => (method as Method)(...values);
 			const action = this.#recording.act({ ...what, input, options, data });
 			if (action === undefined) return perform();
-			const isCommand = what.kind === 'call' && !what.isQuery;
-			const outcome = this.#recording.ending(action, () =>
-				isCommand ? this.#recording.writing(perform) : perform(),
-			);
+			const outcome = this.#recording.ending(action, perform);
 			if (what.kind === 'call') watchForUnreadError(action, outcome);
 			return outcome;
 		};

@@ -105,12 +105,10 @@ class RecordedService {
 				const scope = { ...recording.scope, site: captureCallSite() };
 				return recording.within(scope, () => begin((t) => work(withHandle(t)), options));
 			};
-		const write = (work: Parameters<Open>[0], options: unknown) =>
-			recording.writing(() => (tx as Open)(work, options));
 		return Object.assign(environment, {
 			...(typeof lock === 'function' && { lock: this.#handles.lock(lock) }),
 			call: this.#handles.clients(call as Members),
-			tx: opening(write, (t) => this.#handles.transaction(t)),
+			tx: opening(tx, (t) => this.#handles.transaction(t)),
 			read: opening(recordedRead(read as Open, recording), (t) => watchBindings(t, recording)),
 			saga: (work: (s: Members) => unknown) => {
 				const { operation } = (this.#process.currentContext() ?? {}) as { operation?: Operation };

@@ -66,8 +66,8 @@ export class Recording {
 	 * also notes which columns handlers use.
 	 */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
-	/** Takes a handler that is about to call `tx` or a command, and returns a delay for that in milliseconds. */
-	onWrite: ((run: HandlerRun) => number) | undefined;
+	/** Takes a handler that is about to begin a transaction or a snapshot, in its process. That waits for the result, if there is one. */
+	onBegin: ((run: HandlerRun) => Promise<void> | undefined) | undefined;
 	/** For a workload. Takes each run of a handler before it begins. */
 	onRun: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */
@@ -207,14 +207,6 @@ export class Recording {
 			actions.findLast((action) => textOf(action.input) === text) ??
 			actions.findLast((action) => !mayBeCompensatedBy(action, input))
 		);
-	}
-
-	/** Begins a `tx` or the call of a command, after the delay that `onWrite` chooses. */
-	writing(begin: () => unknown): unknown {
-		const { run, transaction } = this.scope;
-		const delayMs = run && !transaction ? (this.onWrite?.(run) ?? 0) : 0;
-		if (delayMs === 0) return begin();
-		return new Promise((resolve) => setTimeout(resolve, delayMs)).then(begin);
 	}
 
 	/** Notes how `work` ends. */

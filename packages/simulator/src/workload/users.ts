@@ -17,8 +17,8 @@ export interface Users {
 	raceWith(work: Promise<unknown>): Promise<boolean>;
 	/** Takes a finished read in the process of its handler, and may send rivals. Returns the delay of its result in milliseconds. */
 	read(run: HandlerRun, transaction: RecordedTransaction): number;
-	/** Like `read`, before a handler calls `tx` or a command. Returns the delay of that write in milliseconds. */
-	write?(run: HandlerRun): number;
+	/** See `Recording.onBegin`. */
+	beginning?(run: HandlerRun): Promise<void> | undefined;
 	committed(transaction: RecordedTransaction): void;
 }
 

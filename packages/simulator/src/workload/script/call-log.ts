@@ -10,8 +10,7 @@ import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../calle
 import { shortNameOf } from '../targets.ts';
 import type { WorkloadWorld } from '../workload-world.ts';
 import { Links } from './links.ts';
-import { readsThenWrites, writesNext } from './read-then-write.ts';
-import type { CallLink, ScriptedCall } from './script.ts';
+import type { CallLink, PreemptionPoint, ScriptedCall } from './script.ts';
 
 /** A read of a handler, with whose next write a call races. */
 export interface RacedRead {
@@ -19,12 +18,17 @@ export interface RacedRead {
 	readonly read: RecordedTransaction;
 }
 
-interface SendOptions {
+/** The reason why a call is sent before its turn. */
+export interface Trigger {
+	readonly rivalOf?: RacedRead | undefined;
+	readonly preempts?: PreemptionPoint;
+}
+
+interface SendOptions extends Trigger {
 	/** Default: the next number. */
 	readonly id?: number;
 	/** See `Callers.send`. */
 	readonly mayGiveUp?: boolean;
-	readonly rivalOf?: RacedRead | undefined;
 }
 
 interface LoggedCall extends SendOptions {
@@ -152,7 +156,7 @@ export class CallLog {
 	}
 
 	#unlinked(logged: LoggedCall, wakeUps: readonly WakeUp[]): ScriptedCall {
-		const { id, response, skippedMs, mayGiveUp, rivalOf } = logged;
+		const { id, response, skippedMs, mayGiveUp, rivalOf, preempts } = logged;
 		const attempts = this.#host.recording.runs.filter(
 			(one) => isAttemptOf(logged, one) && isDuring(logged, one),
 		);
@@ -175,14 +179,13 @@ export class CallLog {
 			...(skippedMs > 0 && { skippedMs }),
 			...(wakeUp && { afterTimersMs: rounded(wakeUp.atMs + wakeUp.skippedMs) }),
 			...(mayGiveUp && { mayGiveUp }),
-			...(attempts.some(readsThenWrites) && { delaysWrite: true }),
+			...(preempts && { preempts }),
 			...(rivalOf && {
 				rivalOf: {
 					handler: rivalOf.run.name,
 					atMs: rounded(logged.startMs),
 					...(call && { call }),
 					tables: tablesIn(rivalOf.read),
-					...(writesNext(rivalOf.run, rivalOf.read) && { delaysWrite: true }),
 				},
 			}),
 		};

@@ -23,8 +23,6 @@ export interface ScriptedCall {
 	readonly afterHandlers?: readonly { readonly handler: string; readonly call: number }[];
 	/** Present if it is not retried after a failure without an effect. */
 	readonly mayGiveUp?: true;
-	/** Present if its handler had read once, and then written. Among overlapping calls, a replay delays that write instead of each read. */
-	readonly delaysWrite?: true;
 	/** The ids that it has taken from earlier responses. A replay takes them from its own. */
 	readonly links?: readonly CallLink[];
 	/** Present if it was sent just after this handler had read, on behalf of that call if there was one. */
@@ -34,9 +32,21 @@ export interface ScriptedCall {
 		readonly call?: number;
 		/** The tables of that read. A replay lets the handler's reads of other tables pass. */
 		readonly tables?: readonly string[];
-		/** Present if the handler had written next. A replay sends the call just before that write, however often the handler reads by now. */
-		readonly delaysWrite?: true;
 	};
+	/** Present if it runs while other work is paused. At most one call has it, and no third call overlaps it. */
+	readonly preempts?: PreemptionPoint;
+}
+
+/** Where the work of a call or a handler is paused. That work includes its own calls, jobs and sagas. */
+export interface PreemptionPoint {
+	/** The `id` of the call on whose behalf it runs. Default: any. */
+	readonly call?: number;
+	/** Such as `orders@1/expire`. Default: the handler of that call. */
+	readonly handler?: string;
+	/** The number of the transaction or snapshot that it is about to begin, from 1. */
+	readonly transaction: number;
+	/** Whether it continues after the rival's first commit, or after its response and the work that follows at once. */
+	readonly until: 'commit' | 'end';
 }
 
 /** Says that a value in a call comes from an earlier response. */
@@ -60,6 +70,7 @@ export interface Script {
 /** Whether a value, such as a part of a file that somebody has edited, has the shape of calls. */
 export function areScriptedCalls(value: unknown): value is readonly ScriptedCall[] {
 	if (!Array.isArray(value) || !value.every(isCall)) return false;
+	if (value.filter(({ preempts }) => preempts).length > 1) return false;
 	return new Set(value.map(({ id }) => id)).size === value.length;
 }
 
@@ -75,17 +86,35 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		afterHandlers = [],
 		links = [],
 		rivalOf,
+		preempts,
 	} = call ?? {};
 	return (
 		[id, startMs, endMs, skippedMs, afterTimersMs].every(Number.isFinite) &&
 		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
+		(rivalOf === undefined || typeof rivalOf?.handler === 'string') &&
 		Array.isArray(rivalOf?.tables ?? []) &&
+		(preempts === undefined || isPreemptionPoint(preempts)) &&
 		Array.isArray(afterHandlers) &&
 		afterHandlers.every((one) => typeof one?.handler === 'string') &&
 		Array.isArray(links) &&
 		afterHandlers.length <= links.length &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
 	);
+}
+
+function isPreemptionPoint(point: Partial<PreemptionPoint> | null): boolean {
+	const { call = 0, handler = '', transaction = 0, until } = point ?? {};
+	return (
+		[call, transaction].every(Number.isInteger) &&
+		transaction > 0 &&
+		typeof handler === 'string' &&
+		(until === 'commit' || until === 'end')
+	);
+}
+
+/** Saved calls outlive the version of their contract. */
+export function isSameHandler(saved: string, current: string): boolean {
+	return saved.replace(/@\d+/, '') === current.replace(/@\d+/, '');
 }
 
 /** Whether a value survives as JSON. The examples of a scenario may have dates or bytes. */

@@ -9,10 +9,11 @@ import {
 import type { Outcome } from '../callers.ts';
 import { shortNameOf, type Target } from '../targets.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from '../users.ts';
-import type { RacedRead } from './call-log.ts';
+import type { RacedRead, Trigger } from './call-log.ts';
 import { linked } from './links.ts';
 import { mismatchOf } from './mismatch.ts';
-import type { CallLink, ScriptedCall } from './script.ts';
+import { Preemption } from './preemption.ts';
+import { type CallLink, isSameHandler, type ScriptedCall } from './script.ts';
 
 /** Long enough for the events and jobs of the call before. */
 const GAP_MAX_MS = 250;
@@ -47,10 +48,10 @@ export class ScriptedUsers implements Users {
 	readonly #sent = new Map<ScriptedCall, Promise<void>>();
 	/** The first one of each idempotency key. */
 	readonly #outcomes = new Map<string, Outcome>();
-	/** The races that begin when their handler is about to write. */
-	readonly #beforeWrite = new Map<HandlerRun, RacedRead>();
 	readonly #inScenario = AsyncLocalStorage.snapshot();
 	readonly #pace: Pace;
+	/** Present if the calls are one interleaving of a race. */
+	readonly #preemption: Preemption | undefined;
 	#skippedMs = 0;
 	#afterTimersMs = 0;
 
@@ -60,12 +61,17 @@ export class ScriptedUsers implements Users {
 		this.#calls = calls;
 		this.#pace = PACES[parts.host.world.seed % PACES.length] as Pace;
 		for (const call of calls) this.#targets.set(call.id, this.#checkedTargetOf(call));
+		const rival = calls.find(({ preempts }) => preempts);
+		if (rival?.preempts === undefined) return;
+		const { preempts } = rival;
+		const send = () => this.#inScenario(() => this.#send(rival, { preempts }));
+		this.#preemption = new Preemption({ rival, point: preempts, log: parts.log, send });
 	}
 
 	async run(): Promise<void> {
 		for (const [index, call] of this.#calls.entries()) {
 			if (!this.#sent.has(call)) await this.#untilTurnOf(call, this.#calls.slice(0, index));
-			this.#send(call);
+			void this.#send(call);
 		}
 		await Promise.all(this.#sent.values());
 	}
@@ -76,38 +82,25 @@ export class ScriptedUsers implements Users {
 
 	read(run: HandlerRun, read: RecordedTransaction): number {
 		const raced = { run, read };
-		const [rival] = this.#rivalsOf(raced);
-		const own = run.cause === undefined ? this.#callBehind(run) : undefined;
-		if (!(rival?.rivalOf ?? own)?.delaysWrite || !read.isSnapshot) return this.#race(raced);
-		if (rival !== undefined || !this.#beforeWrite.has(run)) this.#beforeWrite.set(run, raced);
-		return 0;
+		const rivals = this.#calls.filter(
+			(call) => !this.#sent.has(call) && this.#isRival(call, raced),
+		);
+		// Those of a later race wait for the next read.
+		const raceMs = rivals[0]?.rivalOf?.atMs;
+		for (const rival of rivals.filter(({ rivalOf }) => rivalOf?.atMs === raceMs))
+			void this.#inScenario(() => this.#send(rival, { rivalOf: raced }));
+		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
 	}
 
-	write(run: HandlerRun): number {
-		const raced = this.#beforeWrite.get(run);
-		this.#beforeWrite.delete(run);
-		return raced === undefined ? 0 : this.#race(raced);
+	beginning(run: HandlerRun): Promise<void> | undefined {
+		if (this.#preemption === undefined) return undefined;
+		const { rival } = this.#preemption;
+		const isDue = !this.#sent.has(rival) && (rival.skippedMs ?? 0) <= this.#skippedMs;
+		return isDue ? this.#preemption.beginning(run) : undefined;
 	}
 
-	committed(): void {}
-
-	/** Sends the rivals of a read, and returns how long its handler must wait. */
-	#race(raced: RacedRead): number {
-		const rivals = this.#rivalsOf(raced);
-		for (const rival of rivals) this.#inScenario(() => this.#send(rival, raced));
-		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(raced.run));
-	}
-
-	/** Those of a later race wait for the next read. */
-	#rivalsOf(raced: RacedRead): readonly ScriptedCall[] {
-		const all = this.#calls.filter((call) => !this.#sent.has(call) && this.#isRival(call, raced));
-		return all.filter(({ rivalOf }) => rivalOf?.atMs === all[0]?.rivalOf?.atMs);
-	}
-
-	/** The call that waits for a run. */
-	#callBehind(run: HandlerRun): ScriptedCall | undefined {
-		const [id] = outermostOf(run).cause ? [] : this.#parts.log.callsBehind(run);
-		return this.#calls.find((call) => call.id === id);
+	committed(transaction: RecordedTransaction): void {
+		this.#preemption?.committed(transaction);
 	}
 
 	/**
@@ -115,8 +108,9 @@ export class ScriptedUsers implements Users {
 	 * of them read before any writes, so that a race does not depend on luck.
 	 */
 	#placeInRace(run: HandlerRun): number {
-		const own = this.#callBehind(run);
-		if (own === undefined) return 0;
+		const [id] = outermostOf(run).cause ? [] : this.#parts.log.callsBehind(run);
+		const own = this.#calls.find((call) => call.id === id);
+		if (own === undefined || this.#preemption?.involves(own.id)) return 0;
 		const endOf = ({ endMs = Infinity }: ScriptedCall): number => endMs;
 		const others = this.#calls.filter(
 			(other) => other !== own && other.startMs < endOf(own) && own.startMs < endOf(other),
@@ -135,11 +129,13 @@ export class ScriptedUsers implements Users {
 
 	async #untilTurnOf(call: ScriptedCall, earlier: readonly ScriptedCall[]): Promise<void> {
 		const { world } = this.#parts.host;
-		const { startMs, rivalOf, links = [] } = call;
+		const { startMs, rivalOf, preempts, links = [] } = call;
 		const { overlapMs, spread } = this.#pace;
+		const isApartFrom = (other: number) =>
+			[call.id, other].some((id) => this.#preemption?.involves(id));
 		const ended = earlier.filter(
 			({ id, endMs = Infinity }) =>
-				endMs + overlapMs <= startMs || links.some((link) => link.call === id),
+				isApartFrom(id) || endMs + overlapMs <= startMs || links.some((link) => link.call === id),
 		);
 		await Promise.all(ended.map((one) => this.#sent.get(one)));
 		// A call that overlaps another must not fall behind it.
@@ -148,10 +144,11 @@ export class ScriptedUsers implements Users {
 			await this.#runHandlersBefore(call);
 		}
 		await this.#skipTimeFor(call);
-		if (rivalOf && earlier.some(({ id }) => id === (rivalOf.call ?? id))) {
+		const { handler, call: cause } = preempts ?? rivalOf ?? {};
+		if (handler !== undefined && earlier.some(({ id }) => id === (cause ?? id))) {
 			await this.#untilRaced(call);
 			for (let skips = 0; skips < RIVAL_SKIPS_MAX && !this.#sent.has(call); skips++) {
-				if (!(await this.#skipToTimerOf(rivalOf.handler))) return;
+				if (!(await this.#skipToTimerOf(handler))) return;
 				await this.#untilRaced(call);
 			}
 			return;
@@ -159,7 +156,9 @@ export class ScriptedUsers implements Users {
 		const last = earlier.at(-1);
 		if (last === undefined) return;
 		const lastMs = Math.max(last.startMs, ...ended.map(({ endMs = 0 }) => endMs));
-		const gapMs = Math.max(0, Math.min(startMs - lastMs, GAP_MAX_MS));
+		const gapMs = isApartFrom(last.id)
+			? GAP_MAX_MS
+			: Math.max(0, Math.min(startMs - lastMs, GAP_MAX_MS));
 		await world.sleep(ended.includes(last) ? gapMs : gapMs * spread);
 	}
 
@@ -215,13 +214,13 @@ export class ScriptedUsers implements Users {
 		host.world.skipTime(Math.max(0, Math.round(behindMs)));
 	}
 
-	#send(call: ScriptedCall, rivalOf?: RacedRead): void {
-		void getOrAdd(this.#sent, call, async () => {
+	#send(call: ScriptedCall, trigger: Trigger = {}): Promise<void> {
+		return getOrAdd(this.#sent, call, async () => {
 			const { log, callers } = this.#parts;
 			const { id, idempotencyKey, mayGiveUp = false } = call;
 			const { input, principal } = linked(call, log.outputs);
 			const planned = { target: this.#targets.get(id) as Target, input, principal, idempotencyKey };
-			const outcome = await log.send(planned, { id, mayGiveUp, rivalOf });
+			const outcome = await log.send(planned, { id, mayGiveUp, ...trigger });
 			const first = getOrAdd(this.#outcomes, idempotencyKey, () => outcome);
 			callers.compare(planned, first, outcome);
 		});
@@ -242,9 +241,4 @@ export class ScriptedUsers implements Users {
 			`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
 		);
 	}
-}
-
-/** Saved calls outlive the version of their contract. */
-function isSameHandler(saved: string, current: string): boolean {
-	return saved.replace(/@\d+/, '') === current.replace(/@\d+/, '');
 }

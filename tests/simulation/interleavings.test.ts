@@ -77,7 +77,7 @@ const checkedAgain = before(
 );
 
 const refactorings: Readonly<Record<string, readonly Edit[]>> = {
-	'further reads': [before(CHECK, READS)],
+	'many further reads': [before(CHECK, READS.repeat(20))],
 	'a command before its check': [before(CHECK, `${READS} await call.lots.expire({ lotId: 9 });`)],
 	'a command before its write': [before(CHECK, READS), before(WRITE, CALL)],
 	'a lock around only its write': [...withLocks, before(CHECK, READS), before(WRITE, LOCK)],
@@ -124,6 +124,43 @@ test('a saved race with a job still fails after further reads, also without the 
 	}
 });
 
+test('a rival of a frequent schedule waits for the calls that make its data', async () => {
+	const sweeping = (condition: string): readonly Edit[] => [
+		before('buy: ofLot', 'sweep: {}, '),
+		['call }) => ({', 'call }) => ({ schedules: { sweep: { everyMs: 1_000 } },'],
+		[
+			'register: () =>',
+			`sweep: async () => {
+				const open = await read((t) => t.all(Row)\`select * from lots where state = 'open'\`);
+				if (open.length > 0) await tx((t) => t.run\`update lots set state = 'expired' ${condition}\`);
+			},
+			register: async () => await new Promise((resolve) => setTimeout(resolve, 1_500)) ??`,
+		],
+		['const lot = await read((t) => t.first', 'const lot = await read((t) => t.one'],
+	];
+	const race = saved(buy(3, { rivalOf: { handler: 'lots@1/sweep', atMs: 300, tables: ['lots'] } }));
+	const racy = await replayRegression(subject, race, { replacements: edited(app, sweeping('')) });
+	assert.equal(racy.report.failures[0]?.name, 'no sold lot expires');
+	const replacements = edited(app, sweeping("where state = 'open'"));
+	const fixed = await replayRegression(subject, race, { replacements });
+	assert.deepEqual(fixed.report.failures, []);
+	assert.equal(fixed.interleavings.isCutShort, false);
+});
+
+test('among many overlapping calls, the saved race comes first and the limit is reported', async () => {
+	const others = Array.from({ length: 96 }, (_, index) =>
+		callOf(10 + index, 'register', { startMs: 900 }),
+	);
+	const crowded = { ...twoBuyers, calls: [...twoBuyers.calls, ...others] };
+	const searched = (edit: Edit) =>
+		replayRegression(subject, crowded, { replacements: edited(app, [edit]) });
+	assert.deepEqual((await searched(before(CHECK, READS))).interleavings, {
+		tried: 1,
+		isCutShort: false,
+	});
+	assert.deepEqual((await searched(checkedAgain)).interleavings, { tried: 4, isCutShort: true });
+});
+
 test('a batch counts the search as one run, and reports the interleaving that fails', async () => {
 	const replacements = edited(app, [before(CHECK, READS)]);
 	const options = { only: [], calls: twoBuyers.calls, replacements };
@@ -132,7 +169,8 @@ test('a batch counts the search as one run, and reports the interleaving that fa
 	assert.equal(findings[0]?.remark, undefined);
 	assert.deepEqual(findings[0]?.investigated?.calls?.at(-1)?.preempts, {
 		call: 3,
-		transaction: 5,
+		before: 'write',
+		number: 1,
 		until: 'commit',
 	});
 });

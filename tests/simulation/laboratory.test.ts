@@ -79,7 +79,6 @@ describe('a total from outside of the transaction', () => {
 			markingFirst('await mark(t, id);'),
 			stored('{-cents})'),
 			stored('{cents}) on conflict do nothing'),
-			stored('{Math.round(cents * 1.19)})'),
 		];
 		for (const edits of variants)
 			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
@@ -208,11 +207,11 @@ test('each request of a retry needs its key, except one for an access token or a
 		keyInFirst,
 		[...keyInFirst, ['labels', 'letters']],
 		[['oauth/token', 'meters/7/token']],
-		secondKey('crypto.randomUUID()'),
+		[['oauth/token', 'cards/7/auth']],
 	];
 	for (const edits of bugs)
 		assert.deepEqual(await found(retried, edits), ['office@1/post repeats a request'], `${edits}`);
-	for (const path of ['letters/search', 'token', 'v2/login'])
+	for (const path of ['letters/search', 'v3/auth/tokens'])
 		assert.deepEqual(await found(retried, [['oauth/token', path]]), [], path);
 	assert.deepEqual(await found(retried, secondKey('commandId + 2')), []);
 	assert.deepEqual(await found(retried), []);

@@ -158,7 +158,7 @@ test('a saved finding', async (t) => {
 test('calls of another shape are rejected', async () => {
 	const call = { id: 1, operation: 'lots.register', idempotencyKey: 'a', startMs: 0 };
 	const unlinked = { ...call, afterHandlers: [{ handler: 'lots@1/expire', call: 1 }] };
-	const preempting = { ...call, preempts: { transaction: 0 } };
+	const preempting = { ...call, preempts: { before: 'write', number: 0, until: 'end' } };
 	for (const calls of [30, [preempting], [null], [{ id: 1, operation: 'lots.buy' }], [unlinked]]) {
 		await assert.rejects(
 			runSeed(withBug('lots.buy'), { seed: 1, calls: calls as never }),

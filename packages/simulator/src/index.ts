@@ -11,7 +11,7 @@ export type {
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
 export type { CoverageItem } from './coverage/coverage.ts';
 export type { InvestigateOptions, Replay } from './findings/attempts.ts';
-export { type Replayed, replayRegression } from './findings/interleavings.ts';
+export { type Interleavings, type Replayed, replayRegression } from './findings/interleavings.ts';
 export { type Finding, investigate } from './findings/investigate.ts';
 export { findingPage } from './findings/page.ts';
 export {

@@ -15,8 +15,6 @@ export const limits = {
 	/** Other interleavings that are tried after the replay of a saved finding has passed, and their calls in all. */
 	interleavings: 48,
 	interleavedCalls: 400,
-	/** The first transactions of a handler before which they pause it. */
-	preemptionPoints: 10,
 	/** Findings of one batch that are shrunk; further ones are only listed. */
 	findingsShrunk: 20,
 	/** Further seeds of a finding that are kept. */

@@ -74,6 +74,7 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 		writeFileSync(join(directory, 'app.ts'), racing.replace('values (0)', 'values (1000)'));
 		for (const words of [line, line.replace(' --trace', '')]) {
 			const { stderr } = await flotilla(directory, ...words.split(' '));
+			assert.match(stderr, /Then it tried \d+ other interleavings/);
 			assert.match(stderr, /diverged: .*\n +counter\.add \(id \d+\): full instead of ok/);
 		}
 	});

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { existsSync, realpathSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { UsageError } from '@flotilla/server/cli';
 import {
@@ -91,7 +92,7 @@ export function requestOf(
 				...(isApp && settings !== undefined && { settings }),
 				...runOptionsOf(typed, regression),
 			},
-			...(regression !== undefined && { found: regression.found }),
+			...(regression !== undefined && { saved: { ...regression, path: resolve(path) } }),
 			steer: true,
 			// With an explicit seed, or for a trace, only that seed runs.
 			regressions: typed.seed === undefined && !trace && regression === undefined,

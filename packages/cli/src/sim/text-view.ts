@@ -18,8 +18,8 @@ import {
 	type SimulationName,
 } from '@flotilla/simulator';
 import { caveatOf, coverageLines } from './coverage-lines.ts';
-import { divergenceOf } from './divergence.ts';
 import { regressionLine, replayLine } from './replay-line.ts';
+import { replayRemarksOf } from './replay-remarks.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';
 import { print, type View } from './view.ts';
@@ -61,8 +61,8 @@ export class TextView implements View {
 	ran(run: SeedRun): void {
 		const { simulation, failures, report } = run;
 		const [failure] = failures;
-		const divergence = divergenceOf(this.#request, run);
-		if (divergence !== '') this.output(divergence);
+		const remarks = replayRemarksOf(this.#request, run);
+		if (remarks !== '') this.output(remarks);
 		this.#runs++;
 		if (failure !== undefined) {
 			this.#failed.add(JSON.stringify([simulation, failure.kind, failure.name]));

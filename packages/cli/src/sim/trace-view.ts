@@ -1,6 +1,6 @@
 import { duration, paint, printableLines, quantity, UsageError } from '@flotilla/server/cli';
 import type { BatchResult, SeedRun, SimulationName, TraceEntry } from '@flotilla/simulator';
-import { divergenceOf } from './divergence.ts';
+import { replayRemarksOf } from './replay-remarks.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { print, type View } from './view.ts';
 
@@ -44,7 +44,7 @@ export class TraceView implements View {
 		print(
 			`\nseed ${seed}: ${quantity(events, 'event')} in ${duration(virtualMs)} of virtual time, trace ${traceHash}`,
 		);
-		this.output(divergenceOf(this.#request, run));
+		this.output(replayRemarksOf(this.#request, run));
 	}
 
 	output(text: string): void {

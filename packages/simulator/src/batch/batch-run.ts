@@ -135,7 +135,7 @@ export class Batch {
 		seeds: readonly number[],
 		earlierSeeds: number,
 	): Generator<Task> {
-		const { options } = this.#options;
+		const { options, saved } = this.#options;
 		const goals = this.#simulations.map((one) =>
 			earlierSeeds > 0 ? this.#tally.goalsOf(one) : [],
 		);
@@ -145,7 +145,11 @@ export class Batch {
 			for (const [index, seed] of seeds.entries()) {
 				const turn = (earlierSeeds - limits.seedsBeforeSteering + index) / 2;
 				const focus = index % 2 === 0 ? own[turn % own.length] : undefined;
-				yield { simulation, options: { ...(focus !== undefined && { focus }), ...options, seed } };
+				yield {
+					simulation,
+					options: { ...(focus !== undefined && { focus }), ...options, seed },
+					...(saved && { regression: saved }),
+				};
 			}
 		}
 	}
@@ -181,14 +185,20 @@ export class Batch {
 			...(regression !== undefined && { regression: regression.path }),
 			...(focus !== undefined && { focus }),
 		};
-		const { found } = regression ?? this.#options;
-		const { result, options } = await searchInterleavings(task.options, found, async (options) => {
-			const result = await this.#pool.ask({ kind: 'run', file, name, options });
-			return { options, result, report: result.kind === 'ran' ? result.report : undefined };
-		});
+		const { result, options, interleavings } = await searchInterleavings(
+			task.options,
+			regression?.found,
+			async (options) => {
+				const result = await this.#pool.ask({ kind: 'run', file, name, options });
+				return { options, result, report: result.kind === 'ran' ? result.report : undefined };
+			},
+		);
 		if (result.kind === 'ran') {
 			const { report } = result;
-			await this.#ended({ ...run, failures: report.failures, report }, { ...task, options });
+			await this.#ended(
+				{ ...run, ...(options.calls && { interleavings }), failures: report.failures, report },
+				{ ...task, options },
+			);
 		} else if (result.kind === 'lost' && result.how !== 'closed') {
 			await this.#ended({ ...run, failures: [failureOf(result)] }, task);
 		} else if (result.kind === 'rejected') {

@@ -1,7 +1,8 @@
 import type { CoverageItem } from '../coverage/coverage.ts';
 import type { Replay } from '../findings/attempts.ts';
+import type { Interleavings } from '../findings/interleavings.ts';
 import type { Finding } from '../findings/investigate.ts';
-import type { Regression } from '../findings/regression.ts';
+import type { SavedRegression } from '../findings/regression.ts';
 import type { SeedOptions } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import type { Report } from '../simulation/report.ts';
@@ -22,6 +23,8 @@ export interface SeedRun {
 	readonly regression?: string;
 	/** The goal towards which it was steered. */
 	readonly focus?: string;
+	/** Present if it has replayed saved calls. The report is that of the first run that has failed, or else of the unchanged one. */
+	readonly interleavings?: Interleavings;
 	/** The failures, oldest first. */
 	readonly failures: readonly Failure[];
 	/** Absent if the worker thread was lost: it ended or did not respond in time. */
@@ -79,11 +82,8 @@ export interface BatchOptions {
 	readonly steer?: boolean;
 	/** The options for each seed. */
 	readonly options?: Omit<SeedOptions, 'seed'>;
-	/**
-	 * The saved finding whose `calls` are in `options`. Other interleavings of calls are tried until a run fails or,
-	 * if this is a warning, has a warning.
-	 */
-	readonly found?: Regression['found'];
+	/** The saved finding that `seeds` and `options` replay, if the batch does nothing else. */
+	readonly saved?: SavedRegression;
 	/**
 	 * The number of concurrent runs, each in a worker thread; one for each core, at most 8, when
 	 * absent.

@@ -9,10 +9,12 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isHarmlessRequest } from './harmless-requests.ts';
 import type { Suspicion } from './suspicion.ts';
 
 type Effect = Action | RecordedStatement;
+
+/** A token in memory ends with its process, like the timer that renews it. Timers send little else to such paths, unlike the handlers in `repeatedEffects`. */
+const LOGS_IN = /\b(?:o?auth\d?|token|login)\b/i;
 
 /** Finds handlers that leave work to a long `setTimeout`. It is lost when its process ends, as at each deployment. */
 export function lostTimers({ runs }: Recording): Suspicion[] {
@@ -30,7 +32,7 @@ export function lostTimers({ runs }: Recording): Suspicion[] {
 /** A timer that only empties or refreshes a cache has none. */
 function effectsOf({ actions, transactions }: HandlerRun): readonly Effect[] {
 	const changing = actions.filter(({ kind, target, isQuery }) =>
-		kind === 'fetch' ? isWritingRequest(target) && !isHarmlessRequest(target) : !isQuery,
+		kind === 'fetch' ? isWritingRequest(target) && !LOGS_IN.test(target) : !isQuery,
 	);
 	return [...changing, ...transactions.flatMap(writesOf)];
 }

@@ -10,8 +10,11 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isHarmlessRequest } from './harmless-requests.ts';
 import type { Suspicion } from './suspicion.ts';
+
+/** A further access token or search does no harm. */
+const HARMLESS =
+	/\b(?:o?auth\d?|connect|login)\b.*\/(?:access_)?tokens?(?:\?|$)|\/_?search(?:\?|$)/;
 
 /** Finds commands, jobs and steps whose retries have had their effect again. */
 export function repeatedEffects({ runs, transactions }: Recording): Suspicion[] {
@@ -57,26 +60,18 @@ function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
 		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target))
-		.filter(({ target }) => !isHarmlessRequest(target));
+		.filter(({ target }) => !HARMLESS.test(target));
 	return [...Map.groupBy(requests, ({ target }) => target).values()]
-		.map(withoutKeptKeys)
+		.flatMap((same) => [same, same.filter(({ options }) => options === undefined)])
 		.flatMap(repeatedRequest);
 }
 
-/** Leaves out the requests whose `Idempotency-Key`, which is in `options`, several attempts have sent. */
-function withoutKeptKeys(requests: readonly Action[]): readonly Action[] {
-	const byKey = Map.groupBy(requests, ({ options }) => options);
-	return requests.filter(
-		({ options, run }) =>
-			options === undefined || byKey.get(options)?.every((one) => one.run === run),
-	);
-}
-
-/** @param requests Those to one URL that no key protects. */
+/** @param requests Those to one URL. Their `options` are their `Idempotency-Key`. */
 function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 	const [first] = requests;
 	const again = requests.find(({ run }) => run !== first?.run);
 	if (first === undefined || again === undefined) return [];
+	if (first.options !== undefined && first.options === again.options) return [];
 	const suspicion: Suspicion = {
 		check: 'repeated-effect',
 		name: `${again.run.name} repeats a request`,

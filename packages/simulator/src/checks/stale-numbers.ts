@@ -10,9 +10,6 @@ import { countersOf, hasAddedRow } from './counters.ts';
 
 const TOTAL = /total|sum|balance|count|funded|raised|paid|used|spent|sold|reserved/;
 
-/** How much of a sum a tax, a fee or a discount may add or take. */
-const ADJUSTMENT_SHARE = 0.3;
-
 /**
  * Whether a write replaces a number that has changed since it was read, as in `set balance = ? where balance >= ?`. Such a
  * condition holds for many values, so it does not protect the change.
@@ -97,11 +94,8 @@ export function missesStaleAmount(
 		const amounts = statement.values
 			.filter((value) => spellsQuantity(value) && !given.includes(value))
 			.map(magnitudeOf);
-		if (guard.changes !== 0 || order > guard.order)
-			return amounts.some((one) => sums.includes(one));
-		return amounts.some(
-			(one) => stale.includes(one) || sums.some((sum) => mayFollowFrom(one, sum)),
-		);
+		const unprotected = guard.changes === 0 && order < guard.order ? stale : sums;
+		return amounts.some((amount) => unprotected.includes(amount));
 	};
 	const writes = writesOf(guard.transaction);
 	const isCorrected = (write: RecordedStatement): boolean =>
@@ -114,10 +108,6 @@ export function missesStaleAmount(
 	return writes
 		.filter((write) => write !== guard && (hasAddedRow(write) || countersOf(write).length > 0))
 		.some((write) => booksStale(write) && !isCorrected(write));
-}
-
-function mayFollowFrom(amount: number, sum: number): boolean {
-	return Math.abs(amount - sum) <= ADJUSTMENT_SHARE * sum;
 }
 
 function magnitudeOf(value: unknown): number {

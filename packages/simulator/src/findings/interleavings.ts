@@ -1,21 +1,30 @@
 import { limits } from '../limits.ts';
 import type { Report } from '../simulation/report.ts';
 import type { Simulation } from '../simulation/simulation.ts';
-import { interleavingsOf, racesOf } from './races.ts';
+import { interleavingsOf } from './races.ts';
 import { type Regression, replayOptionsOf } from './regression.ts';
 import { runSeed, type SeedOptions } from './seeds.ts';
 
-/** A run, and the options that repeat it. */
+/** The extent of a search among the interleavings of saved calls. */
+export interface Interleavings {
+	/** The number of runs after the unchanged replay. */
+	readonly tried: number;
+	/** Whether its limit has ended the search. */
+	readonly isCutShort: boolean;
+}
+
+/** The first run of a saved finding that has failed, or else its unchanged replay. */
 export interface Replayed {
+	/** They repeat that run with `runSeed`. */
 	readonly options: SeedOptions;
 	readonly report: Report;
+	readonly interleavings: Interleavings;
 }
 
 /**
  * Replays a saved finding as `flotilla sim` does: unchanged, and then in up to 48 other interleavings of its calls.
  *
  * @param more Overrides the options of the finding.
- * @returns The first run that fails, or else the unchanged replay.
  * @throws {TypeError} Like `runSeed`.
  */
 export function replayRegression(
@@ -31,35 +40,39 @@ export function replayRegression(
 }
 
 /**
- * Any change to a handler moves the window of its race, so a replay that passes proves little.
- * Then each rival preempts the other handler before each of its transactions in turn: a systematic search with one
- * preemption (Musuvathi and Qadeer, PLDI 2007).
+ * Any change to a handler moves the window of its race, so a replay that passes proves little. Then each rival preempts the
+ * other handler before each of its transactions in turn: a systematic search with one preemption (Musuvathi and Qadeer,
+ * PLDI 2007).
  *
- * @param found For a warning, a run with a warning counts as failed.
+ * @param found If it is a warning, a run with that warning counts as failed.
  * @param run Returns no report if the run was lost, which ends the search.
  */
 export async function searchInterleavings<Run extends { readonly report: Report | undefined }>(
 	options: SeedOptions,
 	found: Regression['found'] | undefined,
 	run: (options: SeedOptions) => Promise<Run>,
-): Promise<Run> {
+): Promise<Run & Pick<Replayed, 'interleavings'>> {
 	const fails = ({ report }: Run): boolean =>
 		report === undefined ||
 		report.failures.length > 0 ||
-		(found?.kind === 'warning' && report.warnings.length > 0);
+		report.warnings.some(({ name }) => name === found?.name);
+	let tried = 0;
+	const ended = (result: Run, isCutShort = false) => ({
+		...result,
+		interleavings: { tried, isCutShort },
+	});
 	const unchanged = await run(options);
-	if (fails(unchanged)) return unchanged;
+	if (fails(unchanged)) return ended(unchanged);
 	const { calls = [] } = options;
-	let runsLeft = Math.min(limits.interleavings, limits.interleavedCalls / calls.length);
-	for (const race of racesOf(calls)) {
-		for (const interleaved of interleavingsOf(calls, race)) {
-			if (runsLeft-- <= 0) return unchanged;
-			// With entries, a report has the calls as they were made.
-			const other = await run({ entries: 1, ...options, calls: interleaved });
-			if (fails(other)) return other;
-			const hasPreempted = other.report?.script?.calls.some(({ preempts }) => preempts);
-			if (!hasPreempted) break;
-		}
+	const max = Math.min(limits.interleavings, limits.interleavedCalls / calls.length);
+	const candidates = interleavingsOf(calls);
+	for (let next = candidates.next(); !next.done; ) {
+		if (tried >= max) return ended(unchanged, true);
+		tried++;
+		// With entries, a report has the calls as they were made.
+		const other = await run({ entries: 1, ...options, calls: next.value });
+		if (fails(other)) return ended(other);
+		next = candidates.next(other.report?.script?.calls.some(({ preempts }) => preempts) ?? false);
 	}
-	return unchanged;
+	return ended(unchanged);
 }

@@ -1,16 +1,38 @@
-import { limits } from '../limits.ts';
 import type { PreemptionPoint, ScriptedCall } from '../workload/script/script.ts';
 
 type Calls = readonly ScriptedCall[];
 
 /** A call, and the work that it may preempt. */
-export interface Race {
+interface Race {
 	readonly rival: ScriptedCall;
 	readonly paused: Pick<PreemptionPoint, 'call' | 'handler'>;
 }
 
+type Pause = Omit<PreemptionPoint, keyof Race['paused']>;
+
+/**
+ * Yields the interleavings of saved calls, the likeliest to fail first. Takes for each whether its run has reached the pause,
+ * and so learns how many transactions a handler has.
+ */
+export function* interleavingsOf(calls: Calls): Generator<Calls, void, boolean> {
+	const races = racesOf(calls).toSorted(
+		(left, right) => Number(wasAimed(right)) - Number(wasAimed(left)),
+	);
+	for (const race of races) {
+		const atWrite = (number: number, until: Pause['until']) =>
+			interleaved(calls, race, { before: 'write', number, until });
+		let writes = 0;
+		while (yield atWrite(writes + 1, 'commit')) writes++;
+		for (let number = 1; number <= writes; number++) yield atWrite(number, 'end');
+	}
+	for (const race of races) {
+		let number = 1;
+		while (yield interleaved(calls, race, { before: 'read', number, until: 'end' })) number++;
+	}
+}
+
 /** Lists the races among saved calls. The last ones come first, because earlier calls usually only prepare the data. */
-export function racesOf(calls: Calls): readonly Race[] {
+function racesOf(calls: Calls): readonly Race[] {
 	return calls.toReversed().flatMap((call, index, reversed) => {
 		const needed = reversed
 			.slice(index)
@@ -37,15 +59,15 @@ function overlaps({ endMs = Infinity, skippedMs }: ScriptedCall, later: Scripted
 	return later.startMs < endMs && later.skippedMs === skippedMs;
 }
 
-/** Yields the calls with the rival at each transaction of the paused work, from the first one on. */
-export function* interleavingsOf(calls: Calls, race: Race): Generator<Calls> {
-	const isolated = withIsolated(calls, race);
-	for (let transaction = 1; transaction <= limits.preemptionPoints; transaction++) {
-		for (const until of ['commit', 'end'] as const) {
-			const preempts = { ...race.paused, transaction, until };
-			yield isolated.map((call) => (call.id === race.rival.id ? { ...call, preempts } : call));
-		}
-	}
+function wasAimed({ rival: { rivalOf }, paused }: Race): boolean {
+	return rivalOf !== undefined && rivalOf.call === paused.call;
+}
+
+function interleaved(calls: Calls, race: Race, pause: Pause): Calls {
+	const preempts = { ...race.paused, ...pause };
+	return withIsolated(calls, race).map((call) =>
+		call.id === race.rival.id ? { ...call, preempts } : call,
+	);
 }
 
 /** Puts the rival directly behind the paused call, and takes both out of their other races. */

@@ -71,7 +71,10 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 	const body = async (): Promise<void> => {
 		const printed = new Set<string>();
 		const common = strict ? { warnings: true } : {};
-		const check = async ({ options, report }: Replayed): Promise<Report> => {
+		const check = async ({
+			options,
+			report,
+		}: Pick<Replayed, 'options' | 'report'>): Promise<Report> => {
 			if (!strict) printNewWarnings(subject, report, printed);
 			const [failure] = [...report.failures, ...(strict ? report.warnings : [])];
 			if (failure === undefined) return report;

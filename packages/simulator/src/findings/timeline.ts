@@ -156,5 +156,11 @@ function callText(call: ScriptedCall, all: readonly ScriptedCall[]): string {
 	const first = all.find((one) => one.idempotencyKey === idempotencyKey) ?? call;
 	const key = first === call ? '' : `, with the key of the call at ${first.startMs.toFixed(1)} ms`;
 	const text = `${operation} ${JSON.stringify(input) ?? ''}`.trim();
-	return withShortIds(text + callerText(principal)) + key;
+	return withShortIds(text + callerText(principal)) + key + pauseText(call, all);
+}
+
+function pauseText({ preempts }: ScriptedCall, all: readonly ScriptedCall[]): string {
+	if (preempts === undefined) return '';
+	const paused = preempts.handler ?? all.find(({ id }) => id === preempts.call)?.operation;
+	return `, while ${paused} is paused before a ${preempts.before}`;
 }

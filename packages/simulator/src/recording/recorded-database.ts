@@ -44,20 +44,24 @@ function instrument(database: Database, recording: Recording, machine: string): 
 	};
 	database.transaction = (work, isolation) => {
 		if (!recording.isOn) return transaction(work, isolation);
-		return afterPause(recording, () => {
+		return afterPause(recording, 'write', () => {
 			const recorded = begin(false);
 			return commitAfter(transaction(observed(work, recorded, recording), isolation), recorded);
 		});
 	};
 	database.snapshot = (work, isolation) => {
 		if (!recording.isOn) return snapshot(work, isolation);
-		return afterPause(recording, () => snapshot(observed(work, begin(true), recording), isolation));
+		return afterPause(recording, 'read', () =>
+			snapshot(observed(work, begin(true), recording), isolation),
+		);
 	};
 	database.prepare = (id, work, limit) => {
 		if (!recording.isOn) return prepare(id, work, limit);
 		const recorded = begin(false);
 		recording.prepared.set(`${database.name} ${id}`, recorded);
-		return afterPause(recording, () => prepare(id, observed(work, recorded, recording), limit));
+		return afterPause(recording, 'write', () =>
+			prepare(id, observed(work, recorded, recording), limit),
+		);
 	};
 	database.decide = (id, outcome) => {
 		const recorded = recording.prepared.get(`${database.name} ${id}`);
@@ -66,8 +70,12 @@ function instrument(database: Database, recording: Recording, machine: string): 
 }
 
 /** To the platform, a pause looks like the wait for a connection. */
-function afterPause<T>({ scope, onBegin }: Recording, open: () => Promise<T>): Promise<T> {
-	const pause = scope.run && !scope.transaction ? onBegin?.(scope.run) : undefined;
+function afterPause<T>(
+	{ scope, onBegin }: Recording,
+	kind: 'read' | 'write',
+	open: () => Promise<T>,
+): Promise<T> {
+	const pause = scope.run && !scope.transaction ? onBegin?.(scope.run, kind) : undefined;
 	return pause === undefined ? open() : pause.then(open);
 }
 

@@ -67,7 +67,7 @@ export class Recording {
 	 */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
 	/** Takes a handler that is about to begin a transaction or a snapshot, in its process. That waits for the result, if there is one. */
-	onBegin: ((run: HandlerRun) => Promise<void> | undefined) | undefined;
+	onBegin: ((run: HandlerRun, kind: 'read' | 'write') => Promise<void> | undefined) | undefined;
 	/** For a workload. Takes each run of a handler before it begins. */
 	onRun: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */

@@ -18,7 +18,7 @@ export interface Users {
 	/** Takes a finished read in the process of its handler, and may send rivals. Returns the delay of its result in milliseconds. */
 	read(run: HandlerRun, transaction: RecordedTransaction): number;
 	/** See `Recording.onBegin`. */
-	beginning?(run: HandlerRun): Promise<void> | undefined;
+	beginning?(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined;
 	committed(transaction: RecordedTransaction): void;
 }
 

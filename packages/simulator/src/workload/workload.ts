@@ -66,7 +66,7 @@ export class Workload {
 	async run(): Promise<void> {
 		const { world, recording } = this.#host;
 		recording.onRead = (run, snapshot) => this.#users.read(run, snapshot);
-		recording.onBegin = (run) => this.#users.beginning?.(run);
+		recording.onBegin = (run, kind) => this.#users.beginning?.(run, kind);
 		const busyLoops = new BusyLoops(this.#host);
 		recording.onRun = (run) => busyLoops.began(run);
 		const statementLoops = new StatementLoops(this.#host);

@@ -27,6 +27,7 @@ export interface PreemptionParts {
 export class Preemption {
 	readonly rival: ScriptedCall;
 	readonly #parts: PreemptionParts;
+	#traceId: string | undefined;
 	#transactions = 0;
 	#mayContinue = false;
 
@@ -42,12 +43,16 @@ export class Preemption {
 	}
 
 	/** See `Recording.onBegin`. */
-	beginning(run: HandlerRun): Promise<void> | undefined {
-		const { call, handler, transaction } = this.#parts.point;
+	beginning(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined {
+		const { call, handler, before, number } = this.#parts.point;
+		if (kind !== before) return undefined;
 		if (handler !== undefined && !descendsFrom(run, handler)) return undefined;
 		if (call !== undefined && !this.#parts.log.callsBehind(run).includes(call)) return undefined;
+		this.#traceId ??= run.traceId;
+		// A schedule has no last run.
+		if (call === undefined && run.traceId !== this.#traceId) return undefined;
 		this.#transactions++;
-		return this.#transactions === transaction ? this.#pause(run) : undefined;
+		return this.#transactions === number ? this.#pause(run) : undefined;
 	}
 
 	committed(transaction: RecordedTransaction): void {

@@ -43,8 +43,10 @@ export interface PreemptionPoint {
 	readonly call?: number;
 	/** Such as `orders@1/expire`. Default: the handler of that call. */
 	readonly handler?: string;
-	/** The number of the transaction or snapshot that it is about to begin, from 1. */
-	readonly transaction: number;
+	/** The kind of transaction that it is about to begin. Those of the platform count, such as for a lock or a saga's journal. */
+	readonly before: 'read' | 'write';
+	/** The place of that transaction among those of its kind, from 1. */
+	readonly number: number;
 	/** Whether it continues after the rival's first commit, or after its response and the work that follows at once. */
 	readonly until: 'commit' | 'end';
 }
@@ -103,10 +105,11 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 }
 
 function isPreemptionPoint(point: Partial<PreemptionPoint> | null): boolean {
-	const { call = 0, handler = '', transaction = 0, until } = point ?? {};
+	const { call = 0, handler = '', before, number = 0, until } = point ?? {};
 	return (
-		[call, transaction].every(Number.isInteger) &&
-		transaction > 0 &&
+		[call, number].every(Number.isInteger) &&
+		number > 0 &&
+		(before === 'read' || before === 'write') &&
 		typeof handler === 'string' &&
 		(until === 'commit' || until === 'end')
 	);

@@ -46,6 +46,7 @@ export class ScriptedUsers implements Users {
 	readonly #calls: readonly ScriptedCall[];
 	readonly #targets = new Map<CallLink['call'], Target>();
 	readonly #sent = new Map<ScriptedCall, Promise<void>>();
+	readonly #ended = new Set<ScriptedCall>();
 	/** The first one of each idempotency key. */
 	readonly #outcomes = new Map<string, Outcome>();
 	readonly #inScenario = AsyncLocalStorage.snapshot();
@@ -82,9 +83,7 @@ export class ScriptedUsers implements Users {
 
 	read(run: HandlerRun, read: RecordedTransaction): number {
 		const raced = { run, read };
-		const rivals = this.#calls.filter(
-			(call) => !this.#sent.has(call) && this.#isRival(call, raced),
-		);
+		const rivals = this.#calls.filter((call) => this.#isRival(call, raced) && this.#mayRace(call));
 		// Those of a later race wait for the next read.
 		const raceMs = rivals[0]?.rivalOf?.atMs;
 		for (const rival of rivals.filter(({ rivalOf }) => rivalOf?.atMs === raceMs))
@@ -92,11 +91,11 @@ export class ScriptedUsers implements Users {
 		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
 	}
 
-	beginning(run: HandlerRun): Promise<void> | undefined {
-		if (this.#preemption === undefined) return undefined;
-		const { rival } = this.#preemption;
-		const isDue = !this.#sent.has(rival) && (rival.skippedMs ?? 0) <= this.#skippedMs;
-		return isDue ? this.#preemption.beginning(run) : undefined;
+	beginning(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined {
+		const preemption = this.#preemption;
+		return preemption && this.#mayRace(preemption.rival)
+			? preemption.beginning(run, kind)
+			: undefined;
 	}
 
 	committed(transaction: RecordedTransaction): void {
@@ -119,9 +118,18 @@ export class ScriptedUsers implements Users {
 		return others.length === 0 ? 0 : Math.min(PLACE_MAX, 1 + ahead.length);
 	}
 
-	#isRival({ rivalOf, skippedMs = 0 }: ScriptedCall, { run, read }: RacedRead): boolean {
+	/** Whether a call may be sent before its turn. A schedule also runs long before the data of its race exists. */
+	#mayRace(rival: ScriptedCall): boolean {
+		const { startMs, skippedMs = 0, links = [], preempts, rivalOf } = rival;
+		if (this.#sent.has(rival) || skippedMs > this.#skippedMs) return false;
+		const hasNoCause = (preempts ?? rivalOf)?.call === undefined;
+		const isNeeded = ({ id, endMs = Infinity }: ScriptedCall): boolean =>
+			links.some(({ call }) => call === id) || (hasNoCause && endMs < (rivalOf?.atMs ?? startMs));
+		return this.#calls.every((call) => !isNeeded(call) || this.#ended.has(call));
+	}
+
+	#isRival({ rivalOf }: ScriptedCall, { run, read }: RacedRead): boolean {
 		if (!rivalOf || !isSameHandler(rivalOf.handler, run.name)) return false;
-		if (skippedMs > this.#skippedMs) return false;
 		const { tables = [] } = rivalOf;
 		if (tables.length > 0 && !tablesIn(read).some((table) => tables.includes(table))) return false;
 		return rivalOf.call === undefined || this.#parts.log.callsBehind(run).includes(rivalOf.call);
@@ -218,9 +226,14 @@ export class ScriptedUsers implements Users {
 		return getOrAdd(this.#sent, call, async () => {
 			const { log, callers } = this.#parts;
 			const { id, idempotencyKey, mayGiveUp = false } = call;
-			const { input, principal } = linked(call, log.outputs);
+			const { outputs } = log;
+			// In another interleaving, the call that returns its id may have lost a race.
+			if (this.#preemption && call.links?.some((link) => outputs.get(link.call) === undefined))
+				return;
+			const { input, principal } = linked(call, outputs);
 			const planned = { target: this.#targets.get(id) as Target, input, principal, idempotencyKey };
 			const outcome = await log.send(planned, { id, mayGiveUp, ...trigger });
+			this.#ended.add(call);
 			const first = getOrAdd(this.#outcomes, idempotencyKey, () => outcome);
 			callers.compare(planned, first, outcome);
 		});

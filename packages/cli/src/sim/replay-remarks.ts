@@ -4,11 +4,25 @@ import type { SimRequest } from './request.ts';
 
 const CALLS_SHOWN = 5;
 
+/** Says how much the replay of a single saved finding has shown; empty for any other run. */
+export function replayRemarksOf(request: SimRequest, run: SeedRun): string {
+	return request.batch.saved === undefined ? '' : searchOf(run) + divergenceOf(request, run);
+}
+
+function searchOf({ interleavings }: SeedRun): string {
+	if (!interleavings?.tried) return '';
+	const rest = interleavings.isCutShort
+		? ' That is the limit, and more are left, so the bug may still be there.'
+		: '';
+	return `The unchanged replay passed. Then it tried ${quantity(interleavings.tried, 'other interleaving')} of its calls.${rest}\n`;
+}
+
 /**
  * Describes the saved calls that got other responses in a replay without a failure; empty if there are none. Only the author
  * knows whether that is the fix, or other timing that has led past the bug.
  */
-export function divergenceOf({ batch }: SimRequest, { failures, report }: SeedRun): string {
+function divergenceOf({ batch }: SimRequest, { failures, report }: SeedRun): string {
+	if (report?.script?.calls.some(({ preempts }) => preempts)) return '';
 	const changes = (batch.options?.calls ?? []).flatMap(({ id, operation, response: before }) => {
 		const now = report?.script?.calls.find((call) => call.id === id)?.response ?? 'no response';
 		if (before === undefined || before === now) return [];

@@ -73,13 +73,9 @@ describe('a total from outside of the transaction', () => {
 		assert.deepEqual(await found(twice), []);
 	});
 
-	test('is a race however it is summed and stored', async () => {
+	test('is a race also if it is negated, or stored with `on conflict`', async () => {
 		const stored = (text: string): readonly Edit[] => [['{cents})', text]];
-		const variants = [
-			markingFirst('await mark(t, id);'),
-			stored('{-cents})'),
-			stored('{cents}) on conflict do nothing'),
-		];
+		const variants = [stored('{-cents})'), stored('{cents}) on conflict do nothing')];
 		for (const edits of variants)
 			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
 	});

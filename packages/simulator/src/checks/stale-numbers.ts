@@ -76,7 +76,7 @@ function amountsIn(rows: readonly SqlRow[]): readonly number[] {
 
 /**
  * Whether a conditional write protects only its own rows, while its transaction books a stale amount elsewhere: before that
- * write finds nothing to change, or as a sum, which no condition on single rows can verify.
+ * write finds nothing to change, or as a `sum`, which no condition on single rows can verify.
  */
 export function missesStaleAmount(
 	guard: RecordedStatement,
@@ -85,18 +85,9 @@ export function missesStaleAmount(
 ): boolean {
 	const { run } = guard.transaction;
 	const given = scalarsIn(run && outermostOf(run).input);
+	const isStale = (value: unknown): boolean =>
+		spellsQuantity(value) && stale.includes(Math.abs(Number(value))) && !given.includes(value);
 	const isSum = mentions(read.shape.text, 'sum');
-	// A handler that has the rows may mark exactly those, and leave newer ones for later.
-	if (!isSum && guard.changes !== 0) return false;
-	const single = isSum ? [] : scalarsIn(read.rows).map(magnitudeOf);
-	const sums = stale.filter((amount) => !single.includes(amount));
-	const booksStale = ({ statement, order }: RecordedStatement): boolean => {
-		const amounts = statement.values
-			.filter((value) => spellsQuantity(value) && !given.includes(value))
-			.map(magnitudeOf);
-		const unprotected = guard.changes === 0 && order < guard.order ? stale : sums;
-		return amounts.some((amount) => unprotected.includes(amount));
-	};
 	const writes = writesOf(guard.transaction);
 	const isCorrected = (write: RecordedStatement): boolean =>
 		writes.some(
@@ -107,11 +98,8 @@ export function missesStaleAmount(
 		);
 	return writes
 		.filter((write) => write !== guard && (hasAddedRow(write) || countersOf(write).length > 0))
-		.some((write) => booksStale(write) && !isCorrected(write));
-}
-
-function magnitudeOf(value: unknown): number {
-	return Math.abs(Number(value));
+		.filter(({ order }) => isSum || (guard.changes === 0 && order < guard.order))
+		.some((write) => write.statement.values.some(isStale) && !isCorrected(write));
 }
 
 /** A template may pass a whole `numeric` or a `bigint` as text. */

@@ -350,25 +350,22 @@ function ownScenarios(url: string): void {
 		await subject.close();
 	});
 
-	test('notifications come again after the connection for them was lost', async () => {
+	test('notifications come again after the connection for them was lost', async (t) => {
 		const subject = await open(url, { layout: 'schema' });
 		const { database } = subject;
 		const other = await subject.reopen();
-		const heard: string[] = [];
-		const arrived = Promise.withResolvers<void>();
-		other.onNotify((message) => {
-			heard.push(message);
-			if (message === 'hello') arrived.resolve();
+		t.after(() => other.close().then(subject.close));
+		// An empty notification means that others may have been lost. New ones may overtake it.
+		const heard = ['', 'hello'].map((expected) => {
+			const arrived = Promise.withResolvers<void>();
+			other.onNotify((message) => message === expected && arrived.resolve());
+			return arrived.promise;
 		});
-		await admin`select pg_terminate_backend(pid) from pg_stat_activity
+		await admin`select pg_terminate_backend(pid, 5000) from pg_stat_activity
 			where application_name = ${`flotilla ${database.name}`}`;
 		const again = setInterval(() => database.notify('hello'), 20);
-		await arrived.promise;
-		clearInterval(again);
-		// An empty notification means that others may have been lost.
-		assert.equal(heard[0], '');
-		await other.close();
-		await subject.close();
+		t.after(() => clearInterval(again));
+		await Promise.all(heard);
 	});
 
 	test('a notification that is too long is rejected at once', async () => {

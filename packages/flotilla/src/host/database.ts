@@ -79,7 +79,10 @@ export interface Database {
 	 */
 	notify(message: string): void;
 
-	/** Adds a listener, which is called for each `notify` of another process. */
+	/**
+	 * Adds a listener, which is called for each `notify` of another process. An empty message means that
+	 * others may have been lost. It comes once messages arrive again, but not necessarily before them.
+	 */
 	onNotify(listener: (message: string) => void): void;
 
 	/**

@@ -124,27 +124,66 @@ test('a saved race with a job still fails after further reads, also without the 
 	}
 });
 
-test('a rival of a frequent schedule waits for the calls that make its data', async () => {
-	const sweeping = (condition: string): readonly Edit[] => [
-		before('buy: ofLot', 'sweep: {}, '),
-		['call }) => ({', 'call }) => ({ schedules: { sweep: { everyMs: 1_000 } },'],
-		[
-			'register: () =>',
-			`sweep: async () => {
+const sweeping = (condition: string, everyMs = 1_000): readonly Edit[] => [
+	before('buy: ofLot', 'sweep: {}, '),
+	['call }) => ({', `call }) => ({ schedules: { sweep: { everyMs: ${everyMs} } },`],
+	[
+		'register: () =>',
+		`sweep: async () => {
 				const open = await read((t) => t.all(Row)\`select * from lots where state = 'open'\`);
 				if (open.length > 0) await tx((t) => t.run\`update lots set state = 'expired' ${condition}\`);
 			},
 			register: async () => await new Promise((resolve) => setTimeout(resolve, 1_500)) ??`,
-		],
-		['const lot = await read((t) => t.first', 'const lot = await read((t) => t.one'],
-	];
-	const race = saved(buy(3, { rivalOf: { handler: 'lots@1/sweep', atMs: 300, tables: ['lots'] } }));
-	const racy = await replayRegression(subject, race, { replacements: edited(app, sweeping('')) });
+	],
+	['const lot = await read((t) => t.first', 'const lot = await read((t) => t.one'],
+];
+const withSweep = saved(
+	buy(3, { rivalOf: { handler: 'lots@1/sweep', atMs: 300, tables: ['lots'] } }),
+);
+
+test('a rival of a frequent schedule waits for the calls that make its data', async () => {
+	const racy = await replayRegression(subject, withSweep, {
+		replacements: edited(app, sweeping('')),
+	});
 	assert.equal(racy.report.failures[0]?.name, 'no sold lot expires');
 	const replacements = edited(app, sweeping("where state = 'open'"));
-	const fixed = await replayRegression(subject, race, { replacements });
+	const fixed = await replayRegression(subject, withSweep, { replacements });
 	assert.deepEqual(fixed.report.failures, []);
 	assert.equal(fixed.interleavings.isCutShort, false);
+});
+
+test('a saved race waits for the next run of a rare schedule', async () => {
+	const replacements = edited(app, sweeping('', 600_000));
+	const { report } = await replayRegression(subject, withSweep, { replacements });
+	assert.equal(report.failures[0]?.name, 'no sold lot expires');
+});
+
+test('a saved race between two reads needs a pause before the second', async () => {
+	const isSold = '(await read((t) => t.first(Lot)`select lot_id from sales`)) !== undefined';
+	const torn = before(WRITE, `if (${isSold}) throw new Error('open and sold');`);
+	const replacements = edited(app, [before(CHECK, READS), torn, checkedAgain]);
+	const { report, options } = await replayRegression(subject, twoBuyers, { replacements });
+	assert.match(report.failures[0]?.message ?? '', /open and sold/);
+	assert.equal(options.calls?.at(-1)?.preempts?.before, 'read');
+});
+
+test('a saved race with a late write of the rival needs a pause until its end', async () => {
+	const wait = 'await new Promise((resolve) => setTimeout(resolve, 50));';
+	const fee = `\n// flotilla-ignore partial-effect: each attempt costs\n${CALL}`;
+	const replacements = edited(app, [before(CHECK, READS + fee + wait)]);
+	const { report, options } = await replayRegression(subject, twoBuyers, { replacements });
+	assert.match(report.failures[0]?.message ?? '', /UNIQUE/);
+	assert.equal(options.calls?.at(-1)?.preempts?.until, 'end');
+});
+
+test('the search for a saved warning ends at that warning', async () => {
+	const tolerant: Edit = [END, END.replace('`', ' on conflict do nothing`')];
+	const counted: Edit = ["state = 'sold'", `state = \${lot.state + crypto.randomUUID()}`];
+	const replacements = edited(app, [before(CHECK, READS), tolerant, counted]);
+	const found = { kind: 'warning', name: 'suspected race in lots@1/buy', message: '' };
+	const replayed = await replayRegression(subject, { ...twoBuyers, found }, { replacements });
+	assert.equal(replayed.report.warnings[0]?.name, found.name);
+	assert.equal(replayed.interleavings.tried, 1);
 });
 
 test('among many overlapping calls, the saved race comes first and the limit is reported', async () => {

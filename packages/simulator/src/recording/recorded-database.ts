@@ -1,6 +1,6 @@
 import type { Database, Databases, SqlSession } from 'flotilla/engine';
 import type { Recording } from './recording.ts';
-import type { RecordedTransaction } from './records.ts';
+import type { RecordedTransaction, TransactionKind } from './records.ts';
 
 type Work<T> = (session: SqlSession) => Promise<T>;
 
@@ -72,7 +72,7 @@ function instrument(database: Database, recording: Recording, machine: string): 
 /** To the platform, a pause looks like the wait for a connection. */
 function afterPause<T>(
 	{ scope, onBegin }: Recording,
-	kind: 'read' | 'write',
+	kind: TransactionKind,
 	open: () => Promise<T>,
 ): Promise<T> {
 	const pause = scope.run && !scope.transaction ? onBegin?.(scope.run, kind) : undefined;

@@ -15,6 +15,7 @@ import {
 	type HandlerRun,
 	type RecordedStatement,
 	type RecordedTransaction,
+	type TransactionKind,
 } from './records.ts';
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import { shapeOf } from './sql-shape.ts';
@@ -67,7 +68,7 @@ export class Recording {
 	 */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
 	/** Takes a handler that is about to begin a transaction or a snapshot, in its process. That waits for the result, if there is one. */
-	onBegin: ((run: HandlerRun, kind: 'read' | 'write') => Promise<void> | undefined) | undefined;
+	onBegin: ((run: HandlerRun, kind: TransactionKind) => Promise<void> | undefined) | undefined;
 	/** For a workload. Takes each run of a handler before it begins. */
 	onRun: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */

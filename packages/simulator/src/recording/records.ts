@@ -6,6 +6,9 @@ import type { CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
 import type { UsedColumns } from './used-columns.ts';
 
+/** Whether a transaction is a snapshot, or may write. */
+export type TransactionKind = 'read' | 'write';
+
 /** One attempt of a handler, or of a step of a saga. Times are virtual milliseconds. */
 export interface HandlerRun {
 	/** A `background` run has no caller, and is one of the `SideRuns`. */

@@ -23,8 +23,8 @@ export interface Backlog {
 	readonly waiting: ReadonlySet<string>;
 	/** The delayed jobs and the sleeping sagas, the earliest first. */
 	readonly timers: readonly Timer[];
-	/** When schedules run next, in milliseconds since 1970, the earliest first. They never end. */
-	readonly schedulesMs: readonly number[];
+	/** The next run of each schedule, the earliest first. They never end. */
+	readonly schedules: readonly Timer[];
 }
 
 export interface Timer {
@@ -84,7 +84,7 @@ export async function backlogOf(host: WorkloadWorld): Promise<Backlog> {
 			delayed.filter((job) => !isSchedule(job)),
 			waiting,
 		),
-		schedulesMs: timersOf(delayed.filter(isSchedule), []).map(({ atMs }) => atMs),
+		schedules: timersOf(delayed.filter(isSchedule), []),
 	};
 }
 

@@ -74,9 +74,9 @@ export class GeneratedUsers implements Users {
 	}
 
 	/** Often skips to just before a timer, so that the next calls race with it. */
-	#passTime({ timers, schedulesMs }: Backlog): void {
+	#passTime({ timers, schedules }: Backlog): void {
 		const { host, choices } = this.#parts;
-		const timesMs = [...timers.slice(0, 8).map(({ atMs }) => atMs), ...schedulesMs];
+		const timesMs = [...timers.slice(0, 8), ...schedules].map(({ atMs }) => atMs);
 		const untilTimerMs =
 			timesMs.length === 0 ? 0 : choices.pick(timesMs) - Date.now() - choices.below(500);
 		const ms = choices.weighted([

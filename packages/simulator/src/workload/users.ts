@@ -1,4 +1,4 @@
-import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
+import type { HandlerRun, RecordedTransaction, TransactionKind } from '../recording/records.ts';
 import type { Backlog } from './backlog.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
@@ -18,7 +18,7 @@ export interface Users {
 	/** Takes a finished read in the process of its handler, and may send rivals. Returns the delay of its result in milliseconds. */
 	read(run: HandlerRun, transaction: RecordedTransaction): number;
 	/** See `Recording.onBegin`. */
-	beginning?(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined;
+	beginning?(run: HandlerRun, kind: TransactionKind): Promise<void> | undefined;
 	committed(transaction: RecordedTransaction): void;
 }
 

@@ -120,16 +120,16 @@ export class Workload {
 	/** Skips to the last timer until none is left. */
 	async #runOutTimers(): Promise<void> {
 		const untilMs = Date.now() + PATIENCE_MS;
-		let { timers, schedulesMs } = await this.#drain();
+		let { timers, schedules } = await this.#drain();
 		for (let skips = 0; skips < LAST_SKIPS_MAX; skips++) {
 			const ms = Math.max(
-				skipForSchedules(schedulesMs, skips),
+				skipForSchedules(schedules, skips),
 				(timers.at(-1)?.atMs ?? 0) - Date.now(),
 			);
 			if (ms <= 0 || (skips >= LAST_SKIPS && Date.now() + ms > untilMs)) return;
 			if (skips === LAST_SKIPS && !this.#isPatientWith(timers)) return;
 			this.#host.world.skipTime(ms);
-			({ timers, schedulesMs } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
+			({ timers, schedules } = await (skips === 0 ? this.#drainWithRaces() : this.#drain()));
 		}
 	}
 
@@ -182,9 +182,9 @@ export class Workload {
  * A schedule usually looks for data that has expired. A weekly or monthly one also runs again, on the data that it has left.
  * The first run was late, so a shorter skip could put both into one month.
  */
-function skipForSchedules(schedulesMs: readonly number[], skips: number): number {
-	const isRare = (atMs: number): boolean =>
+function skipForSchedules(schedules: readonly Timer[], skips: number): number {
+	const isRare = ({ atMs }: Timer): boolean =>
 		atMs > Date.now() + DAY_MS && atMs <= Date.now() + EXPIRY_MS;
-	const isWanted = skips === 0 ? schedulesMs.length > 0 : skips === 1 && schedulesMs.some(isRare);
+	const isWanted = skips === 0 ? schedules.length > 0 : skips === 1 && schedules.some(isRare);
 	return isWanted ? EXPIRY_MS : 0;
 }

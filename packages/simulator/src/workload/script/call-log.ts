@@ -157,11 +157,10 @@ export class CallLog {
 
 	#unlinked(logged: LoggedCall, wakeUps: readonly WakeUp[]): ScriptedCall {
 		const { id, response, skippedMs, mayGiveUp, rivalOf, preempts } = logged;
-		const attempts = this.#host.recording.runs.filter(
-			(one) => isAttemptOf(logged, one) && isDuring(logged, one),
-		);
 		// Faults may have delayed it until long after later calls.
-		const run = attempts.find(decidesCall);
+		const run = this.#host.recording.runs.find(
+			(one) => isAttemptOf(logged, one) && isDuring(logged, one) && decidesCall(one),
+		);
 		const { startMs } = run ?? logged;
 		const endMs = run && hasResponded(run) ? run.end?.atMs : logged.endMs;
 		const { target, input, principal, idempotencyKey } = logged.call;

@@ -3,6 +3,7 @@ import {
 	type HandlerRun,
 	hasEffect,
 	type RecordedTransaction,
+	type TransactionKind,
 } from '../../recording/records.ts';
 import type { CallLog } from './call-log.ts';
 import { isSameHandler, type PreemptionPoint, type ScriptedCall } from './script.ts';
@@ -43,7 +44,7 @@ export class Preemption {
 	}
 
 	/** See `Recording.onBegin`. */
-	beginning(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined {
+	beginning(run: HandlerRun, kind: TransactionKind): Promise<void> | undefined {
 		const { call, handler, before, number } = this.#parts.point;
 		if (kind !== before) return undefined;
 		if (handler !== undefined && !descendsFrom(run, handler)) return undefined;

@@ -4,6 +4,7 @@ import {
 	type HandlerRun,
 	outermostOf,
 	type RecordedTransaction,
+	type TransactionKind,
 	tablesIn,
 } from '../../recording/records.ts';
 import type { Outcome } from '../callers.ts';
@@ -91,7 +92,7 @@ export class ScriptedUsers implements Users {
 		return READ_DELAY_MS * Math.max(rivals.length > 0 ? 2 : 0, this.#placeInRace(run));
 	}
 
-	beginning(run: HandlerRun, kind: 'read' | 'write'): Promise<void> | undefined {
+	beginning(run: HandlerRun, kind: TransactionKind): Promise<void> | undefined {
 		const preemption = this.#preemption;
 		return preemption && this.#mayRace(preemption.rival)
 			? preemption.beginning(run, kind)
@@ -156,7 +157,7 @@ export class ScriptedUsers implements Users {
 		if (handler !== undefined && earlier.some(({ id }) => id === (cause ?? id))) {
 			await this.#untilRaced(call);
 			for (let skips = 0; skips < RIVAL_SKIPS_MAX && !this.#sent.has(call); skips++) {
-				if (!(await this.#skipToTimerOf(handler))) return;
+				if (!(await this.#skipToTimerOf(handler, cause))) return;
 				await this.#untilRaced(call);
 			}
 			return;
@@ -176,10 +177,15 @@ export class ScriptedUsers implements Users {
 		while (!this.#sent.has(rival) && world.nowMs() < untilMs) await world.sleep(POLL_EVERY_MS);
 	}
 
-	/** The app may have a longer delay by now. Returns whether the handler has a timer. */
-	async #skipToTimerOf(handler: string): Promise<boolean> {
-		const { timers } = await this.#parts.drain();
-		const timer = timers.find(({ command }) =>
+	/**
+	 * The app may have a longer delay by now, and a slower setup may miss the run of a schedule.
+	 *
+	 * @param cause The call behind the handler. A schedule has none.
+	 * @returns Whether the handler has a timer.
+	 */
+	async #skipToTimerOf(handler: string, cause: number | undefined): Promise<boolean> {
+		const { timers, schedules } = await this.#parts.drain();
+		const timer = [...timers, ...(cause === undefined ? schedules : [])].find(({ command }) =>
 			isSameHandler(handler.split(' ', 1)[0] as string, command),
 		);
 		if (timer !== undefined)
@@ -202,7 +208,7 @@ export class ScriptedUsers implements Users {
 				isSameHandler(handler, run.name) && log.callsBehind(run).includes(call);
 			if (!this.#calls.some(({ id }) => id === call)) continue;
 			for (let skips = 0; skips < TIMER_SKIPS_MAX && !host.recording.runs.some(isDone); skips++) {
-				if (!(await this.#skipToTimerOf(handler))) break;
+				if (!(await this.#skipToTimerOf(handler, call))) break;
 				await drain();
 			}
 		}

@@ -81,11 +81,8 @@ export class FleetOfMachines {
 		return [...this.#machines.values()].every(({ ready }) => ready);
 	}
 
-	/** The machines that are not ready, each with the error of its last start. */
-	get notReady(): readonly string[] {
-		return [...this.#machines.values()]
-			.filter(({ ready }) => !ready)
-			.map(({ name, startError }) => (startError === undefined ? name : `${name} (${startError})`));
+	get notReady(): readonly Machine[] {
+		return [...this.#machines.values()].filter(({ ready }) => !ready);
 	}
 
 	machine(name: string): Machine {
@@ -212,7 +209,7 @@ export class FleetOfMachines {
 			if (machine.process === process && machine.app === app) machine.ready = true;
 			machine.startError = undefined;
 		} catch (error) {
-			machine.startError = describeError(error).text;
+			machine.startError = describeError(error);
 			this.#options.kernel.note(machine.name, 'start failed', String(error), () => String(error));
 			this.#options.kernel.after(START_AGAIN_MS, process, 'start again', '', () =>
 				this.#startAgain(machine, process),

@@ -1,4 +1,5 @@
 import type { MachineClock, MachineProcess } from '../kernel/process.ts';
+import type { DescribedError } from '../modules/import-failure.ts';
 
 /** The purpose of a machine. */
 export type Role =
@@ -33,7 +34,7 @@ export interface Machine {
 	/** Whether its workload is ready. */
 	ready: boolean;
 	/** The error of the last start, if it failed. */
-	startError: string | undefined;
+	startError: DescribedError | undefined;
 	/** A process that continues to run although its successor has started. */
 	twin: MachineProcess | undefined;
 	/** The number of processes so far. */

@@ -3,8 +3,14 @@ import { framesOf, messageOf } from '../kernel/assertions.ts';
 import { fullStackOf } from '../kernel/full-stack.ts';
 import { runOutside } from '../kernel/kernel.ts';
 
+export interface DescribedError {
+	readonly text: string;
+	/** The lines of its stack; empty if the text has its place. */
+	readonly frames: string;
+}
+
 /** Returns the message and the frames of an error. A failed `import()` gets its place and a remedy instead of the loader's frames. */
-export function describeError(error: unknown): { readonly text: string; readonly frames: string } {
+export function describeError(error: unknown): DescribedError {
 	const frames = framesOf(error);
 	const explanation = runOutside(() => explainImportFailure(error));
 	return explanation === undefined

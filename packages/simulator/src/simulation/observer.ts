@@ -14,7 +14,7 @@ import { Sources } from '../recording/sources.ts';
 import { tablesWithDefaultTenant } from '../recording/tenant-tables.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
-import { withRejectedStatement } from '../story/rejected-statement.ts';
+import { withSourceLine } from '../story/failure-line.ts';
 import { isRun, storyOf } from '../story/story.ts';
 import type { CallLog } from '../workload/script/call-log.ts';
 import { isJson, type Script } from '../workload/script/script.ts';
@@ -65,6 +65,8 @@ export class Observer {
 	readonly #warnings = new Map<string, { readonly failure: Failure; readonly run: HandlerRun }>();
 	/** Those of the first failure. */
 	#clues: Omit<Clues, 'message'> | undefined;
+	/** Where it was thrown, if that was outside of a handler. */
+	#thrown: CallSite | undefined;
 	/** One for each generated workload. */
 	readonly #logs: CallLog[] = [];
 
@@ -116,7 +118,8 @@ export class Observer {
 	}
 
 	/** Takes the first failure. Returns one of the scenario instead, if the check itself has a mistake. */
-	attribute(failure: Failure): Failure {
+	attribute(failure: Failure, frames?: string): Failure {
+		if (frames) this.#thrown = { stack: frames };
 		const { kind, name, atMs } = failure;
 		const mistake = this.#mistakes.get(name);
 		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually')) return failure;
@@ -218,7 +221,9 @@ export class Observer {
 		];
 		return {
 			failures: [
-				...given.map((one) => withRejectedStatement(one, this.#clues, sources)),
+				...given.map((one) =>
+					withSourceLine(one, { ...this.#clues, thrown: this.#thrown }, sources),
+				),
 				...found.filter(({ kind }) => kind !== 'warning'),
 			],
 			warnings: firstOfEach([

@@ -8,6 +8,7 @@ import {
 } from '../kernel/assertions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { MachineProcess } from '../kernel/process.ts';
+import type { Machine } from '../machine/machine.ts';
 import { describeError } from '../modules/import-failure.ts';
 
 /** The world, for the phases of its run. */
@@ -15,8 +16,7 @@ export interface RunTarget {
 	readonly kernel: Kernel;
 	/** Whether every process has started and is known to all others that need it. */
 	ready(): boolean;
-	/** The processes that are not ready. */
-	notReady(): readonly string[];
+	notReady(): readonly Pick<Machine, 'name' | 'startError'>[];
 	/** Starts the faults. */
 	breakThings(): void;
 	/** Ends all faults and starts all machines that are down. */
@@ -26,7 +26,7 @@ export interface RunTarget {
 	/** Describes the last error after which `retry` retried. */
 	lastRejection(): string | undefined;
 	/** Returns the failure to report, which differs if a check itself has a mistake. */
-	attribute(failure: Failure): Failure;
+	attribute(failure: Failure, frames?: string): Failure;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
 	readonly livenessChecks: ReadonlyMap<string, () => unknown>;
 	/** Each checks an invariant that has not been checked yet, and would otherwise pass unseen. */
@@ -92,11 +92,13 @@ export class RunPhases {
 	/**
 	 * Ends the run with a failure. Only the first failure counts, because others are often its
 	 * consequences. It may even come in the last event of the run.
+	 *
+	 * @param frames The stack of an error that no handler has thrown.
 	 */
-	fail(kind: FailureKind, name: string, message: string): void {
+	fail(kind: FailureKind, name: string, message: string, frames?: string): void {
 		if (this.failures.length > 0) return;
 		const { nowMs } = this.#target.kernel;
-		this.failures.push(this.#target.attribute({ kind, name, message, atMs: nowMs }));
+		this.failures.push(this.#target.attribute({ kind, name, message, atMs: nowMs }, frames));
 		this.#target.kernel.note('world', 'failure', `${kind} ${name}`, () => `${name}: ${message}`);
 		this.#done = true;
 	}
@@ -111,7 +113,8 @@ export class RunPhases {
 		} catch (error) {
 			// The drive reports escapes itself.
 			if (isFlotillaError(error, 'FLOTILLA_SIM_ESCAPE')) return;
-			this.fail('scenario', nameOf(error), describeError(error).text);
+			const { text, frames } = describeError(error);
+			this.fail('scenario', nameOf(error), text, frames);
 		}
 		this.#played = true;
 		this.heal();
@@ -148,13 +151,23 @@ export class RunPhases {
 		const limitMs = this.#target.kernel.nowMs + this.#settleMs;
 		while (!this.#target.ready()) {
 			if (this.#target.kernel.nowMs >= limitMs) {
-				const message = `${this.#target.notReady().join(', ')} did not start`;
-				this.fail('no progress', what, message);
+				this.#failToStart(what);
 				return false;
 			}
 			await this.sleep(POLL_INTERVAL_MS);
 		}
 		return true;
+	}
+
+	#failToStart(what: string): void {
+		const machines = this.#target.notReady();
+		const byError = Map.groupBy(machines, ({ startError }) => startError?.text);
+		const groups = [...byError].map(([text, alike]) => {
+			const names = alike.map(({ name }) => name).join(', ');
+			return text === undefined ? names : `${names} (${text})`;
+		});
+		const frames = machines.map(({ startError }) => startError?.frames ?? '').join('');
+		this.fail('no progress', what, `${groups.join('; ')} did not start`, frames);
 	}
 
 	async #untilChecksPass(): Promise<void> {

@@ -202,7 +202,7 @@ test('what an assertion says does not depend on the terminal', async () => {
 	});
 	const message = "ERR_ASSERTION: seat A6\nactual:   'person-4'\nexpected: { by: 'person-0' }";
 	assert.deepEqual(
-		failures.map((failure) => failure.message),
+		failures.map((failure) => failure.message.replace(/\n +thrown .*$/, '')),
 		[message],
 	);
 });

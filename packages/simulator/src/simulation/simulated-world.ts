@@ -595,7 +595,7 @@ export class SimulatedWorld implements World {
 			heal: () => this.#heal(),
 			runScenario: () => this.#runScenario(),
 			lastRejection: () => this.#lastRejection,
-			attribute: (failure) => this.#observer.attribute(failure),
+			attribute: (failure, frames) => this.#observer.attribute(failure, frames),
 			livenessChecks: this.#livenessChecks,
 			uncheckedInvariants: this.#unchecked,
 		};

@@ -1,18 +1,24 @@
 import { type Failure, framesOf } from '../kernel/assertions.ts';
-import { linesOf } from '../recording/call-site.ts';
+import { type CallSite, linesOf } from '../recording/call-site.ts';
 import { type HandlerRun, YIELDS } from '../recording/records.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
 import type { Clues } from './causes.ts';
 
-/** The error of a statement has the stack of the engine. Replaces that in a crash by the line of the statement. A broken check gets its line too. */
-export function withRejectedStatement(
+interface LineClues extends Pick<Clues, 'runs' | 'transactions' | 'brokenCheck'> {
+	/** The stack of an error in the scenario, or at the start of a process. */
+	readonly thrown?: CallSite | undefined;
+}
+
+/** Gives a failure its line of the app. The error of a statement has the stack of the engine, which that line replaces. */
+export function withSourceLine(
 	failure: Failure,
-	clues: Pick<Clues, 'runs' | 'transactions' | 'brokenCheck'> | undefined,
+	{ runs = [], transactions = [], brokenCheck, thrown }: LineClues,
 	sources: Sources,
 ): Failure {
-	const { runs = [], transactions = [], brokenCheck } = clues ?? {};
 	const check = sources.locate(brokenCheck?.site);
 	if (check !== undefined) return withLine(failure, 'check', check);
+	const origin = sources.locate(thrown);
+	if (origin !== undefined) return withLine(failure, 'thrown', origin);
 	const rejected = [...runs.flatMap((run) => run.transactions), ...transactions]
 		.flatMap(({ statements }) => statements)
 		.find(({ error }) => framesOf(error) !== '' && failure.message.endsWith(framesOf(error)));

@@ -158,7 +158,7 @@ test('a saved race waits for the next run of a rare schedule', async () => {
 	assert.equal(report.failures[0]?.name, 'no sold lot expires');
 });
 
-test('a saved race between two reads needs a pause before the second', async () => {
+test('a saved race between two reads needs a preemption at the second', async () => {
 	const isSold = '(await read((t) => t.first(Lot)`select lot_id from sales`)) !== undefined';
 	const torn = before(WRITE, `if (${isSold}) throw new Error('open and sold');`);
 	const replacements = edited(app, [before(CHECK, READS), torn, checkedAgain]);

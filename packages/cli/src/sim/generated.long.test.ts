@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { flotilla, inDirectory, simulationOf } from './testing-command.ts';
@@ -77,6 +77,28 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 			assert.match(stderr, /Then it tried \d+ other interleavings/);
 			assert.match(stderr, /diverged: .*\n +counter\.add \(id \d+\): full instead of ok/);
 		}
+	});
+});
+
+test('a batch names a saved finding whose search was cut short', async () => {
+	const calls = Array.from({ length: 200 }, (_, index) => ({
+		id: index + 1,
+		operation: 'counter.add',
+		idempotencyKey: `key-${index}`,
+		startMs: 10 * index,
+		endMs: 10 * index + 15,
+	}));
+	const saved = { version: 2, simulation: 'generated workload', seed: 1, only: [], calls };
+	const fixed = { ...files, 'app.ts': racing.replace(/add: async .*?\n\t\t},/s, 'add() {},') };
+	await inDirectory(fixed, async (directory) => {
+		mkdirSync(join(directory, 'regressions'));
+		writeFileSync(join(directory, 'regressions/many.json'), JSON.stringify(saved));
+		const few = ['sim', '--seeds', '1', '--jobs', '1', '--faults', 'none'];
+		const { code, stderr } = await flotilla(directory, ...few);
+		assert.equal(code, 0, stderr);
+		assert.match(stderr, /regressions\/many\.json passed, but the limit .* \(2\)/);
+		const [first = ''] = (await flotilla(directory, ...few, '--json')).stdout.split('\n');
+		assert.deepEqual(JSON.parse(first).interleavings, { tried: 2, isCutShort: true });
 	});
 });
 

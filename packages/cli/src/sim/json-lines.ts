@@ -16,12 +16,13 @@ export class JsonLines implements View {
 		this.#typed = typed;
 	}
 
-	ran({ simulation, seed, regression, focus, failures, report }: SeedRun): void {
+	ran({ simulation, seed, regression, focus, interleavings, failures, report }: SeedRun): void {
 		print({
 			...placeOf(simulation),
 			seed,
 			regression: regression === undefined ? null : shownPath(regression),
 			focus: focus ?? null,
+			interleavings: interleavings ?? null,
 			traceHash: report?.traceHash ?? null,
 			events: report?.events ?? 0,
 			virtualMs: report?.virtualMs ?? 0,

@@ -4,17 +4,16 @@ import type { SimRequest } from './request.ts';
 
 const CALLS_SHOWN = 5;
 
-/** Says how much the replay of a single saved finding has shown; empty for any other run. */
+/** Says how much the replay of a saved finding has shown. In a larger batch, only an incomplete search is worth a line. */
 export function replayRemarksOf(request: SimRequest, run: SeedRun): string {
-	return request.batch.saved === undefined ? '' : searchOf(run) + divergenceOf(request, run);
+	const remark = run.remark === undefined ? '' : `${run.remark}\n`;
+	if (request.batch.saved === undefined) return remark;
+	return (remark || searchOf(run)) + divergenceOf(request, run);
 }
 
 function searchOf({ interleavings }: SeedRun): string {
 	if (!interleavings?.tried) return '';
-	const rest = interleavings.isCutShort
-		? ' That is the limit, and more are left, so the bug may still be there.'
-		: '';
-	return `The unchanged replay passed. Then it tried ${quantity(interleavings.tried, 'other interleaving')} of its calls.${rest}\n`;
+	return `The unchanged replay passed. Then it tried ${quantity(interleavings.tried, 'other interleaving')} of its calls.\n`;
 }
 
 /**

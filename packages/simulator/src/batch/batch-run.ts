@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
-import { searchInterleavings } from '../findings/interleavings.ts';
+import { cutShortText, searchInterleavings } from '../findings/interleavings.ts';
 import { investigate } from '../findings/investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
 import { type SeedOptions, withSelectionOf } from '../findings/seeds.ts';
@@ -195,8 +195,10 @@ export class Batch {
 		);
 		if (result.kind === 'ran') {
 			const { report } = result;
+			const remark = regression && cutShortText(regression.path, interleavings);
+			const search = options.calls && { interleavings, ...(remark && { remark }) };
 			await this.#ended(
-				{ ...run, ...(options.calls && { interleavings }), failures: report.failures, report },
+				{ ...run, ...search, failures: report.failures, report },
 				{ ...task, options },
 			);
 		} else if (result.kind === 'lost' && result.how !== 'closed') {

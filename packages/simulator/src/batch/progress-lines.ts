@@ -1,3 +1,4 @@
+import { printableLines } from '../findings/test-runner.ts';
 import type { BatchListener } from './results.ts';
 
 const PRINT_EVERY_MS = 10_000;
@@ -24,7 +25,8 @@ export function progressLines(title: string, { nowMs, print }: Output = real): B
 		planned(_, count) {
 			[planned, runs, failed, printedMs] = [count, 0, 0, nowMs()];
 		},
-		ran({ failures }) {
+		ran({ failures, remark }) {
+			if (remark !== undefined) print(printableLines(remark));
 			runs++;
 			if (failures.length > 0) failed++;
 			report();

@@ -25,6 +25,8 @@ export interface SeedRun {
 	readonly focus?: string;
 	/** Present if it has replayed saved calls. The report is that of the first run that has failed, or else of the unchanged one. */
 	readonly interleavings?: Interleavings;
+	/** Present if a saved finding has passed, but the limit has ended its search: a sentence for the user. */
+	readonly remark?: string;
 	/** The failures, oldest first. */
 	readonly failures: readonly Failure[];
 	/** Absent if the worker thread was lost: it ended or did not respond in time. */

@@ -1,3 +1,4 @@
+import { relative } from 'node:path';
 import { limits } from '../limits.ts';
 import type { Report } from '../simulation/report.ts';
 import type { Simulation } from '../simulation/simulation.ts';
@@ -37,6 +38,16 @@ export function replayRegression(
 		report: await runSeed(simulation, options),
 	});
 	return searchInterleavings({ ...replayOptionsOf(regression), ...more }, regression.found, run);
+}
+
+/** Says that the replay of a file has passed without a complete search; `undefined` if its search was complete. */
+export function cutShortText(
+	path: string,
+	{ tried, isCutShort }: Interleavings,
+): string | undefined {
+	if (!isCutShort) return undefined;
+	const file = relative(process.cwd(), path);
+	return `${file} passed, but the limit on its other interleavings (${tried}) left some untried, so its bug may still be there. Remove the \`calls\` that its race does not need.`;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Scenario } from '../scenario/scenario.ts';
 import type { AppUrl } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
 import { type Simulation, type SimulationOptions, simulation } from '../simulation/simulation.ts';
-import { type Replayed, replayRegression } from './interleavings.ts';
+import { cutShortText, type Replayed, replayRegression } from './interleavings.ts';
 import type { Finding } from './investigate.ts';
 import { readRegressions, type SavedRegression } from './regression.ts';
 import { investigateSeed, neverHappened, runSeed } from './seeds.ts';
@@ -82,8 +82,12 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 			const text = `${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`;
 			throw new Error(printableLines(text));
 		};
-		for (const regression of earlier(regressions, subject.name))
-			await check(await replayRegression(subject, regression, common));
+		for (const regression of earlier(regressions, subject.name)) {
+			const replayed = await replayRegression(subject, regression, common);
+			await check(replayed);
+			const remark = cutShortText(regression.path, replayed.interleavings);
+			if (remark !== undefined) printWarning(remark);
+		}
 		const reports = [];
 		for (const seed of numbers) {
 			const options = { ...common, seed };

@@ -4,8 +4,8 @@ import type { CoverageItem } from '@flotilla/simulator';
 const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, title: string])[] = [
 	['operation', 'operations', 'Operations that never succeeded'],
 	['error', 'declared errors', 'Errors that were never thrown'],
-	['step', 'saga steps', 'Steps that never ran'],
-	['compensation', 'compensations', 'Compensations that never ran'],
+	['step', 'saga steps', 'Steps that never completed'],
+	['compensation', 'compensations', 'Compensations that never completed'],
 	['timer', 'timers', 'Jobs and sagas that always had another timer, so their end was not tested'],
 	['state', 'states of the platform', 'States that were never reached'],
 ];

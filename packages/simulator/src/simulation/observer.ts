@@ -16,6 +16,7 @@ import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/c
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withSourceLine } from '../story/failure-line.ts';
 import { isRun, storyOf } from '../story/story.ts';
+import { missingServicesRemedy } from '../workload/missing-services.ts';
 import type { CallLog } from '../workload/script/call-log.ts';
 import { isJson, type Script } from '../workload/script/script.ts';
 import { Slices } from '../workload/script/slices.ts';
@@ -122,11 +123,19 @@ export class Observer {
 		if (frames) this.#thrown = { stack: frames };
 		const { kind, name, atMs } = failure;
 		const mistake = this.#mistakes.get(name);
-		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually')) return failure;
+		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually'))
+			return this.#withRemedy(failure);
 		const { problem, remedy, site } = mistake;
 		const text = `the check '${name}' could not run`;
 		this.#clues = { brokenCheck: { atMs, text, site } };
 		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
+	}
+
+	#withRemedy(failure: Failure): Failure {
+		const remedy = missingServicesRemedy(failure.message, this.#parts.app);
+		// The stack of a crash stays at the end.
+		const message = failure.message.replace(/(?=\n +at )|$/, () => `\n${remedy}`);
+		return remedy === undefined ? failure : { ...failure, message };
 	}
 
 	/** Call it when the wall clocks skip ahead. */

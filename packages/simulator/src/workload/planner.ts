@@ -1,4 +1,6 @@
+import { messageOf } from '../kernel/assertions.ts';
 import type { RecordedTransaction } from '../recording/records.ts';
+import { errorOf } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
@@ -8,6 +10,7 @@ import { type Generated, Inputs } from './inputs.ts';
 import { LeftAlone } from './left-alone.ts';
 import type { Schema } from './literals.ts';
 import { Memory } from './memory.ts';
+import { missingServicesRemedy } from './missing-services.ts';
 import { type Move, Moves } from './moves.ts';
 import { ends, type Field, isKey } from './names.ts';
 import { Permissions } from './permissions.ts';
@@ -286,7 +289,7 @@ export class Planner {
 		const { operation } = target;
 		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
 		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
-			this.#hint(target, `it failed with '${outcome.code}'`, isDenial(outcome.code));
+			this.#hint(target, `it failed with '${outcome.code}'`, this.#remedyFor(target, outcome.code));
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
 		if (hasFailed) this.#failures.set(target, (this.#failures.get(target) ?? 0) + 1);
 		else this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
@@ -397,20 +400,32 @@ export class Planner {
 			this.#choices.take()(false);
 		}
 		this.#streaks.set(target, (this.#streaks.get(target) ?? 0) + 1);
-		this.#hint(target, `no valid input was found (${problem})`);
+		this.#hint(target, `no valid input was found (${problem})`, inputRemedyOf(target));
 		return undefined;
 	}
 
-	#hint({ operation }: Target, reason: string, isDenied = false): void {
-		const remedy = isDenied
-			? `Name a caller who may use it: world.runWorkload({ principals: [{ subject, issuer, scopes, claims }] })`
-			: `Create the data that it needs before the workload, or give it an input: world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
+	#remedyFor(target: Target, code: string): string {
+		if (isDenial(code))
+			return 'Name a caller who may use it: world.runWorkload({ principals: [{ subject, issuer, scopes, claims }] })';
+		if (!isRetryable(code)) return inputRemedyOf(target);
+		const { recording, app } = this.#host;
+		const failed = recording.runs.findLast(
+			({ address, end }) => address === target.operation.address && errorOf(end),
+		);
+		return missingServicesRemedy(messageOf(errorOf(failed?.end)), app) ?? inputRemedyOf(target);
+	}
+
+	#hint({ operation }: Target, reason: string, remedy: string): void {
 		this.#host.hint(operation.address, `${reason}. ${remedy}`);
 	}
 
 	#nextKey(): string {
 		return `generated-${++this.#keys}`;
 	}
+}
+
+function inputRemedyOf({ operation }: Target): string {
+	return `Create the data that it needs before the workload, or give it an input: world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
 }
 
 function returnsList({ kind, streaming, output }: Target['operation']): boolean {

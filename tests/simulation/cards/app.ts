@@ -24,7 +24,13 @@ const cards = service(
 					return { balance };
 				},
 			},
-			commands: { ping: () => {}, change: () => {}, review: () => {} },
+			commands: {
+				ping: () => {},
+				change: () => {},
+				review: () => {},
+				credit: () => {},
+				book: () => {},
+			},
 		};
 	},
 );

@@ -11,5 +11,7 @@ export const Cards = contract('cards', {
 		ping: { auth: 'public' },
 		change: { input: WithAmount, output: z.unknown(), errors: { conflict: ById } },
 		review: { input: ById },
+		credit: { input: WithAmount, idempotent: true },
+		book: { input: z.object({ lines: z.array(WithAmount) }) },
 	},
 });

@@ -6,11 +6,13 @@ import { type Calls, namesOf } from '../passes/runs.ts';
 
 const app = import.meta.resolve('./app.ts');
 
+type Bodies = Partial<Record<'change' | 'review' | 'credit' | 'book', string>>;
+
 /** Runs the app with code as the bodies of its commands. */
-export function run(calls: Calls, bodies: { change: string; review?: string }): Promise<Report> {
+export function run(calls: Calls, bodies: Bodies): Promise<Report> {
 	let source = readFileSync(new URL(app), 'utf8');
 	for (const [name, body] of Object.entries(bodies)) {
-		const handler = `async ({ id, amount }, { errors }) => {
+		const handler = `async ({ id, amount, lines }, { errors }) => {
 			const { tx, saga, lock } = environment;
 			${body}
 		}`;

@@ -1,20 +1,38 @@
+import { bindingsOf } from '../recording/bindings.ts';
 import { concernOtherRows, identifiersOf, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, writesOf } from '../recording/records.ts';
+import { isQuantity } from '../recording/values.ts';
 import { type Compensated, compensatedByStep } from './compensated-steps.ts';
+import { counterRemedyOf, replacedCounterOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
  * Finds compensations that never change anything, such as one with a wrong id. A single one may rightly find its work done, so
- * none of that step may have had an effect, and nobody else may have changed its rows.
+ * none of that step may have had an effect, and nobody else may have changed its rows, unless it has lost a compare-and-set.
  */
 export function idleCompensations({ runs, transactions }: Recording): Suspicion[] {
 	const writes = transactions.flatMap(writesOf);
 	return compensatedByStep(runs).flatMap((same) => {
+		const outdated = same.find((one) => pinnedCounterOf(one) !== undefined);
+		if (outdated !== undefined) return suspicionOf(outdated);
 		if (same.some(({ miss }) => miss === undefined)) return [];
 		const found = same.find((one) => !hasChangedSince(one, writes));
 		return found === undefined ? [] : suspicionOf(found);
 	});
+}
+
+/** The counter of its step that a compensation would have restored, but only in a row whose number or version had not changed. */
+function pinnedCounterOf({ writer, miss }: Compensated): string | undefined {
+	if (miss === undefined) return undefined;
+	const keys = bindingsOf(miss.statement).filter(({ role }) => role === 'selecting');
+	const isPinned = keys.some(
+		({ column, value }) => isQuantity(value) && miss.shape.assigned.includes(column.toLowerCase()),
+	);
+	if (!isPinned) return undefined;
+	return writer.transactions
+		.flatMap(writesOf)
+		.flatMap((one) => replacedCounterOf(one, miss) ?? [])[0];
 }
 
 /** Whether somebody has updated or deleted a row that both the step and its compensation name. */
@@ -38,7 +56,9 @@ function hasChangedSince(
 	);
 }
 
-function suspicionOf({ step, writer, failed, miss }: Compensated): Suspicion {
+function suspicionOf(compensated: Compensated): Suspicion {
+	const { step, writer, failed, miss } = compensated;
+	const counter = pinnedCounterOf(compensated);
 	const { site, transaction } = miss as RecordedStatement;
 	return {
 		check: 'partial-effect',
@@ -49,8 +69,9 @@ function suspicionOf({ step, writer, failed, miss }: Compensated): Suspicion {
 			{ role: 'compensation', sites: [step.compensationSite], isOwn: true },
 			{ role: 'no change', sites: [site, transaction.site], isOwn: true },
 		],
-		remedy:
-			'Check that the compensation gets the id that the step has used, and expects the state that the step has left.',
+		remedy: counter
+			? counterRemedyOf(counter)
+			: 'Check that the compensation gets the id that the step has used, and expects the state that the step has left.',
 		runs: [transaction.run, writer, failed].filter((run) => run !== undefined),
 		atMs: transaction.committedMs as number,
 	};

@@ -5,6 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
+import { counterRemedyOf, replacedCounterOf } from './counters.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -73,6 +74,7 @@ function suspicionOf(
 ): Suspicion {
 	const runs = [write, change, first].flatMap(({ transaction }) => transaction.run ?? []);
 	const { name } = write.transaction.run as HandlerRun;
+	const counter = replacedCounterOf(change, write) ?? replacedCounterOf(first, write);
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${name}`,
@@ -82,7 +84,7 @@ function suspicionOf(
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
 			{ role: 'overwritten', sites: [write.site, write.transaction.site], isOwn: true },
 		],
-		remedy: 'Add the state that it expects to its `where`.',
+		remedy: counter ? counterRemedyOf(counter) : 'Add the state that it expects to its `where`.',
 		runs,
 		atMs: write.transaction.committedMs as number,
 	};

@@ -112,8 +112,10 @@ export class LostUpdates implements RecordingListener {
 	/** @param isShared Whether the command is part of the commit, so that its own write may have made the difference. */
 	#noteChange(watch: Watch, others: readonly RecordedStatement[], isShared: boolean): void {
 		const { read, changes } = watch;
-		if (relevantChangeOf(watch) !== undefined) return;
 		const result = this.#resultOf(read) ?? [];
+		// With its old result again, the query could as well have run now.
+		if (!isShared && textOf(result) === textOf(watch.result)) changes.length = 0;
+		if (relevantChangeOf(watch) !== undefined) return;
 		if (textOf(result) === textOf((changes.at(-1) ?? watch).result)) return;
 		// The command's own write may be visible before its commit is reported.
 		const possible = isShared ? [] : others.filter((other) => !concernOtherRows(read, other));

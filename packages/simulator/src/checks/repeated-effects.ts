@@ -10,6 +10,8 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
+import { isTimeOfChange } from '../recording/sql-shape.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A further access token or search does no harm. */
@@ -99,8 +101,7 @@ function repeatedWrites(
 		return [];
 	const isBetween = ({ order, transaction }: RecordedStatement): boolean =>
 		order > first.order && order < again.order && transaction !== first.transaction;
-	// Somebody may have undone the first attempt.
-	if (all.some((other) => isBetween(other) && concernSameRows(other, again))) return [];
+	if (all.some((other) => isBetween(other) && mayUndo(other, again))) return [];
 	const runs = [first, again].map(({ transaction }) => transaction.run as HandlerRun);
 	const { name } = runs[0] as HandlerRun;
 	const suspicion: Suspicion = {
@@ -114,6 +115,29 @@ function repeatedWrites(
 		atMs: again.atMs,
 	};
 	return [suspicion];
+}
+
+/** Whether a write between two attempts may have made the second one necessary. */
+function mayUndo(other: RecordedStatement, again: RecordedStatement): boolean {
+	if (!concernSameRows(other, again)) return false;
+	if (other.shape.verb === 'delete' || again.shape.incremented.length === 0) return true;
+	const columns = writesOf(again.transaction)
+		.flatMap(({ shape }) => shape.assigned)
+		.filter((column) => !isTimeOfChange(column));
+	if (!other.shape.assigned.some((column) => columns.includes(column))) return false;
+	const isAlike = other.transaction.run?.name === again.transaction.run?.name;
+	return !(isAlike && other.shape.text === again.shape.text && [other, again].every(onlyAddsInput));
+}
+
+/** Whether the transaction of a write only adds amounts of its input. One that adds a difference to a target is idempotent. */
+function onlyAddsInput({ statement, shape, transaction }: RecordedStatement): boolean {
+	const given = scalarsIn(transaction.run?.input);
+	const writes = writesOf(transaction);
+	return (
+		shape.assigned.every((one) => shape.incremented.includes(one) || isTimeOfChange(one)) &&
+		statement.values.filter(isQuantity).every((amount) => given.includes(amount)) &&
+		writes.every((write) => accumulates(write, writes))
+	);
 }
 
 /** Whether a write adds to the data, instead of replacing something. */

@@ -3,6 +3,7 @@ import { lineAndCallerOf, linesOf } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
+import { aliasedRows } from './aliased-rows.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
@@ -77,6 +78,7 @@ export function suspicionsOf(
 		...staleCaches(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
+		...aliasedRows(recording),
 		...cancelledRows(recording),
 		...staleTimers(recording),
 		...earlyTimers(recording),

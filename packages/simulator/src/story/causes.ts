@@ -52,6 +52,8 @@ export interface Causes {
 	readonly parts: readonly (HandlerRun | RecordedTransaction)[];
 	/** The statements of the platform that belong to the story. */
 	readonly platformWrites: ReadonlySet<RecordedStatement>;
+	/** The writes to the rows of the failure. They stand for the loops in which they were made. */
+	readonly writes?: ReadonlySet<RecordedStatement>;
 	readonly stalled: Stalled | undefined;
 	/** The rest of their traces has no bearing on it after this time. */
 	readonly untilMs?: number;
@@ -118,7 +120,12 @@ export function causesOf(
 		...(stalled === undefined ? [] : [stalled.run]),
 		...[...platformWrites, ...writers].map(writerOf).map(partOf),
 	];
-	return { parts: [...new Set(parts)], platformWrites: new Set(platformWrites), stalled };
+	return {
+		parts: [...new Set(parts)],
+		platformWrites: new Set(platformWrites),
+		writes: new Set(writers),
+		stalled,
+	};
 }
 
 /** Takes the runs of a suspicion, and adds those that have changed what they read while they were in progress. */
@@ -252,7 +259,7 @@ class History {
 	/**
 	 * The last first. Writes that have changed nothing count too: they may have come too early.
 	 *
-	 * @param isOld Whether the damage may be old. Each handler then appears once before any appears again.
+	 * @param isOld Whether the damage may be old. Each handler then appears once, and with its last write that changed nothing, before any appears again.
 	 */
 	lastWriters(subject: Subject, count: number, isOld: boolean): readonly RecordedStatement[] {
 		const scored = withoutIdleRepetitions(
@@ -260,16 +267,19 @@ class History {
 		)
 			.map((write, index) => ({ write, index, score: this.#scoreOf(write, subject) }))
 			.sort((left, right) => right.score - left.score || right.index - left.index);
-		const transactions = [...new Set(scored.map(({ write }) => writerOf(write)))];
-		const ofEach = [...Map.groupBy(transactions, ({ run }) => run?.name).values()].flatMap((same) =>
-			same.slice(0, 1),
-		);
-		const isBusy = isOld && transactions.length > count;
-		const last = [...new Set([...(isBusy ? ofEach : []), ...transactions])].slice(0, count);
 		const writes = Map.groupBy(
 			scored.map(({ write }) => write),
 			writerOf,
 		);
+		const transactions = [...writes.keys()];
+		const idle = transactions.filter((one) =>
+			writes.get(one)?.every(({ changes }) => changes === 0),
+		);
+		const ofEach = [transactions, idle].flatMap((some) =>
+			[...Map.groupBy(some, ({ run }) => run?.name).values()].flatMap((same) => same.slice(0, 1)),
+		);
+		const isBusy = isOld && transactions.length > count;
+		const last = [...new Set([...(isBusy ? ofEach : []), ...transactions])].slice(0, count);
 		return last.flatMap((transaction) => writes.get(transaction) ?? []);
 	}
 

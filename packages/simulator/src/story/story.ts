@@ -47,6 +47,8 @@ export interface StoryStep {
 const STEPS_MAX = 60;
 /** The statements of one transaction that a story shows, and the transactions and actions of one run, if a loop has made more. */
 const LOOP_MAX = 10;
+/** Fewer writes of one line usually belong together, like the sides of a transfer. */
+const LOOP_MIN = 4;
 const TEXT_MAX = 400;
 
 type Part = HandlerRun | RecordedTransaction;
@@ -61,6 +63,7 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 	}
 	const writer = new StepWriter({
 		platformWrites: causes.platformWrites,
+		writes: causes.writes,
 		updated: updatedColumns(causes, recording),
 		replays: replaysOf(recording),
 		sources,
@@ -197,6 +200,7 @@ const VERBS: Readonly<Record<Action['kind'], string>> = {
 
 interface StepWriterParts {
 	readonly platformWrites: ReadonlySet<RecordedStatement>;
+	readonly writes: Causes['writes'];
 	readonly updated: UpdatedColumns;
 	readonly replays: ReadonlySet<HandlerRun>;
 	readonly sources: Sources;
@@ -289,7 +293,7 @@ class StepWriter {
 		const { service, machine, run, committedMs, statements } = transaction;
 		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
-		const some = withoutLoops(shown);
+		const some = withoutLoops(withoutOtherRows(shown, this.#parts.writes));
 		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
@@ -340,13 +344,31 @@ class StepWriter {
 	}
 }
 
-/** Also keeps the first write of each line and text: a long transaction need not be a loop. */
-function withoutLoops(statements: readonly RecordedStatement[]): readonly RecordedStatement[] {
+/** Leaves out the other writes of a loop that has written the rows of the failure. */
+function withoutOtherRows(
+	statements: readonly RecordedStatement[],
+	relevant: Causes['writes'] = new Set(),
+): readonly RecordedStatement[] {
+	const loops = writesByLine(statements).filter(
+		(same) => same.length >= LOOP_MIN && same.some((one) => relevant.has(one)),
+	);
+	const others = new Set(loops.flat()).difference(relevant);
+	return statements.filter((one) => !others.has(one));
+}
+
+function writesByLine(statements: readonly RecordedStatement[]): RecordedStatement[][] {
 	const writes = Map.groupBy(
 		statements.filter(isWriteOfApp),
 		({ shape, site }) => `${lineAndCallerOf([site])[0]?.line} ${shape.text}`,
 	);
-	const firstWrites = [...writes.values()].slice(0, LOOP_MAX).map(([first]) => first);
+	return [...writes.values()];
+}
+
+/** Also keeps the first write of each line and text: a long transaction need not be a loop. */
+function withoutLoops(statements: readonly RecordedStatement[]): readonly RecordedStatement[] {
+	const firstWrites = writesByLine(statements)
+		.slice(0, LOOP_MAX)
+		.map(([first]) => first);
 	const kept = new Set([...firstAndLast(statements), ...firstWrites]);
 	return statements.filter((one) => kept.has(one));
 }

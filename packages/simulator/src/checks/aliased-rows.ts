@@ -1,0 +1,87 @@
+import type { SqlRow } from 'flotilla/engine';
+import { assignedValue, returnedValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
+import { concernSameRows } from '../recording/identifiers.ts';
+import type { Recording } from '../recording/recording.ts';
+import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/** Two updates of one row in a transaction, with no query for it between them. */
+interface Rewrite {
+	readonly run: HandlerRun;
+	readonly first: RecordedStatement;
+	readonly second: RecordedStatement;
+	/** The last query for that row before them, with that row alone. */
+	readonly read: RecordedStatement;
+}
+
+/** Pairs are compared, so a longer transaction is left out. */
+const STATEMENTS_MAX = 100;
+
+/**
+ * Finds transactions that lose their own update because their input names a row twice, as in a transfer to oneself: both writes
+ * add an amount to the number that was read before either.
+ */
+export function aliasedRows({ transactions }: Recording): Suspicion[] {
+	return transactions
+		.filter(({ statements }) => statements.length <= STATEMENTS_MAX)
+		.map((transaction) => writesOf(transaction).filter(({ shape }) => shape.verb === 'update'))
+		.flatMap((updates) => updates.flatMap((one, index) => rewriteOf(one, updates.slice(0, index))))
+		.flatMap((rewrite) => {
+			const column = rewrite.second.shape.assigned.find((one) => losesAmount(rewrite, one));
+			return column === undefined ? [] : suspicionOf(rewrite, column);
+		});
+}
+
+function rewriteOf(second: RecordedStatement, earlier: readonly RecordedStatement[]): Rewrite[] {
+	const { run, statements } = second.transaction;
+	const first = earlier.findLast((one) => concernSameRows(second, one));
+	if (run === undefined || first === undefined || !isNamedTwice(second, run)) return [];
+	const read = statements
+		.filter(({ order }) => order < second.order)
+		.flatMap((one) => (one.rows ?? []).map((row) => narrowed(one, row)))
+		.findLast((one) => one.shape.verb === 'select' && concernSameRows(second, one));
+	return read === undefined || read.order > first.order ? [] : [{ run, first, second, read }];
+}
+
+/** The parameters of a query for several rows say nothing about one of them. */
+function narrowed(read: RecordedStatement, row: SqlRow): RecordedStatement {
+	if (read.rows?.length === 1) return read;
+	return { ...read, statement: { strings: [''], values: [] }, rows: [row] };
+}
+
+function isNamedTwice({ statement }: RecordedStatement, { input, principal }: HandlerRun): boolean {
+	const given = [...scalarsIn(input), principal?.subject];
+	return bindingsOf(statement).some(
+		({ role, value }) => role === 'selecting' && given.indexOf(value) !== given.lastIndexOf(value),
+	);
+}
+
+function losesAmount({ run, first, second, read }: Rewrite, column: string): boolean {
+	const old = returnedValue(read, column);
+	const [between, last] = [first, second].map((write) => assignedValue(write, column));
+	if (!isQuantity(old) || !isQuantity(between) || !isQuantity(last)) return false;
+	const amounts = scalarsIn(run.input).filter(isQuantity).map(Math.abs);
+	const isAmount = (value: number): boolean => value !== 0 && amounts.includes(Math.abs(value));
+	// It may store its input, or stop at zero.
+	if (last === 0 || isAmount(last)) return false;
+	return isAmount(between - old) && isAmount(last - old) && !isAmount(last - between);
+}
+
+function suspicionOf({ run, first, second, read }: Rewrite, column: string): Suspicion {
+	const { site, committedMs } = second.transaction;
+	return {
+		check: 'lost-update',
+		name: `${run.name} overwrites its own write`,
+		summary: `${run.name} was given the same row of '${second.shape.target}' twice. It computed both values of '${column}' from one old value, so the second write undid the first.`,
+		lines: [
+			{ role: 'read', sites: [read.site, site], isOwn: false },
+			{ role: 'written', sites: [first.site, site], isOwn: false },
+			{ role: 'overwritten', sites: [second.site, site], isOwn: true },
+		],
+		remedy: 'Compute the new value in SQL, or reject such an input.',
+		runs: [run],
+		atMs: committedMs as number,
+	};
+}

@@ -1,0 +1,159 @@
+// Other writes to the same row must neither hide a bug nor make correct code look like one.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Cards } from './cards/contracts.ts';
+import { inTx, run, testCases } from './cards/runs.ts';
+import { sql } from './passes/idioms.ts';
+import { type Calls, namesOf } from './passes/runs.ts';
+
+const five = { id: 'c-1', amount: 5 };
+const add = sql('update cards set balance = balance + :amount where id = :id');
+const subtract = add.replace('+', '-');
+const assign = sql('update cards set balance = :balance where id = :id');
+const select = sql('select * from cards where id = :id').replace('run', 'one(Card)');
+
+describe('the retry of an idempotent command', () => {
+	const calls: Calls = async (world) => {
+		const cards = world.client(Cards);
+		await cards.credit(five, { idempotencyKey: 'first' });
+		await cards.credit({ ...five, amount: 7 });
+		await cards.review({ id: 'c-1' });
+		await cards.credit(five, { idempotencyKey: 'first' });
+	};
+	const review = inTx(sql('update cards set version = 1 where id = :id'));
+	const claim = sql('update cards set version = 2 where id = :id and version = 1');
+
+	testCases((code) => run(calls, { credit: inTx(code), review }), {
+		warning: 'cards@1/credit is not idempotent',
+		lines: /written .*balance \+/,
+		bugs: { 'a second credit': add, 'a second credit after a query': select + add },
+		idioms: {
+			'a credit whose guard was reset': `const { changes } = ${claim} if (changes) ${add}`,
+			'a difference to a target that was changed': `const card = ${select} amount -= card.balance; ${add}`,
+		},
+	});
+});
+
+describe('a compensation of a debit', () => {
+	const calls: Calls = async (world) => {
+		const cards = world.client(Cards);
+		await cards.try.change(five);
+		const credit = world.sleep(500).then(() => cards.credit({ ...five, amount: 7 }));
+		await Promise.all([cards.try.change(five), credit]);
+	};
+	const bodiesWith = (undo: string) => ({
+		credit: inTx(add),
+		change: `return saga(async (s) => {
+			const compensate = async (left, t) => { const balance = left.balance + amount; ${undo} };
+			await s.tx('debit', async (t) => { ${subtract} return ${select} }, { compensate });
+			await s.step('send', () => new Promise((resolve) => setTimeout(resolve, 1_000)));
+			throw errors.conflict({ id });
+		});`,
+	});
+	const pinned = sql(
+		'update cards set balance = :balance where id = :id and balance = :left.balance',
+	);
+
+	testCases((undo) => run(calls, bodiesWith(undo)), {
+		warning: "the compensation of 'debit' in cards@1/change changes nothing",
+		lines: /no change .*\nCompute the new value in SQL/,
+		bugs: { 'a refund that expects the balance of its step': pinned },
+		idioms: {
+			'a refund in SQL': add,
+			'a refund in SQL after a conflict': `const { changes } = ${pinned} if (!changes) ${add}`,
+		},
+	});
+
+	test('an old balance is not to be fixed by a condition, which would drop the refund', async () => {
+		const { warnings } = await run(calls, bodiesWith(assign));
+		assert.match(warnings[0]?.message ?? '', /overwritten .*\nCompute the new value in SQL/);
+	});
+});
+
+describe('a read whose row others change', () => {
+	const change = `const balance = (await load(id)).balance - amount;
+		await new Promise((resolve) => setTimeout(resolve, 1_000));
+		${inTx(assign)}`;
+	const warningsAfter = async (...amounts: readonly number[]) => {
+		const calls: Calls = async (world) => {
+			const slow = world.client(Cards).change(five);
+			await world.sleep(200);
+			for (const amount of amounts) await world.client(Cards).credit({ ...five, amount });
+			await slow;
+		};
+		return namesOf(await run(calls, { change, credit: inTx(add) }));
+	};
+
+	test('is no race if its result is the same again', async () =>
+		assert.deepEqual(await warningsAfter(3, -3), []));
+
+	test('is a race if its result then changes once more', async () =>
+		assert.deepEqual(await warningsAfter(3, -3, 4), ['suspected race in cards@1/change']));
+});
+
+describe('an input that names a row twice', () => {
+	const calls: Calls = async (world) => {
+		const lines = [{ id: 'c-2', amount: 1 }, five, { ...five, amount: -5 }];
+		await world.client(Cards).book({ lines });
+	};
+	const each = (code: string) => `for (const { id, amount } of lines) { ${code} }`;
+	const singly = `const old = {}; ${each(`old[id] = ${select}`)}`;
+	const together = `const rows = await t.all(Card.extend({ id: z.string() }))\`select * from cards\`;
+		const old = Object.fromEntries(rows.map((row) => [row.id, row]));`;
+	const assigning = (value: string) => each(`const balance = ${value}; ${assign}`);
+
+	testCases((code) => run(calls, { book: inTx(code) }), {
+		warning: 'cards@1/book overwrites its own write',
+		lines: /read .*select.*\n +written .*\n +overwritten .*update cards/s,
+		bugs: {
+			'a transfer to oneself': singly + assigning('old[id].balance + amount'),
+			'two lines for one row of a list': together + assigning('old[id].balance - Math.abs(amount)'),
+		},
+		idioms: {
+			'sums in SQL': singly + each(add),
+			'a running sum': together + assigning('old[id].balance += amount'),
+			'a query for each line': each(
+				`const card = ${select} const balance = card.balance + amount; ${assign}`,
+			),
+			'values that replace each other': together + assigning('amount'),
+		},
+	});
+});
+
+describe('the story of a row', () => {
+	const storyAfter = async (calls: Calls, bodies: Parameters<typeof run>[1], id: string) => {
+		const { stories } = await run(async (world) => {
+			await calls(world);
+			world.eventually(
+				'it is gone',
+				() => world.rows('cards')`select id from cards where id = ${id}`,
+			);
+		}, bodies);
+		return (stories['eventually: it is gone'] ?? []).filter(({ kind }) => kind === 'statement');
+	};
+
+	test('has only its own write from the middle of a loop', async () => {
+		const lines = Array.from({ length: 30 }, (_, amount) => ({ id: `n-${amount}`, amount }));
+		const insert = sql('insert into cards values (:id, :amount, 1)');
+		const book = inTx(`for (const { id, amount } of lines) ${insert}`);
+		const story = await storyAfter(
+			(world) => world.client(Cards).book({ lines }),
+			{ book },
+			'n-15',
+		);
+		assert.deepEqual(
+			story.map(({ text }) => text),
+			['insert into cards values ("n-15", 15, 1)'],
+		);
+	});
+
+	test('has an old write that changed nothing, although its handler has written since', async () => {
+		const calls: Calls = async (world) => {
+			for (let amount = 0; amount < 20; amount++)
+				await world.client(Cards).credit({ ...five, amount });
+		};
+		const credit = inTx(sql('update cards set balance = 1 where id = :id and version <= :amount'));
+		const story = await storyAfter(calls, { credit }, 'c-1');
+		assert.ok(story.some(({ result }) => result === 'changes nothing'));
+	});
+});

@@ -32,6 +32,19 @@ describe('the retry of an idempotent command', () => {
 			'a difference to a target that was changed': `const card = ${select} amount -= card.balance; ${add}`,
 		},
 	});
+
+	test('a debit does not hide a credit without any guard', async () => {
+		const bodies = { credit: inTx(add), review: inTx(`amount = 5; ${subtract}`) };
+		assert.deepEqual(namesOf(await run(calls, bodies)), ['cards@1/credit is not idempotent']);
+	});
+
+	test('a difference to another column is no problem', async () => {
+		const credit = inTx(
+			`const card = ${select} amount = card.version - card.balance; if (amount) ${add}`,
+		);
+		const review = inTx(sql('update cards set version = 9 where id = :id'));
+		assert.deepEqual(namesOf(await run(calls, { credit, review })), []);
+	});
 });
 
 describe('a compensation of a debit', () => {
@@ -41,11 +54,11 @@ describe('a compensation of a debit', () => {
 		const credit = world.sleep(500).then(() => cards.credit({ ...five, amount: 7 }));
 		await Promise.all([cards.try.change(five), credit]);
 	};
-	const bodiesWith = (undo: string) => ({
+	const bodiesWith = (undo: string, step = subtract) => ({
 		credit: inTx(add),
 		change: `return saga(async (s) => {
 			const compensate = async (left, t) => { const balance = left.balance + amount; ${undo} };
-			await s.tx('debit', async (t) => { ${subtract} return ${select} }, { compensate });
+			await s.tx('debit', async (t) => { ${step} return ${select} }, { compensate });
 			await s.step('send', () => new Promise((resolve) => setTimeout(resolve, 1_000)));
 			throw errors.conflict({ id });
 		});`,
@@ -56,17 +69,30 @@ describe('a compensation of a debit', () => {
 
 	testCases((undo) => run(calls, bodiesWith(undo)), {
 		warning: "the compensation of 'debit' in cards@1/change changes nothing",
-		lines: /no change .*\nCompute the new value in SQL/,
-		bugs: { 'a refund that expects the balance of its step': pinned },
+		lines: /no change .*\nTo add or return an amount/,
+		bugs: {
+			'a refund that expects the balance of its step': pinned,
+			'a refund in SQL that keeps that condition': sql(
+				'update cards set balance = balance + :amount where id = :id and balance = :left.balance',
+			),
+		},
 		idioms: {
 			'a refund in SQL': add,
 			'a refund in SQL after a conflict': `const { changes } = ${pinned} if (!changes) ${add}`,
 		},
 	});
 
+	test('a serial number that is returned only if it is still the last is no problem', async () => {
+		const next = sql('update cards set balance = balance + 1 where id = :id');
+		const undo = sql(
+			'update cards set balance = balance - 1 where id = :id and balance = :left.balance',
+		);
+		assert.deepEqual(namesOf(await run(calls, bodiesWith(undo, next))), []);
+	});
+
 	test('an old balance is not to be fixed by a condition, which would drop the refund', async () => {
 		const { warnings } = await run(calls, bodiesWith(assign));
-		assert.match(warnings[0]?.message ?? '', /overwritten .*\nCompute the new value in SQL/);
+		assert.match(warnings[0]?.message ?? '', /overwritten .*\nTo add or return an amount/);
 	});
 });
 
@@ -93,7 +119,12 @@ describe('a read whose row others change', () => {
 
 describe('an input that names a row twice', () => {
 	const calls: Calls = async (world) => {
-		const lines = [{ id: 'c-2', amount: 1 }, five, { ...five, amount: -5 }];
+		const lines = [
+			{ id: 'c-2', amount: 1 },
+			{ id: 'c-2', amount: 3 },
+			five,
+			{ ...five, amount: -5 },
+		];
 		await world.client(Cards).book({ lines });
 	};
 	const each = (code: string) => `for (const { id, amount } of lines) { ${code} }`;
@@ -104,14 +135,21 @@ describe('an input that names a row twice', () => {
 
 	testCases((code) => run(calls, { book: inTx(code) }), {
 		warning: 'cards@1/book overwrites its own write',
-		lines: /read .*select.*\n +written .*\n +overwritten .*update cards/s,
+		lines: /read .*select.*\n +written .*\n +overwritten .*set balance/s,
 		bugs: {
 			'a transfer to oneself': singly + assigning('old[id].balance + amount'),
+			'a transfer to oneself by upserts':
+				singly +
+				each(
+					`const balance = old[id].balance + amount; ${sql('insert into cards values (:id, 0, 1) on conflict (id) do update set balance = :balance')}`,
+				),
 			'two lines for one row of a list': together + assigning('old[id].balance - Math.abs(amount)'),
 		},
 		idioms: {
 			'sums in SQL': singly + each(add),
 			'a running sum': together + assigning('old[id].balance += amount'),
+			'a running sum that meets the amounts of other lines':
+				together + assigning('old[id].balance += amount === 5 ? 1 : 2'),
 			'a query for each line': each(
 				`const card = ${select} const balance = card.balance + amount; ${assign}`,
 			),
@@ -132,20 +170,20 @@ describe('the story of a row', () => {
 		return (stories['eventually: it is gone'] ?? []).filter(({ kind }) => kind === 'statement');
 	};
 
-	test('has only its own write from the middle of a loop', async () => {
-		const lines = Array.from({ length: 30 }, (_, amount) => ({ id: `n-${amount}`, amount }));
+	const storyOfLoop = (length: number) => {
+		const lines = Array.from({ length }, (_, amount) => ({ id: `n-${amount}`, amount }));
 		const insert = sql('insert into cards values (:id, :amount, 1)');
 		const book = inTx(`for (const { id, amount } of lines) ${insert}`);
-		const story = await storyAfter(
-			(world) => world.client(Cards).book({ lines }),
-			{ book },
-			'n-15',
-		);
-		assert.deepEqual(
-			story.map(({ text }) => text),
-			['insert into cards values ("n-15", 15, 1)'],
-		);
+		return storyAfter((world) => world.client(Cards).book({ lines }), { book }, `n-${length / 2}`);
+	};
+
+	test('has only its own write from the middle of a long loop', async () => {
+		const texts = (await storyOfLoop(30)).map(({ text }) => text);
+		assert.deepEqual(texts, ['insert into cards values ("n-15", 15, 1)']);
 	});
+
+	test('has all writes of a short loop', async () =>
+		assert.equal((await storyOfLoop(4)).length, 4));
 
 	test('has an old write that changed nothing, although its handler has written since', async () => {
 		const calls: Calls = async (world) => {

@@ -1,10 +1,9 @@
 import type { SqlRow } from 'flotilla/engine';
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
-import { bindingsOf } from '../recording/bindings.ts';
-import { concernSameRows } from '../recording/identifiers.ts';
+import { concernSameRows, isKeyColumn, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
-import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { isQuantity, objectsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Two updates of one row in a transaction, with no query for it between them. */
@@ -18,6 +17,7 @@ interface Rewrite {
 
 /** Pairs are compared, so a longer transaction is left out. */
 const STATEMENTS_MAX = 100;
+const ROUNDING = 1e-6;
 
 /**
  * Finds transactions that lose their own update because their input names a row twice, as in a transfer to oneself: both writes
@@ -26,7 +26,7 @@ const STATEMENTS_MAX = 100;
 export function aliasedRows({ transactions }: Recording): Suspicion[] {
 	return transactions
 		.filter(({ statements }) => statements.length <= STATEMENTS_MAX)
-		.map((transaction) => writesOf(transaction).filter(({ shape }) => shape.verb === 'update'))
+		.map((transaction) => writesOf(transaction).filter(({ shape }) => shape.assigned.length > 0))
 		.flatMap((updates) => updates.flatMap((one, index) => rewriteOf(one, updates.slice(0, index))))
 		.flatMap((rewrite) => {
 			const column = rewrite.second.shape.assigned.find((one) => losesAmount(rewrite, one));
@@ -37,7 +37,7 @@ export function aliasedRows({ transactions }: Recording): Suspicion[] {
 function rewriteOf(second: RecordedStatement, earlier: readonly RecordedStatement[]): Rewrite[] {
 	const { run, statements } = second.transaction;
 	const first = earlier.findLast((one) => concernSameRows(second, one));
-	if (run === undefined || first === undefined || !isNamedTwice(second, run)) return [];
+	if (run === undefined || first === undefined) return [];
 	const read = statements
 		.filter(({ order }) => order < second.order)
 		.flatMap((one) => (one.rows ?? []).map((row) => narrowed(one, row)))
@@ -51,19 +51,42 @@ function narrowed(read: RecordedStatement, row: SqlRow): RecordedStatement {
 	return { ...read, statement: { strings: [''], values: [] }, rows: [row] };
 }
 
-function isNamedTwice({ statement }: RecordedStatement, { input, principal }: HandlerRun): boolean {
-	const given = [...scalarsIn(input), principal?.subject];
-	return bindingsOf(statement).some(
-		({ role, value }) => role === 'selecting' && given.indexOf(value) !== given.lastIndexOf(value),
-	);
+/** The amounts that an input has beside the ids of a write that it names twice. None if there is no such id. */
+function amountsForAlias(
+	write: RecordedStatement,
+	{ input, principal }: HandlerRun,
+): readonly number[] {
+	const objects = objectsIn(input).map((object) => Object.entries(object));
+	const given = [...objects.flatMap(idsIn), principal?.subject];
+	const aliased = parametersOf(write).filter((id) => given.indexOf(id) !== given.lastIndexOf(id));
+	// The amounts of further lines would only match by chance.
+	const lines = objects
+		.filter((fields) => idsIn(fields).some((id) => aliased.includes(id)))
+		.slice(0, 2);
+	return lines
+		.flat()
+		.flatMap(([name, value]) => (isQuantity(value) && !isId(name) ? Math.abs(value) : []));
+}
+
+function idsIn(fields: readonly [name: string, value: unknown][]): readonly string[] {
+	return fields
+		.filter(
+			([name, value]) => typeof value === 'string' || (typeof value === 'number' && isId(name)),
+		)
+		.map(([, value]) => String(value));
+}
+
+function isId(name: string): boolean {
+	return isKeyColumn(name) || /^(?:from|to|source|target|sender|recipient)$/.test(name);
 }
 
 function losesAmount({ run, first, second, read }: Rewrite, column: string): boolean {
 	const old = returnedValue(read, column);
 	const [between, last] = [first, second].map((write) => assignedValue(write, column));
 	if (!isQuantity(old) || !isQuantity(between) || !isQuantity(last)) return false;
-	const amounts = scalarsIn(run.input).filter(isQuantity).map(Math.abs);
-	const isAmount = (value: number): boolean => value !== 0 && amounts.includes(Math.abs(value));
+	const amounts = amountsForAlias(second, run);
+	const isAmount = (value: number): boolean =>
+		value !== 0 && amounts.some((amount) => Math.abs(amount - Math.abs(value)) < ROUNDING);
 	// It may store its input, or stop at zero.
 	if (last === 0 || isAmount(last)) return false;
 	return isAmount(between - old) && isAmount(last - old) && !isAmount(last - between);

@@ -34,21 +34,9 @@ export function countersOf({ shape }: RecordedStatement): readonly string[] {
 	return shape.incremented.filter((column) => !COUNTS_CALLS.test(column));
 }
 
-/** The counter that one write has moved, and that another one sets to a number from its handler. */
-export function replacedCounterOf(
-	moving: RecordedStatement,
-	replacing: RecordedStatement,
-): string | undefined {
-	const { target, assigned, incremented } = replacing.shape;
-	if (target !== moving.shape.target) return undefined;
-	return movedColumnsOf(moving)
-		.filter((column) => assigned.includes(column) && !incremented.includes(column))
-		.find((column) => isQuantity(assignedValue(replacing, column)));
-}
-
-/** A condition would be no remedy for a replaced counter: after a conflict, the amount would be dropped. */
+/** A condition is the wrong remedy for an amount, which a conflict would drop, and the right one for a bid or a serial number. */
 export function counterRemedyOf(column: string): string {
-	return `Compute the new value in SQL, as in \`set ${column} = ${column} + …\`, or read the row again in this transaction.`;
+	return `To add or return an amount, write \`set ${column} = ${column} + …\` without a condition on the old value or version. Compare those in its \`where\` only if a later change must win.`;
 }
 
 /** Also the columns to which a write assigns a number that it has read, changed by a number from the input of its call. */

@@ -1,10 +1,16 @@
+import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { concernOtherRows, identifiersOf, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
-import { type RecordedStatement, writesOf } from '../recording/records.ts';
-import { isQuantity } from '../recording/values.ts';
+import {
+	type HandlerRun,
+	outermostOf,
+	type RecordedStatement,
+	writesOf,
+} from '../recording/records.ts';
+import { isQuantity, isVersion, scalarsIn } from '../recording/values.ts';
 import { type Compensated, compensatedByStep } from './compensated-steps.ts';
-import { counterRemedyOf, replacedCounterOf } from './counters.ts';
+import { amountsOf, counterRemedyOf, movedColumnsOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -25,14 +31,23 @@ export function idleCompensations({ runs, transactions }: Recording): Suspicion[
 /** The counter of its step that a compensation would have restored, but only in a row whose number or version had not changed. */
 function pinnedCounterOf({ writer, miss }: Compensated): string | undefined {
 	if (miss === undefined) return undefined;
-	const keys = bindingsOf(miss.statement).filter(({ role }) => role === 'selecting');
-	const isPinned = keys.some(
-		({ column, value }) => isQuantity(value) && miss.shape.assigned.includes(column.toLowerCase()),
-	);
-	if (!isPinned) return undefined;
+	const pinned = bindingsOf(miss.statement)
+		.filter(({ role, value }) => role === 'selecting' && isQuantity(value))
+		.map(({ column }) => column.toLowerCase());
 	return writer.transactions
 		.flatMap(writesOf)
-		.flatMap((one) => replacedCounterOf(one, miss) ?? [])[0];
+		.filter(({ shape }) => shape.target === miss.shape.target)
+		.flatMap(bookedColumnsOf)
+		.filter((counter) => miss.shape.assigned.includes(counter))
+		.find((counter) => pinned.some((column) => column === counter || isVersion(column)));
+}
+
+/** The counters that a write has moved by an amount. A serial number moves by 1, and a bid is stored as it was given. */
+function bookedColumnsOf(write: RecordedStatement): readonly string[] {
+	const given = scalarsIn(outermostOf(write.transaction.run as HandlerRun).input);
+	const isId = (amount: number): boolean => parametersOf(write).includes(String(amount));
+	if (amountsOf(write).every(isId)) return [];
+	return movedColumnsOf(write).filter((column) => !given.includes(assignedValue(write, column)));
 }
 
 /** Whether somebody has updated or deleted a row that both the step and its compensation name. */

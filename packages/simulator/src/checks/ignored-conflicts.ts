@@ -10,11 +10,9 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, isVersion, scalarsIn } from '../recording/values.ts';
 import { type Attempt, hasSameOutcome } from './same-outcome.ts';
 import type { Suspicion } from './suspicion.ts';
-
-const VERSION = /version|revision|^rev$/;
 
 /** Finds commands that lose their change to an optimistic lock, and respond as they do after a change. */
 export function ignoredConflicts({ runs, transactions }: Recording): Suspicion[] {
@@ -65,7 +63,7 @@ function rivalOf(
 		.filter((one) => committedMs(one) >= sinceMs && committedMs(one) <= committedMs(write))
 		.filter((one) => one.shape.assigned.includes(lock) && concernSameRows(write, one));
 	const hasLoss = write.shape.assigned.some(
-		(column) => !VERSION.test(column) && isLost(failed, column, rivals),
+		(column) => !isVersion(column) && isLost(failed, column, rivals),
 	);
 	return hasLoss ? rivals.at(-1) : undefined;
 }
@@ -76,7 +74,7 @@ function lockColumnOf(attempt: Attempt): string | undefined {
 	const read = readOf(attempt);
 	const isExpected = (column: string, value: unknown): boolean =>
 		(read && returnedValue(read, column)) === value ||
-		(VERSION.test(column) && scalarsIn(run.input).includes(value));
+		(isVersion(column) && scalarsIn(run.input).includes(value));
 	return bindingsOf(write.statement)
 		.filter(({ role, value }) => role === 'selecting' && typeof value === 'number')
 		.map(({ column, value }) => ({ column: column.toLowerCase(), value }))

@@ -5,7 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
-import { counterRemedyOf, replacedCounterOf } from './counters.ts';
+import { counterRemedyOf, movedColumnsOf } from './counters.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -74,7 +74,12 @@ function suspicionOf(
 ): Suspicion {
 	const runs = [write, change, first].flatMap(({ transaction }) => transaction.run ?? []);
 	const { name } = write.transaction.run as HandlerRun;
-	const counter = replacedCounterOf(change, write) ?? replacedCounterOf(first, write);
+	const counter = [change, first]
+		.flatMap(movedColumnsOf)
+		.find(
+			(column) =>
+				write.shape.assigned.includes(column) && !write.shape.incremented.includes(column),
+		);
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${name}`,

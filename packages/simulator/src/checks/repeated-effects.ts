@@ -10,7 +10,7 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isTimeOfChange } from '../recording/sql-shape.ts';
+import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -120,13 +120,26 @@ function repeatedWrites(
 /** Whether a write between two attempts may have made the second one necessary. */
 function mayUndo(other: RecordedStatement, again: RecordedStatement): boolean {
 	if (!concernSameRows(other, again)) return false;
-	if (other.shape.verb === 'delete' || again.shape.incremented.length === 0) return true;
-	const columns = writesOf(again.transaction)
-		.flatMap(({ shape }) => shape.assigned)
-		.filter((column) => !isTimeOfChange(column));
-	if (!other.shape.assigned.some((column) => columns.includes(column))) return false;
-	const isAlike = other.transaction.run?.name === again.transaction.run?.name;
-	return !(isAlike && other.shape.text === again.shape.text && [other, again].every(onlyAddsInput));
+	if (other.shape.verb === 'delete' || !onlyAddsInput(again)) return true;
+	if (!other.shape.assigned.some((column) => again.shape.incremented.includes(column)))
+		return false;
+	const isAlike =
+		other.transaction.run?.name === again.transaction.run?.name &&
+		other.shape.text === again.shape.text;
+	return !isAlike && mayBeGuarded(again);
+}
+
+/** Whether a handler has any means to notice that it has made a write before. */
+function mayBeGuarded(write: RecordedStatement): boolean {
+	const { incremented, condition, tables } = write.shape;
+	const { transactions, actions } = write.transaction.run as HandlerRun;
+	const statements = transactions.flatMap((one) => one.statements);
+	return (
+		tables.length > 1 ||
+		incremented.some((column) => mentions(condition, column)) ||
+		statements.some((one) => one !== write && !one.shape.isPlatform) ||
+		actions.some(({ kind }) => kind === 'call')
+	);
 }
 
 /** Whether the transaction of a write only adds amounts of its input. One that adds a difference to a target is idempotent. */
@@ -134,6 +147,7 @@ function onlyAddsInput({ statement, shape, transaction }: RecordedStatement): bo
 	const given = scalarsIn(transaction.run?.input);
 	const writes = writesOf(transaction);
 	return (
+		shape.incremented.length > 0 &&
 		shape.assigned.every((one) => shape.incremented.includes(one) || isTimeOfChange(one)) &&
 		statement.values.filter(isQuantity).every((amount) => given.includes(amount)) &&
 		writes.every((write) => accumulates(write, writes))

@@ -21,6 +21,11 @@ export function isStateColumn(name: string): boolean {
 	return /status|state|stage|phase/i.test(name);
 }
 
+/** Whether the name of a column suggests an optimistic lock. */
+export function isVersion(name: string): boolean {
+	return /version|revision|^rev$/.test(name);
+}
+
 const CANCELLED =
 	/^(?:cancell?ed|void(?:ed)?|deleted|removed|revoked|withdrawn|terminated|aborted|refunded|rejected|closed|archived|purged|expired|erased|anonymi[sz]ed|redacted)$/i;
 
@@ -42,6 +47,13 @@ const DENIED = /forbid|unauthori|denied|permi|not_?(?:allowed|owner|your|assign|
 /** Whether the name of an error says that the caller lacks a permission. */
 export function isDenial(code: string): boolean {
 	return DENIED.test(code);
+}
+
+/** Returns a value and the objects in it, as far as they are objects or lists. */
+export function objectsIn(value: unknown, depth = 0): readonly object[] {
+	if (typeof value !== 'object' || value === null) return [];
+	if (depth > DEPTH_MAX || ArrayBuffer.isView(value)) return [];
+	return [value, ...Object.values(value).flatMap((member) => objectsIn(member, depth + 1))];
 }
 
 /** Returns the primitives in a value, except `undefined`. */

@@ -47,8 +47,6 @@ export interface StoryStep {
 const STEPS_MAX = 60;
 /** The statements of one transaction that a story shows, and the transactions and actions of one run, if a loop has made more. */
 const LOOP_MAX = 10;
-/** Fewer writes of one line usually belong together, like the sides of a transfer. */
-const LOOP_MIN = 4;
 const TEXT_MAX = 400;
 
 type Part = HandlerRun | RecordedTransaction;
@@ -344,13 +342,18 @@ class StepWriter {
 	}
 }
 
-/** Leaves out the other writes of a loop that has written the rows of the failure. */
+/**
+ * Leaves out the other writes of a loop that has written the rows of the failure, if it is long or that of a schedule. Those of a
+ * short one belong together, and one of them may have gone to the wrong row.
+ */
 function withoutOtherRows(
 	statements: readonly RecordedStatement[],
 	relevant: Causes['writes'] = new Set(),
 ): readonly RecordedStatement[] {
+	const run = statements[0]?.transaction.run;
+	const isSweep = run?.kind === 'command' && run.input === undefined;
 	const loops = writesByLine(statements).filter(
-		(same) => same.length >= LOOP_MIN && same.some((one) => relevant.has(one)),
+		(same) => (isSweep || same.length > LOOP_MAX) && same.some((one) => relevant.has(one)),
 	);
 	const others = new Set(loops.flat()).difference(relevant);
 	return statements.filter((one) => !others.has(one));

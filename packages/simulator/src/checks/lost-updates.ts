@@ -112,7 +112,8 @@ export class LostUpdates implements RecordingListener {
 	/** @param isShared Whether the command is part of the commit, so that its own write may have made the difference. */
 	#noteChange(watch: Watch, others: readonly RecordedStatement[], isShared: boolean): void {
 		const { read, changes } = watch;
-		const result = this.#resultOf(read) ?? [];
+		const result = this.#resultOf(read);
+		if (result === undefined) return;
 		// With its old result again, the query could as well have run now.
 		if (!isShared && textOf(result) === textOf(watch.result)) changes.length = 0;
 		if (relevantChangeOf(watch) !== undefined) return;

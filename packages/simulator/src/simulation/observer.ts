@@ -133,9 +133,10 @@ export class Observer {
 
 	#withRemedy(failure: Failure): Failure {
 		const remedy = missingServicesRemedy(failure.message, this.#parts.app);
+		if (remedy === undefined) return failure;
 		// The stack of a crash stays at the end.
 		const message = failure.message.replace(/(?=\n +at )|$/, () => `\n${remedy}`);
-		return remedy === undefined ? failure : { ...failure, message };
+		return { ...failure, message };
 	}
 
 	/** Call it when the wall clocks skip ahead. */

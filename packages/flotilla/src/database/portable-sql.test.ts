@@ -36,6 +36,8 @@ const bad: readonly (readonly [string, string])[] = [
 	['create table t (id bigserial primary key)', 'bigserial'],
 	['create table t (c text, "id" serial)', 'serial'],
 	['create table t (clé serial primary key)', 'serial'],
+	['create table t (id serial8 primary key)', 'serial8'],
+	['create table t (key serial4)', 'serial4'],
 	['create table t (key serial, c text)', 'serial'],
 	['alter table t add column view serial not null', 'serial'],
 	['create table t (id integer primary key autoincrement)', 'autoincrement'],

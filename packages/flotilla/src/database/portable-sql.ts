@@ -52,11 +52,11 @@ const rules: readonly Rule[] = [
 			/\b(?:big|small)serial\b|\bautoincrement\b|\bgenerated\s+(?:always|by\s+default)\s+as\s+identity\b/i,
 		instead: numberedKey,
 	},
-	type('serial', numberedKey),
+	type('serial[248]?', numberedKey),
 	// SQLite would leave the column empty, so it also counts after unusual names, such as `key`.
 	{
 		pattern:
-			/(?<=(?:[(,]|\b(?:add|column|exists)\s)\s*(?!(?:select|distinct|not|case|column)\s)[\w$\u0080-\uffff]+\s+)serial\b/i,
+			/(?<=(?:[(,]|\b(?:add|column|exists)\s)\s*(?!(?:select|distinct|not|case|column)\s)[\w$\u0080-\uffff]+\s+)serial[248]?\b/i,
 		required: /serial/i,
 		instead: numberedKey,
 	},

@@ -171,7 +171,7 @@ acceptIdioms(calling('enter', 'enter'), [bugs.secondCount], {
 		[
 			count,
 			sql(
-				'insert into guests values (:guestId, 1, :passId) on conflict (id) do update set passes = passes + 1',
+				'insert into guests values (:guestId, 1, :passId) on conflict (id) do update set passes = guests.passes + 1',
 			),
 		],
 	],

@@ -5,6 +5,7 @@ import { type Report, type SimulateOptions, simulate, type World } from '@flotil
 import { type Edit, edited } from './edited.ts';
 import { type Calls, namesOf } from './passes/runs.ts';
 import { Permits } from './permits/contracts.ts';
+import { quiet } from './quiet.ts';
 
 const app = import.meta.resolve('./permits/app.ts');
 const DAY_MS = 86_400_000;
@@ -14,7 +15,7 @@ function run(
 	edits: readonly Edit[] = [],
 	more: Partial<SimulateOptions> = {},
 ): Promise<Report> {
-	const options = { seed: 1, faults: 'none', instances: 1, warnings: true } as const;
+	const options = { ...quiet, warnings: true } as const;
 	return simulate(app, { ...options, replacements: edited(app, edits), ...more }, async (world) => {
 		world.double('https://print.example', () => Response.json({}));
 		await calls(world);

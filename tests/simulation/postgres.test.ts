@@ -72,6 +72,15 @@ test('replicated databases and a change of the dialect are rejected before the r
 	);
 });
 
+test('an unknown engine, and PostgreSQL for replicated databases, are rejected', async () => {
+	const run = (options: object) => simulate(app, { seed: 1, ...options }, tickets.scenario);
+	await assert.rejects(run({ engine: 'mysql' }), /'engine' is 'mysql', neither/);
+	await assert.rejects(
+		run({ engine: 'postgres', replicated: true }),
+		/'engine' is 'postgres', but/,
+	);
+});
+
 /** Two tenants add a document each, two users like one at once, and its tenant lists its documents. */
 async function warningsOfDocuments(original = '', replacement = ''): Promise<readonly string[]> {
 	const url = import.meta.resolve('./documents/app.ts');

@@ -107,7 +107,7 @@ const warned = `
 import { simTest, simTests } from '@flotilla/simulator';
 import { generated } from './counter.sim.ts';
 for (const strict of [false, true]) {
-	simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 1, jobs: 1, strict });
+	simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 1, jobs: 1, forMs: 9_000, engine: 'sqlite', strict });
 	simTest(generated, { seeds: 1, strict });
 }
 `;
@@ -123,7 +123,7 @@ test('with `strict`, a race in a scenario without a generated workload fails a t
 	});
 	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'ok', 'not ok', 'not ok'], stdout);
 	assert.equal(stdout.match(/warning: suspected race in counter@1\/add/g)?.length, 2, stdout);
-	assert.match(stdout, /--simulation 'own' --strict/);
+	assert.match(stdout, /--simulation 'own' --for 9000ms --engine sqlite --strict/);
 	assert.match(stdout, /warnings: true, entries/);
 });
 

@@ -5,12 +5,13 @@ import { type SimulateOptions, simulate, type World } from '@flotilla/simulator'
 import { Cards } from './cards/contracts.ts';
 import { inTx, run as runCards } from './cards/runs.ts';
 import { Garden, wet } from './garden/app.ts';
+import { quiet } from './quiet.ts';
 
 const app = import.meta.resolve('./garden/app.ts');
 
 /** Returns the message of the first problem, and its story as lines of `TRACE TEXT @ CODE`. */
 async function find(scenario: (world: World) => Promise<unknown>, more?: Partial<SimulateOptions>) {
-	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
+	const options = { ...quiet, entries: 1, settleMs: 3_000 } as const;
 	const { failures, warnings, stories } = await simulate(
 		app,
 		{ ...options, ...more },

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type Report, simulate, type World } from '@flotilla/simulator';
+import { quiet } from './quiet.ts';
 import { Bookings, Seats } from './suspects/contracts.ts';
 
 const app = import.meta.resolve('./suspects/app.ts');
@@ -20,7 +21,7 @@ const shortWorkload: Calls = (world) =>
 	world.runWorkload({ calls: 1, exclude: ['bookings.issue'] });
 
 function run(calls: Calls, bug?: Bug): Promise<Report> {
-	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
+	const options = { ...quiet, entries: 1, settleMs: 3_000 } as const;
 	return simulate(
 		app,
 		{ ...options, ...(bug && { replacements: planted(bug) }) },
@@ -88,8 +89,8 @@ const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[
 	{
 		warning: 'bookings@1/leave seems to rely on the order',
 		bug: [
-			`update bookings set state = 'printed' where id = \${id} and`,
-			`insert into bookings values (\${id}, 'printed', 1) on conflict (id) do update set state = 'printed' where`,
+			`update bookings set state = 'printed' where id = \${id} and state`,
+			`insert into bookings values (\${id}, 'printed', 1) on conflict (id) do update set state = 'printed' where bookings.state`,
 		],
 		calls: printingBefore('evict'),
 		line: 'brought back',

@@ -5,6 +5,7 @@ import { type Report, type SimulateOptions, simulate, type World } from '@flotil
 import { testCases } from './cards/runs.ts';
 import { Notes } from './notes/contracts.ts';
 import { type Edit, namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
 
 const app = import.meta.resolve('./notes/app.ts');
 
@@ -16,7 +17,7 @@ function optionsWith(edits: readonly Edit[]): SimulateOptions {
 		},
 		readFileSync(new URL(app), 'utf8'),
 	);
-	return { seed: 1, faults: 'none', instances: 1, replacements: new Map([[app, source]]) };
+	return { ...quiet, replacements: new Map([[app, source]]) };
 }
 
 function body(name: 'get' | 'change', code: string): Edit {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type Report, simulate } from '@flotilla/simulator';
 import { type Calls, namesOf } from '../passes/runs.ts';
+import { quiet } from '../quiet.ts';
 
 const app = import.meta.resolve('./app.ts');
 
@@ -19,15 +20,11 @@ export function run(calls: Calls, bodies: Bodies): Promise<Report> {
 		source = source.replace(`${name}: () => {}`, `${name}: ${handler}`);
 	}
 	const replacements = new Map([[app, source]]);
-	return simulate(
-		app,
-		{ seed: 1, faults: 'none', instances: 1, entries: 1, replacements },
-		async (world) => {
-			await calls(world);
-			// The workload switches the checks on, and `entries` records the calls before it.
-			await world.runWorkload({ calls: 1, exclude: ['cards.get'] });
-		},
-	);
+	return simulate(app, { ...quiet, entries: 1, replacements }, async (world) => {
+		await calls(world);
+		// The workload switches the checks on, and `entries` records the calls before it.
+		await world.runWorkload({ calls: 1, exclude: ['cards.get'] });
+	});
 }
 
 interface Cases {

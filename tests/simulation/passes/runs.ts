@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
 import type { Edit } from '../edited.ts';
+import { quiet } from '../quiet.ts';
 import { Passes } from './contracts.ts';
 
 export type { Edit };
@@ -31,7 +32,7 @@ export function run(
 	more: Partial<SimulateOptions> = {},
 ): Promise<Report> {
 	const replacements = sourcesAfter(edits);
-	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 3_000 } as const;
+	const options = { ...quiet, entries: 1, settleMs: 3_000 } as const;
 	return simulate(app, { ...options, replacements, ...more }, async (world) => {
 		await calls(world);
 		// The workload switches the checks on.

@@ -31,6 +31,11 @@ export function addSim(cli: Command): void {
 			'how long to inject faults, in virtual time, such as 30s',
 			parseDuration,
 		)
+		.addOption(
+			new Option('--engine <NAME>', 'the database of services with portable SQL; sqlite by default')
+				.choices(['sqlite', 'postgres'])
+				.conflicts(['cores', 'demo']),
+		)
 		.option(
 			'--jobs <J>',
 			'concurrent runs (default: one for each core, at most 8)',
@@ -89,6 +94,7 @@ Without a *.sim.ts file, or with the module of the app, it generates calls from 
 
 Examples:
   flotilla sim src/app.ts
+  flotilla sim --engine postgres
   flotilla sim examples/shop --seeds 200
   flotilla sim shop.sim.ts --random --seeds 1000 --faults network.*,process.crash --for 2m
   flotilla sim shop.sim.ts --seed 42 --trace

@@ -80,6 +80,38 @@ test('a warning names its lines, saves no regression, and fails only with --stri
 	});
 });
 
+test('--engine postgres finds SQL that only SQLite accepts, and its finding replays there', async () => {
+	const halving = `add: () => tx(async (t) => void (await t.run\`update counter set n = \${0.5}\`)),`;
+	const app = racing.replace(/add: async .*?\n\t\t},/s, () => halving);
+	await inDirectory({ ...files, 'app.ts': app }, async (directory) => {
+		const few = [
+			'sim',
+			'--seeds',
+			'1',
+			'--jobs',
+			'1',
+			'--faults',
+			'none',
+			'--shrink-attempts',
+			'1',
+		];
+		assert.equal((await flotilla(directory, ...few)).code, 0);
+		const { stdout } = await flotilla(directory, ...few, '--engine', 'postgres');
+		assert.match(stdout, /rejected +app\.ts:10 [\s\S]*Seed: .* --engine postgres/);
+		assert.match((await flotilla(directory, ...few)).stdout, /which has come back/);
+	});
+});
+
+test('a typo in a migration saves no regression, and lists no coverage', async () => {
+	await inDirectory({ ...files, 'app.ts': racing.replace('table', 'tabel') }, async (directory) => {
+		const { code, stdout } = await flotilla(directory, 'sim', '--seeds', '1');
+		assert.equal(code, 1, stdout);
+		assert.match(stdout, /tabel[\s\S]*Replay: .* --seed 1/);
+		assert.doesNotMatch(stdout, /never/);
+		assert.ok(!existsSync(join(directory, 'regressions')));
+	});
+});
+
 test('a batch names a saved finding whose search was cut short', async () => {
 	const calls = Array.from({ length: 200 }, (_, index) => ({
 		id: index + 1,

@@ -16,7 +16,7 @@ export function replayLine(
 	saved: SavedFinding | undefined,
 ): string {
 	const { simulation, regression, focus, investigated } = finding;
-	const { faults, for: forMs, rollout, strict } = typed;
+	const { faults, for: forMs, engine, rollout, strict } = typed;
 	if (regression !== undefined) return regressionLine(shownPath(regression));
 	// Calls do not fit on a line.
 	const isShort =
@@ -31,6 +31,7 @@ export function replayLine(
 	if (focus !== undefined) words.push('--focus', focus);
 	if (faults !== undefined) words.push('--faults', faults.join(','));
 	if (forMs !== undefined) words.push('--for', `${forMs}ms`);
+	if (engine !== undefined) words.push('--engine', engine);
 	if (rollout !== undefined) words.push('--rollout', ...rollout);
 	if (strict && simulation.name !== generatedName) words.push('--strict');
 	return [...words, '--trace'].map(shellWord).join(' ');

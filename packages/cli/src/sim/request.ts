@@ -26,6 +26,7 @@ export interface SimArguments {
 	readonly for?: number;
 	/** The paths of the old and the new version. */
 	readonly rollout?: readonly string[];
+	readonly engine?: 'sqlite' | 'postgres';
 	readonly focus?: string;
 	readonly strict?: boolean;
 	readonly jobs?: number;
@@ -127,6 +128,7 @@ function runOptionsOf(
 		...(typed.faults !== undefined && { faults: faultsOf(typed.faults) }),
 		...(typed.only !== undefined && { only: onlyOf(typed.only, typed) }),
 		...(forMs !== undefined && { forMs }),
+		...(typed.engine !== undefined && { engine: typed.engine }),
 		...(typed.focus !== undefined && { focus: typed.focus }),
 		...(typed.strict && { warnings: true }),
 		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
@@ -170,9 +172,19 @@ function onlyOf(ids: readonly string[], { seed }: SimArguments): readonly string
 
 /** Rejects options beside a saved finding, which already fixes the seed and its faults. */
 function rejectBesideRegression(typed: SimArguments): void {
-	const { seed, seeds, random, simulation, faults, only, for: forMs, rollout, focus } = typed;
-	const given = { seed, seeds, random, simulation, faults, only, for: forMs, rollout, focus };
-	const name = Object.entries(given).find(([, value]) => value !== undefined)?.[0];
+	const fixed = [
+		'seed',
+		'seeds',
+		'random',
+		'simulation',
+		'faults',
+		'only',
+		'for',
+		'rollout',
+		'focus',
+		'engine',
+	] as const;
+	const name = fixed.find((option) => typed[option] !== undefined);
 	if (name === undefined) return;
 	throw new UsageError(`A saved finding defines its own run: leave out --${name}.`);
 }

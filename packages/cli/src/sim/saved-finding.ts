@@ -27,10 +27,11 @@ export interface SavedFinding {
 
 const DIRECTORY = '.flotilla/findings';
 
-/** Saves a finding; `undefined` if it is saved already or could not be shrunk. */
+/** Saves a finding; `undefined` if it is saved already, could not be shrunk, or needs no file. */
 export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFinding | undefined {
 	const { simulation, investigated, regression } = finding;
 	if (investigated === undefined || regression !== undefined) return undefined;
+	if (isBrokenStart(investigated)) return undefined;
 	const isWarning = investigated.failure.kind === 'warning';
 	const sequence = sequenceOf(investigated);
 	mkdirSync(DIRECTORY, { recursive: true });
@@ -49,19 +50,25 @@ export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFi
 	};
 }
 
+/** Such as a typo in a migration, which any later run would find again. */
+function isBrokenStart({ failure, faults }: Finding): boolean {
+	return failure.kind === 'no progress' && failure.name === 'the start' && faults.length === 0;
+}
+
 /** Saves a regression beside its simulation, and a warning where later runs do not look. Returns its path. */
 function keep(
 	{ simulation, focus }: BatchFinding,
 	investigated: Finding,
 	{ batch }: SimRequest,
 ): string {
-	const { forMs, faults, limits } = batch.options ?? {};
+	const { forMs, faults, engine, limits } = batch.options ?? {};
 	const beside = fileURLToPath(new URL('regressions/', simulation.file));
 	const directory = investigated.failure.kind === 'warning' ? DIRECTORY : beside;
 	const module = relative(dirname(directory), fileURLToPath(simulation.file));
 	return saveRegression(directory, simulation.name, investigated, {
 		...(forMs !== undefined && { forMs }),
 		...(faults !== undefined && { faults }),
+		...(engine !== undefined && { engine }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
 		...((simulation.name === generatedName || directory !== beside) && { module }),

@@ -185,7 +185,11 @@ function summaryOf(result: BatchResult, planned: number): string {
 		lines.push(paint(colour, 'Never happened, so it was not tested:'));
 		lines.push(...never.map(({ simulation, name }) => `  ${simulation.name}: ${name}`));
 	}
-	lines.push(...coverageLines(coverage));
+	// After a failure before any call, the list of what is missing would be the whole app.
+	const hasCalled = coverage.some(
+		({ kind, count, hint }) => kind !== 'state' && (count > 0 || hint !== undefined),
+	);
+	if (findings.length === 0 || hasCalled) lines.push(...coverageLines(coverage));
 	if (findings.length > 0 && coverage.some(({ hint }) => hint !== undefined))
 		lines.push('  A failure ends its run, so some of these may have lacked only time.');
 	return lines.join('\n');

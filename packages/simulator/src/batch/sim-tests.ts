@@ -26,6 +26,8 @@ export interface SimTestsOptions {
 	readonly jobs?: number;
 	/** The duration of the faults in virtual milliseconds. Default: each simulation's own. */
 	readonly forMs?: number;
+	/** The database engine of services with portable SQL. Default: each simulation's own. */
+	readonly engine?: 'sqlite' | 'postgres';
 	/** Whether a warning fails the test, also one in a scenario of your own. By default it is printed to standard error. */
 	readonly strict?: boolean;
 }
@@ -50,7 +52,7 @@ const SHRINK_ATTEMPTS = 60;
  * simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 20 });
  */
 export function simTests(file: string, options: SimTestsOptions = {}): void {
-	const { seeds = 10, jobs, forMs, strict = false } = options;
+	const { seeds = 10, jobs, forMs, engine, strict = false } = options;
 	// A project may write `.js` or no extension. The commands that a failure prints need the real file.
 	const path = findFile([fileURLToPath(file)]) ?? fileURLToPath(file);
 	const title = basename(path);
@@ -61,32 +63,38 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		on: progressLines(title),
 		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),
-		options: { ...(forMs !== undefined && { forMs }), ...(strict && { warnings: true }) },
+		options: {
+			...(forMs !== undefined && { forMs }),
+			...(engine !== undefined && { engine }),
+			...(strict && { warnings: true }),
+		},
 	};
 	const vitest = runningVitest();
 	if (vitest === undefined) registerInNode({ title, batch, strict });
 	else registerInVitest({ title, batch, strict }, vitest);
 }
 
-function registerInNode({ title, batch, strict }: Registration): void {
+function registerInNode(registration: Registration): void {
+	const { title, batch } = registration;
 	test(title, async (context) => {
 		const result = await runBatch(batch);
 		for (const { name } of result.simulations) {
 			await context.test(name, (own) => {
-				for (const remark of checkResult(result, name, strict)) own.diagnostic(remark);
+				for (const remark of checkResult(result, name, registration)) own.diagnostic(remark);
 			});
 		}
 	});
 }
 
 /** Vitest needs the names of all tests before it runs one. */
-function registerInVitest({ title, batch, strict }: Registration, vitest: Vitest): void {
+function registerInVitest(registration: Registration, vitest: Vitest): void {
+	const { title, batch } = registration;
 	vitest.describe(title, async () => {
 		const { simulations } = await runBatch({ ...batch, seeds: [], regressions: false });
 		for (const { name } of simulations) {
 			const body: Parameters<Vitest['test']>[1] = async ({ annotate }) => {
 				const result = await runBatch({ ...batch, simulations: [name] });
-				for (const remark of checkResult(result, name, strict)) await annotate(remark);
+				for (const remark of checkResult(result, name, registration)) await annotate(remark);
 			};
 			vitest.test(name, body, NO_TIMEOUT);
 		}
@@ -94,16 +102,20 @@ function registerInVitest({ title, batch, strict }: Registration, vitest: Vitest
 }
 
 /** Throws the problems of a simulation, and otherwise returns remarks. */
-function checkResult(result: BatchResult, name: string, strict: boolean): readonly string[] {
-	const warnings = textsOf(result.warnings, name);
+function checkResult(
+	result: BatchResult,
+	name: string,
+	{ batch, strict }: Registration,
+): readonly string[] {
+	const warnings = textsOf(result.warnings, name, batch);
 	if (!strict) for (const warning of warnings) printWarning(warning);
-	const problems = [...problemsOf(result, name), ...(strict ? warnings : [])];
+	const problems = [...problemsOf(result, name, batch), ...(strict ? warnings : [])];
 	if (problems.length > 0) throw new Error(printableLines(problems.join('\n\n')));
 	return neverIn(result, name).map((never) => printableLines(`never happened: ${never}`));
 }
 
-function problemsOf(result: BatchResult, name: string): readonly string[] {
-	const problems = textsOf(result.findings, name);
+function problemsOf(result: BatchResult, name: string, batch: BatchOptions): readonly string[] {
+	const problems = textsOf(result.findings, name, batch);
 	const never = result.neverCounts ? neverIn(result, name) : [];
 	if (never.length > 0) {
 		problems.push(`These never happened, so they were not tested: ${never.join('; ')}.`);
@@ -111,28 +123,34 @@ function problemsOf(result: BatchResult, name: string): readonly string[] {
 	return problems;
 }
 
-function textsOf(findings: readonly BatchFinding[], name: string): string[] {
-	return findings.filter(({ simulation }) => simulation.name === name).map(problemOf);
+function textsOf(findings: readonly BatchFinding[], name: string, batch: BatchOptions): string[] {
+	return findings
+		.filter(({ simulation }) => simulation.name === name)
+		.map((finding) => problemOf(finding, batch));
 }
 
 function neverIn({ never }: BatchResult, simulation: string): readonly string[] {
 	return never.filter((one) => one.simulation.name === simulation).map(({ name }) => name);
 }
 
-function problemOf(finding: BatchFinding): string {
+function problemOf(finding: BatchFinding, { options = {} }: BatchOptions): string {
 	const { simulation, seed, failure, investigated, regression, remark } = finding;
 	const what =
 		investigated === undefined
 			? `${failure.kind}: ${failure.name}\n  ${failure.message}\n  seed ${seed}`
 			: findingText(simulation.name, investigated);
 	const path = relative(process.cwd(), regression ?? fileURLToPath(simulation.file));
-	const strict = failure.kind === 'warning' ? ' --strict' : '';
+	const flags = [
+		options.forMs === undefined ? '' : ` --for ${options.forMs}ms`,
+		options.engine === undefined ? '' : ` --engine ${options.engine}`,
+		failure.kind === 'warning' ? ' --strict' : '',
+	].join('');
 	return [
 		what,
 		...(remark === undefined ? [] : ['', `  ${remark}`]),
 		'',
 		regression === undefined
-			? `  Save and draw it:  npx flotilla sim ${path} --seed ${seed} --simulation '${simulation.name}'${strict}`
+			? `  Save and draw it:  npx flotilla sim ${path} --seed ${seed} --simulation '${simulation.name}'${flags}`
 			: `  ${finding.hasComeBack ? 'An earlier finding has come back' : 'Replay'}:  npx flotilla sim ${path} --trace`,
 	].join('\n');
 }

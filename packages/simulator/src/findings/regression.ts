@@ -8,8 +8,8 @@ import type { Finding } from './investigate.ts';
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
 export interface Regression {
-	/** 2 if it has `calls`, which an older simulator would ignore. */
-	readonly version: 1 | 2;
+	/** 2 if it has `calls`, and 3 if it has an `engine`. An older simulator would ignore them. */
+	readonly version: 1 | 2 | 3;
 	/** The name of the simulation. */
 	readonly simulation: string;
 	readonly seed: number;
@@ -21,6 +21,8 @@ export interface Regression {
 	readonly forMs?: number;
 	/** The selection of faults, if it differs from that of the simulation. */
 	readonly faults?: FaultSelection;
+	/** The engine of portable services, if it was chosen for the run. */
+	readonly engine?: NonNullable<SimulateOptions['engine']>;
 	/** The limits that its run had in addition to those of the simulation. */
 	readonly limits?: SimulateOptions['limits'];
 	/** The goal towards which its batch had steered the run. */
@@ -52,15 +54,16 @@ export function saveRegression(
 	{
 		forMs,
 		faults,
+		engine,
 		limits,
 		focus,
 		module,
-	}: Pick<Regression, 'forMs' | 'faults' | 'limits' | 'focus' | 'module'> = {},
+	}: Pick<Regression, 'forMs' | 'faults' | 'engine' | 'limits' | 'focus' | 'module'> = {},
 ): string {
 	const { seed, only, calls, failure } = finding;
 	const { kind, name, message } = failure;
 	const regression: Regression = {
-		version: calls === undefined ? 1 : 2,
+		version: engine !== undefined ? 3 : calls !== undefined ? 2 : 1,
 		simulation,
 		seed,
 		...(only !== undefined && { only }),
@@ -68,6 +71,7 @@ export function saveRegression(
 		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
+		...(engine !== undefined && { engine }),
 		...(module !== undefined && { module }),
 		found: { kind, name, message },
 		...(calls !== undefined && { calls }),
@@ -120,10 +124,11 @@ export function replayOptionsOf({
 	faults,
 	limits,
 	focus,
+	engine,
 	calls,
 }: Regression): Pick<
 	Regression,
-	'seed' | 'only' | 'calls' | 'forMs' | 'faults' | 'limits' | 'focus'
+	'seed' | 'only' | 'calls' | 'forMs' | 'faults' | 'limits' | 'focus' | 'engine'
 > {
 	return {
 		seed,
@@ -132,6 +137,7 @@ export function replayOptionsOf({
 		...(faults !== undefined && { faults }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
+		...(engine !== undefined && { engine }),
 		...(calls !== undefined && { calls }),
 	};
 }
@@ -144,8 +150,8 @@ export function readRegression(path: string): Regression {
 	} catch (error) {
 		throw new TypeError(`${path} is not a regression: ${(error as Error).message}`);
 	}
-	if (value.version !== 1 && value.version !== 2) {
-		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 and 2.`);
+	if (value.version !== 1 && value.version !== 2 && value.version !== 3) {
+		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 to 3.`);
 	}
 	const { simulation, seed, only = [], calls = [], forMs = 0 } = value;
 	const isWhole =

@@ -20,6 +20,7 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 			| 'replacements'
 			| 'ownPlatform'
 			| 'drain'
+			| 'engine'
 			| 'faults'
 			| 'forMs'
 			| 'rollout'

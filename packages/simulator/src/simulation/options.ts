@@ -23,6 +23,11 @@ export interface SimulateOptions {
 	 */
 	readonly replicated?: boolean | 'raft' | 'paxos';
 	/**
+	 * The database engine of services with portable SQL. `'postgres'` needs `@flotilla/pglite`, takes about four times as long, and
+	 * excludes `replicated`. A service that declares a dialect keeps its engine. Default: `'sqlite'`.
+	 */
+	readonly engine?: 'sqlite' | 'postgres';
+	/**
 	 * `'database'`: the processes find each other by their database server, as a fleet without `registry` does.
 	 * By default, they know all instances, except under the fault `discovery.stale`.
 	 */
@@ -101,6 +106,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	seed: true,
 	instances: true,
 	replicated: true,
+	engine: true,
 	registry: true,
 	settings: true,
 	limits: true,
@@ -134,6 +140,7 @@ export function checkOptions(options: SimulateOptions): void {
 		);
 	}
 	checkReplicated(options);
+	checkEngine(options);
 	resolveLimits(options.limits);
 	const { only, drain = 'tick', registry } = options;
 	if (registry !== undefined && registry !== 'database') {
@@ -177,6 +184,16 @@ export function checkOptions(options: SimulateOptions): void {
 	if (typeof instances !== 'object') return;
 	for (const [service, count] of Object.entries(instances)) {
 		whole(`instances.${service}`, count, 1, INSTANCES_MAX);
+	}
+}
+
+function checkEngine({ engine = 'sqlite', replicated }: SimulateOptions): void {
+	if (engine !== 'sqlite' && engine !== 'postgres')
+		throw new TypeError(`'engine' is '${engine}', neither 'sqlite' nor 'postgres'.`);
+	if (engine === 'postgres' && replicated) {
+		throw new TypeError(
+			"'engine' is 'postgres', but 'replicated' databases are SQLite. Leave out one of the two, or choose other simulations.",
+		);
 	}
 }
 

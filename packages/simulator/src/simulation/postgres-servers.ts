@@ -4,14 +4,14 @@ import type { DatabaseEngine, EngineSurroundings } from '../database/database-en
 import { PostgresEngine } from '../database/postgres-engine.ts';
 import type { SimulateOptions } from './options.ts';
 
-/** Opens the engine of each service that declares PostgreSQL, by its name. */
+/** Opens the engine of each service that runs on PostgreSQL, by its name. */
 export type PostgresEngines = ReadonlyMap<
 	string,
 	(surroundings: EngineSurroundings) => DatabaseEngine
 >;
 
 /**
- * Borrows a PGlite for each service that declares PostgreSQL, until the end of a run. Loads nothing if there is none.
+ * Borrows a PGlite for each service that runs on PostgreSQL, until the end of a run. Loads nothing if there is none.
  *
  * @param versions The app, and its new version if the run has one.
  * @throws {TypeError} `@flotilla/pglite` is missing, or the run cannot have such a service.
@@ -19,7 +19,7 @@ export type PostgresEngines = ReadonlyMap<
  */
 export async function borrowServers(
 	versions: readonly [App, ...App[]],
-	{ replicated }: SimulateOptions,
+	{ replicated, engine }: SimulateOptions,
 	loans: DisposableStack,
 ): Promise<PostgresEngines> {
 	const engines = new Map<string, (surroundings: EngineSurroundings) => DatabaseEngine>();
@@ -27,17 +27,21 @@ export async function borrowServers(
 		const { name } = contract;
 		const declarations = declarationsOf(name, versions);
 		const schema = commonSchema(name, declarations);
-		if (schema === undefined) continue;
+		const isChosen = engine === 'postgres' && arePortable(declarations);
+		if (schema === undefined && !isChosen) continue;
 		if (replicated) {
 			throw new TypeError(
 				`'${name}' declares the dialect 'postgres', but 'replicated' databases are SQLite. Simulate it without that option.`,
 			);
 		}
-		const { borrowPostgres } = await importPglite(name);
+		const { borrowPostgres } = await importPglite(
+			isChosen ? "The engine is 'postgres'" : `'${name}' declares the dialect 'postgres'`,
+		);
 		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
 		const { server } = loans.use(await borrowPostgres(extensions));
 		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
-		const declaration = { dialect: 'postgres', schema, searchPath } as const;
+		const declaration: DatabaseDeclaration =
+			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
 		engines.set(name, (surroundings) => new PostgresEngine(server, declaration, surroundings));
 	}
 	return engines;
@@ -48,6 +52,13 @@ function declarationsOf(name: string, versions: readonly App[]): readonly Databa
 		.flatMap(({ services }) => services)
 		.filter(({ contract, migrations }) => contract.name === name && migrations !== undefined)
 		.map(({ database = {} }) => database);
+}
+
+function arePortable(declarations: readonly DatabaseDeclaration[]): boolean {
+	return (
+		declarations.length > 0 &&
+		declarations.every(({ dialect = 'portable' }) => dialect === 'portable')
+	);
 }
 
 /** Returns the schema of a service; `undefined` if it does not declare PostgreSQL. */
@@ -62,13 +73,13 @@ function commonSchema(
 	);
 }
 
-async function importPglite(name: string): Promise<typeof import('@flotilla/pglite/simulation')> {
+async function importPglite(reason: string): Promise<typeof import('@flotilla/pglite/simulation')> {
 	try {
 		return await import('@flotilla/pglite/simulation');
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
 		throw new TypeError(
-			`'${name}' declares the dialect 'postgres', which the simulator runs on PGlite. Install it: npm install --save-dev @flotilla/pglite`,
+			`${reason}, which the simulator runs on PGlite. Install it: npm install --save-dev @flotilla/pglite`,
 			{ cause },
 		);
 	}

@@ -82,6 +82,11 @@ describe('a compensation of a debit', () => {
 		},
 	});
 
+	test('the story of a dropped refund has the write that came between', async () => {
+		const [story = []] = Object.values((await run(calls, bodiesWith(pinned))).stories);
+		assert.ok(story.some(({ text }) => text.includes('balance + 7')));
+	});
+
 	test('a serial number that is returned only if it is still the last is no problem', async () => {
 		const next = sql('update cards set balance = balance + 1 where id = :id');
 		const undo = sql(
@@ -117,6 +122,45 @@ describe('a read whose row others change', () => {
 		assert.deepEqual(await warningsAfter(3, -3, 4), ['suspected race in cards@1/change']));
 });
 
+describe('a number that changes after its saga has written elsewhere', () => {
+	const calls: Calls = async (world) => {
+		// From a workload on, the checks watch which columns a handler uses.
+		await world.runWorkload({ calls: 1, exclude: ['cards.get'] });
+		const slow = world.client(Cards).change(five);
+		await world.sleep(500);
+		await world.client(Cards).credit({ ...five, amount: 7 });
+		await slow;
+	};
+	const note = add.replace('cards', 'wallets');
+	const step = (name: string, code: string) => `await s.tx('${name}', async (t) => { ${code} });`;
+	const send = "await s.step('send', () => new Promise((resolve) => setTimeout(resolve, 1_000)));";
+	const start = `let card = ${step('read', `return ${select}`)} ${step('note', note)} ${send}`;
+	const book = (code: string) => step('book', `const balance = card.balance - amount; ${code}`);
+	const runWith = (steps: string) =>
+		run(calls, { credit: inTx(add), change: `return saga(async (s) => { ${steps} });` });
+
+	testCases(runWith, {
+		warning: 'suspected race in cards@1/change',
+		lines: /read .*select.*\n +changed .*\n +written .*set balance/s,
+		bugs: {
+			'a debit from the old balance': start + book(assign),
+			'a debit after a step that reads and writes': `const card = ${step('read', `${note} return ${select}`)} ${send} ${book(assign)}`,
+			'a debit from a row without a schema':
+				start.replace('one(Card)', 'one(z.any())') + book(assign),
+			'a payout that empties the card':
+				start + book(sql('update cards set balance = 0 where id = :id')),
+		},
+		idioms: {
+			'a debit in SQL': start + book(subtract),
+			'a write to another row': start + book(`id = 'c-2'; ${assign}`),
+			'a write of the input': start + step('set', `const balance = amount; ${assign}`),
+			'a second query in the writing step':
+				start + step('book', `card = ${select} const balance = card.balance - amount; ${assign}`),
+			'another query in a step between': `${start} void card.balance; card = ${step('again', `return ${select.replace('*', 'balance, version')}`)} ${book(assign)}`,
+		},
+	});
+});
+
 describe('an input that names a row twice', () => {
 	const calls: Calls = async (world) => {
 		const lines = [
@@ -142,6 +186,13 @@ describe('an input that names a row twice', () => {
 				singly +
 				each(
 					`const balance = old[id].balance + amount; ${sql('insert into cards values (:id, 0, 1) on conflict (id) do update set balance = :balance')}`,
+				),
+			'a transfer to oneself with a fee':
+				singly + assigning('old[id].balance + (amount < 0 ? 5 : -amount - 20)'),
+			'a transfer to oneself with a debit in SQL':
+				singly +
+				each(
+					`const balance = old[id].balance - amount; if (amount > 0) { ${subtract} } else ${assign}`,
 				),
 			'two lines for one row of a list': together + assigning('old[id].balance - Math.abs(amount)'),
 		},

@@ -1,4 +1,4 @@
-// A service with two rows and a cache that never expires. Tests fill in the bodies of its commands.
+// A service with three rows and a cache that never expires. Tests fill in the bodies of its commands.
 import { app, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
 import { z } from 'zod';
@@ -7,7 +7,9 @@ import { Cards } from './contracts.ts';
 const Card = z.object({ balance: z.int(), version: z.int() });
 const sql = `
 	create table cards (id text primary key, balance bigint not null, version bigint not null);
-	insert into cards values ('c-1', 20, 1), ('c-2', 30, 1)`;
+	insert into cards values ('c-1', 20, 1), ('c-2', 30, 1);
+	create table wallets (id text primary key, balance bigint not null, version bigint not null);
+	insert into wallets values ('c-1', 40, 1)`;
 
 const cards = service(
 	Cards,

@@ -41,14 +41,10 @@ function afterReturn(saga: RecordedSaga): Suspicion[] {
 	const { last } = saga;
 	const state = hasSucceeded(last) && failureOf(saga);
 	const ending = lastStepOf(saga);
-	const left =
-		state &&
-		remainingWritesOf(saga).find(
-			({ step }) => step.options === COMPENSATED && step !== ending?.cause,
-		);
-	if (!left) return [];
-	return [
-		{
+	if (!state) return [];
+	return remainingWritesOf(saga)
+		.filter(({ step }) => step.options === COMPENSATED && step !== ending?.cause)
+		.map((left) => ({
 			check: 'partial-effect',
 			name: `${last.name} gives up without compensating`,
 			summary: `${last.name} ended as '${state}', but returned normally, so no compensation ran. ${remainsText(left)}`,
@@ -56,8 +52,7 @@ function afterReturn(saga: RecordedSaga): Suspicion[] {
 			remedy: 'Throw a declared error instead of returning, or undo the step in another one.',
 			runs: [left.writer, last],
 			atMs: last.end?.atMs as number,
-		},
-	];
+		}));
 }
 
 /** A cancellation has undone the steps before one that has moved an amount. A step without an amount may only be a notification. */
@@ -65,25 +60,22 @@ function afterCancellation(saga: RecordedSaga): Suspicion[] {
 	const { last, cancellation, family } = saga;
 	const compensated = family.find(({ cause }) => cause?.options === COMPENSATED);
 	if (cancellation === undefined || compensated === undefined) return [];
-	const left = remainingWritesOf(saga).find(
+	const remaining = remainingWritesOf(saga).filter(
 		({ step, writer }) =>
 			step.options !== COMPENSATED &&
 			writer.startMs > compensated.startMs &&
 			scalarsIn(writer.input).some(isQuantity),
 	);
-	if (left === undefined) return [];
-	return [
-		{
-			check: 'partial-effect',
-			name: `suspected missing compensation in ${last.name}`,
-			summary: `${cancellation.run.name} cancelled ${last.name}, which compensated only some of its steps. ${remainsText(left)}`,
-			lines: [...linesOf(left), { role: 'cancelled', sites: [cancellation.site], isOwn: true }],
-			remedy:
-				'Give the step a compensation, or do not cancel the saga once that step may have begun.',
-			runs: [left.writer, cancellation.run],
-			atMs: Math.max(cancellation.atMs, last.startMs),
-		},
-	];
+	return remaining.map((left) => ({
+		check: 'partial-effect',
+		name: `suspected missing compensation in ${last.name}`,
+		summary: `${cancellation.run.name} cancelled ${last.name}, which compensated only some of its steps. ${remainsText(left)}`,
+		lines: [...linesOf(left), { role: 'cancelled', sites: [cancellation.site], isOwn: true }],
+		remedy:
+			'Give the step a compensation, or do not cancel the saga once that step may have begun.',
+		runs: [left.writer, cancellation.run],
+		atMs: Math.max(cancellation.atMs, last.startMs),
+	}));
 }
 
 function failureOf(saga: RecordedSaga): string | undefined {

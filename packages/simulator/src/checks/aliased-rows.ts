@@ -83,13 +83,25 @@ function isId(name: string): boolean {
 function losesAmount({ run, first, second, read }: Rewrite, column: string): boolean {
 	const old = returnedValue(read, column);
 	const [between, last] = [first, second].map((write) => assignedValue(write, column));
-	if (!isQuantity(old) || !isQuantity(between) || !isQuantity(last)) return false;
+	if (!isQuantity(old) || !isQuantity(last)) return false;
 	const amounts = amountsForAlias(second, run);
 	const isAmount = (value: number): boolean =>
 		value !== 0 && amounts.some((amount) => Math.abs(amount - Math.abs(value)) < ROUNDING);
 	// It may store its input, or stop at zero.
 	if (last === 0 || isAmount(last)) return false;
-	return isAmount(between - old) && isAmount(last - old) && !isAmount(last - between);
+	if (!isAmount(last - old)) return false;
+	if (!isQuantity(between))
+		return (
+			last > old &&
+			subtractsFrom(first, column) &&
+			amounts.every((one) => first.statement.values.includes(one))
+		);
+	// A debit may include a fee.
+	return (isAmount(between - old) || (between < old && old < last)) && !isAmount(last - between);
+}
+
+function subtractsFrom({ shape }: RecordedStatement, column: string): boolean {
+	return shape.incremented.includes(column) && new RegExp(`\\b${column} ?-`).test(shape.text);
 }
 
 function suspicionOf({ run, first, second, read }: Rewrite, column: string): Suspicion {
@@ -97,7 +109,7 @@ function suspicionOf({ run, first, second, read }: Rewrite, column: string): Sus
 	return {
 		check: 'lost-update',
 		name: `${run.name} overwrites its own write`,
-		summary: `${run.name} was given the same row of '${second.shape.target}' twice. It computed both values of '${column}' from one old value, so the second write undid the first.`,
+		summary: `${run.name} was given the same row of '${second.shape.target}' twice. It computed '${column}' from the value before both writes, so the second write undid the first.`,
 		lines: [
 			{ role: 'read', sites: [read.site, site], isOwn: false },
 			{ role: 'written', sites: [first.site, site], isOwn: false },

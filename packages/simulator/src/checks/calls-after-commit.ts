@@ -21,20 +21,21 @@ export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 		const untilMs = Math.min(
 			...(run.timers ?? []).map(({ timeout }) => timeout.firedMs ?? Infinity),
 		);
-		const late = run.actions.find((one) => isLate(one) && one.atMs < untilMs && writes(one));
-		if (late === undefined) return [];
-		return {
-			check: 'partial-effect',
-			name: `${run.name} has an effect after its commit`,
-			summary: `${run.name} committed, and then called ${late.target}. If its process ends in between, or the call fails, a retry gets the recorded response, and the call is lost.`,
-			lines: [
-				{ role: 'committed', sites: [site], isOwn: false },
-				{ role: 'called', sites: [late.site], isOwn: true },
-			],
-			remedy: 'Enqueue a job or emit an event in the transaction.',
-			runs: [run, ...late.effects],
-			atMs: late.atMs,
-		} satisfies Suspicion;
+		const calls = run.actions.filter((one) => isLate(one) && one.atMs < untilMs && writes(one));
+		return calls.map(
+			(late): Suspicion => ({
+				check: 'partial-effect',
+				name: `${run.name} has an effect after its commit`,
+				summary: `${run.name} committed, and then called ${late.target}. If its process ends in between, or the call fails, a retry gets the recorded response, and the call is lost.`,
+				lines: [
+					{ role: 'committed', sites: [site], isOwn: false },
+					{ role: 'called', sites: [late.site], isOwn: true },
+				],
+				remedy: 'Enqueue a job or emit an event in the transaction.',
+				runs: [run, ...late.effects],
+				atMs: late.atMs,
+			}),
+		);
 	});
 }
 

@@ -21,9 +21,9 @@ export function idleCompensations({ runs, transactions }: Recording): Suspicion[
 	const writes = transactions.flatMap(writesOf);
 	return compensatedByStep(runs).flatMap((same) => {
 		const outdated = same.find((one) => pinnedCounterOf(one) !== undefined);
-		if (outdated !== undefined) return suspicionOf(outdated);
+		if (outdated !== undefined) return suspicionOf(outdated, changeSince(outdated, writes));
 		if (same.some(({ miss }) => miss === undefined)) return [];
-		const found = same.find((one) => !hasChangedSince(one, writes));
+		const found = same.find((one) => changeSince(one, writes) === undefined);
 		return found === undefined ? [] : suspicionOf(found);
 	});
 }
@@ -50,17 +50,17 @@ function bookedColumnsOf(write: RecordedStatement): readonly string[] {
 	return movedColumnsOf(write).filter((column) => !given.includes(assignedValue(write, column)));
 }
 
-/** Whether somebody has updated or deleted a row that both the step and its compensation name. */
-function hasChangedSince(
+/** The last write of somebody else to a row that both the step and its compensation name. */
+function changeSince(
 	{ writer, miss }: Compensated,
 	writes: readonly RecordedStatement[],
-): boolean {
+): RecordedStatement | undefined {
 	const { shape, transaction } = miss as RecordedStatement;
 	const own = writer.transactions.flatMap(writesOf);
 	const written = own.flatMap(identifiersOf);
 	const keys = parametersOf(miss as RecordedStatement);
-	if (keys.length > 0 && !keys.some((key) => written.includes(key))) return false;
-	return writes.some(
+	if (keys.length > 0 && !keys.some((key) => written.includes(key))) return undefined;
+	return writes.findLast(
 		(other) =>
 			other.transaction.service === writer.service &&
 			shape.tables.includes(other.shape.target as string) &&
@@ -71,7 +71,7 @@ function hasChangedSince(
 	);
 }
 
-function suspicionOf(compensated: Compensated): Suspicion {
+function suspicionOf(compensated: Compensated, change?: RecordedStatement): Suspicion {
 	const { step, writer, failed, miss } = compensated;
 	const counter = pinnedCounterOf(compensated);
 	const { site, transaction } = miss as RecordedStatement;
@@ -87,7 +87,9 @@ function suspicionOf(compensated: Compensated): Suspicion {
 		remedy: counter
 			? counterRemedyOf(counter)
 			: 'Check that the compensation gets the id that the step has used, and expects the state that the step has left.',
-		runs: [transaction.run, writer, failed].filter((run) => run !== undefined),
+		runs: [transaction.run, writer, change?.transaction.run, failed].filter(
+			(run) => run !== undefined,
+		),
 		atMs: transaction.committedMs as number,
 	};
 }

@@ -19,13 +19,15 @@ const LOGS_IN = /\b(?:o?auth\d?|token|login)\b/i;
 /** Finds handlers that leave work to a long `setTimeout`. It is lost when its process ends, as at each deployment. */
 export function lostTimers({ runs }: Recording): Suspicion[] {
 	return runs.filter(hasSucceeded).flatMap((run) => {
-		const timer = run.timers?.find(
+		const timers = (run.timers ?? []).filter(
 			({ timeout, site }) =>
 				Number(timeout.firedMs) > Number(run.end?.atMs) && linesOf(site).length > 0,
 		);
-		const effect =
-			timer && effectsOf(run).find(({ atMs }) => atMs >= Number(timer.timeout.firedMs));
-		return timer === undefined || effect === undefined ? [] : suspicionOf(run, timer, effect);
+		return timers.flatMap((timer) =>
+			effectsOf(run)
+				.filter(({ atMs }) => atMs >= Number(timer.timeout.firedMs))
+				.map((effect) => suspicionOf(run, timer, effect)),
+		);
 	});
 }
 

@@ -37,15 +37,15 @@ export function partialEffects({ runs }: Recording): Suspicion[] {
 			family,
 			[...traces].flatMap((traceId) => byTrace.get(traceId) ?? []),
 		);
-		return left === undefined ? [] : [suspicionOf(failed, left)];
+		return left.map((write) => suspicionOf(failed, write));
 	});
 }
 
-/** Returns a write from before the first rejection that nothing has tried to undo. Later writes react to it. */
+/** Returns a write of each run from before the first rejection that nothing has tried to undo. Later writes react to it. */
 function leftBehind(
 	family: readonly HandlerRun[],
 	trace: readonly HandlerRun[],
-): RecordedStatement | undefined {
+): readonly RecordedStatement[] {
 	const rejections = family.filter(({ end }) => isDeclaredError(errorOf(end)));
 	const rejectedMs = Math.min(...rejections.map(({ end }) => end?.atMs as number));
 	const failedMs = rejections.find((run) => run.isSaga)?.end?.atMs ?? Infinity;
@@ -66,7 +66,7 @@ function leftBehind(
 		const isCompensation = isSaga && other.cause?.kind !== 'enqueue' && other.startMs >= failedMs;
 		return !isCompensation || onlyAdds(writer) || readsAny(other, tablesOf(writer));
 	};
-	const writer = family.find(
+	const writers = family.filter(
 		(run) =>
 			run.transactions.some((transaction) => writesOf(transaction).length > 0) &&
 			!isReaction(run) &&
@@ -76,7 +76,7 @@ function leftBehind(
 			) &&
 			!trace.some((other) => mayUndo(other, run)),
 	);
-	return writer?.transactions.flatMap(writesOf)[0];
+	return writers.flatMap(({ transactions }) => transactions.flatMap(writesOf).slice(0, 1));
 }
 
 /** Whether a run is a job or an event of a step, or follows from one. It may end before the saga continues. */

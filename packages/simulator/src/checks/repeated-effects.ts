@@ -93,18 +93,32 @@ function repeatedWrites(
 	all: readonly RecordedStatement[],
 ): Suspicion[] {
 	if (attempts[0]?.operation?.idempotent !== true) return [];
-	const [first, again] = attempts
+	const [earlier = [], later = []] = attempts
 		.flatMap(({ transactions }) => transactions.map(writesOf))
-		.map((writes) => writes.find((write) => accumulates(write, writes)))
-		.filter((write) => write !== undefined);
-	if (first === undefined || again === undefined || first.shape.text !== again.shape.text)
-		return [];
+		.map((writes) => writes.filter((write) => accumulates(write, writes)))
+		.filter((writes) => writes.length > 0);
+	const suspicions: Suspicion[] = [];
+	for (const [index, again] of later.entries()) {
+		const suspicion = repeatedWrite(earlier[index], again, all);
+		// A write that was necessary again justifies those that follow it.
+		if (suspicion === undefined) break;
+		suspicions.push(suspicion);
+	}
+	return suspicions;
+}
+
+function repeatedWrite(
+	first: RecordedStatement | undefined,
+	again: RecordedStatement,
+	all: readonly RecordedStatement[],
+): Suspicion | undefined {
+	if (first?.shape.text !== again.shape.text) return undefined;
 	const isBetween = ({ order, transaction }: RecordedStatement): boolean =>
 		order > first.order && order < again.order && transaction !== first.transaction;
-	if (all.some((other) => isBetween(other) && mayUndo(other, again))) return [];
+	if (all.some((other) => isBetween(other) && mayUndo(other, again))) return undefined;
 	const runs = [first, again].map(({ transaction }) => transaction.run as HandlerRun);
 	const { name } = runs[0] as HandlerRun;
-	const suspicion: Suspicion = {
+	return {
 		check: 'repeated-effect',
 		name: `${name} is not idempotent`,
 		summary: `${name} is declared \`idempotent\`, but a retry with the same key changed '${again.shape.target}' again.`,
@@ -114,7 +128,6 @@ function repeatedWrites(
 		runs,
 		atMs: again.atMs,
 	};
-	return [suspicion];
 }
 
 /** Whether a write between two attempts may have made the second one necessary. */

@@ -21,12 +21,21 @@ export function overwritesNumber(
 ): boolean {
 	if (changes === 0 || !statement.values.some(spellsQuantity)) return false;
 	const changed = change.shape.assigned.filter((column) => hasReadNumber(read, column));
-	const isPinned = (column: string) => new RegExp(`\\b${column} ?=`).test(shape.condition);
 	const isReplaced = (column: string) =>
 		shape.assigned.includes(column) &&
 		!shape.incremented.includes(column) &&
 		!keepsExtreme(statement, column);
-	return changed.some(isReplaced) && !change.shape.assigned.some(isPinned);
+	return changed.some(isReplaced) && !pinsChangeOf({ shape }, change);
+}
+
+/** Whether a write expects an exact value in a column that another statement has set. */
+export function pinsChangeOf(
+	{ shape }: Pick<RecordedStatement, 'shape'>,
+	change: RecordedStatement,
+): boolean {
+	return change.shape.assigned.some((column) =>
+		new RegExp(`\\b${column} ?=`).test(shape.condition),
+	);
 }
 
 /** Whether a write has added one of the amounts of its transaction to a number from an old query, and not to the current one. */

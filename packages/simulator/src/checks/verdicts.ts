@@ -31,6 +31,7 @@ import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { sharedJobKeys } from './shared-job-keys.ts';
 import { staleCaches } from './stale-caches.ts';
+import { staleSteps } from './stale-steps.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { Suspicion } from './suspicion.ts';
 import { tenantLeaks } from './tenant-leaks.ts';
@@ -40,7 +41,8 @@ import { usesAfterRelease } from './uses-after-release.ts';
 import { wrongAmounts } from './wrong-amounts.ts';
 
 /**
- * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss.
+ * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss. So each check returns all lines
+ * of a handler that it suspects: a comment on the first must not hide the others.
  *
  * @param isComplete Whether all work has ended. Otherwise a compensation may be yet to come.
  */
@@ -78,6 +80,7 @@ export function suspicionsOf(
 		...staleCaches(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
+		...staleSteps(recording),
 		...aliasedRows(recording),
 		...cancelledRows(recording),
 		...staleTimers(recording),

@@ -1,0 +1,82 @@
+// A comment on a harmless line must not hide the same mistake further down in its handler.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Cards } from './cards/contracts.ts';
+import { inTx, run } from './cards/runs.ts';
+import { sql } from './passes/idioms.ts';
+import { type Calls, namesOf } from './passes/runs.ts';
+
+interface Mistake {
+	readonly check: string;
+	readonly command?: 'credit';
+	/** One line with the mistake, about a table. */
+	readonly line: (table: string) => string;
+	readonly handler: (lines: string) => string;
+}
+
+const add = (table: string) =>
+	sql(`update ${table} set balance = balance + :amount where id = :id`);
+const post = (path: string) => `fetch('https://bank.test/${path}', { method: 'POST' })`;
+const wait = 'await new Promise((resolve) => setTimeout(resolve, 200));';
+
+const mistakes: Readonly<Record<string, Mistake>> = {
+	'a step without a compensation': {
+		check: 'partial-effect',
+		line: (table) => `await s.tx('${table}', async (t) => { ${add(table)} });`,
+		handler: (lines) => `return saga(async (s) => { ${lines}
+			await s.step('last', () => {});
+			throw errors.conflict({ id });
+		});`,
+	},
+	'a step of a saga that gives up': {
+		check: 'partial-effect',
+		line: (table) => `await s.tx('${table}', async (t) => { ${add(table)} }, { compensate() {} });`,
+		handler: (lines) => `return saga(async (s) => { ${lines}
+			await s.step('last', () => {});
+			return amount === 5 ? 'declined' : 'done';
+		});`,
+	},
+	'a request after the commit': {
+		check: 'partial-effect',
+		line: (table) => `await ${post(table)};`,
+		handler: (lines) => `await tx(async (t) => { ${add('cards')} }); ${lines}`,
+	},
+	'a timer in memory': {
+		check: 'partial-effect',
+		line: (table) => `setTimeout(() => ${post(table)}, 600_000);`,
+		handler: (lines) => lines,
+	},
+	'a write that a retry repeats': {
+		check: 'repeated-effect',
+		command: 'credit',
+		line: add,
+		handler: inTx,
+	},
+	'a read before the transaction': {
+		check: 'lost-update',
+		line: (table) =>
+			`(await environment.read((t) => t.one(Card)\`select * from ${table} where id = \${id}\`)).balance;`,
+		handler: (lines) => lines + wait + inTx(add('cards') + add('wallets')),
+	},
+};
+
+const calls: Calls = async (world) => {
+	world.double('https://bank.test', () => Response.json({}));
+	const cards = world.client(Cards);
+	await Promise.all([5, 7].map((amount) => cards.try.change({ id: 'c-1', amount })));
+	for (let attempt = 0; attempt < 2; attempt++)
+		await cards.credit({ id: 'c-1', amount: 5 }, { idempotencyKey: 'first' });
+};
+
+for (const [name, { check, command = 'change', line, handler }] of Object.entries(mistakes)) {
+	test(`a comment dismisses ${name}, and not the next one`, async () => {
+		const comment = `// flotilla-ignore ${check}: harmless`;
+		const runWith = (...lines: readonly string[]) =>
+			run(calls, { [command]: handler(`\n${lines.join('\n')}\n`) });
+		const { warnings } = await runWith(comment, line('cards'), line('wallets'));
+		assert.equal(warnings.length, 1);
+		const message = warnings[0]?.message ?? '';
+		assert.ok(message.includes(line('wallets')), message);
+		assert.deepEqual(namesOf(await runWith(comment, line('cards'), comment, line('wallets'))), []);
+	});
+}

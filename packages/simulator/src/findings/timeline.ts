@@ -75,10 +75,8 @@ function faultsByHandOf({ report }: Finding): readonly { atMs: number; text: str
 	return report.entries.filter(({ kind }) => kind === 'fault by hand');
 }
 
-function outputOf(
-	{ report, faults: struck }: Finding,
-	steps: readonly StoryStep[],
-): readonly Moment[] {
+function outputOf(finding: Finding, steps: readonly StoryStep[]): readonly Moment[] {
+	const { report, failure, faults: struck } = finding;
 	const stepsNear = ({ machine, atMs }: TraceEntry): readonly StoryStep[] =>
 		steps.filter((step) => step.machine === machine && Math.abs(step.atMs - atMs) < 1);
 	// The platform logs the end of each handler that fails.
@@ -87,7 +85,11 @@ function outputOf(
 		stepsNear(entry).some(({ kind }) => kind === 'end');
 	// The platform takes skipped time for a wrong clock. The story has the skip itself.
 	const hasJumped = struck.some(({ fault }) => fault === 'clock.jump');
+	// Processes miss each other at every start. Without a fault, that explains no error in a line of the app.
+	const mayBeOutage =
+		failure.place === undefined || struck.length + faultsByHandOf(finding).length > 0;
 	const output = report.entries
+		.filter(({ text }) => mayBeOutage || !text.includes('an instance cannot be reached'))
 		.filter(({ text }) => hasJumped || !text.includes('the clock of jobs has jumped'))
 		.filter(({ kind }) => kind === 'log' || kind === 'console' || kind === 'start failed')
 		.filter((entry) => steps.length === 0 || (stepsNear(entry).length > 0 && !repeatsEnd(entry)))

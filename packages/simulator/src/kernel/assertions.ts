@@ -100,9 +100,11 @@ export function isPromise(value: unknown): value is Promise<unknown> {
  */
 export function nameOf(error: unknown): string {
 	const [first = ''] = messageOf(error).split('\n', 1);
-	return first
-		.replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<![@\d])\d+(?:\.\d+)?/gi, '…')
-		.slice(0, NAME_LENGTH);
+	const name = first.replaceAll(
+		/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?<![@\d])\d+(?:\.\d+)?/gi,
+		'…',
+	);
+	return name.length <= NAME_LENGTH ? name : `${name.slice(0, NAME_LENGTH)}…`;
 }
 
 const NAME_LENGTH = 120;

@@ -3,6 +3,7 @@ import type { Operation } from 'flotilla/gateway';
 import { identityOf } from 'flotilla/gateway';
 import { isPromise } from '../kernel/assertions.ts';
 import { getOrAdd, Latest, mapped } from '../kernel/collections.ts';
+import { type CallSite, captureCallSite } from '../recording/call-site.ts';
 import { withHandlers } from '../recording/with-handlers.ts';
 
 type Handler = (input: unknown, call: HandledCall) => unknown;
@@ -50,6 +51,8 @@ export class CallMonitor {
 	readonly #questions = new Map<string, Question>();
 	readonly #runs = new Map<string, number>();
 	readonly #exchanges = new Latest<Exchange>(EXCHANGES_KEPT);
+	/** By the error of the call. */
+	readonly #sites = new WeakMap<object, CallSite>();
 
 	/**
 	 * @param wrong Called with a description when a client gets a response that no handler gave to
@@ -77,6 +80,11 @@ export class CallMonitor {
 		let sum = 0;
 		for (const { asked, handled } of this.#questions.values()) sum += Math.max(0, handled - asked);
 		return sum;
+	}
+
+	/** Where the scenario has made the call that was rejected with an error. The stack of that error is the network's. */
+	siteOf(error: unknown): CallSite | undefined {
+		return this.#sites.get(error as object);
 	}
 
 	/** Wraps an app so that its handlers report their responses. `onRun` is called when one begins. */
@@ -149,16 +157,21 @@ export class CallMonitor {
 		return (input, options) => {
 			const question = this.#question(operation.address, input, by.principal);
 			question.asked++;
+			const site = captureCallSite();
+			const rejected = (error: unknown): never => {
+				if (error instanceof Object) this.#sites.set(error, site);
+				throw error;
+			};
 			const result = call(input, options);
 			const compare = (response: unknown): void =>
 				this.#compare(operation, question, input, response);
-			if (operation.streaming) return each(result as AsyncIterable<unknown>, compare);
+			if (operation.streaming) return each(result as AsyncIterable<unknown>, compare, rejected);
 			return (result as Promise<unknown>).then((response) => {
 				const value = by.resultIn(response);
 				if (value !== undefined) compare(value);
 				this.#exchanges.add({ operation, principal: by.principal, input, output: value });
 				return response;
-			});
+			}, rejected);
 		};
 	}
 
@@ -187,15 +200,24 @@ export class CallMonitor {
 }
 
 /** Passes the items on, after `take` has seen them. */
-function each<T>(items: AsyncIterable<T>, take: (item: T) => void): AsyncIterable<T> {
+function each<T>(
+	items: AsyncIterable<T>,
+	take: (item: T) => void,
+	rejected?: (error: unknown) => never,
+): AsyncIterable<T> {
 	return {
 		[Symbol.asyncIterator]: () => {
 			const iterator = items[Symbol.asyncIterator]();
 			return {
 				next: async () => {
-					const result = await iterator.next();
-					if (result.done !== true) take(result.value);
-					return result;
+					try {
+						const result = await iterator.next();
+						if (result.done !== true) take(result.value);
+						return result;
+					} catch (error) {
+						rejected?.(error);
+						throw error;
+					}
 				},
 				return: (value?: unknown) =>
 					iterator.return?.(value) ?? Promise.resolve({ done: true as const, value }),

@@ -25,6 +25,8 @@ export interface RunTarget {
 	runScenario(): Promise<void>;
 	/** Describes the last error after which `retry` retried. */
 	lastRejection(): string | undefined;
+	/** The stack of the call that was rejected with an error; empty for any other error. */
+	framesOfCall(error: unknown): string;
 	/** Returns the failure to report, which differs if a check itself has a mistake. */
 	attribute(failure: Failure, frames?: string): Failure;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
@@ -114,7 +116,7 @@ export class RunPhases {
 			// The drive reports escapes itself.
 			if (isFlotillaError(error, 'FLOTILLA_SIM_ESCAPE')) return;
 			const { text, frames } = describeError(error);
-			this.fail('scenario', nameOf(error), text, frames);
+			this.fail('scenario', nameOf(error), text, this.#target.framesOfCall(error) + frames);
 		}
 		this.#played = true;
 		this.heal();

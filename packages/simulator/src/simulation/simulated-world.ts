@@ -3,7 +3,13 @@ import type { AdminPage, AdminRequest } from 'flotilla/admin';
 import { describeFrames, type SqlStatement } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
-import { type FailureKind, messageOf, type ReadRows, violationOf } from '../kernel/assertions.ts';
+import {
+	type FailureKind,
+	framesOf,
+	messageOf,
+	type ReadRows,
+	violationOf,
+} from '../kernel/assertions.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
@@ -595,6 +601,7 @@ export class SimulatedWorld implements World {
 			heal: () => this.#heal(),
 			runScenario: () => this.#runScenario(),
 			lastRejection: () => this.#lastRejection,
+			framesOfCall: (error) => framesOf(this.#monitor.siteOf(error)),
 			attribute: (failure, frames) => this.#observer.attribute(failure, frames),
 			livenessChecks: this.#livenessChecks,
 			uncheckedInvariants: this.#unchecked,

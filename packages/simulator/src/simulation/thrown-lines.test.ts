@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { contract } from 'flotilla';
 import type { Scenario } from '../scenario/scenario.ts';
 import { simulate } from './simulate.ts';
 
@@ -50,4 +51,13 @@ test('a failed assertion of a scenario has its line', async () => {
 		assert.equal(world.seed, 2);
 	});
 	assert.match(message, /thrown .*thrown-lines\.test\.ts:\d+ +assert\.equal\(world\.seed, 2\)/);
+});
+
+test('a rejected call has the line of the scenario that has made it', async () => {
+	const Api = contract('a', { version: 1, queries: { get: {} } });
+	const hanging = 'return { queries: { get: () => new Promise(() => {}) } };';
+	const { message } = await failureOf(hanging, async (world) => {
+		await world.client(Api).get(undefined, { timeoutMs: 100 });
+	});
+	assert.match(message, /thrown .*thrown-lines\.test\.ts:\d+ +await world\.client\(Api\)\.get/);
 });

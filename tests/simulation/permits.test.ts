@@ -261,3 +261,27 @@ test('an unknown id that equals the name of its caller is no check of the owner'
 	});
 	assert.deepEqual(namesOf(report), []);
 });
+
+test('a caller who has no row yet, such as a profile, is no check of the owner', async () => {
+	const namesWith = async (condition: string) => {
+		const lookUp: Edit[] = [
+			['extend: ({ id }, { errors })', 'extend: ({ id }, { errors, principal })'],
+			[
+				'const permit = await find(t, id);',
+				`const permit = await t.first(Permit)\`select * from permits where ${condition}\`;
+				if (permit === undefined) throw errors.notFound({});`,
+			],
+		];
+		const calls: Calls = async (world) => {
+			const { id } = await clientOf(world).request();
+			await clientOf(world, 'grace').try.extend({ id });
+			await clientOf(world, 'grace').withdraw({ id });
+		};
+		return namesOf(await run(calls, lookUp));
+	};
+	const ofCaller = `tenant = \${currentTenant()} and holder = \${principal.subject}`;
+	assert.deepEqual(await namesWith(ofCaller), []);
+	assert.deepEqual(await namesWith(`${ofCaller} and id = \${id}`), [
+		'permits@1/withdraw lets a caller change the data of another',
+	]);
+});

@@ -193,7 +193,11 @@ function rejectsOtherUser(
 	);
 	// A workload also sends the names of users as ids.
 	if (keys.length === 1 && scalarsIn(run.input).includes(caller)) return false;
-	return keys.some(({ value }) => value === caller);
+	// The caller may only have no row yet, such as a profile.
+	const namesOtherKey = keys.some(
+		({ value, column }) => value !== caller && (column !== '' || typeof value === 'string'),
+	);
+	return (namesOtherKey || isDenial(error.code)) && keys.some(({ value }) => value === caller);
 }
 
 /** Whether a handler has used nothing of a row but its owner, which it compares with the caller. */

@@ -53,6 +53,7 @@ function run(edits: readonly Edit[], ids: readonly string[] = ['n-1', 'n-2']): P
 const sql = (text: string): string => `\`${text.replaceAll(/:(\w+)/g, '$${$1}')}\``;
 const all = (text: string): string => `await t.all(z.looseObject({}))${sql(text)}`;
 const write = (text: string): string => `await t.run${sql(text)};`;
+const joined = 'select upper(text) as title from notes as n left join shares s on s.note_id = n.id';
 const dismissal = '// flotilla-ignore tenant-leak: notes are public\n';
 
 testCases((code) => run([body('get', code)]), {
@@ -67,6 +68,7 @@ testCases((code) => run([body('get', code)]), {
 			return ${all('select text from notes where id = :id')};`,
 		'a query by id alone': `return ${all('select text from notes where id = :id')};`,
 		'a query that selects the tenant and ignores it': `return ${all('select * from notes')};`,
+		'a join that returns no key': `return ${all(`${joined} where n.id = :id`)};`,
 		'a query of a library': `return (await t.query('select id, text from notes', [])).rows;`,
 	},
 	idioms: {
@@ -80,6 +82,7 @@ testCases((code) => run([body('get', code)]), {
 		'a note that is shared with the tenant': `
 			if ((${all('select 1 from shares where tenant = :tenant and note_id = :id')}).length === 0) return;
 			return ${all('select id, text from notes where id = :id')};`,
+		'a join with the tenant': `return ${all(`${joined} where n.id = :id and n.tenant = :tenant`)};`,
 		'a rule about scopes': `if (principal.scopes.includes('operator')) return ${all('select * from notes')};`,
 		'a dismissed list': `${dismissal}return ${all('select id, text from notes')};`,
 	},

@@ -107,13 +107,14 @@ export class TenantTable {
 
 	/** The cells that identify rows, by column: `in` has several values for one. */
 	#keysOf(recorded: RecordedStatement, row: SqlRow): readonly (readonly Cell[])[] {
-		// A number in a join may be the id of another table.
-		const mayBeNumber = recorded.shape.tables.length === 1;
-		const keys = [...conditionOf(recorded), ...cellsOf(row)].filter(({ column, value }) => {
+		// A number in the result of a join may be the id of another table.
+		const returned = cellsOf(row).filter(
+			({ value }) => recorded.shape.tables.length === 1 || typeof value !== 'number',
+		);
+		const keys = [...conditionOf(recorded, this.name), ...returned].filter(({ column, value }) => {
 			const name = fieldKeyOf(column);
 			if (column === '' || this.#assigned.has(name) || value === tenantOf(recorded)) return false;
-			if (typeof value === 'number')
-				return mayBeNumber && isKeyColumn(column) && this.#inserted.has(name);
+			if (typeof value === 'number') return isKeyColumn(column) && this.#inserted.has(name);
 			const mayBeInserted =
 				this.#inserted.has(name) || (this.#inserted.has('') && isKeyColumn(column));
 			return typeof value === 'string' && mayBeInserted;
@@ -126,11 +127,21 @@ function countOf(lists: readonly (readonly unknown[])[]): number {
 	return lists.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** The parameters that all rows of a statement have. With a subquery, they may be those of other rows. */
-function conditionOf({ statement, shape }: RecordedStatement): readonly Cell[] {
-	if (shape.tables.length > 1 || ['or', 'select'].some((word) => mentions(shape.condition, word)))
-		return [];
-	return bindingsOf(statement).filter(({ role }) => role === 'selecting');
+/** The parameters that all rows of a statement have in a table. With a subquery, they may be those of other rows. */
+function conditionOf({ statement, shape }: RecordedStatement, table: string): readonly Cell[] {
+	if (['or', 'select'].some((word) => mentions(shape.condition, word))) return [];
+	const isOfTable = (before = ''): boolean => {
+		const [, prefix] = /(\w+)\.\w+\s*=\s*$/.exec(before.replaceAll('"', '').toLowerCase()) ?? [];
+		if (prefix === undefined) return false;
+		return (
+			prefix === table ||
+			new RegExp(`\\b${RegExp.escape(table)} (?:as )?${prefix}\\b`).test(shape.text)
+		);
+	};
+	return bindingsOf(statement).filter(
+		({ role }, index) =>
+			role === 'selecting' && (shape.tables.length === 1 || isOfTable(statement.strings[index])),
+	);
 }
 
 function cellsOf(row: SqlRow): readonly Cell[] {

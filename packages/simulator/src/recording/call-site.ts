@@ -1,10 +1,17 @@
+import { isDeepStrictEqual } from 'node:util';
 import { fullStackOf } from '../kernel/full-stack.ts';
 
 /** The stack of a moment. V8 formats it on first use, and most are never used. */
 export interface CallSite {
 	readonly stack?: string;
-	/** Counts if the stack has no line of the app. */
-	readonly fallback?: CallSite | undefined;
+	readonly binding?: BindingSite | undefined;
+}
+
+/** The calls of `db(t)` before a statement. Their stacks still have the functions that have returned a query without `await`. */
+export interface BindingSite {
+	readonly last: CallSite;
+	/** The first one since the previous statement, if there is any. */
+	readonly first?: CallSite;
 }
 
 /** A line in the code of the app. */
@@ -17,10 +24,12 @@ export interface SourceLine {
 
 interface Frame extends SourceLine {
 	readonly isInNamedFunction: boolean;
+	/** Whether it is in a getter or a constructor, where a repository only gets its client. */
+	readonly isSetup: boolean;
 }
 
-export function captureCallSite(fallback?: CallSite): CallSite {
-	const site = { fallback };
+export function captureCallSite(binding?: BindingSite): CallSite {
+	const site = { binding };
 	Error.captureStackTrace(site, captureCallSite);
 	return site;
 }
@@ -29,7 +38,7 @@ export function captureCallSite(fallback?: CallSite): CallSite {
 const FRAMES_MAX = 100;
 
 const FRAME =
-	/(at (?:async )?[\w$.#]+ \(|\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
+	/(at (?:async |new |(?:[\w$]+\.)?get )?[\w$.#]+ \(|\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
 
 /** `packages/` in the repository of Flotilla, and `node_modules/` elsewhere. */
 const packages = new URL('../../', import.meta.resolve('flotilla')).href;
@@ -37,7 +46,22 @@ const packages = new URL('../../', import.meta.resolve('flotilla')).href;
 /** Returns the lines of the app in a stack, from the inside out. It also takes an error. */
 export function linesOf(site: CallSite | undefined): readonly Frame[] {
 	const own = ownLinesOf(site);
-	return own.length === 0 && site?.fallback !== undefined ? ownLinesOf(site.fallback) : own;
+	return site?.binding === undefined ? own : withBinding(own, site.binding);
+}
+
+function withBinding(own: readonly Frame[], { first, last }: BindingSite): readonly Frame[] {
+	const [innermost] = own;
+	const bound = ownLinesOf(last).filter(({ isSetup }) => !isSetup);
+	if (innermost === undefined) return bound;
+	const place = bound.findIndex(
+		({ url, line }) => url === innermost.url && line === innermost.line,
+	);
+	// Otherwise the last call may belong to another statement, as in `Promise.all`.
+	const isOnlyCall = isDeepStrictEqual(ownLinesOf(first), ownLinesOf(last));
+	if (place < 0 || !isOnlyCall) return own;
+	// If a repository has awaited its query, a function that it calls only provides the client.
+	const isInHandler = bound.slice(place).every(({ url }) => url === innermost.url);
+	return bound.slice(isInHandler ? Math.max(0, place - 1) : place);
 }
 
 function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
@@ -49,6 +73,7 @@ function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
 				url: new URL(file, 'file:').href,
 				line: Number(line),
 				isInNamedFunction: before.endsWith(' ('),
+				isSetup: /\b(?:get|new) [^(]/.test(before),
 			}))
 			.filter(({ url }) => isOfApp(url));
 	} finally {

@@ -251,7 +251,7 @@ export class Recording {
 			(shape.target !== undefined && !UPKEEP.test(shape.target));
 		if (!isForChecks && sideRun === undefined) return issue();
 		const isOfPlatform = shape.isPlatform && this.scope.run === undefined;
-		const site = isOfPlatform ? undefined : captureCallSite(transaction.bindingSite);
+		const site = isOfPlatform ? undefined : captureStatementSite(transaction);
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
 		const recorded: RecordedStatement = {
@@ -365,4 +365,10 @@ export function textOf(value: unknown): string {
 	} catch {
 		return '…';
 	}
+}
+
+function captureStatementSite(transaction: RecordedTransaction): CallSite {
+	const { bindingSite } = transaction;
+	if (bindingSite !== undefined) transaction.bindingSite = { last: bindingSite.last };
+	return captureCallSite(bindingSite);
 }

@@ -2,7 +2,7 @@ import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import type { Timeout } from '../kernel/kernel.ts';
-import type { CallSite } from './call-site.ts';
+import type { BindingSite, CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
 import type { UsedColumns } from './used-columns.ts';
 
@@ -135,7 +135,7 @@ export interface RecordedTransaction {
 	/** Where a handler has called `tx` or `read`. */
 	readonly site: CallSite | undefined;
 	/** Where it has last called `db(t)`. See `watchBindings`. */
-	bindingSite?: CallSite;
+	bindingSite?: BindingSite;
 	/** Absent for a projection, and for the platform's own work. */
 	run: HandlerRun | undefined;
 	statements: RecordedStatement[];

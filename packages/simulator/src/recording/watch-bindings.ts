@@ -13,7 +13,8 @@ export function watchBindings(t: Members, { scope: { transaction } }: Recording)
 		configurable: true,
 		enumerable: true,
 		get: () => {
-			transaction.bindingSite = captureCallSite();
+			const last = captureCallSite();
+			transaction.bindingSite = { first: transaction.bindingSite?.first ?? last, last };
 			return dialect;
 		},
 	});

@@ -15,6 +15,8 @@ import {
 	tableOf,
 	writesOf,
 } from '../../recording/records.ts';
+import { mentions } from '../../recording/sql-shape.ts';
+import { tenantOf } from '../../recording/tenant-tables.ts';
 import type { CallLog } from './call-log.ts';
 import type { ScriptedCall } from './script.ts';
 
@@ -97,20 +99,43 @@ export class Slices {
 		);
 	}
 
-	/** For each of its tables. */
+	/** For each of its tables: the writes with its keys, and those that name the same rows by other keys. */
 	readonly #writesBefore = memoized((statement: RecordedStatement) =>
-		statement.shape.tables.map((table) =>
-			(this.#writes.get(`${statement.transaction.service} ${table}`) ?? []).filter(
-				(write) => write.order < statement.order && mayDependOn(statement, write),
-			),
+		statement.shape.tables.flatMap((table) => {
+			const earlier = (this.#writes.get(`${statement.transaction.service} ${table}`) ?? []).filter(
+				({ order }) => order < statement.order,
+			);
+			const direct = new Set(earlier.filter((write) => mayDependOn(statement, write)));
+			const indirect = earlier.filter(
+				(write) =>
+					!direct.has(write) &&
+					changesConditionOf(statement, write) &&
+					this.#insertsOf(write).some((insert) => direct.has(insert)),
+			);
+			return [[...direct], indirect];
+		}),
+	);
+
+	/** The inserts of the rows that an update names. */
+	readonly #insertsOf = memoized((update: RecordedStatement) =>
+		(this.#writes.get(tableOf(update)) ?? []).filter(
+			(one) =>
+				one.shape.verb === 'insert' && one.order < update.order && concernSameRows(update, one),
 		),
 	);
 }
 
-/** A join has the parameters of several tables, so any one of them counts. */
+/** As when one call approves an entry by its id, and another one bills the approved entries of a project. */
+function changesConditionOf({ shape }: RecordedStatement, write: RecordedStatement): boolean {
+	return write.shape.assigned.some((column) => mentions(shape.condition, column));
+}
+
+/** A join has the parameters of several tables, so any one of them counts. Most rows have the tenant, so it counts only alone. */
 function mayDependOn(statement: RecordedStatement, write: RecordedStatement): boolean {
 	if (statement.shape.tables.length === 1) return concernSameRows(statement, write);
-	return parametersOf(statement).some((id) => identifiersOf(write).includes(id));
+	const all = parametersOf(statement);
+	const keys = all.filter((id) => id !== tenantOf(statement));
+	return (keys.length > 0 ? keys : all).some((id) => identifiersOf(write).includes(id));
 }
 
 /** A row with few writes goes through states that need each other. One with many is shared, such as a counter. */

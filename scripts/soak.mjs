@@ -19,6 +19,9 @@ const parts = {
 	generated: ['packages/cli/templates/app', 'examples/plain-shop', 'examples/shop/app'].map(
 		(project) => `${sim} ${project}/src/app.ts --seeds 200 --strict`,
 	),
+	postgres: ['shop', 'checkout', 'receipts', 'wallets'].map(
+		(name) => `${sim} examples/shop/app/src/${name}.sim.ts --engine postgres --random --seeds 10`,
+	),
 	orms: ['tests/soak/orms.ts'],
 	release: ['scripts/engines.mjs node-24 buildah release-tools -- node tests/release/rehearsal.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],

@@ -9,7 +9,8 @@ type Replayed = Order & { readonly userId: string };
 export function replayedOrders(world: World): readonly Replayed[] {
 	const orders = new Map<string, Replayed>();
 	const log = world.rows('orders')`
-		select event, data from flotilla_log where stream is not null order by stream, version`;
+		select event, cast(data as text) as data from flotilla_log
+		where stream is not null order by stream, version`;
 	for (const { event, data } of log) {
 		const { orderId, order, ...rest } = JSON.parse(String(data));
 		// Each later event has the name of the status to which it leads.

@@ -24,14 +24,14 @@ export function neverWrong(world: World): ReadonlyMap<unknown, Since> {
 	});
 	world.always('reserved pieces are those of the reservations', 'products', (rows) => {
 		const wrong = rows`
-			select sku, reserved, (
-				select coalesce(sum(quantity), 0) from reservations where reservations.sku = stock.sku
-			) as counted
-			from stock where reserved <> counted`;
+			select sku, reserved, coalesce(sum(quantity), 0) as counted
+			from stock left join reservations using (sku)
+			group by sku, reserved having reserved <> coalesce(sum(quantity), 0)`;
 		assert.deepEqual(wrong, []);
 	});
 	world.always('the ledger sums to zero', 'payments', (rows) => {
-		assert.deepEqual(rows`select sum(amount_minor) as total from entries having total <> 0`, []);
+		const wrong = rows`select sum(amount_minor) as total from entries having sum(amount_minor) <> 0`;
+		assert.deepEqual(wrong, []);
 	});
 	world.always('nothing is charged twice', 'payments', (rows) => {
 		const twice = rows`
@@ -51,8 +51,8 @@ export function neverWrong(world: World): ReadonlyMap<unknown, Since> {
 		captured: ['refunded'],
 	});
 	const lastEvents = (rows: ReadRows) => rows`
-		select ordering_key as id, replace(event, 'orders@1/', '') as state, max(version)
-		from flotilla_log where stream is not null group by stream`;
+		select ordering_key as id, replace(event, 'orders@1/', '') as state from flotilla_log
+		where (stream, version) in (select stream, max(version) from flotilla_log group by stream)`;
 	return onlyAllowed(world, 'orders', lastEvents, {
 		'': ['opened'],
 		opened: ['confirmed', 'rejected', 'cancelled'],
@@ -99,7 +99,7 @@ export function rightInTheEnd(world: World, records: Records): void {
 				select reader from flotilla_parked
 				union all select id from flotilla_log where position is null
 				union all select reader from flotilla_readers
-				where events is not '{}' and reader not like '%/%'
+				where events is distinct from '{}' and reader not like '%/%'
 					and position < (select coalesce(max(position), 0) from flotilla_log)`;
 			assert.deepEqual(behind, []);
 		}
@@ -144,9 +144,9 @@ export function rejectedForAReason(
 ): void {
 	const shelf = new Map<string, { readonly atMs: number; readonly available: number }[]>();
 	world.always('pieces are on the shelf or reserved', 'products', (rows) => {
-		const pieces = rows`
-			select sku, on_hand - reserved as available
-			from stock join json_each(${JSON.stringify(SKUS)}) on sku = value`;
+		const pieces = SKUS.flatMap(
+			(sku) => rows`select sku, on_hand - reserved as available from stock where sku = ${sku}`,
+		);
 		for (const { sku, available } of pieces) {
 			const moments = shelf.get(String(sku)) ?? [];
 			shelf.set(String(sku), moments);

@@ -21,8 +21,8 @@ export const giftCards: Simulation = simulation(
 		world.eventually('the value of each card is on it, in a wallet, or spent', () => {
 			const [cards] = world.rows('cards')`select count(*) as number from cards`;
 			const [credit] = world.rows('payments')`
-				select (select total(balance_minor) from credits)
-					+ (select total(amount_minor) from entries where account = 'credit') as minor`;
+				select (select coalesce(sum(balance_minor), 0) from credits)
+					+ (select coalesce(sum(amount_minor), 0) from entries where account = 'credit') as minor`;
 			assert.deepEqual([cards?.number, credit?.minor], [CARDS - redeemed, redeemed * CARD_MINOR]);
 		});
 		await world.times(CARDS, async (card) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runBatch, simulate } from '@flotilla/simulator';
+import { findingText, runBatch, simulate } from '@flotilla/simulator';
 import { Counter } from './counter/app.ts';
 
 test('a run that fails while a warning is shrunk becomes a finding, with its own replay', async () => {
@@ -15,6 +15,21 @@ test('a run that fails while a warning is shrunk becomes a finding, with its own
 	assert.equal(warnings.length, 1);
 	assert.match(findings[0]?.failure.message ?? '', /the clock is right/);
 	assert.deepEqual(findings[0]?.investigated?.only, []);
+});
+
+test('a batch that is stopped while it shrinks keeps the story of the whole run', async () => {
+	const stop = new AbortController();
+	const { warnings } = await runBatch({
+		files: [import.meta.resolve('./counter/wrong-clock.sim.ts')],
+		seeds: [3],
+		jobs: 1,
+		signal: stop.signal,
+		on: { shrinking: () => stop.abort() },
+	});
+	const { investigated, remark = '' } = warnings[0] ?? {};
+	assert.match(remark, /not shrunk/);
+	assert.ok(investigated);
+	assert.match(findingText('counter', investigated), /What happened:.*update counts/s);
 });
 
 test('coverage lists the steps and compensations that no run has reached, each by its name', async () => {

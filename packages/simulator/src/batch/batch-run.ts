@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
 import { cutShortText, searchInterleavings } from '../findings/interleavings.ts';
-import { investigate } from '../findings/investigate.ts';
+import { investigate, unshrunk } from '../findings/investigate.ts';
 import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
 import { type SeedOptions, withSelectionOf } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
@@ -286,6 +286,9 @@ export class Batch {
 		const second = await rerun({ entries: 1 });
 		const isRepeatable = second.traceHash === first.traceHash;
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
+		// A stop during the shrinking must not lose the story.
+		if (isRepeatable)
+			finding.investigated = withSelectionOf(options, unshrunk(second, finding.failure));
 		const usual = first.isGenerated ? limits.shrinkAttemptsOfWorkloads : limits.shrinkAttempts;
 		const { shrinkAttemptsMax = usual, on } = this.#options;
 		const investigated = await investigate(isRepeatable ? second : first, rerun, {

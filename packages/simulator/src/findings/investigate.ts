@@ -57,6 +57,18 @@ export async function investigate(
 	return { failure: replayed, ...shrunk, ...(calls && { calls }), faults, faultsBefore, report };
 }
 
+/** Describes a failure with all faults and calls of its run. @param report Has its story if it has any `entries`. */
+export function unshrunk(report: Report, failure: Failure): Finding {
+	const { seed, faults } = report;
+	return {
+		seed,
+		failure: sameIn(report, failure) ?? failure,
+		faults,
+		faultsBefore: faults.length,
+		report,
+	};
+}
+
 /** Without the calls that were removed, the others may get other responses. */
 function withResponsesOf(
 	{ script }: Report,

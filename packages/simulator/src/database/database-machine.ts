@@ -13,6 +13,7 @@ import { type FaultScope, faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { MachineProcess } from '../kernel/process.ts';
 import { MICROSECOND_MS, type Scheduled } from '../kernel/scheduler.ts';
+import { truncated } from '../kernel/truncated.ts';
 import type { Channel } from '../network/channel.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import {
@@ -289,7 +290,7 @@ export class DatabaseMachine {
 			this.#fail(session, error);
 			return;
 		}
-		this.#options.kernel.note(this.name, 'sql', sql, () => sql.trim().slice(0, 120));
+		this.#options.kernel.note(this.name, 'sql', sql, () => truncated(sql.trim(), BRIEF_LENGTH));
 		session.result({ type: 'result', result }, 0, STATEMENT_MS);
 	}
 
@@ -386,7 +387,12 @@ export class DatabaseMachine {
 		session.executed.push(statement);
 		if (open.holdsLock) this.#holder = session;
 		// The request is part of the hash since it arrived.
-		this.#options.kernel.note(this.name, 'sql', rows, () => `${text()} → ${rows.slice(0, 120)}`);
+		this.#options.kernel.note(
+			this.name,
+			'sql',
+			rows,
+			() => `${text()} → ${truncated(rows, BRIEF_LENGTH)}`,
+		);
 		const tookMs = STATEMENT_MS + ROW_MS * result.rows.length;
 		this.#respond(session, { type: 'result', result }, { tookMs, slowMs, length: rows.length });
 	}
@@ -394,7 +400,7 @@ export class DatabaseMachine {
 	#script(session: Session, open: EngineTransaction, sql: string): void {
 		try {
 			open.script(sql);
-			this.#options.kernel.note(this.name, 'sql', sql, () => sql.trim().slice(0, 120));
+			this.#options.kernel.note(this.name, 'sql', sql, () => truncated(sql.trim(), BRIEF_LENGTH));
 		} catch (error) {
 			this.#reject(session, error);
 			return;
@@ -658,10 +664,12 @@ const lockedOutReply = rejected(lockedOut);
 
 /** How much text of the returned rows a trace entry shows. */
 const WORDS_LENGTH = 200;
+/** The same for an entry that also has a statement, and for a script. */
+const BRIEF_LENGTH = 120;
 
 function describeResult(result: DatabaseReply): string {
 	if (result.type === 'rejected') return `rejected: ${messageOf(result.error)}`;
 	if (result.type !== 'result') return result.type;
 	const { rows } = result.result;
-	return rows.length === 0 ? 'rows' : `rows ${JSON.stringify(rows).slice(0, WORDS_LENGTH)}`;
+	return rows.length === 0 ? 'rows' : `rows ${truncated(JSON.stringify(rows), WORDS_LENGTH)}`;
 }

@@ -15,6 +15,7 @@ import { defaultLimits } from 'flotilla/engine';
 import { clockOf } from '../kernel/clock.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
+import { truncated } from '../kernel/truncated.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
 import { valuesText } from './values-text.ts';
 
@@ -112,7 +113,7 @@ function traced(
 ): ChangesetConnection {
 	const note = (sql: string, result: string): void => {
 		const words = (): string =>
-			`${sql.replaceAll(/\s+/g, ' ').trim().slice(0, 200)} → ${result.slice(0, 120)}`;
+			`${truncated(sql.replaceAll(/\s+/g, ' ').trim(), 200)} → ${truncated(result, 120)}`;
 		kernel.note(machine, 'sql', `${sql}${result}`, words);
 	};
 	return {

@@ -1,5 +1,6 @@
 import type { SqlStatement, SqlValue } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
+import { truncated } from '../kernel/truncated.ts';
 
 /** How much text of a statement a trace entry shows. */
 const WORDS_LENGTH = 400;
@@ -12,7 +13,7 @@ export function statementInWords(
 	const { strings, values } = asTemplate(statement);
 	const words = values.map(valueInWords);
 	const text = strings.reduce((left, right, index) => `${left}${words[index - 1]}${right}`);
-	return text.replaceAll(/\s+/g, ' ').trim().slice(0, lengthMax);
+	return truncated(text.replaceAll(/\s+/g, ' ').trim(), lengthMax);
 }
 
 function valueInWords(value: SqlValue): string {

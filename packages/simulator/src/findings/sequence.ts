@@ -1,3 +1,5 @@
+import { truncated } from '../kernel/truncated.ts';
+
 /** An arrow or a note in a sequence diagram. */
 export type SequenceStep =
 	| {
@@ -72,5 +74,5 @@ export function stamp(atMs: number): string {
 
 function shorten(text: string, indentation?: 'keep indentation'): string {
 	const line = indentation ? text.trimEnd() : text.replaceAll(/\s+/g, ' ').trim();
-	return line.length <= LINE_LENGTH ? line : `${line.slice(0, LINE_LENGTH - 1)}…`;
+	return truncated(line, LINE_LENGTH);
 }

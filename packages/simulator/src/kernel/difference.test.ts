@@ -17,3 +17,10 @@ test('of two long lists it shows the items that only one has, also a duplicate',
 test('lists that differ only in their order are shown whole', () => {
 	assert.deepEqual(linesOf([1, 2], [2, 1]), ['actual:   [ 1, 2 ]', 'expected: [ 2, 1 ]']);
 });
+
+test('long values keep the place where they differ, and show that they were cut', () => {
+	const [before, after] = ['x'.repeat(3_000), 'y'.repeat(3_000)];
+	const [actual = '', expected = ''] = linesOf(`${before}old${after}`, `${before}new${after}`);
+	assert.match(actual, /^actual: +…x+oldy+…$/);
+	assert.match(expected, /^expected: …x+newy+…$/);
+});

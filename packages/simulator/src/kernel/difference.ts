@@ -1,4 +1,5 @@
 import { type InspectOptions, inspect } from 'node:util';
+import { truncated } from './truncated.ts';
 
 interface Difference {
 	readonly message: unknown;
@@ -8,6 +9,8 @@ interface Difference {
 
 /** The maximum length of a value in a message. */
 const VALUE_LENGTH_MAX = 1_000;
+/** How much of the text around a difference a long value keeps. */
+const CONTEXT_LENGTH = 100;
 const ITEMS_SHOWN = 3;
 
 /** Like `inspect`. Rows have no prototype, which does not matter to readers. */
@@ -31,16 +34,29 @@ export function differenceText({ message, actual, expected }: Difference): strin
 	const items =
 		Array.isArray(actual) && Array.isArray(expected) ? unmatchedItems(actual, expected) : [];
 	if (items.length > 0) return [first, ...items].join('\n');
-	const shown = (value: unknown): string =>
-		inspectRows(value, { depth: 4, breakLength: 100 }).slice(0, VALUE_LENGTH_MAX);
-	return `${first}\nactual:   ${shown(actual)}\nexpected: ${shown(expected)}`;
+	const [left, right] = fromDifference(textOf(actual), textOf(expected));
+	return `${first}\nactual:   ${left}\nexpected: ${right}`;
+}
+
+function textOf(value: unknown): string {
+	return inspectRows(value, { depth: 4, breakLength: 100 });
+}
+
+/** Shortens two texts, and keeps the place where they first differ. */
+function fromDifference(left: string, right: string): readonly string[] {
+	let common = 0;
+	while (common < left.length && left[common] === right[common]) common++;
+	const start = common < VALUE_LENGTH_MAX - CONTEXT_LENGTH ? 0 : common - CONTEXT_LENGTH;
+	return [left, right].map((text) =>
+		truncated(start === 0 ? text : `…${text.slice(start)}`, VALUE_LENGTH_MAX),
+	);
 }
 
 /** Returns a line for each of the first items that only one list has. None if the lists differ only in their order. */
 function unmatchedItems(actual: readonly unknown[], expected: readonly unknown[]): string[] {
-	const textOf = (item: unknown) =>
+	const lineOf = (item: unknown) =>
 		inspectRows(item, { depth: 4, breakLength: Infinity, sorted: true });
-	const [left, right] = [actual.map(textOf), expected.map(textOf)];
+	const [left, right] = [actual.map(lineOf), expected.map(lineOf)];
 	return [
 		...linesOf('only in actual:  ', without(left, right)),
 		...linesOf('only in expected:', without(right, left)),
@@ -56,6 +72,6 @@ function without(items: readonly string[], others: readonly string[]): readonly 
 function linesOf(label: string, items: readonly string[]): string[] {
 	const lines = items
 		.slice(0, ITEMS_SHOWN)
-		.map((item) => `${label} ${item.slice(0, VALUE_LENGTH_MAX)}`);
+		.map((item) => `${label} ${truncated(item, VALUE_LENGTH_MAX)}`);
 	return items.length > ITEMS_SHOWN ? [...lines, `and ${items.length - ITEMS_SHOWN} more`] : lines;
 }

@@ -2,6 +2,7 @@ import { isDeclaredError } from 'flotilla';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
+import { truncated } from '../kernel/truncated.ts';
 import { type CallSite, lineAndCallerOf } from '../recording/call-site.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
@@ -424,5 +425,5 @@ function resultOf(recorded: RecordedStatement, updated: UpdatedColumns): string 
 }
 
 function cut(text: string): string {
-	return text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
+	return truncated(text, TEXT_MAX);
 }

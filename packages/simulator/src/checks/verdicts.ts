@@ -4,6 +4,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
 import { aliasedRows } from './aliased-rows.ts';
+import { bulkUpdates } from './bulk-updates.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { doubleCounts } from './double-counts.ts';
@@ -83,6 +84,7 @@ export function suspicionsOf(
 		...staleSteps(recording),
 		...aliasedRows(recording),
 		...cancelledRows(recording),
+		...bulkUpdates(recording),
 		...staleTimers(recording),
 		...earlyTimers(recording),
 		...lostTimers(recording),

@@ -40,6 +40,13 @@ const pairs = [
 	['update t set n = {1} where id = {7} and n >= {2}', 'delete from t where id = {7}', true],
 	['delete from t where id = {a} and state = {new}', 'update t set n = {1} where id = {a}', true],
 	['delete from t where id = {a} and "state" <> {x}', 'update t set n = {1} where id = {a}', true],
+	['delete from t where id = {a} and owner = {x}', 'update t set n = {1} where id = {a}', true],
+	['delete from t where id = {a} and owner = {x}', 'update t set n = {1} where id = {b}', false],
+	[
+		'delete from t where id = {a} and site = {x}',
+		'delete from t where id = {a} and site = {y}',
+		false,
+	],
 	['delete from t where state = {new}', 'update t set n = {1} where id = {a}', false],
 	['delete from t where at < {2025-01-01}', 'insert into t (at) values ({2026-01-01})', false],
 ] as const;

@@ -34,6 +34,7 @@ export function identifiersOf(recorded: RecordedStatement): readonly string[] {
 /** Whether two statements probably concern the same rows: those of one table, by common parameters. */
 export function concernSameRows(narrower: RecordedStatement, other: RecordedStatement): boolean {
 	if (!other.shape.tables.some((table) => narrower.shape.tables.includes(table))) return false;
+	if (selectSameId(narrower, other)) return true;
 	const known = identifiersOf(other);
 	return (
 		keyIdentifiersOf(narrower).every((key) => known.includes(key)) &&
@@ -75,6 +76,13 @@ export function namesRows(recorded: RecordedStatement): boolean {
 		parametersOf(recorded).length > 0 ||
 		columnKeysOf(recorded).some(({ value }) => typeof value === 'number')
 	);
+}
+
+/** Beside an `id`, a column that only one of the statements names is a guard, such as the owner or a round. */
+function selectSameId(one: RecordedStatement, other: RecordedStatement): boolean {
+	const hasId = (recorded: RecordedStatement): boolean =>
+		columnKeysOf(recorded).filter(({ column }) => column === 'id').length === 1;
+	return hasId(one) && hasId(other) && !concernOtherRows(one, other, () => true);
 }
 
 /** Whether the other statement has the keys of the narrower one in the same columns. A value may be in another by chance. */

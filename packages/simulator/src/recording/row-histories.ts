@@ -49,7 +49,8 @@ export function historiesOf(writes: readonly RecordedStatement[]): readonly RowH
 	return [...histories.values()];
 }
 
-function stateWriteOf(write: RecordedStatement): StateWrite | undefined {
+/** Returns the state that an update of a handler sets, if it sets one. */
+export function stateWriteOf(write: RecordedStatement): StateWrite | undefined {
 	const { run } = write.transaction;
 	if (run === undefined || write.shape.verb !== 'update') return undefined;
 	for (const column of write.shape.assigned.filter(isStateColumn)) {
@@ -85,7 +86,8 @@ function insertedBy({ shape, statement, rows = [] }: RecordedStatement): readonl
 	return [...given, ...returned].filter(({ column }) => column === '' || isKeyColumn(column));
 }
 
-function creates(insert: RecordedStatement, keys: readonly Cell[]): boolean {
+/** Whether an insert has given or returned all of some keys. */
+export function creates(insert: RecordedStatement, keys: readonly Cell[]): boolean {
 	const cells = insertedBy(insert);
 	return keys.every((key) =>
 		cells.some(

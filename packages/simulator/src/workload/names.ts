@@ -68,6 +68,17 @@ const SUPPLYING = /^(?:top ?up|deposit|fund|credit|recharge|grant|(?:re)?stock|r
 const CREATING = /^(?:create|open|add|set|issue|buy|load|receive)\b/;
 const SUPPLY = /^(?:budget|account|wallet|fund|credit|balance|allowance|quota|stock|inventory)$/;
 
+/** Whether a command seems to give its caller a row that others need, as `join` or a `topUp` without an id does. */
+export function setsUpCaller(operation: Operation): boolean {
+	const { kind, auth, name, input } = operation;
+	if (kind !== 'command' || auth === undefined || auth === 'public') return false;
+	if (Object.keys(input?.json.properties ?? {}).some(isKey)) return false;
+	return JOINING.test(wordsOf(name).join(' ')) || supplies(operation);
+}
+
+const JOINING =
+	/^(?:join|enroll?|register|sign ?up|onboard|(?:create|set up|save) (?:profile|member(?:ship)?))$/;
+
 /** A field of an input or a response. */
 export interface Field {
 	readonly name: string;

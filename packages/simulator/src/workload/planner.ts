@@ -13,6 +13,7 @@ import { Memory } from './memory.ts';
 import { missingServicesRemedy } from './missing-services.ts';
 import { type Move, Moves } from './moves.ts';
 import { ends, type Field, isKey } from './names.ts';
+import { Newcomer } from './newcomer.ts';
 import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
 import type { Roles } from './sources.ts';
@@ -68,6 +69,7 @@ export class Planner {
 	readonly #transitions = new Transitions();
 	readonly #moves: Moves;
 	readonly #leftAlone: LeftAlone;
+	readonly #newcomer: Newcomer;
 	/** Swarm testing: each run has its own mix of operations. */
 	readonly #weights: ReadonlyMap<Target, number>;
 	readonly #successes = new Map<Target, number>();
@@ -94,6 +96,7 @@ export class Planner {
 		this.#memory = new Memory(targets.map(({ operation }) => operation));
 		this.#moves = new Moves(targets, this.#memory, this.#transitions);
 		this.#leftAlone = new LeftAlone(host.recording, choices);
+		this.#newcomer = new Newcomer(choices);
 		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
 		this.#inputs =
@@ -181,6 +184,7 @@ export class Planner {
 	crowd(plan: Plan): readonly Plan[] {
 		return this.#principals
 			.colleaguesOf(plan.principal)
+			.filter((principal) => !this.#newcomer.avoids(plan.target.operation, principal))
 			.map((principal) => ({ ...this.twinOf(plan), principal }));
 	}
 
@@ -355,10 +359,13 @@ export class Planner {
 			this.#principals.subjects,
 		);
 		const owner = this.#memory.ownerOf(operation, generated?.input);
-		return this.#principals.callerOf(operation, tenant, generated?.anchor, {
+		const caller = this.#principals.callerOf(operation, tenant, generated?.anchor, {
 			permitted,
 			firstUser: owner,
 		});
+		if (caller === undefined || !this.#newcomer.avoids(operation, caller)) return caller;
+		const colleagues = this.#principals.colleaguesOf(caller);
+		return colleagues.length === 0 ? caller : this.#choices.pick(colleagues);
 	}
 
 	#weightOf(target: Target): number {

@@ -40,11 +40,13 @@ for (const keyword of ['await', 'return']) {
 }
 
 test('concurrent queries do not get the lines of each other', async () => {
-	const code = "await Promise.all([new Entries(t).ofProject(id), new Entries(t).add('e-2', id)]);";
-	assert.deepEqual(
-		(await statementsOf(code)).map(({ source }) => source?.code),
-		[code, code],
-	);
+	for (const keyword of ['await', 'return']) {
+		const code = `${keyword} Promise.all([new Entries(t).ofProject(id), new Entries(t).add('e-2', id)]);`;
+		assert.deepEqual(
+			(await statementsOf(code)).map(({ source }) => source?.code),
+			[code, code],
+		);
+	}
 });
 
 test('shrinking begins with the call that has changed the state of a row by another key', async () => {

@@ -10,8 +10,10 @@ export interface CallSite {
 /** The calls of `db(t)` before a statement. Their stacks still have the functions that have returned a query without `await`. */
 export interface BindingSite {
 	readonly last: CallSite;
-	/** The first one since the previous statement, if there is any. */
-	readonly first?: CallSite;
+	/** The first of the calls that no statement separates from `last`. */
+	readonly first: CallSite;
+	/** Whether another statement has followed them already. */
+	readonly isUsed: boolean;
 }
 
 /** A line in the code of the app. */
@@ -49,19 +51,26 @@ export function linesOf(site: CallSite | undefined): readonly Frame[] {
 	return site?.binding === undefined ? own : withBinding(own, site.binding);
 }
 
-function withBinding(own: readonly Frame[], { first, last }: BindingSite): readonly Frame[] {
+function withBinding(
+	own: readonly Frame[],
+	{ first, last, isUsed }: BindingSite,
+): readonly Frame[] {
 	const [innermost] = own;
-	const bound = ownLinesOf(last).filter(({ isSetup }) => !isSetup);
-	if (innermost === undefined) return bound;
-	const place = bound.findIndex(
-		({ url, line }) => url === innermost.url && line === innermost.line,
-	);
+	const [earliest, latest] = [ownLinesOf(first), ownLinesOf(last)];
+	const bound = latest.filter(({ isSetup }) => !isSetup);
 	// Otherwise the last call may belong to another statement, as in `Promise.all`.
-	const isOnlyCall = isDeepStrictEqual(ownLinesOf(first), ownLinesOf(last));
-	if (place < 0 || !isOnlyCall) return own;
+	const isOnlyCall = isDeepStrictEqual(earliest, latest);
+	if (innermost === undefined)
+		return isOnlyCall ? bound : bound.filter((line) => earliest.some((one) => isSame(one, line)));
+	const place = bound.findIndex((line) => isSame(line, innermost));
+	if (place < 0 || isUsed || !isOnlyCall) return own;
 	// If a repository has awaited its query, a function that it calls only provides the client.
 	const isInHandler = bound.slice(place).every(({ url }) => url === innermost.url);
 	return bound.slice(isInHandler ? Math.max(0, place - 1) : place);
+}
+
+function isSame(one: SourceLine, other: SourceLine): boolean {
+	return one.url === other.url && one.line === other.line;
 }
 
 function ownLinesOf(site: CallSite | undefined): readonly Frame[] {

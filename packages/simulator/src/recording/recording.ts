@@ -159,6 +159,7 @@ export class Recording {
 
 	/** Runs a part of a side run. An error ends that run. */
 	withinSideRun<T>(sideRun: HandlerRun, work: () => T): T {
+		this.sideRuns.began(sideRun);
 		return this.observe(
 			() => scopes.run({ ...this.scope, sideRun }, work),
 			(end) => {
@@ -369,6 +370,6 @@ export function textOf(value: unknown): string {
 
 function captureStatementSite(transaction: RecordedTransaction): CallSite {
 	const { bindingSite } = transaction;
-	if (bindingSite !== undefined) transaction.bindingSite = { last: bindingSite.last };
+	if (bindingSite !== undefined) transaction.bindingSite = { ...bindingSite, isUsed: true };
 	return captureCallSite(bindingSite);
 }

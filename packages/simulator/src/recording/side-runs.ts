@@ -14,10 +14,21 @@ import {
  */
 export class SideRuns {
 	readonly #latest = new Map<string, HandlerRun>();
+	readonly #pending = new Map<string, HandlerRun>();
+
+	/** The last run of each function on each machine, if that has had no outcome. */
+	get pending(): readonly HandlerRun[] {
+		return [...this.#pending.values()];
+	}
+
+	began(run: HandlerRun): void {
+		this.#pending.set(`${run.machine} ${run.name}`, run);
+	}
 
 	/** Notes that a run has given the platform a value or an error, which it may report as a crash. */
 	noteOutcome(run: HandlerRun): void {
 		this.#latest.set(`${run.machine} ${run.name}`, run);
+		this.#pending.delete(`${run.machine} ${run.name}`);
 	}
 
 	/** Ends the run of a handler that has had the last outcome, and returns it. */

@@ -14,7 +14,9 @@ export function watchBindings(t: Members, { scope: { transaction } }: Recording)
 		enumerable: true,
 		get: () => {
 			const last = captureCallSite();
-			transaction.bindingSite = { first: transaction.bindingSite?.first ?? last, last };
+			const { bindingSite } = transaction;
+			const first = bindingSite === undefined || bindingSite.isUsed ? last : bindingSite.first;
+			transaction.bindingSite = { first, last, isUsed: false };
 			return dialect;
 		},
 	});

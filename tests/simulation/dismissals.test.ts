@@ -80,3 +80,21 @@ for (const [name, { check, command = 'change', line, handler }] of Object.entrie
 		assert.deepEqual(namesOf(await runWith(comment, line('cards'), comment, line('wallets'))), []);
 	});
 }
+
+test('only a comment that begins with the name of the check and has a reason dismisses it', async () => {
+	const dismisses = async (comment: string): Promise<boolean> => {
+		const report = await run(calls, { credit: inTx(`${comment}\n${add('cards')}`) });
+		return report.warnings.length === 0;
+	};
+	for (const comment of [
+		'/* flotilla-ignore repeated-effect: harmless */',
+		'/**\n * flotilla-ignore repeated-effect: harmless\n */',
+	])
+		assert.equal(await dismisses(comment), true, comment);
+	for (const comment of [
+		'// Do not add flotilla-ignore repeated-effect: it is a bug.',
+		'// flotilla-ignore repeated-effects: harmless',
+		'// flotilla-ignore repeated-effect',
+	])
+		assert.equal(await dismisses(comment), false, comment);
+});

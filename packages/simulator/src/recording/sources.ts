@@ -80,12 +80,13 @@ export class Sources {
 			.filter(isOfApp);
 	}
 
-	/** Whether a comment with these words is on a line, or directly above it. */
+	/** Whether a comment on a line, or directly above it, begins with these words and gives a reason after a colon. */
 	hasComment({ url, line }: SourceLine, words: string): boolean {
 		const lines = this.#linesOf(url);
 		let first = line - 1;
 		while (/^\s*(?:\/\/|\/?\*)/.test(lines[first - 1] ?? '')) first--;
-		return lines.slice(first, line).some((text) => text.includes(words));
+		const comment = new RegExp(`(?://|/\\*+|^\\s*\\*)\\s*${RegExp.escape(words)}:\\s*[^\\s*]`);
+		return lines.slice(first, line).some((text) => comment.test(text));
 	}
 
 	#linesOf(url: string): readonly string[] {

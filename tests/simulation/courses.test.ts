@@ -21,7 +21,7 @@ function clientOf(world: World) {
 	return world.client(Courses, { principal: { subject: 'ada', issuer: 'test', scopes: ['user'] } });
 }
 
-/** Of the two enrolments of a course, one is cancelled. Then that course finishes, or another one. */
+/** One of the two enrolments of a course is cancelled. Then that course finishes, or another one. */
 function finishing(which: 'same' | 'other'): Calls {
 	return async (world) => {
 		const client = clientOf(world);

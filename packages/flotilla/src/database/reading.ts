@@ -54,8 +54,8 @@ export function readingTags(
 	session: SqlSession,
 	limits: Limits,
 ): Pick<Reader, 'one' | 'first' | 'all'> {
-	const decode = <S extends Schema>(schema: S, row: SqlRow): OutputOf<S> =>
-		decodeRow(schema, row) as OutputOf<S>;
+	const decode = <S extends Schema>(schema: S, row: SqlRow, index?: number): OutputOf<S> =>
+		decodeRow(schema, row, index) as OutputOf<S>;
 	return {
 		one: <S extends Schema>(schema: S): SqlTag<OutputOf<S>> =>
 			tag(session, ({ rows }, strings) => {
@@ -72,7 +72,7 @@ export function readingTags(
 		all: <S extends Schema>(schema: S): SqlTag<OutputOf<S>[]> =>
 			tag(session, ({ rows }) => {
 				checkRowCount(rows.length, limits);
-				return rows.map((row) => decode(schema, row));
+				return rows.map((row, index) => decode(schema, row, index));
 			}),
 	};
 }

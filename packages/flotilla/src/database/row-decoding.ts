@@ -7,27 +7,29 @@ import { exactNumber, isSameDecimal, parseExactJson } from './exact-numbers.ts';
 import { dateOf, isoDuration, isoTime } from './postgres-times.ts';
 import { anyColumn, type Column, columnsOf } from './row-columns.ts';
 
-type Decode = (row: SqlRow) => unknown;
+type Decode = (row: SqlRow, rowIndex: number | undefined) => unknown;
 
 const decoders = new WeakMap<Schema, Decode>();
 
 /**
  * Decodes a row by its schema: converts names, booleans, decimals, times, arrays, JSON, bytes and nulls to the schema's
  * input form, then validates. Never rounds. The conversion is planned once per schema.
+ *
+ * @param rowIndex Its place in the result, for the details of an error.
  */
-export function decodeRow(schema: Schema, row: SqlRow): unknown {
+export function decodeRow(schema: Schema, row: SqlRow, rowIndex?: number): unknown {
 	let decode = decoders.get(schema);
 	if (decode === undefined) {
 		decode = decoderOf(schema);
 		decoders.set(schema, decode);
 	}
-	return decode(row);
+	return decode(row, rowIndex);
 }
 
 function decoderOf(schema: Schema): Decode {
 	const columns = columnsOf(schema);
 	const { validate } = schema['~standard'];
-	return (row) => {
+	return (row, rowIndex) => {
 		const value: Record<string, unknown> = {};
 		for (const name in row) {
 			const column = columns.get(name);
@@ -47,7 +49,8 @@ function decoderOf(schema: Schema): Decode {
 			const keys = path.map((part) => String(typeof part === 'object' ? part.key : part));
 			return `${keys.join('.') || '(all of it)'}: ${message}`;
 		});
-		throw invalidRow(`${problems.join('; ')} (columns: ${Object.keys(row).join(', ')})`);
+		const reason = `${problems.join('; ')} (columns: ${Object.keys(row).join(', ')})`;
+		throw invalidRow(reason, rowIndex === undefined ? {} : { details: { rowIndex } });
 	};
 }
 
@@ -149,7 +152,7 @@ function parsed({ property }: Column, text: string, mayBeText: boolean): unknown
 			throw invalidRow(`${property} holds ${cause.message}. Read the column as a string`);
 		}
 		if (mayBeText) return text;
-		throw invalidRow(`${property} holds no JSON`, cause);
+		throw invalidRow(`${property} holds no JSON`, { cause });
 	}
 }
 
@@ -163,8 +166,10 @@ function toBase64(bytes: Uint8Array): string {
 	return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }
 
-function invalidRow(reason: string, cause?: unknown): FlotillaError {
-	return new FlotillaError('FLOTILLA_ROW_INVALID', `A row does not match its schema: ${reason}.`, {
-		cause,
-	});
+function invalidRow(
+	reason: string,
+	options: ConstructorParameters<typeof FlotillaError>[2] = {},
+): FlotillaError {
+	const message = `A row does not match its schema: ${reason}.`;
+	return new FlotillaError('FLOTILLA_ROW_INVALID', message, options);
 }

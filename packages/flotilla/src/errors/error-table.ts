@@ -246,7 +246,7 @@ export const errorTable = {
 		remedy: 'Use `t.first` if a row may be missing, and paginate large results.',
 	},
 	FLOTILLA_ROW_INVALID: {
-		when: 'A row does not match the schema of the statement that read it.',
+		when: 'A row does not match the schema of the statement that read it. If validation fails in `t.all`, `details.rowIndex` is its place in the result, from 0.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Fix the query or the schema, or repair the data with a migration.',

@@ -11,6 +11,7 @@ import {
 } from '../recording/records.ts';
 import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
 import { isCalledOff, isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { isHeld, lapses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The first write of a step, or of a command that it has called. */
@@ -43,16 +44,29 @@ function afterReturn(saga: RecordedSaga): Suspicion[] {
 	const ending = lastStepOf(saga);
 	if (!state) return [];
 	return remainingWritesOf(saga)
-		.filter(({ step }) => step.options === COMPENSATED && step !== ending?.cause)
+		.filter((left) => left.step.options === COMPENSATED || reservesForGood(left))
+		.filter(({ step }) => step !== ending?.cause)
 		.map((left) => ({
 			check: 'partial-effect',
 			name: `${last.name} gives up without compensating`,
 			summary: `${last.name} ended as '${state}', but returned normally, so no compensation ran. ${remainsText(left)}`,
 			lines: [...linesOf(left), { role: 'last step', sites: [ending?.cause?.site], isOwn: true }],
-			remedy: 'Throw a declared error instead of returning, or undo the step in another one.',
+			remedy:
+				left.step.options === COMPENSATED
+					? 'Throw a declared error instead of returning, or undo the step in another one.'
+					: 'Undo the step in another one, or give it a compensation and throw a declared error.',
 			runs: [left.writer, last],
 			atMs: last.end?.atMs as number,
 		}));
+}
+
+/** Whether a step without a compensation has reserved a row, and neither a job nor a deadline ends that. */
+function reservesForGood({ writer }: StepWrite): boolean {
+	if (writer.actions.some(({ kind }) => kind === 'enqueue')) return false;
+	return writer.transactions.flatMap(writesOf).some((write) => {
+		const states = write.shape.assigned.map((column) => assignedValue(write, column));
+		return states.some(isHeld) && !lapses(write);
+	});
 }
 
 /** A cancellation has undone the steps before one that has moved an amount. A step without an amount may only be a notification. */

@@ -16,6 +16,7 @@ import {
 	enqueuesAtOnce,
 	type HandlerRun,
 	hasEffect,
+	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
 	writesOf,
@@ -245,14 +246,20 @@ function foundNothing(statement: RecordedStatement, { transaction }: Delivery): 
 	if (shape.isPlatform || !namesRows(statement)) return false;
 	if (shape.verb === 'select') return rows?.length === 0 && !hasEffect(transaction);
 	const isWrittenOtherwise = writesOf(transaction).some((one) => one.shape.target === shape.target);
-	// An insert that reads no other table can only have met a duplicate.
-	const hasSearched = shape.verb !== 'insert' || shape.tables.length > 1;
-	return hasSearched && changes === 0 && !isWrittenOtherwise;
+	return changes === 0 && !meetsDuplicate(statement) && !isWrittenOtherwise;
+}
+
+/** An insert that reads no other table has no other reason to change nothing. */
+function meetsDuplicate({ shape, changes }: RecordedStatement): boolean {
+	return changes === 0 && shape.verb === 'insert' && shape.tables.length === 1;
 }
 
 /** Whether the late one has looked at a table that the early one has written, such as one of tombstones. */
 function hasSeen(late: Delivery, early: Delivery): boolean {
-	const written = writesOf(early.transaction).map(({ shape }) => shape.target);
+	// An insert that has changed nothing has found its tombstone there already.
+	const written = early.transaction.statements
+		.filter((one) => isWriteOfApp(one) && (one.changes !== 0 || meetsDuplicate(one)))
+		.map(({ shape }) => shape.target);
 	return late.transaction.statements.some(({ shape }) =>
 		shape.tables.some((table) => written.includes(table) && table !== shape.target),
 	);

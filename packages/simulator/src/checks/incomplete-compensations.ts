@@ -6,17 +6,23 @@ import { mentions } from '../recording/sql-shape.ts';
 import { type Compensated, compensatedByStep, storyOfUndo } from './compensated-steps.ts';
 import { movedColumnsOf } from './counters.ts';
 import type { Endings } from './endings.ts';
-import { certainChangeOf, type Movement, movementsOf, reverses } from './movements.ts';
+import {
+	certainChangeOf,
+	type Movement,
+	movementsOf,
+	occupyingColumnsOf,
+	reverses,
+} from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A counter that a step has moved. */
+/** A counter that a step has moved, or a column with which it has occupied a row. */
 interface Moved extends Movement {
 	readonly column: string;
 }
 
 /**
- * Finds compensations that undo some writes of their step, but never move one of its counters back. A counter that no
- * handler ever moves back, such as that of invoice numbers, needs no compensation.
+ * Finds compensations that undo some writes of their step, but never move one of its counters back, or free a row that it
+ * has occupied. A counter that no handler ever moves back, such as that of invoice numbers, needs no compensation.
  */
 export function incompleteCompensations({ runs }: Recording, endings: Endings): Suspicion[] {
 	return compensatedByStep(runs).flatMap((same) => {
@@ -24,7 +30,9 @@ export function incompleteCompensations({ runs }: Recording, endings: Endings): 
 		if (first === undefined) return [];
 		const movements = endings.traces.flatMap((traceId) => endings.inTrace(traceId));
 		const kept = keptBy(first, endings).find((moved) => {
-			const reversals = movements.filter((other) => reverses(other, moved));
+			const reversals = movements.filter(
+				(other) => reverses(other, moved) && other.write.shape.assigned.includes(moved.column),
+			);
 			return (
 				reversals.length > 0 &&
 				!reversals.some((reversal) => takesOver(reversal, first)) &&
@@ -49,17 +57,23 @@ function keptBy({ writer }: Compensated, endings: Endings): readonly Moved[] {
 }
 
 function movedBy(write: RecordedStatement): readonly Moved[] {
-	return movedColumnsOf(write).flatMap((column) =>
+	const table = tableOf(write);
+	const movementOf = (resource: string, column: string): readonly Moved[] =>
 		movementsOf(write)
-			.filter(({ resource }) => resource === `${tableOf(write)} ${column}`)
-			.map((movement) => ({ ...movement, column })),
-	);
+			.filter((movement) => movement.resource === resource)
+			.map((movement) => ({ ...movement, column }));
+	return [
+		...movedColumnsOf(write).flatMap((column) => movementOf(`${table} ${column}`, column)),
+		...occupyingColumnsOf(write).flatMap((column) => movementOf(table, column)),
+	];
 }
 
-function mayRestore(later: RecordedStatement, { write, column }: Moved): boolean {
+function mayRestore(later: RecordedStatement, { write, resource, column }: Moved): boolean {
 	const { verb, assigned } = later.shape;
 	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write, () => true)) return false;
 	if (verb === 'delete') return true;
+	// A row that is free again may keep its last holder.
+	if (resource === tableOf(write)) return verb === 'update';
 	const isSameWay = certainChangeOf(later, column) * certainChangeOf(write, column) > 0;
 	return assigned.includes(column) && !isSameWay;
 }

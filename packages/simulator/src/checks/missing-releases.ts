@@ -1,12 +1,10 @@
 import { assignSameValue, returnedValue } from '../recording/assignments.ts';
 import { identifiersIn, readBefore } from '../recording/identifiers.ts';
-import { SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import { type HandlerRun, tableOf, writesOf } from '../recording/records.ts';
 import type { RowHistory, StateWrite } from '../recording/row-histories.ts';
-import { timeOf } from '../recording/stored-times.ts';
 import { isCalledOff } from '../recording/values.ts';
 import { type Ending, type Endings, followsFrom, writesTo } from './endings.ts';
-import { isOfHold, type Movement, reverses } from './movements.ts';
+import { isOfHold, lapses, type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** After such a state, a failure has nothing to give back. */
@@ -28,14 +26,8 @@ export function missingReleases(endings: Endings): Suspicion[] {
 
 function withOnlyHolds(ending: Ending): Ending {
 	const { acquired, released } = ending;
-	const lasting = acquired.filter((one) => isOfHold(one) && !lapses(one));
+	const lasting = acquired.filter((one) => isOfHold(one) && !lapses(one.write));
 	return { ...ending, acquired: lasting, released: released.filter(isOfHold) };
-}
-
-/** A hold that has a time in the future may end by itself. */
-function lapses({ write }: Movement): boolean {
-	const isAhead = (value: unknown): boolean => timeOf(value) > write.wallMs + SAME_TIME_MS;
-	return write.statement.values.some(isAhead) || /interval|datetime\(/.test(write.shape.text);
 }
 
 function deviationsIn(

@@ -1,5 +1,7 @@
 import { assignedValue } from '../recording/assignments.ts';
+import { SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
+import { timeOf } from '../recording/stored-times.ts';
 import { isStateColumn } from '../recording/values.ts';
 import { computedChangeOf } from './counters.ts';
 
@@ -13,6 +15,7 @@ export interface Movement {
 }
 
 const FREE = /^(?:free|available|vacant|idle|released|refunded)$/i;
+const HELD = /^(?:reserved|held|on.?hold|allocated|locked|occupied|claimed)$/i;
 const HOLDS = /(?:^|_)(?:hold|reservation|lock|lease|allocation)s?$/;
 const HOLDER = /_(?:by|id)$|holder/;
 
@@ -31,6 +34,26 @@ export function movementsOf(write: RecordedStatement): readonly Movement[] {
 /** Whether a movement occupies or frees a row of a table such as `reservations`. */
 export function isOfHold({ write, resource }: Movement): boolean {
 	return resource === tableOf(write) && HOLDS.test(write.shape.target ?? '');
+}
+
+/** The columns with which an update occupies a row: it names a holder, or sets a state such as `reserved`. */
+export function occupyingColumnsOf(write: RecordedStatement): readonly string[] {
+	if (write.shape.verb !== 'update' || occupationOf(write) !== 1) return [];
+	return write.shape.assigned.filter((column) => {
+		const value = assignedValue(write, column);
+		return isStateColumn(column) ? isHeld(value) : HOLDER.test(column) && value !== undefined;
+	});
+}
+
+/** Whether a state says that a row is only set aside for somebody. */
+export function isHeld(state: unknown): boolean {
+	return typeof state === 'string' && HELD.test(state);
+}
+
+/** A hold that has a time in the future may end by itself. */
+export function lapses(write: RecordedStatement): boolean {
+	const isAhead = (value: unknown): boolean => timeOf(value) > write.wallMs + SAME_TIME_MS;
+	return write.statement.values.some(isAhead) || /interval|datetime\(/.test(write.shape.text);
 }
 
 export function reverses(one: Movement, other: Movement): boolean {

@@ -15,32 +15,47 @@ export function randomSagas({ runs }: Recording): Suspicion[] {
 	return [...sagas.values()].flatMap((attempts) =>
 		(attempts.at(-1)?.draws ?? []).flatMap((draw, index) => {
 			// Each attempt makes the same draws, with other results.
-			const texts = attempts.flatMap(({ draws }) => draws?.[index]?.texts ?? []);
-			const steps = stepsRelyingOn(texts, attempts);
+			const ids = attempts.map(({ draws }) => draws?.[index]?.texts ?? []);
+			const steps = stepsRelyingOn(ids, attempts);
 			const isFound = steps.length > 0 && linesOf(draw.site).length > 0;
 			return isFound ? suspicionOf(attempts.at(-1) as HandlerRun, draw, steps) : [];
 		}),
 	);
 }
 
-/** Returns the steps that use an id; none if another id after a resumption would do no harm. */
+/**
+ * Returns the steps that use an id; none if another id after a resumption would do no harm.
+ *
+ * @param ids The spellings of the id of each attempt.
+ */
 function stepsRelyingOn(
-	texts: readonly string[],
+	ids: readonly (readonly string[])[],
 	attempts: readonly HandlerRun[],
 ): readonly Action[] {
-	const has = (value: unknown): boolean => {
-		const json = textOf(value).toLowerCase();
-		return texts.some((text) => json.includes(text));
-	};
+	const texts = ids.flat();
 	const all = attempts.flatMap(({ actions }) => actions);
-	const using = all.filter(({ effects }) => has(effects.map(outputOf)));
+	const using = all.filter(({ effects }) => hasId(effects.map(outputOf), texts));
 	const [first] = using;
 	if (first === undefined) return [];
-	const upToFirst = all.slice(0, all.indexOf(first) + 1).flatMap(({ effects }) => effects);
-	const isInJournal = has(upToFirst.map(({ end }) => end));
+	const upToFirst = all.slice(0, all.indexOf(first) + 1).map(({ target }) => target);
+	const journal = all
+		.filter(({ target }) => upToFirst.includes(target))
+		.flatMap(({ effects }) => effects.map(({ end }) => end));
+	const later = using
+		.filter(({ target }) => !upToFirst.includes(target))
+		.map(({ effects }) => effects.map(outputOf));
+	// A later step may still take it from the variable, and then has the id of another attempt.
+	const isFromJournal =
+		hasId(journal, texts) && ids.every((id) => hasId(journal, id) || !hasId(later, id));
 	const steps = [...new Map(using.map((step) => [step.target, step])).values()];
-	const isReused = steps.length > 1 || has(attempts.at(-1)?.end) || has(first.effects.map(callsOf));
-	return isReused && !isInJournal ? steps : [];
+	const isReused =
+		steps.length > 1 || hasId([attempts.at(-1)?.end, first.effects.map(callsOf)], texts);
+	return isReused && !isFromJournal ? steps : [];
+}
+
+function hasId(value: unknown, spellings: readonly string[]): boolean {
+	const json = textOf(value).toLowerCase();
+	return spellings.some((text) => json.includes(text));
 }
 
 /** The values that a step has passed on. */

@@ -81,7 +81,7 @@ class RecordedService {
 		const { name } = this.#service.contract;
 		return {
 			...implementation,
-			...(start && { start: this.#background(`the start of ${name}`, start) }),
+			...(start && { start: this.#background(startNameOf(name), start) }),
 			...(stop && { stop: this.#background(`the stop of ${name}`, stop) }),
 			...(elect && {
 				elect: mapped(elect, (role, lead) =>
@@ -200,6 +200,11 @@ function withSubscriber(given: unknown, wrap: (handler: Handler) => unknown): un
 	const { handler } = (given ?? {}) as { readonly handler?: unknown };
 	if (typeof handler !== 'function') return given;
 	return { ...(given as object), handler: wrap(handler as Handler) };
+}
+
+/** The `name` of the run of a service's `start`. */
+export function startNameOf(service: string): string {
+	return `the start of ${service}`;
 }
 
 /** The `key` of the runs of a command that came with an idempotency key. @param caller See `identityOf`. */

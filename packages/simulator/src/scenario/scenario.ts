@@ -106,6 +106,19 @@ export interface World extends AdminConnection {
 	eventually(name: string, check: () => CheckResult | Promise<CheckResult>): void;
 
 	/**
+	 * Like `eventually`, but `runWorkload` also checks it whenever no event, job or saga is due, before it skips time.
+	 * Use it for rules about several services: by the end of a run, a timeout or a cleanup may have hidden their
+	 * violation. The rule must allow for delayed jobs, and for sagas that sleep or wait.
+	 *
+	 * @example
+	 * world.whenIdle('only open orders hold stock', () => {
+	 *   const open = world.rows('orders')`select id from orders where status = 'open'`.map(({ id }) => id);
+	 *   return world.rows('stock')`select order_id from holds`.filter((hold) => !open.includes(hold.order_id));
+	 * });
+	 */
+	whenIdle(name: string, check: () => CheckResult | Promise<CheckResult>): void;
+
+	/**
 	 * Records a condition that should occur in at least some runs. If it never occurs in a batch of
 	 * seeds, the batch reports that the condition was not tested.
 	 *

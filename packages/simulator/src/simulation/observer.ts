@@ -7,12 +7,13 @@ import { Coverage } from '../coverage/coverage.ts';
 import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';
 import type { CallSite } from '../recording/call-site.ts';
-import { type RecordedProcess, recordedApp } from '../recording/recorded-service.ts';
+import { type RecordedProcess, recordedApp, startNameOf } from '../recording/recorded-service.ts';
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
 import { tablesWithDefaultTenant } from '../recording/tenant-tables.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
+import { invalidRowOf, withIdempotentOption } from '../story/crash-clues.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
 import { withSourceLine } from '../story/failure-line.ts';
 import { isRun, storyOf } from '../story/story.ts';
@@ -124,11 +125,22 @@ export class Observer {
 		const { kind, name, atMs } = failure;
 		const mistake = this.#mistakes.get(name);
 		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually'))
-			return this.#withRemedy(failure);
+			return this.#withRemedy(this.#withPendingStart(failure));
 		const { problem, remedy, site } = mistake;
 		const text = `the check '${name}' could not run`;
 		this.#clues = { brokenCheck: { atMs, text, site } };
 		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
+	}
+
+	#withPendingStart(failure: Failure): Failure {
+		if (failure.kind !== 'no progress' || failure.name === 'the scenario') return failure;
+		const run = this.recording.sideRuns.pending.find(
+			({ name, service }) => name === startNameOf(service),
+		);
+		if (run === undefined) return failure;
+		this.explain({ runs: [run] });
+		const reason = `The \`start\` of ${run.service} has not returned, and its process takes no calls until then. Do not await work that never ends there.`;
+		return { ...failure, message: `${failure.message}\n${reason}` };
 	}
 
 	#withRemedy(failure: Failure): Failure {
@@ -196,7 +208,7 @@ export class Observer {
 			this.thrower(machine, handler, error) ??
 			// A step that the platform adds to a saga has no run.
 			(scope.run?.isSaga && handler.startsWith(`${scope.run.name} `) ? scope.run : undefined);
-		this.explain({ runs: run ? [run] : [] });
+		this.explain(run ? { runs: [run], blamed: invalidRowOf(run, error) } : { runs: [] });
 	}
 
 	/** Call it after the run, while its databases are still open. */
@@ -231,9 +243,9 @@ export class Observer {
 		];
 		return {
 			failures: [
-				...given.map((one) =>
-					withSourceLine(one, { ...this.#clues, thrown: this.#thrown }, sources),
-				),
+				...given
+					.map((one) => withSourceLine(one, { ...this.#clues, thrown: this.#thrown }, sources))
+					.map((one) => withIdempotentOption(one, this.#clues?.runs?.[0], { recording, sources })),
 				...found.filter(({ kind }) => kind !== 'warning'),
 			],
 			warnings: firstOfEach([

@@ -44,6 +44,11 @@ export async function borrowServers(
 			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
 		engines.set(name, (surroundings) => new PostgresEngine(server, declaration, surroundings));
 	}
+	if (engine === 'postgres' && engines.size === 0 && declaresSqlite(versions[0])) {
+		throw new TypeError(
+			"'engine' is 'postgres', but no service would run on it: all with a database declare the dialect 'sqlite'. Leave out that option.",
+		);
+	}
 	return engines;
 }
 
@@ -52,6 +57,10 @@ function declarationsOf(name: string, versions: readonly App[]): readonly Databa
 		.flatMap(({ services }) => services)
 		.filter(({ contract, migrations }) => contract.name === name && migrations !== undefined)
 		.map(({ database = {} }) => database);
+}
+
+function declaresSqlite({ services }: App): boolean {
+	return services.some(({ database }) => database?.dialect === 'sqlite');
 }
 
 function arePortable(declarations: readonly DatabaseDeclaration[]): boolean {

@@ -121,7 +121,7 @@ export class RunPhases {
 		this.#played = true;
 		this.heal();
 		if (!(await this.#untilReady('healing'))) return;
-		await this.#untilChecksPass();
+		await this.untilChecksPass(this.#target.livenessChecks, 'the scenario had ended');
 		for (const verify of this.#target.uncheckedInvariants) verify();
 		this.#done = true;
 	}
@@ -172,18 +172,31 @@ export class RunPhases {
 		this.fail('no progress', what, `${groups.join('; ')} did not start`, frames);
 	}
 
-	async #untilChecksPass(): Promise<void> {
-		const open = new Map(this.#target.livenessChecks);
+	/**
+	 * Repeats checks until each has held. Fails the run if that takes `settleMs` without faults.
+	 *
+	 * @param since The moment from which they should hold, for a message.
+	 */
+	async untilChecksPass(checks: ReadonlyMap<string, () => unknown>, since: string): Promise<void> {
+		const open = new Map(checks);
 		const reasons = new Map<string, string>();
 		/** The running check, which may wait for something that never happens. */
 		let asked: string | undefined;
-		this.#after(this.#settleMs, 'limit', () => {
-			const [first = ''] = open.keys();
-			const pending = `it had not been decided ${this.#settleMs} ms after the scenario had ended`;
-			if (this.#done) return;
+		const giveUp = (): void => {
+			const [first] = open.keys();
+			const pending = `it had not been decided ${this.#settleMs} ms after ${since}`;
+			if (this.#done || first === undefined) return;
 			if (asked === undefined) this.fail('eventually', first, reasons.get(first) ?? '');
 			else this.fail('eventually', asked, reasons.get(asked) ?? this.#withLastRejection(pending));
-		});
+		};
+		const limit = (): void => {
+			if (open.size === 0) return;
+			// This limit comes before that of the scenario.
+			this.progressed(POLL_INTERVAL_MS);
+			this.#after(this.#settleMs, 'limit', giveUp);
+		};
+		if (this.#healed) limit();
+		else this.#whenHealed.push(limit);
 		while (open.size > 0 && !this.#done) {
 			for (const [name, check] of open) {
 				asked = name;

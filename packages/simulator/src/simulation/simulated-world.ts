@@ -115,6 +115,8 @@ export class SimulatedWorld implements World {
 	readonly #phases: RunPhases;
 	readonly #process: MachineProcess;
 	readonly #livenessChecks = new Map<string, () => unknown>();
+	/** Those of them that a workload also checks before it skips time. */
+	readonly #idleChecks = new Map<string, () => unknown>();
 	/** The invariants that no commit has followed. */
 	readonly #unchecked = new Set<() => void>();
 	readonly #sometimes = new Map<string, number>();
@@ -383,6 +385,7 @@ export class SimulatedWorld implements World {
 			skippedMs: () => this.#kernel.skippedMs,
 			settleMs: options.settleMs ?? defaults.settleMs,
 			isHealed: () => this.#phases.isHealed,
+			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
 			reverseLogs: (isOn) => {
 				this.#hardware.reversesLogs = isOn;
@@ -519,6 +522,12 @@ export class SimulatedWorld implements World {
 			throw new TypeError(`The check of '${name}' is not a function. Run a query with world.rows.`);
 		const site = captureCallSite();
 		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check, { site }));
+		this.#idleChecks.delete(name);
+	}
+
+	whenIdle(name: string, check: () => unknown): void {
+		this.eventually(name, check);
+		this.#idleChecks.set(name, this.#livenessChecks.get(name) as () => unknown);
 	}
 
 	sometimes(name: string, happened = true): void {

@@ -23,6 +23,8 @@ export interface WorkloadWorld {
 	/** The sum of all `world.skipTime` so far. */
 	skippedMs(): number;
 	isHealed(): boolean;
+	/** Waits until the checks of `world.whenIdle` hold, and fails the run if they do not. */
+	checkIdle(): Promise<void>;
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */
 	progressed(waitMs?: number): void;
 	/** See `FaultPoints.reversesLogs`. */

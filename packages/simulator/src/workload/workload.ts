@@ -153,6 +153,7 @@ export class Workload {
 
 	async #drain(): Promise<Backlog> {
 		const backlog = await drain(this.#host);
+		await this.#host.checkIdle();
 		this.#countEndedTimers(backlog);
 		for (const address of backlog.waiting) {
 			this.#waiting.add(address);

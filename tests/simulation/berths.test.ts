@@ -62,6 +62,50 @@ test('a saga that gives up and keeps a reservation gets a warning, unless that e
 	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, withInspection])), []);
 });
 
+test('a row that a foreign key frees, or that only notes its last stay, needs no compensation', async () => {
+	const noFreeing: Edit = [
+		"await free(t, berthId);\n\t\t\t\t\t\tawait end(t, id, 'failed');",
+		'UNDO',
+	];
+	const namesWith = async (undo: string, ...edits: Edit[]) =>
+		namesOf(
+			await run(staying('book'), [
+				["status = 'reserved', ", ''],
+				noFreeing,
+				['UNDO', undo],
+				...edits,
+			]),
+		);
+	const deleting = 'await t.run`delete from stays where id = ${id}`;';
+	const foreignKey: Edit[] = [
+		['create table stays (id text primary key, status text not null);', ''],
+		[
+			'create table berths',
+			'create table stays (id text primary key, status text not null); create table berths',
+		],
+		[
+			'stay_id text,',
+			'stay_id text references stays (id) on delete set null deferrable initially deferred,',
+		],
+	];
+	assert.equal((await namesWith(deleting)).length, 1);
+	assert.deepEqual(await namesWith(deleting, ...foreignKey), []);
+	assert.deepEqual(await namesWith(deleting, ['stay_id', 'last_stay_id']), []);
+});
+
+test('a saga may keep a hold that has a time, or one that only its failure causes', async () => {
+	const withTime: Edit[] = [
+		["set status = 'reserved',", "set status = 'reserved', held_at = ${Date.now()},"],
+		['create table bans', 'alter table berths add column held_at bigint; create table bans'],
+	];
+	const onlyUnpaid: Edit = [
+		"const isHeld = await s.tx('reserve'",
+		"const isHeld = isPaid || await s.tx('reserve'",
+	];
+	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, ...withTime])), []);
+	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, onlyUnpaid])), []);
+});
+
 test('a random id that a step has returned is no problem, unless a later step takes it from a variable', async () => {
 	const random: Edit = ['const stayId = commandId;', 'const stayId = crypto.randomUUID();'];
 	const fromVariable: Edit = ["end(t, stay.id, 'booked')", "end(t, stayId, 'booked')"];
@@ -92,6 +136,11 @@ test('a tombstone that an earlier event has left makes the order harmless', asyn
 	assert.deepEqual(await namesWith(), []);
 	assert.deepEqual(
 		await namesWith(['await t.first(Id)`select id from bans where id = ${boatId}`', 'false']),
+		['berths on berths@1/banned seems to rely on the order'],
+	);
+	// A row that is only made sure of says nothing about the boat.
+	assert.deepEqual(
+		await namesWith(['insert into bans values (${boatId})', "insert into bans values (${'all'})"]),
 		['berths on berths@1/banned seems to rely on the order'],
 	);
 });
@@ -151,7 +200,11 @@ test('the story of an invalid row in a list has the writer of that row', async (
 			await client.charge({ berthId: count % 2 ? 'b-1' : 'b-3', amount: 0 });
 		await client.list();
 	};
-	const { stories } = await run(calls, [], { entries: 1 });
+	const besideOther: Edit = [
+		't.all(Berth)`select * from berths order by berth_id`',
+		'Promise.all([t.all(Berth)`select * from berths order by berth_id`, t.all(Id)`select berth_id as id from berths order by berth_id desc limit 2 offset 1`])',
+	];
+	const { stories } = await run(calls, [besideOther], { entries: 1 });
 	const writes = Object.values(stories)
 		.flat()
 		.filter(({ text }) => text.startsWith('update berths'));

@@ -53,10 +53,34 @@ describe('an update of all rows of a parent', () => {
 		assert.deepEqual(namesOf(await run(finishing('other'), [bug])), []);
 	});
 
+	test('is no problem if only a row with the same id in another parent is cancelled', async () => {
+		const numbered: readonly Edit[] = [
+			['id text primary key, course_id', 'id text not null, course_id'],
+			['values (${enrolmentId}, ${courseId}', 'values (${principal.subject}, ${courseId}'],
+			[
+				"set status = 'cancelled' where id = ${enrolmentId}",
+				"set status = 'cancelled' where id = ${'ada'} and course_id = ${enrolmentId}",
+			],
+		];
+		const calls: Calls = async (world) => {
+			const client = clientOf(world);
+			const [first, second] = [await client.offer(), await client.offer()];
+			for (const course of [first, second, second]) await client.enrol(course);
+			await client.drop({ enrolmentId: first.courseId });
+			await client.finish(second);
+		};
+		assert.deepEqual(namesOf(await run(calls, [bug, ...numbered])), []);
+	});
+
 	const idioms: Readonly<Record<string, readonly Edit[]>> = {
 		'checks the state': [],
 		'ends all rows': [bug, ["set status = 'passed'", "set status = 'archived'"]],
 		'begins again with all rows': [bug, ["set status = 'passed'", "set status = 'draft'"]],
+		'returns all rows to the state of a new one': [
+			bug,
+			["1, 'pending')", "1, 'applied')"],
+			["set status = 'passed'", "set status = 'applied'"],
+		],
 		'checks another column of the cancellation': [
 			[guard, ' and round = ${1}'],
 			["set status = 'cancelled'", "set status = 'cancelled', round = 0"],

@@ -10,6 +10,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { type RecordedSaga, sagasOf } from '../recording/sagas.ts';
+import { isTimeOfChange } from '../recording/sql-shape.ts';
 import { isCalledOff, isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import { isHeld, lapses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -25,26 +26,36 @@ interface StepWrite {
 export function abandonedSteps(recording: Recording): Suspicion[] {
 	const byName = Map.groupBy(sagasOf(recording), ({ last }) => last.name);
 	return [...byName.values()].flatMap((sagas) => {
-		const successes = sagas
-			.filter((one) => hasSucceeded(one.last) && !failureOf(one))
-			.map(outcomeOf);
+		const successful = sagas.filter((one) => hasSucceeded(one.last) && !failureOf(one));
+		const successes = successful.map(outcomeOf);
+		const usual = new Set(successful.flatMap(({ family }) => family.map(({ name }) => name)));
 		// A successful saga may cancel something too, or decline the other offers.
 		const shortOfSuccess = sagas.filter((one) => {
 			const outcome = outcomeOf(one);
 			return successes.some((success) => !success.isSubsetOf(outcome));
 		});
-		return [...sagas.flatMap(afterCancellation), ...shortOfSuccess.flatMap(afterReturn)];
+		return [
+			...sagas.flatMap(afterCancellation),
+			...shortOfSuccess.flatMap((one) => afterReturn(one, usual)),
+		];
 	});
 }
 
-/** Compensations run only when a saga throws. */
-function afterReturn(saga: RecordedSaga): Suspicion[] {
+/**
+ * Compensations run only when a saga throws.
+ *
+ * @param usual The names of the runs of successful sagas. Others react to the failure, as by locking a card.
+ */
+function afterReturn(saga: RecordedSaga, usual: ReadonlySet<string>): Suspicion[] {
 	const { last } = saga;
 	const state = hasSucceeded(last) && failureOf(saga);
 	const ending = lastStepOf(saga);
 	if (!state) return [];
 	return remainingWritesOf(saga)
-		.filter((left) => left.step.options === COMPENSATED || reservesForGood(left))
+		.filter(
+			({ step, writer }) =>
+				step.options === COMPENSATED || (usual.has(writer.name) && reservesForGood(writer)),
+		)
 		.filter(({ step }) => step !== ending?.cause)
 		.map((left) => ({
 			check: 'partial-effect',
@@ -61,11 +72,15 @@ function afterReturn(saga: RecordedSaga): Suspicion[] {
 }
 
 /** Whether a step without a compensation has reserved a row, and neither a job nor a deadline ends that. */
-function reservesForGood({ writer }: StepWrite): boolean {
+function reservesForGood(writer: HandlerRun): boolean {
 	if (writer.actions.some(({ kind }) => kind === 'enqueue')) return false;
 	return writer.transactions.flatMap(writesOf).some((write) => {
 		const states = write.shape.assigned.map((column) => assignedValue(write, column));
-		return states.some(isHeld) && !lapses(write);
+		// A hold may also lapse some time after its beginning.
+		const notesTime = write.shape.assigned.some(
+			(column) => /(?:_at|_ms|since|time)$/.test(column) && !isTimeOfChange(column),
+		);
+		return states.some(isHeld) && !lapses(write) && !notesTime;
 	});
 }
 

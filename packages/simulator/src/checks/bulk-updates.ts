@@ -1,3 +1,4 @@
+import { insertsValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -12,8 +13,9 @@ import {
 import { isCalledOff, isCancelled } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A reset may well include the rows that have ended. */
-const BEGINNING = /^(?:new|draft|open|pending|queued|waiting|active|free|available|scheduled)$/i;
+/** A reset or a shutdown may well include the rows that have ended. */
+const NO_PROGRESS =
+	/^(?:new|created|draft|open|to.?do|not.?started|ready|pending|queued|waiting|(?:in)?active|free|(?:un)?available|scheduled|superseded|obsolete|outdated|stale|disabled|deactivated|suspended|paused|frozen|blocked|hidden)$/i;
 
 /** Only such a condition shows which rows it selects. */
 const ONLY_EQUALITIES = /^ where (?:\w+\.)*\w+ ?= ?\$?[?\d]+(?: and (?:\w+\.)*\w+ ?= ?\$?[?\d]+)*$/;
@@ -41,22 +43,25 @@ export function bulkUpdates({ transactions }: Recording): Suspicion[] {
 }
 
 function isUncheckedProgress({ write, state }: StateWrite): boolean {
-	if (isCancelled(state) || isCalledOff(state) || BEGINNING.test(state)) return false;
+	if (isCancelled(state) || isCalledOff(state) || NO_PROGRESS.test(state)) return false;
 	return ONLY_EQUALITIES.test(write.shape.condition);
 }
 
 /** Returns the write that has called a row off, if the row is still in that state, and the bulk update selects it. */
 function includedEndingOf(
 	{ creation, changes }: RowHistory,
-	{ write, column }: StateWrite,
+	{ write, column, state }: StateWrite,
 	earlier: readonly RecordedStatement[],
 ): StateWrite | undefined {
 	const keys = bindingsOf(write.statement).filter(({ role }) => role === 'selecting');
 	// A literal is no binding.
 	if (keys.length !== write.shape.condition.split(' and ').length) return undefined;
 	if (creation === undefined || !creates(creation, keys)) return undefined;
+	if (insertsValue(creation, state)) return undefined;
 	const ending = changes.findLast((one) => earlier.includes(one.write));
 	if (ending?.column !== column || !isCalledOff(ending.state)) return undefined;
+	// Rows of several parents may have the same `id`.
+	if (concernOtherRows(ending.write, write)) return undefined;
 	const since = (from: RecordedStatement) =>
 		earlier.slice(earlier.indexOf(from) + 1).filter((one) => !concernOtherRows(one, creation));
 	const mayHaveLeft = since(creation).some(

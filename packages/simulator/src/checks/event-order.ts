@@ -8,6 +8,7 @@ import {
 	concernOtherRows,
 	concernSameRows,
 	namesRows,
+	parametersOf,
 	readBefore,
 } from '../recording/identifiers.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
@@ -16,7 +17,6 @@ import {
 	enqueuesAtOnce,
 	type HandlerRun,
 	hasEffect,
-	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
 	writesOf,
@@ -87,7 +87,7 @@ function dropped(early: Delivery, late: Delivery): Suspicion[] {
 		const write = writesOf(late.transaction).find((one) =>
 			one.shape.verb === 'insert' ? concernSameRows(miss, one) : provides(one, miss),
 		);
-		if (write === undefined || hasSeen(late, early)) return [];
+		if (write === undefined || hasSeen(late, early, miss)) return [];
 		const outcome = `It found no matching row in '${write.shape.target}', and its change is lost.`;
 		return [suspicionOf([early, miss], [late, write], outcome)];
 	});
@@ -255,11 +255,13 @@ function meetsDuplicate({ shape, changes }: RecordedStatement): boolean {
 }
 
 /** Whether the late one has looked at a table that the early one has written, such as one of tombstones. */
-function hasSeen(late: Delivery, early: Delivery): boolean {
-	// An insert that has changed nothing has found its tombstone there already.
-	const written = early.transaction.statements
-		.filter((one) => isWriteOfApp(one) && (one.changes !== 0 || meetsDuplicate(one)))
-		.map(({ shape }) => shape.target);
+function hasSeen(late: Delivery, early: Delivery, about: RecordedStatement): boolean {
+	// The tombstone for these rows may have been there already.
+	const repeated = early.transaction.statements.filter(
+		(one) =>
+			meetsDuplicate(one) && parametersOf(about).every((key) => parametersOf(one).includes(key)),
+	);
+	const written = [...writesOf(early.transaction), ...repeated].map(({ shape }) => shape.target);
 	return late.transaction.statements.some(({ shape }) =>
 		shape.tables.some((table) => written.includes(table) && table !== shape.target),
 	);
@@ -300,7 +302,7 @@ function revived(early: Delivery, late: Delivery): Suspicion[] {
 				one.shape.incremented.length === 0 &&
 				concernSameRows(deletion, one),
 		);
-		if (upsert === undefined || hasSeen(late, early)) return [];
+		if (upsert === undefined || hasSeen(late, early, deletion)) return [];
 		const outcome = `The older one has brought back a deleted row of '${upsert.shape.target}'.`;
 		return [suspicionOf([early, deletion], [late, upsert], outcome)];
 	});

@@ -24,12 +24,18 @@ interface Moved extends Movement {
  * Finds compensations that undo some writes of their step, but never move one of its counters back, or free a row that it
  * has occupied. A counter that no handler ever moves back, such as that of invoice numbers, needs no compensation.
  */
-export function incompleteCompensations({ runs }: Recording, endings: Endings): Suspicion[] {
+export function incompleteCompensations(
+	{ runs, traits }: Recording,
+	endings: Endings,
+): Suspicion[] {
 	return compensatedByStep(runs).flatMap((same) => {
 		const [first, ...others] = same.filter(({ miss }) => miss === undefined);
 		if (first === undefined) return [];
 		const movements = endings.traces.flatMap((traceId) => endings.inTrace(traceId));
+		const deletes = first.undo.some(({ shape }) => shape.verb === 'delete');
 		const kept = keptBy(first, endings).find((moved) => {
+			// A foreign key may have freed the row.
+			if (deletes && traits.has(moved.resource, 'action on delete')) return false;
 			const reversals = movements.filter(
 				(other) => reverses(other, moved) && other.write.shape.assigned.includes(moved.column),
 			);

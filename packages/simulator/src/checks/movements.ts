@@ -17,6 +17,8 @@ export interface Movement {
 const FREE = /^(?:free|available|vacant|idle|released|refunded)$/i;
 const HELD = /^(?:reserved|held|on.?hold|allocated|locked|occupied|claimed)$/i;
 const HOLDS = /(?:^|_)(?:hold|reservation|lock|lease|allocation)s?$/;
+/** Such as `last_order_id` or `updated_by`. */
+const OF_HISTORY = /^(?:last|latest|first|prev|created|updated|changed|modified)/;
 const HOLDER = /_(?:by|id)$|holder/;
 
 /** Returns what a write moves, or would if it found its rows. */
@@ -41,7 +43,8 @@ export function occupyingColumnsOf(write: RecordedStatement): readonly string[] 
 	if (write.shape.verb !== 'update' || occupationOf(write) !== 1) return [];
 	return write.shape.assigned.filter((column) => {
 		const value = assignedValue(write, column);
-		return isStateColumn(column) ? isHeld(value) : HOLDER.test(column) && value !== undefined;
+		if (isStateColumn(column)) return isHeld(value);
+		return HOLDER.test(column) && !OF_HISTORY.test(column) && value !== undefined;
 	});
 }
 

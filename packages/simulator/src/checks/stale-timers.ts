@@ -1,4 +1,4 @@
-import { assignedValue, conditionHas } from '../recording/assignments.ts';
+import { assignedValue, conditionHas, insertsValue } from '../recording/assignments.ts';
 import { concernSameRows, namesRows, readBefore } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -91,10 +91,7 @@ function insertsState(
 ): boolean {
 	const insert = writes.findLast(({ shape }) => shape.verb === 'insert');
 	if (insert === undefined || changesOf(writes, column).length > 0) return false;
-	// An insert need not name its columns.
-	const literal = new RegExp(`[(,]\\s*'${RegExp.escape(state)}'\\s*[,)]`);
-	const { strings, values } = insert.statement;
-	return values.includes(state) || literal.test(strings.join('?'));
+	return insertsValue(insert, state);
 }
 
 /** Whether a job checks a column only for known states, none of which is this one. A helper or a constant may have it. */

@@ -24,3 +24,12 @@ test('long values keep the place where they differ, and show that they were cut'
 	assert.match(actual, /^actual: +…x+oldy+…$/);
 	assert.match(expected, /^expected: …x+newy+…$/);
 });
+
+test('the difference also shows in long rows, very long strings and long nested lists', () => {
+	const shapes = [
+		(status: string) => [{ body: 'x'.repeat(1_500), status }],
+		(status: string) => 'x'.repeat(12_000) + status,
+		(status: string) => ({ ids: [...Array(150).fill('a'), status] }),
+	];
+	for (const shape of shapes) assert.match(linesOf(shape('OLD'), shape('NEW')).join(), /OLD.*NEW/s);
+});

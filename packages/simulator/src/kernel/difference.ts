@@ -12,6 +12,8 @@ const VALUE_LENGTH_MAX = 1_000;
 /** How much of the text around a difference a long value keeps. */
 const CONTEXT_LENGTH = 100;
 const ITEMS_SHOWN = 3;
+/** The limits of `inspect` would cut off a difference. */
+const WHOLE = { depth: 4, maxStringLength: null, maxArrayLength: null } as const;
 
 /** Like `inspect`. Rows have no prototype, which does not matter to readers. */
 export function inspectRows(value: unknown, options: InspectOptions): string {
@@ -39,7 +41,7 @@ export function differenceText({ message, actual, expected }: Difference): strin
 }
 
 function textOf(value: unknown): string {
-	return inspectRows(value, { depth: 4, breakLength: 100 });
+	return inspectRows(value, { ...WHOLE, breakLength: 100 });
 }
 
 /** Shortens two texts, and keeps the place where they first differ. */
@@ -55,11 +57,12 @@ function fromDifference(left: string, right: string): readonly string[] {
 /** Returns a line for each of the first items that only one list has. None if the lists differ only in their order. */
 function unmatchedItems(actual: readonly unknown[], expected: readonly unknown[]): string[] {
 	const lineOf = (item: unknown) =>
-		inspectRows(item, { depth: 4, breakLength: Infinity, sorted: true });
+		inspectRows(item, { ...WHOLE, breakLength: Infinity, sorted: true });
 	const [left, right] = [actual.map(lineOf), expected.map(lineOf)];
+	const [surplus, missing] = [without(left, right), without(right, left)];
 	return [
-		...linesOf('only in actual:  ', without(left, right)),
-		...linesOf('only in expected:', without(right, left)),
+		...linesOf('only in actual:  ', surplus, missing),
+		...linesOf('only in expected:', missing, surplus),
 	];
 }
 
@@ -69,9 +72,10 @@ function without(items: readonly string[], others: readonly string[]): readonly 
 	return items.filter((item) => unused.get(item)?.pop() === undefined);
 }
 
-function linesOf(label: string, items: readonly string[]): string[] {
+/** @param others The unmatched items of the other list. The one at the same place is often nearly equal. */
+function linesOf(label: string, items: readonly string[], others: readonly string[]): string[] {
 	const lines = items
 		.slice(0, ITEMS_SHOWN)
-		.map((item) => `${label} ${truncated(item, VALUE_LENGTH_MAX)}`);
+		.map((item, index) => `${label} ${fromDifference(item, others[index] ?? '')[0]}`);
 	return items.length > ITEMS_SHOWN ? [...lines, `and ${items.length - ITEMS_SHOWN} more`] : lines;
 }

@@ -6,11 +6,11 @@ import type { RecordedStatement } from './records.ts';
 import { shapeOf } from './sql-shape.ts';
 
 /** Makes the statement of a query library, with a parameter for each `{value}`. */
-function recorded(text: string): RecordedStatement {
+function recorded(text: string, hasUniqueId = true): RecordedStatement {
 	const strings = [text.replaceAll(/\{.*?\}/g, '?')];
 	const values = text.match(/(?<=\{).*?(?=\})/g) ?? [];
 	const statement = commonStatement({ strings, values, isRaw: true });
-	return { statement, shape: shapeOf(strings) } as RecordedStatement;
+	return { statement, shape: shapeOf(strings), hasUniqueId } as RecordedStatement;
 }
 
 const upsert = (conflict: string, key: string, label: string): string =>
@@ -56,3 +56,9 @@ for (const [narrower, other, expected] of pairs) {
 		assert.equal(concernSameRows(recorded(narrower), recorded(other)), expected);
 	});
 }
+
+test('an id that is only a part of the key does not name a row', () => {
+	const ofVersion = recorded('update t set n = {1} where id = {a} and version = {2}', false);
+	const ofState = recorded("update t set n = {2} where id = {a} and state = 'published'", false);
+	assert.equal(concernSameRows(ofVersion, ofState), false);
+});

@@ -78,9 +78,10 @@ export function namesRows(recorded: RecordedStatement): boolean {
 	);
 }
 
-/** Beside an `id`, a column that only one of the statements names is a guard, such as the owner or a round. */
+/** Beside a unique `id`, a column that only one of the statements names is a guard, such as the owner or a round. */
 function selectSameId(one: RecordedStatement, other: RecordedStatement): boolean {
 	const hasId = (recorded: RecordedStatement): boolean =>
+		recorded.hasUniqueId &&
 		columnKeysOf(recorded).filter(({ column }) => column === 'id').length === 1;
 	return hasId(one) && hasId(other) && !concernOtherRows(one, other, () => true);
 }

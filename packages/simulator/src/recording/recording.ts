@@ -20,6 +20,7 @@ import {
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import { shapeOf } from './sql-shape.ts';
 import { StepResults } from './step-results.ts';
+import { TableTraits } from './table-traits.ts';
 
 /** The place of the running code. */
 export interface Scope {
@@ -77,8 +78,7 @@ export class Recording {
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
-	/** The tables, as `SERVICE TABLE`, that take the tenant of a new row from a setting of the session. */
-	readonly withDefaultTenant: Set<string> = new Set();
+	readonly traits: TableTraits = new TableTraits();
 	readonly stepResults: StepResults = new StepResults();
 	readonly projections: ProjectionRuns = new ProjectionRuns();
 	readonly sideRuns: SideRuns = new SideRuns();
@@ -259,6 +259,7 @@ export class Recording {
 			statement: shape.isPlatform ? statement : commonStatement(statement),
 			original: statement,
 			shape,
+			hasUniqueId: this.traits.has(`${transaction.service} ${shape.tables[0]}`, 'unique id'),
 			transaction,
 			share: shape.isPlatform ? undefined : this.scope.share,
 			site,

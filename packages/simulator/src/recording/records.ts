@@ -151,6 +151,8 @@ export interface RecordedStatement {
 	/** As the engine got it. */
 	readonly original: SqlStatement;
 	readonly shape: SqlShape;
+	/** Whether `id` alone is the primary key of its first table. */
+	readonly hasUniqueId: boolean;
 	readonly transaction: RecordedTransaction;
 	/** In a projection, the part of `transaction` that applies one event. */
 	readonly share?: RecordedTransaction | undefined;

@@ -1,11 +1,10 @@
-import type { Service } from 'flotilla';
 import type { SqlRow } from 'flotilla/engine';
 import { getOrAdd, memoized } from '../kernel/collections.ts';
 import { bindingsOf } from './bindings.ts';
 import { isKeyColumn } from './identifiers.ts';
 import type { Recording } from './recording.ts';
 import type { RecordedStatement } from './records.ts';
-import { mentions, shapeOf } from './sql-shape.ts';
+import { mentions } from './sql-shape.ts';
 import { fieldKeyOf } from './used-columns.ts';
 
 interface Cell {
@@ -24,20 +23,8 @@ export function namesTenant(recorded: RecordedStatement): boolean {
 	return recorded.original.values.includes(tenantOf(recorded) as string);
 }
 
-const DEFAULT_TENANT =
-	/^(?:create|alter) table (?:if (?:not )?exists )?(?:only )?(?:\w+\.)?(\w+).*\bdefault [^,]*?\b(?:current_setting|[\w.]*tenant\w*) ?\(/;
-
-/** The tables whose inserts need not name the tenant, as is usual with row-level security. */
-export function tablesWithDefaultTenant({ migrations = [] }: Service): readonly string[] {
-	return migrations
-		.map(({ sql }) => (typeof sql === 'string' ? sql : sql.postgres))
-		.filter((script) => /current_setting|tenant/i.test(script))
-		.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/))
-		.flatMap((statement) => DEFAULT_TENANT.exec(statement)?.[1] ?? []);
-}
-
 /** Finds the tables of an app in which every insert of a tenant has stored that tenant. */
-export function tenantTablesOf({ transactions, withDefaultTenant }: Recording): TenantTable[] {
+export function tenantTablesOf({ transactions, traits }: Recording): TenantTable[] {
 	const uses = new Map<string, { name: string; statements: RecordedStatement[] }>();
 	for (const { service, statements } of transactions) {
 		for (const one of statements) {
@@ -48,7 +35,7 @@ export function tenantTablesOf({ transactions, withDefaultTenant }: Recording): 
 	}
 	return [...uses].flatMap(([key, { name, statements }]) => {
 		const table = new TenantTable(name, statements);
-		const storesTenant = withDefaultTenant.has(key) || table.inserts.every(namesTenant);
+		const storesTenant = traits.has(key, 'default tenant') || table.inserts.every(namesTenant);
 		return table.inserts.length > 0 && storesTenant ? table : [];
 	});
 }

@@ -108,7 +108,8 @@ export interface World extends AdminConnection {
 	/**
 	 * Like `eventually`, but `runWorkload` also checks it whenever no event, job or saga is due, before it skips time.
 	 * Use it for rules about several services: by the end of a run, a timeout or a cleanup may have hidden their
-	 * violation. The rule must allow for delayed jobs, and for sagas that sleep or wait.
+	 * violation. The rule must allow for delayed jobs, and for sagas that sleep or wait. It has `settleMs` without faults
+	 * to hold, and shorter timers run in that time.
 	 *
 	 * @example
 	 * world.whenIdle('only open orders hold stock', () => {

@@ -11,7 +11,6 @@ import { type RecordedProcess, recordedApp, startNameOf } from '../recording/rec
 import { Recording } from '../recording/recording.ts';
 import { errorOf, type HandlerRun, type RecordedTransaction } from '../recording/records.ts';
 import { Sources } from '../recording/sources.ts';
-import { tablesWithDefaultTenant } from '../recording/tenant-tables.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { invalidRowOf, withIdempotentOption } from '../story/crash-clues.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
@@ -83,10 +82,7 @@ export class Observer {
 
 	#startRecording(): void {
 		this.recording.start(this.#lostUpdates);
-		for (const service of this.#parts.app.services) {
-			for (const table of tablesWithDefaultTenant(service))
-				this.recording.withDefaultTenant.add(`${service.contract.name} ${table}`);
-		}
+		for (const service of this.#parts.app.services) this.recording.traits.add(service);
 	}
 
 	/** Switches on the checks that need no author. */

@@ -42,7 +42,7 @@ test('a start that throws no error, or never ends, is reported without a line', 
 	const thrown = await failureOf("throw 'no';");
 	assert.deepEqual([thrown.message, thrown.place], ['a-1, a-2 (no) did not start', undefined]);
 	const hung = await failureOf('return { queries, start: () => new Promise(() => {}) };');
-	assert.match(hung.message, /a-1, a-2.* did not start$/);
+	assert.match(hung.message, /a-1, a-2.* did not start\nThe `start` of a has not returned.*$/);
 });
 
 test('a failed assertion of a scenario has its line', async () => {

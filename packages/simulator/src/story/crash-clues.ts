@@ -2,7 +2,7 @@ import { isFlotillaError } from 'flotilla';
 import type { Failure } from '../kernel/assertions.ts';
 import { identifiersIn } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
-import type { HandlerRun } from '../recording/records.ts';
+import { type HandlerRun, hasEffect } from '../recording/records.ts';
 import type { Sources } from '../recording/sources.ts';
 
 /** Returns the identifiers of the row that a handler could not decode; none for another error. */
@@ -10,10 +10,12 @@ export function invalidRowOf({ transactions }: HandlerRun, error: unknown): read
 	if (!isFlotillaError(error, 'FLOTILLA_ROW_INVALID')) return [];
 	const { rowIndex } = error.details;
 	if (typeof rowIndex !== 'number') return [];
-	const query = transactions
+	// Several queries may have been in flight. The message has the columns of the right one.
+	const row = transactions
 		.flatMap(({ statements }) => statements)
-		.findLast(({ shape, rows }) => !shape.isPlatform && rows?.[rowIndex] !== undefined);
-	return identifiersIn(query?.rows?.[rowIndex]);
+		.flatMap(({ rows }) => rows?.[rowIndex] ?? [])
+		.findLast((one) => error.message.includes(`(columns: ${Object.keys(one).join(', ')})`));
+	return identifiersIn(row);
 }
 
 /**
@@ -26,7 +28,8 @@ export function withIdempotentOption(
 	{ recording, sources }: { readonly recording: Recording; readonly sources: Sources },
 ): Failure {
 	if (run?.operation?.idempotent !== true || !failure.name.endsWith('_CONSTRAINT')) return failure;
-	if (!recording.runs.some((other) => other !== run && other.key === run.key)) return failure;
+	const attempts = recording.runs.filter(({ key }) => key === run.key);
+	if (!attempts.some(({ transactions }) => transactions.some(hasEffect))) return failure;
 	const sites = run.transactions.map(({ site }) => site);
 	const line = sources.findOption({ address: run.address, name: 'idempotent' }, sites);
 	const { place, code } = (line && sources.locationOf(line)) ?? {};

@@ -1,6 +1,6 @@
 import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
-import type { Choices } from './choices.ts';
+import { Chance, hashOf } from '../kernel/chance.ts';
 import { setsUpCaller } from './names.ts';
 
 /** In the other runs, more calls get far. */
@@ -11,18 +11,18 @@ const SHARE_OF_RUNS = 0.4;
  * such a row for everybody would pass.
  */
 export class Newcomer {
-	readonly #choices: Choices;
-	/** Decided at the first call that sets up its caller. */
-	#decision: { readonly subject: string | undefined } | undefined;
+	readonly #isInRun: boolean;
+	/** The first one who was about to make such a call. */
+	#subject: string | undefined;
 
-	constructor(choices: Choices) {
-		this.#choices = choices;
+	constructor(seed: number) {
+		this.#isInRun = new Chance(seed).draw(hashOf('newcomer'), 0) < SHARE_OF_RUNS;
 	}
 
 	/** Whether a principal never calls an operation in this run. */
 	avoids(operation: Operation, { subject }: Principal): boolean {
-		if (!setsUpCaller(operation)) return false;
-		this.#decision ??= { subject: this.#choices.chance(SHARE_OF_RUNS) ? subject : undefined };
-		return this.#decision.subject === subject;
+		if (!this.#isInRun || !setsUpCaller(operation)) return false;
+		this.#subject ??= subject;
+		return this.#subject === subject;
 	}
 }

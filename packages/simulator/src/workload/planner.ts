@@ -96,7 +96,7 @@ export class Planner {
 		this.#memory = new Memory(targets.map(({ operation }) => operation));
 		this.#moves = new Moves(targets, this.#memory, this.#transitions);
 		this.#leftAlone = new LeftAlone(host.recording, choices);
-		this.#newcomer = new Newcomer(choices);
+		this.#newcomer = new Newcomer(host.world.seed);
 		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
 		this.#inputs =

@@ -139,3 +139,28 @@ test('in some runs a user never joins, so a job that assumes a membership fails'
 	const report = await run((world) => world.runWorkload(), [bug], seed);
 	assert.deepEqual(namesOf(report), ['courses@1/reward threw TypeError']);
 });
+
+test('a job that compares the token of its own claim is no late write', async () => {
+	const claiming: readonly Edit[] = [
+		['is_open bigint not null)', 'is_open bigint not null, claim_id text)'],
+		['values (${courseId}, 1)`;', 'values (${courseId}, 1, null)`;'],
+		[
+			't.enqueue.self.confirm({ enrolmentId, round: 1 }',
+			'await t.run`update courses set claim_id = ${enrolmentId} where id = ${courseId}`;\n' +
+				"t.enqueue.self.confirm({ enrolmentId: courseId + ' ' + enrolmentId, round: 1 }",
+		],
+		[
+			"update enrolments set status = 'confirmed'\n\t\t\t\t\twhere id = ${enrolmentId} and round = ${round} and status = 'pending'",
+			"update courses set is_open = 2 where id = ${enrolmentId.split(' ')[0]} GUARD",
+		],
+	];
+	const calls: Calls = async (world) => {
+		const course = await clientOf(world).offer();
+		await clientOf(world).enrol(course);
+		await clientOf(world).finish(course);
+	};
+	const namesWith = async (guard: string) =>
+		namesOf(await run(calls, [...claiming, ['GUARD', guard]]));
+	assert.deepEqual(await namesWith(''), ['suspected race in courses@1/confirm']);
+	assert.deepEqual(await namesWith("and claim_id = ${enrolmentId.split(' ')[1]}"), []);
+});

@@ -54,7 +54,7 @@ function afterReturn(saga: RecordedSaga, usual: ReadonlySet<string>): Suspicion[
 	return remainingWritesOf(saga)
 		.filter(
 			({ step, writer }) =>
-				step.options === COMPENSATED || (usual.has(writer.name) && reservesForGood(writer)),
+				step.options === COMPENSATED || (usual.has(writer.name) && reservesIndefinitely(writer)),
 		)
 		.filter(({ step }) => step !== ending?.cause)
 		.map((left) => ({
@@ -72,7 +72,7 @@ function afterReturn(saga: RecordedSaga, usual: ReadonlySet<string>): Suspicion[
 }
 
 /** Whether a step without a compensation has reserved a row, and neither a job nor a deadline ends that. */
-function reservesForGood(writer: HandlerRun): boolean {
+function reservesIndefinitely(writer: HandlerRun): boolean {
 	if (writer.actions.some(({ kind }) => kind === 'enqueue')) return false;
 	return writer.transactions.flatMap(writesOf).some((write) => {
 		const states = write.shape.assigned.map((column) => assignedValue(write, column));

@@ -1,10 +1,10 @@
-import { assignSameValue } from '../recording/assignments.ts';
+import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
 import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
-import { isState } from '../recording/values.ts';
+import { isState, isStateColumn } from '../recording/values.ts';
 import { counterRemedyOf, movedColumnsOf } from './counters.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -20,9 +20,10 @@ export function lateWrites({ transactions }: Recording): Suspicion[] {
 			const earlier = ofTable.slice(0, index).filter((other) => concernSameRows(write, other));
 			const own = earlier.findLastIndex((other) => traceOf(other) === traceOf(write));
 			const change = earlier.slice(own + 1).findLast((other) => isOverwritten(other, write));
-			return own < 0 || change === undefined || mayHaveChecked(write, change)
-				? []
-				: suspicionOf(earlier[own] as RecordedStatement, change, write);
+			const first = earlier[own];
+			if (first === undefined || change === undefined) return [];
+			const isChecked = comparesToken(write, first) || mayHaveChecked(write, change);
+			return isChecked ? [] : suspicionOf(first, change, write);
 		}),
 	);
 }
@@ -31,6 +32,15 @@ function isLateUpdate(write: RecordedStatement): boolean {
 	const { run } = write.transaction;
 	const isLater = run?.kind === 'step' || run?.cause?.kind === 'enqueue';
 	return isLater && write.shape.verb === 'update' && namesRows(write);
+}
+
+/** Whether a write requires the token that its trace has left in the row, such as the id of a reservation. */
+function comparesToken(write: RecordedStatement, first: RecordedStatement): boolean {
+	return first.shape.assigned.some((column) => {
+		const token = assignedValue(first, column);
+		const isToken = typeof token === 'string' && !isStateColumn(column);
+		return isToken && mentions(write.shape.condition, column) && conditionHas(write, token);
+	});
 }
 
 /** A query of another table may be a check too, as for a payment of the row. */

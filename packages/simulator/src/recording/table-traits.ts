@@ -21,6 +21,7 @@ export class TableTraits {
 	add({ contract, migrations = [] }: Service): void {
 		const statements = migrations
 			.map(({ sql }) => (typeof sql === 'string' ? sql : sql.postgres))
+			.filter((script) => /\btable\b/i.test(script))
 			.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/));
 		for (const statement of statements) {
 			const [, table] = TABLE.exec(statement) ?? [];

@@ -140,7 +140,7 @@ test('in some runs a user never joins, so a job that assumes a membership fails'
 	assert.deepEqual(namesOf(report), ['courses@1/reward threw TypeError']);
 });
 
-test('a job that compares the token of its own claim is no late write', async () => {
+test('a job that compares the token of its claim is no late write', async () => {
 	const claiming: readonly Edit[] = [
 		['is_open bigint not null)', 'is_open bigint not null, claim_id text)'],
 		['values (${courseId}, 1)`;', 'values (${courseId}, 1, null)`;'],

@@ -3,16 +3,16 @@ import { shapeOf } from './sql-shape.ts';
 
 const TABLE = /^(?:create|alter) table (?:if (?:not )?exists )?(?:only )?(?:\w+\.)?(\w+)/;
 
-const PATTERNS = {
+type Trait = 'default tenant' | 'unique id' | 'action on delete';
+
+const PATTERNS: Readonly<Record<Trait, RegExp>> = {
 	/** Its inserts need not name the tenant, as is usual with row-level security. */
 	'default tenant': /\bdefault [^,]*?\b(?:current_setting|[\w.]*tenant\w*) ?\(/,
 	/** Its primary key is the column `id` alone. */
 	'unique id': /[(,] ?id [^,]*\bprimary key|\bprimary key ?\( ?id ?\)/,
 	/** A deletion in another table changes its rows, without a statement that shows it. */
 	'action on delete': /\bon delete (?:set |cascade)/,
-} as const;
-
-type Trait = keyof typeof PATTERNS;
+};
 
 /** The properties of tables that their migrations show, as far as patterns find them. */
 export class TableTraits {

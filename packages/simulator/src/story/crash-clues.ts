@@ -13,7 +13,7 @@ export function invalidRowOf({ transactions }: HandlerRun, error: unknown): read
 	// Several queries may have been in flight. The message has the columns of the right one.
 	const row = transactions
 		.flatMap(({ statements }) => statements)
-		.flatMap(({ rows }) => rows?.[rowIndex] ?? [])
+		.flatMap(({ rows = [] }) => rows.slice(rowIndex, rowIndex + 1))
 		.findLast((one) => error.message.includes(`(columns: ${Object.keys(one).join(', ')})`));
 	return identifiersIn(row);
 }

@@ -10,6 +10,6 @@ export default simulation('clinic', import.meta.resolve('./app.ts'), {}, async (
 	world.always('a patient who checked in has attended', 'visits', "select * from visits where checked_in_at_ms is not null and status <> 'attended'");
 	world.eventually('sessions are used by exactly the visits that count', () => unmatched(world.rows('referrals')`select visit_id as id from uses`));
 	world.eventually('slots are held by their visits', () => [...ids(world.rows('calendar')`select visit_id as id from slots where visit_id is not null`).difference(ids(world.rows('visits')`select id from visits where status <> 'cancelled'`))]);
-	world.eventually('a booked visit holds its slot', () => [...ids(world.rows('visits')`select id from visits where status = 'booked'`).difference(ids(world.rows('calendar')`select visit_id as id from slots`))]);
+	world.whenIdle('a booked visit holds its slot', () => [...ids(world.rows('visits')`select id from visits where status = 'booked'`).difference(ids(world.rows('calendar')`select visit_id as id from slots`))]);
 	await world.runWorkload();
 });

@@ -49,7 +49,7 @@ export const bench: Bench = {
 			start: (plan) => shopWith('all', LONG_SECONDS, plan),
 		},
 	],
-	own: ['quiet'],
+	own: [],
 	ratios: [
 		{
 			name: 'simulator: whole shop, 3 instances each, a scenario of 30 virtual seconds: seeds a CPU minute',
@@ -58,6 +58,7 @@ export const bench: Bench = {
 			against: 60_000_000 / SHORT_SECONDS,
 			metric: 'cpuUsPerOp',
 			concurrency: 1,
+			isRate: true,
 		},
 		{
 			name: 'simulator: whole shop, 3 instances each, 2 orders a virtual second, tracing on: virtual over real time',
@@ -71,6 +72,7 @@ export const bench: Bench = {
 			of: 'quiet',
 			against: 0.5,
 			concurrency: 1,
+			isRate: true,
 		},
 		{
 			name: 'simulator: the same with faults, virtual over real time',

@@ -63,6 +63,8 @@ export interface Ratio {
 	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms' | 'coldStartMs';
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number | undefined;
+	/** Whether it is a rate such as orders a second, and no factor. Only for a ratio against a number, without a budget. */
+	readonly isRate?: boolean;
 }
 
 /** The same benchmark with only the subjects that are Flotilla's. */

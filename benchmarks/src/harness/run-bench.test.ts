@@ -71,6 +71,17 @@ test('the page begins with the ratio of each chapter that is furthest below its 
 	assert.match(text, /^\| \[other\]\(#other\) \| 1 of 3 \| far \| 5x \| 20x \|$/m);
 });
 
+test('a factor is printed with an x, and a rate without', async () => {
+	const ratio = { of: 'slower', against: 1, concurrency: 1 };
+	const ratios = [
+		{ ...ratio, name: 'factor' },
+		{ ...ratio, name: 'rate', isRate: true },
+	];
+	const text = documentText(await runBench({ ...benchOf({ slower }), ratios }, smokePlan));
+	assert.match(text, /^\| factor \| [\d.]+x \|/m);
+	assert.match(text, /^\| rate \| [\d,]+ \|/m);
+});
+
 test('a subject that cannot take part is listed with the reason, without its ratios', async () => {
 	const bench = benchOf({ honest, slower, elsewhere: 'nothing.at.all' });
 	const compared = { name: 'against what is missing', of: 'honest', concurrency: 1 };

@@ -72,7 +72,8 @@ export function ratiosTable({ bench, comparison }: BenchResult): Table {
 			const value = comparison.ratios[ratio.name];
 			const budget = ratio.atLeast === undefined ? '' : `${ratio.atLeast}x`;
 			if (value === undefined) return [ratio.name, '', budget, 'not measured'];
-			return [ratio.name, `${value}x`, budget, verdict(ratio, value)];
+			const measured = ratio.isRate ? count.format(Math.round(value)) : `${value}x`;
+			return [ratio.name, measured, budget, verdict(ratio, value)];
 		}),
 	};
 }

@@ -17,19 +17,33 @@ test('a run that fails while a warning is shrunk becomes a finding, with its own
 	assert.deepEqual(findings[0]?.investigated?.only, []);
 });
 
-test('a batch that is stopped while it shrinks keeps the story of the whole run', async () => {
+test('a stopped batch keeps the story of the finding that it shrinks, and of one that waits', async () => {
 	const stop = new AbortController();
-	const { warnings } = await runBatch({
+	const { findings, warnings } = await runBatch({
 		files: [import.meta.resolve('./counter/wrong-clock.sim.ts')],
 		seeds: [3],
+		options: { faults: 'none' },
 		jobs: 1,
 		signal: stop.signal,
 		on: { shrinking: () => stop.abort() },
 	});
+	assert.ok(findings[0]?.investigated);
 	const { investigated, remark = '' } = warnings[0] ?? {};
-	assert.match(remark, /not shrunk/);
 	assert.ok(investigated);
 	assert.match(findingText('counter', investigated), /What happened:.*update counts/s);
+	assert.match(remark, /stopped.* run its seed again/);
+});
+
+test('a stopped batch reports a run that has failed while a warning was shrunk', async () => {
+	const stop = new AbortController();
+	const { findings } = await runBatch({
+		files: [import.meta.resolve('./counter/wrong-clock.sim.ts')],
+		seeds: [3],
+		jobs: 1,
+		signal: stop.signal,
+		on: { found: () => stop.abort() },
+	});
+	assert.match(findings[0]?.failure.message ?? '', /the clock is right/);
 });
 
 test('coverage lists the steps and compensations that no run has reached, each by its name', async () => {

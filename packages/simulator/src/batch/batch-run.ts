@@ -37,6 +37,8 @@ export class Batch {
 	readonly #warnings = new Findings();
 	readonly #tally = new Tally();
 	readonly #simulations: SimulationName[] = [];
+	/** The second run of a seed, by its first. It has the stories of all its findings, also of those that wait when the batch stops. */
+	readonly #secondRuns = new WeakMap<Report, Report>();
 	#error: unknown;
 
 	constructor(options: BatchOptions) {
@@ -246,12 +248,12 @@ export class Batch {
 					failed ??= rerun;
 				});
 			} catch (error) {
-				finding.remark = (error as Error).message;
+				finding.remark = this.#isStopped ? stopped(finding) : (error as Error).message;
 			}
 		}
 		this.#options.on?.found?.(finding);
 		// Otherwise the batch would pass, although it has seen a failure.
-		if (failed !== undefined && this.#findings.count === 0 && !this.#isStopped)
+		if (failed !== undefined && this.#findings.count === 0)
 			await this.#adopt(finding.simulation, failed);
 	}
 
@@ -283,7 +285,8 @@ export class Batch {
 			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
 			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
-		const second = await rerun({ entries: 1 });
+		const second = this.#secondRuns.get(first) ?? (await rerun({ entries: 1 }));
+		this.#secondRuns.set(first, second);
 		const isRepeatable = second.traceHash === first.traceHash;
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
 		// A stop during the shrinking must not lose the story.
@@ -343,6 +346,13 @@ function invalid(file: string, problem: string): FlotillaError {
 function failureOf({ how, message }: Lost): Failure {
 	const kind = how === 'hung' ? 'stuck' : 'unhandled';
 	return { kind, name: 'the worker thread', message, atMs: 0 };
+}
+
+/** A saved finding is not shrunk again, so it lacks at most its story. */
+function stopped({ regression }: OpenFinding): string {
+	return regression === undefined
+		? 'The batch was stopped. To shrink this finding, run its seed again without --trace.'
+		: 'The batch was stopped. For its whole story, replay its file without --trace.';
 }
 
 function unrepeatable(first: Report, second: Report): string {

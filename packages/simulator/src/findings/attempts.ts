@@ -37,6 +37,7 @@ export class Attempts {
 	readonly #max: number;
 	#count = 0;
 	#left: number;
+	#hasRunOut = false;
 
 	constructor(rerun: Rerun, options: InvestigateOptions & { readonly failure: Failure }) {
 		this.failure = options.failure;
@@ -50,8 +51,14 @@ export class Attempts {
 		return this.#left > 0 && this.#options.shouldContinue?.() !== false;
 	}
 
+	/** Whether a higher maximum would have let another candidate run. A maximum of 0 asks for no shrinking. */
+	get hasRunOut(): boolean {
+		return this.#hasRunOut;
+	}
+
 	/** Returns `undefined` if no attempt is left. */
 	async run(replay: Replay): Promise<Report | undefined> {
+		this.#hasRunOut ||= this.#max > 0 && this.#left <= 0;
 		if (!this.areLeft) return undefined;
 		const { calls } = replay;
 		this.#left -= calls ? Math.min(1, COST_MIN + calls.length / CALLS_OF_RUN) : 1;

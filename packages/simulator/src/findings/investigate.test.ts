@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { Report } from '../simulation/report.ts';
 import type { InvestigateOptions } from './attempts.ts';
-import { investigate } from './investigate.ts';
+import { investigate, unshrunk } from './investigate.ts';
+import { takesText } from './timeline.ts';
 
 const failure = { kind: 'always', name: 'stock', message: '-1', atMs: 9 } as const;
 
@@ -34,7 +35,7 @@ async function found(needed: readonly string[], options: InvestigateOptions = {}
 		options,
 	);
 	assert.equal(new Set(asked).size, asked.length, 'no run is repeated');
-	return { only: finding.only, faultsBefore: finding.faultsBefore, runs: asked.length };
+	return { only: finding.only, faultsBefore: finding.faultsBefore, runs: asked.length, finding };
 }
 
 test('a bug that takes one kind of fault is shrunk in few runs', async () => {
@@ -56,6 +57,16 @@ test('no more runs than it may, beside the one that describes it', async () => {
 	assert.deepEqual([whole.only, whole.runs], [undefined, 1]);
 	const stopped = await found(needed, { shouldContinue: () => false });
 	assert.deepEqual([stopped.only, stopped.runs], [undefined, 1]);
+});
+
+test('more attempts are advised only if they have run out', async () => {
+	const advises = async (options: InvestigateOptions) =>
+		takesText((await found(many.slice(0, 20), options)).finding).includes('--shrink-attempts');
+	assert.equal(await advises({ attemptsMax: 5 }), true);
+	assert.equal(await advises({ attemptsMax: 1_000 }), false, 'all of its faults are necessary');
+	assert.equal(await advises({ attemptsMax: 0 }), false, 'as for a saved finding');
+	assert.equal(await advises({ shouldContinue: () => false }), false);
+	assert.doesNotMatch(takesText(unshrunk(reportOf(many, true), failure)), /--shrink-attempts/);
 });
 
 test('a failure that another seed shows without faults takes none', async () => {

@@ -22,6 +22,8 @@ export interface Finding {
 	readonly faults: readonly FaultRecord[];
 	/** The number of faults before shrinking. */
 	readonly faultsBefore: number;
+	/** Whether the limit of attempts ended the shrinking, so that a higher one may remove more. */
+	readonly isCutShort?: boolean;
 	/** The report of the shrunk run, with a description of its last events. */
 	readonly report: Report;
 }
@@ -54,7 +56,15 @@ export async function investigate(
 	const { faults } = report;
 	const faultsBefore = first.faults.length;
 	const calls = shrunk.calls && withResponsesOf(report, shrunk.calls);
-	return { failure: replayed, ...shrunk, ...(calls && { calls }), faults, faultsBefore, report };
+	return {
+		failure: replayed,
+		...shrunk,
+		...(calls && { calls }),
+		faults,
+		faultsBefore,
+		...(attempts.hasRunOut && { isCutShort: true }),
+		report,
+	};
 }
 
 /** Describes a failure with all faults and calls of its run. @param report Has its story if it has any `entries`. */

@@ -124,7 +124,7 @@ export function takesText(finding: Finding): string {
 	const { only, faults: struck, faultsBefore } = finding;
 	const count = `${struck.length} fault${struck.length === 1 ? '' : 's'}`;
 	if (!hasFewFaults(finding))
-		return `It was not shrunk below ${count}. Any that struck the machines of its story are marked there. A higher --shrink-attempts may remove more.`;
+		return `It was not shrunk below ${count}. Any that struck the machines of its story are marked there.${adviceOf(finding)}`;
 	if (only === undefined) return `It was not shrunk. ${count} struck:`;
 	if (struck.length > 0) return `It takes ${count} (of ${faultsBefore} that struck):`;
 	const hasOwn = faultsByHandOf(finding).length > 0;
@@ -132,18 +132,17 @@ export function takesText(finding: Finding): string {
 }
 
 /** Says which calls of a generated workload suffice for a finding, with the ids of its story; `undefined` if that is unknown. */
-export function callsOf({
-	calls,
-	report,
-}: Finding):
+export function callsOf(
+	finding: Finding,
+):
 	| { readonly heading: string; readonly listed: readonly Pick<Moment, 'atMs' | 'text'>[] }
 	| undefined {
-	const sent = calls && report.script?.calls;
+	const sent = finding.calls && finding.report.script?.calls;
 	if (sent === undefined) return undefined;
 	if (sent.length === 0) return { heading: 'It takes no generated call.', listed: [] };
 	if (sent.length > CALLS_MAX)
 		return {
-			heading: `${sent.length} calls reproduce it. A higher --shrink-attempts may remove more.`,
+			heading: `${sent.length} calls reproduce it.${adviceOf(finding)}`,
 			listed: [],
 		};
 	const listed = sent.map((call) => ({ atMs: call.startMs, text: callText(call, sent) }));
@@ -151,6 +150,10 @@ export function callsOf({
 		heading: sent.length === 1 ? '1 call reproduces it:' : `${sent.length} calls reproduce it:`,
 		listed,
 	};
+}
+
+function adviceOf({ isCutShort }: Finding): string {
+	return isCutShort ? ' A higher --shrink-attempts may remove more.' : '';
 }
 
 function callText(call: ScriptedCall, all: readonly ScriptedCall[]): string {

@@ -38,6 +38,10 @@ export class JsonLines implements View {
 		if (saved !== undefined) this.#saved.set(finding, saved);
 	}
 
+	skipped(remark: string): void {
+		this.output(`${remark}\n`);
+	}
+
 	output(text: string): void {
 		process.stderr.write(text);
 	}

@@ -212,6 +212,34 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	});
 });
 
+test('--engine postgres skips the simulations that only run on SQLite, and fails if these are all', async () => {
+	const files = {
+		'plain.ts': `import { app, contract, service } from 'flotilla';
+			export const appWith = (options) => app('plain', [service(contract('plain', { version: 1 }), options, () => ({}))]);
+			export default appWith({});`,
+		'lite.ts': `import { appWith } from './plain.ts';
+			export default appWith({ database: { dialect: 'sqlite' }, migrations: [] });`,
+		'all.sim.ts': `import { simulation } from '@flotilla/simulator';
+			const of = (name, file, options) => simulation(name, import.meta.resolve(file), { forMs: 0, ...options }, async () => {});
+			export default [of('lite', './lite.ts'), of('plain', './plain.ts'), of('group', './app.ts', { replicated: true })];`,
+	};
+	await inDirectory(files, async (directory) => {
+		const few = ['sim', '--engine', 'postgres', '--seeds', '1', '--jobs', '1'];
+		const [some, none] = await Promise.all([
+			flotilla(directory, ...few),
+			flotilla(directory, ...few, '--simulation', 'lite'),
+		]);
+		assert.equal(some.code, 0, some.stderr);
+		assert.match(
+			some.stderr,
+			/Skipped 'lite'.* dialect 'sqlite'.*\nSkipped 'group'.* 'replicated'/,
+		);
+		assert.match(some.stdout, /^1 simulation, seed 1\n+1 run in/);
+		assert.equal(none.code, 2);
+		assert.match(none.stderr, /Skipped 'lite'.*No simulation can run on PostgreSQL/s);
+	});
+});
+
 test('Ctrl-C ends a batch with what it found so far; a reader that goes away ends it quietly', async () => {
 	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
 		const stopped = start(directory, 'sim', '--seeds', '100000');

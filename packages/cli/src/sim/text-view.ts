@@ -88,6 +88,10 @@ export class TextView implements View {
 		this.#progress.around(() => print(`\n${this.#textOf(finding, saved)}`));
 	}
 
+	skipped(remark: string): void {
+		this.output(`${remark}\n`);
+	}
+
 	output(text: string): void {
 		this.#progress.around(() => process.stderr.write(printableLines(text)));
 	}

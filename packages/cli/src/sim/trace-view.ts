@@ -47,6 +47,10 @@ export class TraceView implements View {
 		this.output(replayRemarksOf(this.#request, run));
 	}
 
+	skipped(remark: string): void {
+		this.output(`${remark}\n`);
+	}
+
 	output(text: string): void {
 		process.stderr.write(printableLines(text));
 	}

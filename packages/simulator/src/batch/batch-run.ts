@@ -65,6 +65,7 @@ export class Batch {
 		signal?.addEventListener('abort', stop, { once: true });
 		try {
 			await this.#list();
+			if (this.#options.options?.engine === 'postgres') await this.#skipSqliteOnly();
 			await this.#runAll(this.#regressions());
 		} finally {
 			signal?.removeEventListener('abort', stop);
@@ -117,6 +118,33 @@ export class Batch {
 		if (twice !== undefined)
 			throw invalid(file, `it exports two simulations named '${twice}'. Rename one`);
 		this.#simulations.push(...names.map((name) => ({ file, name })));
+	}
+
+	/** Removes the simulations that cannot run on PostgreSQL. One that cannot be checked stays, and its run says why. */
+	async #skipSqliteOnly(): Promise<void> {
+		const {
+			options,
+			seeds: [seed = 1],
+			on,
+		} = this.#options;
+		const all = this.#simulations.splice(0);
+		const results = await Promise.all(
+			all.map((one) =>
+				this.#pool.ask({ kind: 'check engine', ...one, options: { ...options, seed } }),
+			),
+		);
+		for (const [index, simulation] of all.entries()) {
+			const result = results[index];
+			const reason = result?.kind === 'checked' ? result.reason : undefined;
+			if (reason === undefined) this.#simulations.push(simulation);
+			else
+				on?.skipped?.(`Skipped '${simulation.name}', which cannot run on PostgreSQL: ${reason}.`);
+		}
+		if (this.#simulations.length > 0 || all.length === 0) return;
+		throw new FlotillaError(
+			'FLOTILLA_SIM_INVALID',
+			"No simulation can run on PostgreSQL, so nothing ran. Leave out the engine 'postgres'.",
+		);
 	}
 
 	#regressions(): readonly Task[] {
@@ -282,7 +310,7 @@ export class Batch {
 				if (showsBug(report, more)) onFailed({ report, options: request.options });
 				return report;
 			}
-			if (result.kind === 'listed') throw new TypeError('a run did not return a report');
+			if (!('message' in result)) throw new TypeError('a run did not return a report');
 			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
 		const second = this.#secondRuns.get(first) ?? (await rerun({ entries: 1 }));

@@ -6,7 +6,7 @@ import type { BatchOptions, BatchResult } from './results.ts';
  * depends neither on other seeds nor on the number of threads.
  *
  * @throws {FlotillaError} `FLOTILLA_SIM_INVALID`: a file cannot be imported or exports no
- *   simulation, or a simulation cannot start. The whole batch ends.
+ *   simulation, a simulation cannot start, or none can run on the chosen `engine`. The whole batch ends.
  * @example
  * const { findings } = await runBatch({
  *   files: [import.meta.resolve('./shop.sim.ts')],

@@ -5,9 +5,9 @@ import type { Report } from '../simulation/report.ts';
 export type Request =
 	/** Lists the simulations that a file exports. */
 	| { readonly kind: 'list'; readonly file: string }
-	/** Runs one seed. */
+	/** Runs one seed, or only checks whether it can run on PostgreSQL. */
 	| {
-			readonly kind: 'run';
+			readonly kind: 'run' | 'check engine';
 			readonly file: string;
 			readonly name: string;
 			readonly options: SeedOptions;
@@ -16,6 +16,8 @@ export type Request =
 /** The outcome of a request. */
 export type Outcome =
 	| { readonly kind: 'listed'; readonly names: readonly string[] }
+	/** With a `reason`, the simulation cannot run on PostgreSQL. */
+	| { readonly kind: 'checked'; readonly reason: string | undefined }
 	| { readonly kind: 'ran'; readonly report: Report }
 	/** The request can never succeed, with any seed. */
 	| { readonly kind: 'rejected'; readonly message: string };

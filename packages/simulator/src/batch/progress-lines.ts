@@ -22,6 +22,7 @@ export function progressLines(title: string, { nowMs, print }: Output = real): B
 		print(`${title}: ${runs}/${planned} runs, ${failed} failed${activity}`);
 	};
 	return {
+		skipped: (remark) => print(printableLines(remark)),
 		planned(_, count) {
 			[planned, runs, failed, printedMs] = [count, 0, 0, nowMs()];
 		},

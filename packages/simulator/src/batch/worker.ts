@@ -33,6 +33,11 @@ async function responseTo(request: Request): Promise<Outcome> {
 		}
 		const chosen = simulations.find(({ name }) => name === request.name);
 		if (chosen === undefined) throw new TypeError(`it exports no '${request.name}'`);
+		if (request.kind === 'check engine') {
+			// On demand, because it loads the runtime, which listing does not need.
+			const { whySqliteOnly } = await import('./sqlite-only.ts');
+			return { kind: 'checked', reason: await whySqliteOnly(chosen, request.options) };
+		}
 		return {
 			kind: 'ran',
 			report: await runSeed(chosen, request.options),

@@ -1,4 +1,4 @@
-import type { SimulateOptions } from '../simulation/options.ts';
+import type { AppUrl, SimulateOptions } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
 import { bearsRestarts, versionsOf } from '../simulation/rollout.ts';
 import { simulate } from '../simulation/simulate.ts';
@@ -30,13 +30,20 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 
 /** Runs one seed of a simulation. One whose faults end no process gets only the new version of a `rollout`. */
 export function runSeed(simulation: Simulation, options: SeedOptions): Promise<Report> {
-	const { app, options: own, scenario } = simulation;
+	return simulate(...argumentsOf(simulation, options), simulation.scenario);
+}
+
+/** Returns the app and the options with which a seed runs. */
+export function argumentsOf(
+	{ app, options: own }: Simulation,
+	options: SeedOptions,
+): readonly [AppUrl, SimulateOptions] {
 	const limits = { ...options.limits, ...own.limits };
 	const { rollout, ...others } = options;
 	if (rollout !== undefined && !bearsRestarts(own)) {
-		return simulate(versionsOf(app, options).new, { ...own, ...others, limits }, scenario);
+		return [versionsOf(app, options).new, { ...own, ...others, limits }];
 	}
-	return simulate(app, { ...own, ...options, limits }, scenario);
+	return [app, { ...own, ...options, limits }];
 }
 
 /** Shrinks the failure of a seed: see `investigate`. */

@@ -7,6 +7,33 @@ import { Kernel } from '../kernel/kernel.ts';
 import { inspectApp } from '../machine/machine-app.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { withUnreferencedPort } from '../modules/parent-port.ts';
+import type { AppUrl, SimulateOptions } from './options.ts';
+import { checkoutsOf, versionsOf } from './rollout.ts';
+
+interface InspectedVersions {
+	readonly urls: ReturnType<typeof versionsOf>;
+	readonly load: LoadOptions;
+	/** The app, and its new version if the run has one. */
+	readonly versions: readonly [App, ...App[]];
+}
+
+/** Loads the versions of the app of a run: see `inspect`. */
+export async function inspectVersions(
+	app: AppUrl,
+	options: SimulateOptions,
+): Promise<InspectedVersions> {
+	const { replacements, ownPlatform, ownPackages } = options;
+	const load = {
+		...(replacements !== undefined && { replacements }),
+		...(ownPlatform !== undefined && { ownPlatform }),
+		ownPackages,
+		checkouts: checkoutsOf(options),
+	};
+	const urls = versionsOf(app, options);
+	const old = await inspect(urls.old, load);
+	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
+	return { urls, load, versions: [old, ...newer] };
+}
 
 /**
  * Loads the app to read its definition. Stops an endless loop at the top of a module.

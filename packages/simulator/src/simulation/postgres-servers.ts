@@ -22,6 +22,11 @@ export async function borrowServers(
 	{ replicated, engine }: SimulateOptions,
 	loans: DisposableStack,
 ): Promise<PostgresEngines> {
+	if (engine === 'postgres' && hasOnlySqlite(versions)) {
+		throw new TypeError(
+			"'engine' is 'postgres', but no service would run on it: all with a database declare the dialect 'sqlite'. Leave out that option.",
+		);
+	}
 	const engines = new Map<string, (surroundings: EngineSurroundings) => DatabaseEngine>();
 	for (const { contract } of versions[0].services) {
 		const { name } = contract;
@@ -44,12 +49,20 @@ export async function borrowServers(
 			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
 		engines.set(name, (surroundings) => new PostgresEngine(server, declaration, surroundings));
 	}
-	if (engine === 'postgres' && engines.size === 0 && declaresSqlite(versions[0])) {
-		throw new TypeError(
-			"'engine' is 'postgres', but no service would run on it: all with a database declare the dialect 'sqlite'. Leave out that option.",
-		);
-	}
 	return engines;
+}
+
+/** Whether a service declares SQLite, and the engine `postgres` would leave none on PostgreSQL. */
+export function hasOnlySqlite(versions: readonly [App, ...App[]]): boolean {
+	const [{ services }] = versions;
+	const runsOnPostgres = (name: string): boolean => {
+		const declarations = declarationsOf(name, versions);
+		return commonSchema(name, declarations) !== undefined || arePortable(declarations);
+	};
+	return (
+		services.some(({ database }) => database?.dialect === 'sqlite') &&
+		!services.some(({ contract }) => runsOnPostgres(contract.name))
+	);
 }
 
 function declarationsOf(name: string, versions: readonly App[]): readonly DatabaseDeclaration[] {
@@ -57,10 +70,6 @@ function declarationsOf(name: string, versions: readonly App[]): readonly Databa
 		.flatMap(({ services }) => services)
 		.filter(({ contract, migrations }) => contract.name === name && migrations !== undefined)
 		.map(({ database = {} }) => database);
-}
-
-function declaresSqlite({ services }: App): boolean {
-	return services.some(({ database }) => database?.dialect === 'sqlite');
 }
 
 function arePortable(declarations: readonly DatabaseDeclaration[]): boolean {

@@ -1,4 +1,3 @@
-import type { App } from 'flotilla';
 import { type DriveEnd, type DriveOptions, drive } from '../drive/drive.ts';
 import { nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
@@ -7,7 +6,7 @@ import { clearPlatformCaches } from '../machine/machine-app.ts';
 import { describeError } from '../modules/import-failure.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
-import { inspect } from './inspect.ts';
+import { inspectVersions } from './inspect.ts';
 import {
 	type AppUrl,
 	checkFocus,
@@ -17,7 +16,6 @@ import {
 } from './options.ts';
 import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
-import { checkoutsOf, versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report; `undefined` if it was interrupted. */
@@ -27,21 +25,13 @@ export async function runOnce(
 	scenario: Scenario,
 ): Promise<Report | undefined> {
 	const { seed, entries = defaults.entries, faults = defaults.faults } = options;
-	const { replacements, ownPlatform, ownPackages } = options;
-	const load = {
-		...(replacements !== undefined && { replacements }),
-		...(ownPlatform !== undefined && { ownPlatform }),
-		ownPackages,
-		checkouts: checkoutsOf(options),
-	};
-	const urls = versionsOf(app, options);
 	selectFaults(faults);
-	const inspected: App = await inspect(urls.old, load);
+	const { urls, load, versions } = await inspectVersions(app, options);
+	const [inspected] = versions;
 	checkInstances(inspected, options);
 	checkFocus(inspected, options);
-	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
 	using loans = new DisposableStack();
-	const postgres = await borrowServers([inspected, ...newer], options, loans);
+	const postgres = await borrowServers(versions, options, loans);
 	await clearPlatformCaches(load);
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);

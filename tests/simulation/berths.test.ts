@@ -238,6 +238,32 @@ test('a `start` that never returns is named', async () => {
 	const hanging: Edit = ['\tqueries: {', '\tstart: () => new Promise(() => {}),\n\tqueries: {'];
 	const { failures } = await run(async () => {}, [hanging], { settleMs: 2_000 });
 	assert.match(failures[0]?.message ?? '', /berths-1 did not start.*`start` of berths/s);
+	assert.match(failures[0]?.message ?? '', /defined +\S+app\.ts:\d+ .*service\(Berths/);
+	assert.match(failures[0]?.place ?? '', /berths\/app\.ts:\d+$/);
+});
+
+test('a `start` that was pending in a dead process is not blamed for a later failure', async () => {
+	const hooks = `...(Date.now() - Date.UTC(2026, 0) > 2_000 && JSON.parse('broken')),
+		start: () => Date.now() - Date.UTC(2026, 0) > 1_000 && new Promise(() => {}),`;
+	const restarts: Calls = async (world) => {
+		for (let count = 0; count < 2; count++) {
+			await world.sleep(1_000);
+			world.faults.crash('berths-1');
+			world.faults.restart('berths-1');
+		}
+	};
+	const edit: Edit = ['\tqueries: {', `${hooks} queries: {`];
+	const { failures } = await run(restarts, [edit], { settleMs: 2_000 });
+	assert.match(failures[0]?.message ?? '', /berths-1 .*broken.* did not start/);
+	assert.doesNotMatch(failures[0]?.message ?? '', /has not returned/);
+});
+
+test('a `start` that fails again and again is not taken for one that never returns', async () => {
+	const hook = `start: () => new Promise((_, reject) => setTimeout(reject, 2_000, new Error('no luck'))),`;
+	const options = { settleMs: 7_000, expectedErrors: ['no luck'] };
+	const { failures } = await run(async () => {}, [['\tqueries: {', `${hook} queries: {`]], options);
+	assert.match(failures[0]?.message ?? '', /berths-1 .*no luck.* did not start/);
+	assert.doesNotMatch(failures[0]?.message ?? '', /has not returned/);
 });
 
 test('the engine PostgreSQL is rejected if no service would run on it', async () => {

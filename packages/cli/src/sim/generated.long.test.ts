@@ -112,6 +112,15 @@ test('a typo in a migration saves no regression, and lists no coverage', async (
 	});
 });
 
+test('a `start` that throws with every seed saves no regression', async () => {
+	const app = racing.replace('commands: {\n', "start() { throw new Error('no luck'); },\n$&");
+	await inDirectory({ ...files, 'app.ts': app }, async (directory) => {
+		const { stdout } = await flotilla(directory, 'sim', '--seeds', '1');
+		assert.match(stdout, /the start of counter threw[\s\S]*Replay: .* --seed 1/);
+		assert.ok(!existsSync(join(directory, 'regressions')));
+	});
+});
+
 test('a batch names a saved finding whose search was cut short', async () => {
 	const calls = Array.from({ length: 200 }, (_, index) => ({
 		id: index + 1,

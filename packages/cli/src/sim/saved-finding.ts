@@ -31,7 +31,7 @@ const DIRECTORY = '.flotilla/findings';
 export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFinding | undefined {
 	const { simulation, investigated, regression } = finding;
 	if (investigated === undefined || regression !== undefined) return undefined;
-	if (isBrokenStart(investigated)) return undefined;
+	if (investigated.isBrokenStart) return undefined;
 	const isWarning = investigated.failure.kind === 'warning';
 	const sequence = sequenceOf(investigated);
 	mkdirSync(DIRECTORY, { recursive: true });
@@ -48,11 +48,6 @@ export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFi
 		page: write('html', findingPage(simulation.name, investigated)),
 		diagrams: [write('svg', toSvg(sequence)), write('mmd', toMermaid(sequence))],
 	};
-}
-
-/** Such as a typo in a migration, which any later run would find again. */
-function isBrokenStart({ failure, faults }: Finding): boolean {
-	return failure.kind === 'no progress' && failure.name === 'the start' && faults.length === 0;
 }
 
 /** Saves a regression beside its simulation, and a warning where later runs do not look. Returns its path. */

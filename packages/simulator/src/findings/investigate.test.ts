@@ -83,3 +83,12 @@ test('a failure that another seed shows without faults takes none', async () => 
 test('faults that do not bring it about when they are named are not said to', async () => {
 	assert.equal((await found(['network.loss/of another time'])).only, undefined);
 });
+
+test('a start is broken only if other seeds fail alike', async () => {
+	const isBroken = async (fails: (seed: number) => boolean) => {
+		const run = (seed: number) => ({ ...reportOf([], fails(seed)), hasFailedToStart: fails(seed) });
+		return (await investigate(run(3), async ({ seed = 3 }) => run(seed))).isBrokenStart;
+	};
+	assert.equal(await isBroken(() => true), true);
+	assert.equal(await isBroken((seed) => seed < 5), undefined);
+});

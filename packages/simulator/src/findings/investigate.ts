@@ -4,7 +4,7 @@ import type { Report } from '../simulation/report.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';
 import { withFewCalls } from './few-calls.ts';
-import { withFewFaults, withoutFaults } from './few-faults.ts';
+import { quietReplays, withFewFaults, withoutFaults } from './few-faults.ts';
 
 /** A failure with the smallest known set of faults that causes it. */
 export interface Finding {
@@ -24,6 +24,8 @@ export interface Finding {
 	readonly faultsBefore: number;
 	/** Whether the limit of attempts ended the shrinking, so that a higher one may remove more. */
 	readonly isCutShort?: boolean;
+	/** Whether the app fails to start in this way with other seeds too, and without faults. Any later run would find it again. */
+	readonly isBrokenStart?: boolean;
 	/** The report of the shrunk run, with a description of its last events. */
 	readonly report: Report;
 }
@@ -63,8 +65,18 @@ export async function investigate(
 		faults,
 		faultsBefore,
 		...(attempts.hasRunOut && { isCutShort: true }),
+		...((await failsEveryStart(report, failure, rerun)) && { isBrokenStart: true }),
 		report,
 	};
+}
+
+/** A race between starting processes only shows with some seeds. */
+async function failsEveryStart(report: Report, failure: Failure, rerun: Rerun): Promise<boolean> {
+	if (!report.hasFailedToStart) return false;
+	for (const replay of quietReplays({ seed: report.seed + 1 }, 1)) {
+		if (sameIn(await rerun(replay), failure) === undefined) return false;
+	}
+	return true;
 }
 
 /** Describes a failure with all faults and calls of its run. @param report Has its story if it has any `entries`. */

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { runningProcess, type SimulatedProcess } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import {
 	type Action,
@@ -14,29 +15,39 @@ import {
  */
 export class SideRuns {
 	readonly #latest = new Map<string, HandlerRun>();
-	readonly #pending = new Map<string, HandlerRun>();
+	readonly #pending = new Map<
+		string,
+		{ readonly run: HandlerRun; readonly process: SimulatedProcess | undefined }
+	>();
 
-	/** The last run of each function on each machine, if that has had no outcome. */
+	/** The last run of each function on each machine, if that has had no outcome and its process is alive. */
 	get pending(): readonly HandlerRun[] {
-		return [...this.#pending.values()];
+		return [...this.#pending.values()]
+			.filter(({ process }) => process?.alive)
+			.map(({ run }) => run);
 	}
 
 	began(run: HandlerRun): void {
-		this.#pending.set(`${run.machine} ${run.name}`, run);
+		this.#pending.set(keyOf(run), { run, process: runningProcess() });
 	}
 
 	/** Notes that a run has given the platform a value or an error, which it may report as a crash. */
 	noteOutcome(run: HandlerRun): void {
-		this.#latest.set(`${run.machine} ${run.name}`, run);
-		this.#pending.delete(`${run.machine} ${run.name}`);
+		this.#latest.set(keyOf(run), run);
+		// The run of a twin says nothing about that of its successor.
+		if (this.#pending.get(keyOf(run))?.run === run) this.#pending.delete(keyOf(run));
 	}
 
 	/** Ends the run of a handler that has had the last outcome, and returns it. */
 	crashed(machine: string, handler: string, end: Ending): HandlerRun | undefined {
-		const run = this.#latest.get(`${machine} ${handler}`);
+		const run = this.#latest.get(keyOf({ machine, name: handler }));
 		if (run !== undefined) run.end = end;
 		return run;
 	}
+}
+
+function keyOf({ machine, name }: Pick<HandlerRun, 'machine' | 'name'>): string {
+	return `${machine} ${name}`;
 }
 
 /** Adds a transaction to a side run. Keeps only the first of equal polls. */

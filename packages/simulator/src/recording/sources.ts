@@ -61,11 +61,32 @@ export class Sources {
 	): SourceLine | undefined {
 		const [service, , member] = address.split(/[@/]/);
 		const marks = [`contract\\(\\s*['"]${service}['"]`, `\\b${member}:`, `\\b${name}:`];
-		const pattern = new RegExp(`^[^]*?${marks.join('[^]*?')}`);
-		const urls = new Set(sites.flatMap(linesOf).map(({ url }) => url));
+		const urls = sites.flatMap(linesOf).map(({ url }) => url);
+		return this.#search(new RegExp(`^[^]*?${marks.join('[^]*?')}`), urls)?.line;
+	}
+
+	/** Searches the module of an app and the files that it imports for the call of `service` with the contract of that name. */
+	findService(name: string, appUrl: string): SourceLine | undefined {
+		const contract = `contract\\(\\s*['"]${name}['"]`;
+		const declared = this.#search(new RegExp(`\\bconst (\\w+)(?::[^=;]+)?\\s*=\\s*${contract}`), [
+			appUrl,
+		]);
+		const argument = declared === undefined ? contract : `${declared.match[1]}\\b`;
+		return this.#search(new RegExp(`\\bservice(?=\\(\\s*${argument})`), [appUrl])?.line;
+	}
+
+	/** Finds the first match in files and in all that they import, and the line in which it ends. */
+	#search(
+		pattern: RegExp,
+		roots: readonly string[],
+	): { readonly match: RegExpExecArray; readonly line: SourceLine } | undefined {
+		const urls = new Set(roots);
 		for (const url of urls) {
-			const [before] = pattern.exec(this.#linesOf(url).join('\n')) ?? [];
-			if (before !== undefined) return { url, line: before.split('\n').length };
+			const match = pattern.exec(this.#linesOf(url).join('\n'));
+			if (match !== null) {
+				const before = match.input.slice(0, match.index + match[0].length);
+				return { match, line: { url, line: before.split('\n').length } };
+			}
 			for (const imported of this.#importsOf(url)) urls.add(imported);
 		}
 		return undefined;

@@ -14,20 +14,22 @@ import { Sources } from '../recording/sources.ts';
 import { type Causes, type Clues, causesOf, causesOfSuspicion } from '../story/causes.ts';
 import { invalidRowOf, withIdempotentOption } from '../story/crash-clues.ts';
 import { type CheckRead, Evidence } from '../story/evidence.ts';
-import { withSourceLine } from '../story/failure-line.ts';
+import { withLine, withSourceLine } from '../story/failure-line.ts';
 import { isRun, storyOf } from '../story/story.ts';
 import { missingServicesRemedy } from '../workload/missing-services.ts';
 import type { CallLog } from '../workload/script/call-log.ts';
 import { isJson, type Script } from '../workload/script/script.ts';
 import { Slices } from '../workload/script/slices.ts';
 import { type CheckMistake, mistakeBehind, mistakeIn } from './check-mistakes.ts';
-import type { SimulateOptions } from './options.ts';
+import { defaults, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
 
 export interface ObserverParts {
 	readonly kernel: Kernel;
 	readonly app: App;
 	readonly options: SimulateOptions;
+	/** The module with the version of the app that a machine runs. */
+	readonly appUrlOf: (machine: string) => string;
 	/** Reads the committed data. */
 	readonly rows: (service: string, statement: SqlStatement) => readonly SqlRow[];
 }
@@ -130,13 +132,25 @@ export class Observer {
 
 	#withPendingStart(failure: Failure): Failure {
 		if (failure.kind !== 'no progress' || failure.name === 'the scenario') return failure;
+		const { options, appUrlOf } = this.#parts;
+		// A `start` that has only just begun is not what the run has been waiting for.
+		const beforeMs = failure.atMs - (options.settleMs ?? defaults.settleMs) / 2;
 		const run = this.recording.sideRuns.pending.find(
-			({ name, service }) => name === startNameOf(service),
+			({ name, service, startMs }) => name === startNameOf(service) && startMs <= beforeMs,
 		);
 		if (run === undefined) return failure;
 		this.explain({ runs: [run] });
 		const reason = `The \`start\` of ${run.service} has not returned, and its process takes no calls until then. Do not await work that never ends there.`;
-		return { ...failure, message: `${failure.message}\n${reason}` };
+		const named = { ...failure, message: `${failure.message}\n${reason}` };
+		return this.#withSources((sources) => {
+			const line = sources.findService(run.service, appUrlOf(run.machine));
+			return line ? withLine(named, 'defined', sources.locationOf(line)) : named;
+		});
+	}
+
+	/** Reads source files during the run, which a process may not. */
+	#withSources<T>(read: (sources: Sources) => T): T {
+		return runOutside(() => read(new Sources(this.#parts.options.replacements)));
 	}
 
 	#withRemedy(failure: Failure): Failure {
@@ -160,11 +174,9 @@ export class Observer {
 
 	/** Describes a suspicion that has come up during the run; `undefined` if a comment dismisses it. */
 	failureOf(suspicion: Suspicion): Failure | undefined {
-		// It reads files, which a process may not.
-		return runOutside(() => {
-			const sources = new Sources(this.#parts.options.replacements);
-			return isDismissed(suspicion, sources) ? undefined : failureOf(suspicion, sources);
-		});
+		return this.#withSources((sources) =>
+			isDismissed(suspicion, sources) ? undefined : failureOf(suspicion, sources),
+		);
 	}
 
 	/** Only the first warning of each name counts. */

@@ -18,6 +18,8 @@ export interface Report {
 	readonly checkpoints: readonly string[];
 	/** The findings, oldest first; usually one, because a violation ends the run. */
 	readonly failures: readonly Failure[];
+	/** Whether it failed before its scenario began, or because the migrations or the settings of a process were rejected. */
+	readonly hasFailedToStart: boolean;
 	/** The patterns that are usually bugs, each once. Only a run with a generated workload looks for them. */
 	readonly warnings: readonly Failure[];
 	/** The causes of each failure and warning, by `KIND: NAME`; empty unless entries were requested. */

@@ -49,6 +49,7 @@ export class RunPhases {
 	readonly #forMs: number;
 	readonly #settleMs: number;
 	readonly #whenHealed: (() => void)[] = [];
+	#hasBegun = false;
 	#healed = false;
 	#played = false;
 	#progressMs = -Infinity;
@@ -72,6 +73,11 @@ export class RunPhases {
 
 	get isHealed(): boolean {
 		return this.#healed;
+	}
+
+	/** See `Report.hasFailedToStart`. */
+	get hasFailedToStart(): boolean {
+		return this.failures.some(({ name }) => !this.#hasBegun || name === 'the start');
 	}
 
 	/** Schedules the run. */
@@ -107,6 +113,7 @@ export class RunPhases {
 
 	async #conduct(): Promise<void> {
 		if (!(await this.#untilReady('the start'))) return;
+		this.#hasBegun = true;
 		this.#target.breakThings();
 		this.#after(this.#forMs, 'heal', () => this.heal());
 		this.#limitScenario(this.#forMs + this.#settleMs);

@@ -159,7 +159,8 @@ export class SimulatedWorld implements World {
 		this.#newEvents = new NewEvents(parts.app);
 		const rows = (service: string, statement: SqlStatement) =>
 			this.#hardware.rows(service, statement);
-		this.#observer = new Observer({ kernel, app: parts.app, options, rows });
+		const appUrlOf = (machine: string) => this.#urlFor(machine);
+		this.#observer = new Observer({ kernel, app: parts.app, options, appUrlOf, rows });
 		this.#log.onRecord = (record) => this.#observer.recording.logged(record);
 		const replicated = Boolean(options.replicated);
 		kernel.skipsMonotonic = replicated;
@@ -295,6 +296,7 @@ export class SimulatedWorld implements World {
 	> {
 		return {
 			...this.#observer.conclude(this.#phases.failures, this.#hardware.states),
+			hasFailedToStart: this.#phases.hasFailedToStart,
 			isGenerated: this.#guesses !== undefined,
 			sometimes: Object.fromEntries(this.#sometimes),
 			operations: this.#monitor.runs,

@@ -38,11 +38,12 @@ test('an error in the start of a service has its line', async () => {
 	assert.match(place ?? '', /testing-\d+\.ts:3$/);
 });
 
-test('a start that throws no error, or never ends, is reported without a line', async () => {
+test('a start that throws no error has no line, and one that never ends has that of its service', async () => {
 	const thrown = await failureOf("throw 'no';");
 	assert.deepEqual([thrown.message, thrown.place], ['a-1, a-2 (no) did not start', undefined]);
 	const hung = await failureOf('return { queries, start: () => new Promise(() => {}) };');
-	assert.match(hung.message, /a-1, a-2.* did not start\nThe `start` of a has not returned.*$/);
+	assert.match(hung.message, /a-1, a-2.* did not start\nThe `start` of a has not returned/);
+	assert.match(hung.message, /defined .*service\(contract\('a'/);
 });
 
 test('a failed assertion of a scenario has its line', async () => {

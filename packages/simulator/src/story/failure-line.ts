@@ -29,7 +29,8 @@ export function withSourceLine(
 	return withLine({ ...failure, message: head }, 'rejected', source);
 }
 
-function withLine(failure: Failure, role: string, { place, code }: SourceLocation): Failure {
+/** Adds a line of the app to the message of a failure, and makes it its place. */
+export function withLine(failure: Failure, role: string, { place, code }: SourceLocation): Failure {
 	return { ...failure, message: `${failure.message}\n  ${role}  ${place}  ${code}`, place };
 }
 

@@ -77,24 +77,39 @@ for (const [name, { check, command = 'change', line, handler }] of Object.entrie
 		assert.equal(warnings.length, 1);
 		const message = warnings[0]?.message ?? '';
 		assert.ok(message.includes(line('wallets')), message);
+		assert.doesNotMatch(message, /does not dismiss/);
 		assert.deepEqual(namesOf(await runWith(comment, line('cards'), comment, line('wallets'))), []);
 	});
 }
 
-test('only a comment that begins with the name of the check and has a reason dismisses it', async () => {
-	const dismisses = async (comment: string): Promise<boolean> => {
-		const report = await run(calls, { credit: inTx(`${comment}\n${add('cards')}`) });
-		return report.warnings.length === 0;
-	};
+async function warningsWith(comment: string) {
+	return (await run(calls, { credit: inTx(`${comment}\n${add('cards')}`) })).warnings;
+}
+
+test('a block comment dismisses a warning too', async () => {
 	for (const comment of [
 		'/* flotilla-ignore repeated-effect: harmless */',
 		'/**\n * flotilla-ignore repeated-effect: harmless\n */',
 	])
-		assert.equal(await dismisses(comment), true, comment);
-	for (const comment of [
-		'// Do not add flotilla-ignore repeated-effect: it is a bug.',
-		'// flotilla-ignore repeated-effects: harmless',
-		'// flotilla-ignore repeated-effect',
-	])
-		assert.equal(await dismisses(comment), false, comment);
+		assert.deepEqual(await warningsWith(comment), [], comment);
+});
+
+test('a warning says why the comment at its line does not dismiss it', async () => {
+	const problems = {
+		'// Do not add flotilla-ignore repeated-effect: it is a bug.': 'does not begin with',
+		'// flotilla-ignore repeated-effects: harmless':
+			"names 'repeated-effects' instead of 'repeated-effect'",
+		'// flotilla-ignore: harmless': "does not name the check 'repeated-effect'",
+		'// flotilla-ignore repeated-effect': 'needs a colon and a reason',
+		'// flotilla-ignore repeated-effect:\n// harmless':
+			'needs a colon and a reason on the same line',
+		'/* flotilla-ignore repeated-effect: */': 'needs a colon and a reason',
+	};
+	for (const [comment, problem] of Object.entries(problems)) {
+		const [warning] = await warningsWith(comment);
+		assert.match(
+			warning?.message ?? '',
+			new RegExp(`comment at \\S+:\\d+ does not dismiss this: it ${problem}`),
+		);
+	}
 });

@@ -1,5 +1,5 @@
 import type { Failure } from '../kernel/assertions.ts';
-import { lineAndCallerOf, linesOf } from '../recording/call-site.ts';
+import { lineAndCallerOf } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
@@ -7,6 +7,7 @@ import { aliasedRows } from './aliased-rows.ts';
 import { bulkUpdates } from './bulk-updates.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
+import { dismissalAdvice, isDismissed } from './dismissals.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
 import { droppedWrites } from './dropped-writes.ts';
@@ -125,20 +126,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 		summary,
 		...rows.map(({ role, place, code }) => `  ${role.padStart(width)}  ${place}  ${code}`),
 		remedy,
-		...(place === undefined
-			? []
-			: [`If it is harmless, write above ${place}:  // ${commentOf(suspicion)}: REASON`]),
+		...(place === undefined ? [] : dismissalAdvice(suspicion, place, sources)),
 	].join('\n');
 	return { kind: isCertain ? 'always' : 'warning', name, message, atMs, ...(place && { place }) };
-}
-
-export function isDismissed(suspicion: Suspicion, sources: Sources): boolean {
-	return suspicion.lines
-		.filter(({ isOwn }) => isOwn)
-		.flatMap(({ sites }) => sites.flatMap(linesOf))
-		.some((line) => sources.hasComment(line, commentOf(suspicion)));
-}
-
-function commentOf({ check }: Suspicion): string {
-	return `flotilla-ignore ${check}`;
 }

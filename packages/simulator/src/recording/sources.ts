@@ -101,13 +101,15 @@ export class Sources {
 			.filter(isOfApp);
 	}
 
-	/** Whether a comment on a line, or directly above it, begins with these words and gives a reason after a colon. */
-	hasComment({ url, line }: SourceLine, words: string): boolean {
+	/** Returns a line, and the lines of the comments directly above it. */
+	withCommentsAbove({
+		url,
+		line,
+	}: SourceLine): readonly (SourceLine & { readonly text: string })[] {
 		const lines = this.#linesOf(url);
 		let first = line - 1;
 		while (/^\s*(?:\/\/|\/?\*)/.test(lines[first - 1] ?? '')) first--;
-		const comment = new RegExp(`(?://|/\\*+|^\\s*\\*)\\s*${RegExp.escape(words)}:\\s*[^\\s*]`);
-		return lines.slice(first, line).some((text) => comment.test(text));
+		return lines.slice(first, line).map((text, index) => ({ url, line: first + index + 1, text }));
 	}
 
 	#linesOf(url: string): readonly string[] {

@@ -1,8 +1,9 @@
 import type { App } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import { isDismissed } from '../checks/dismissals.ts';
 import { LostUpdates } from '../checks/lost-updates.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
-import { failureOf, isDismissed, suspicionsOf } from '../checks/verdicts.ts';
+import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
 import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';

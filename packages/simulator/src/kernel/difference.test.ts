@@ -25,11 +25,28 @@ test('long values keep the place where they differ, and show that they were cut'
 	assert.match(expected, /^expected: …x+newy+…$/);
 });
 
+test('long objects show their difference whatever the order of their keys', () => {
+	const [body, notes] = ['x'.repeat(1_500), 'y'.repeat(1_500)];
+	const [actual, expected] = [
+		{ body, notes, status: 'OLD' },
+		{ notes, body, status: 'NEW' },
+	];
+	const shapes = [
+		(row: object) => row,
+		(row: object) => ({ row }),
+		(row: object) => new Map(Object.entries(row)),
+	];
+	for (const shape of shapes)
+		assert.match(linesOf(shape(actual), shape(expected)).join(), /OLD.*NEW/s);
+});
+
 test('the difference also shows in long rows, very long strings and long nested lists', () => {
 	const shapes = [
 		(status: string) => [{ body: 'x'.repeat(1_500), status }],
 		(status: string) => 'x'.repeat(12_000) + status,
 		(status: string) => ({ ids: [...Array(150).fill('a'), status] }),
+		// An item of another length changes the columns of all lines.
+		(status: string) => ({ ids: [...Array(900).fill('a'), status.replace('NEW', 'NEWER')] }),
 	];
 	for (const shape of shapes) assert.match(linesOf(shape('OLD'), shape('NEW')).join(), /OLD.*NEW/s);
 });

@@ -36,12 +36,20 @@ export function differenceText({ message, actual, expected }: Difference): strin
 	const items =
 		Array.isArray(actual) && Array.isArray(expected) ? unmatchedItems(actual, expected) : [];
 	if (items.length > 0) return [first, ...items].join('\n');
-	const [left, right] = fromDifference(textOf(actual), textOf(expected));
+	const whole = [actual, expected].map(textOf);
+	const [left, right] = whole.every(({ length }) => length <= VALUE_LENGTH_MAX)
+		? whole
+		: fromDifference(lineOf(actual), lineOf(expected));
 	return `${first}\nactual:   ${left}\nexpected: ${right}`;
 }
 
 function textOf(value: unknown): string {
 	return inspectRows(value, { ...WHOLE, breakLength: 100 });
+}
+
+/** Has sorted keys and no layout, so that two lines first differ where their values do. */
+function lineOf(value: unknown): string {
+	return inspectRows(value, { ...WHOLE, breakLength: Infinity, compact: true, sorted: true });
 }
 
 /** Shortens two texts, and keeps the place where they first differ. */
@@ -56,8 +64,6 @@ function fromDifference(left: string, right: string): readonly string[] {
 
 /** Returns a line for each of the first items that only one list has. None if the lists differ only in their order. */
 function unmatchedItems(actual: readonly unknown[], expected: readonly unknown[]): string[] {
-	const lineOf = (item: unknown) =>
-		inspectRows(item, { ...WHOLE, breakLength: Infinity, sorted: true });
 	const [left, right] = [actual.map(lineOf), expected.map(lineOf)];
 	const [surplus, missing] = [without(left, right), without(right, left)];
 	return [

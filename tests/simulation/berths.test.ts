@@ -214,24 +214,36 @@ test('the story of an invalid row in a list has the writer of that row', async (
 	);
 });
 
-test('a crash in the second run of an `idempotent` command names that option', async () => {
-	const inserting: Edit = [
-		'tx((t) => t.emit.banned({ boatId }))',
-		'tx(async (t) => void (await t.run`insert into bans values (${boatId})`))',
-	];
-	const replacements = new Map([
-		...edited(app, [inserting]),
-		...edited(contracts, [['ban: { input: ByBoat }', 'ban: { input: ByBoat, idempotent: true }']]),
-	]);
-	const messageAfter = async (...keys: string[]) => {
+describe('a crash in the second run of an `idempotent` command', () => {
+	const insert = 't.run`insert into bans values (${boatId})`';
+
+	async function messageAfter(keys: readonly string[], statement = insert): Promise<string> {
+		const replacements = new Map([
+			...edited(app, [
+				['tx((t) => t.emit.banned({ boatId }))', `tx(async (t) => void (await (${statement})))`],
+			]),
+			...edited(contracts, [
+				['ban: { input: ByBoat }', 'ban: { input: ByBoat, idempotent: true }'],
+			]),
+		]);
 		const calls: Calls = async (world) => {
 			for (const idempotencyKey of keys)
 				await clientOf(world).ban({ boatId: 'boat-1' }, { idempotencyKey });
 		};
-		return (await run(calls, [], { replacements })).failures[0]?.message ?? '';
-	};
-	assert.match(await messageAfter('a', 'a'), /same key.*declared .*contracts\.ts:\d+ +ban: /s);
-	assert.doesNotMatch(await messageAfter('a', 'b'), /idempotent/);
+		const [failure] = (await run(calls, [], { replacements })).failures;
+		assert.match(failure?.name ?? '', /_CONSTRAINT$/);
+		return failure?.message ?? '';
+	}
+
+	test('names that option', async () => {
+		assert.match(await messageAfter(['a', 'a']), /same key.*declared .*contracts\.ts:\d+ +ban: /s);
+		assert.doesNotMatch(await messageAfter(['a', 'b']), /idempotent/);
+	});
+
+	test('does not name it if the first run has written nothing', async () => {
+		const readsFirst = `globalThis.hasRun ? ${insert} : (globalThis.hasRun = t.all(Id)\`select id from bans\`)`;
+		assert.doesNotMatch(await messageAfter(['a', 'b', 'a'], readsFirst), /idempotent/);
+	});
 });
 
 test('a `start` that never returns is named', async () => {

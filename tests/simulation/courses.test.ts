@@ -72,6 +72,25 @@ describe('an update of all rows of a parent', () => {
 		assert.deepEqual(namesOf(await run(calls, [bug, ...numbered])), []);
 	});
 
+	test('is no problem if its state is that of a reset or a shutdown', async () => {
+		const resets =
+			`new created DRAFT open todo to_do not-started ready pending queued waiting active inactive free
+			available unavailable scheduled superseded obsolete outdated stale disabled deactivated suspended paused frozen
+			blocked hidden`.split(/\s+/);
+		// The first suspicion becomes the warning. The last state only contains such a word.
+		const states = [...resets, 'renewed'];
+		const next = `(globalThis.states ??= ${JSON.stringify(states)}).shift()`;
+		const calls: Calls = async (world) => {
+			for (const _ of states) await finishing('same')(world);
+		};
+		const { warnings } = await run(calls, [
+			bug,
+			["1, 'pending')", "1, 'applied')"],
+			["set status = 'passed'", `set status = \${${next}}`],
+		]);
+		assert.match(warnings[0]?.message ?? '', /from 'cancelled' to 'renewed'/);
+	});
+
 	const idioms: Readonly<Record<string, readonly Edit[]>> = {
 		'checks the state': [],
 		'ends all rows': [bug, ["set status = 'passed'", "set status = 'archived'"]],

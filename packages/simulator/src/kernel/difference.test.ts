@@ -40,6 +40,11 @@ test('long objects show their difference whatever the order of their keys', () =
 		assert.match(linesOf(shape(actual), shape(expected)).join(), /OLD.*NEW/s);
 });
 
+test('a deeply nested difference shows', () => {
+	const shape = (status: string) => ({ orders: [{ lines: [{ item: { stock: { status } } }] }] });
+	assert.match(linesOf(shape('OLD'), shape('NEW')).join(), /OLD.*NEW/s);
+});
+
 test('the difference also shows in long rows, very long strings and long nested lists', () => {
 	const shapes = [
 		(status: string) => [{ body: 'x'.repeat(1_500), status }],

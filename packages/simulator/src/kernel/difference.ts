@@ -13,7 +13,7 @@ const VALUE_LENGTH_MAX = 1_000;
 const CONTEXT_LENGTH = 100;
 const ITEMS_SHOWN = 3;
 /** The limits of `inspect` would cut off a difference. */
-const WHOLE = { depth: 4, maxStringLength: null, maxArrayLength: null } as const;
+const WHOLE = { depth: 16, maxStringLength: null, maxArrayLength: null } as const;
 
 /** Like `inspect`. Rows have no prototype, which does not matter to readers. */
 export function inspectRows(value: unknown, options: InspectOptions): string {

@@ -35,6 +35,24 @@ test('a saved finding is read again by its simulation, and by no other', () => {
 	});
 });
 
+test('findings of one run get different files, however similar their names are', () => {
+	const long = 'suspected missing compensation in parcel-deliveries@1/';
+	const failures = [
+		...[`${long}send`, `${long}forward`, '在庫', '残高', 'a > 0', 'a < 0'].map((name) => ({
+			name,
+		})),
+		{ kind: 'eventually' },
+		{ kind: 'always' },
+	];
+	inDirectory((directory) => {
+		for (const differences of failures) {
+			const failure = { ...finding.failure, ...differences };
+			saveRegression(directory, 'the shop', { ...finding, failure } as Finding);
+		}
+		assert.equal(readRegressions(directory, 'the shop').length, failures.length);
+	});
+});
+
 test('a saved finding keeps how long faults struck, where that was asked for', () => {
 	inDirectory((directory) => {
 		const path = saveRegression(directory, 'the shop', finding, { forMs: 120_000 });

@@ -88,7 +88,9 @@ export function findingFileName(
 	simulation: string,
 	{ seed, only = ['all'], failure }: Finding,
 ): string {
-	const digest = createHash('sha256').update(only.join('\n')).digest('hex').slice(0, 6);
+	// The slug is cut, and has only letters and digits of ASCII.
+	const identity = [simulation, failure.kind, failure.name, ...only].join('\n');
+	const digest = createHash('sha256').update(identity).digest('hex').slice(0, 6);
 	return `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}`;
 }
 

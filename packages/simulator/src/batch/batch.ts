@@ -1,3 +1,4 @@
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { Batch } from './batch-run.ts';
 import type { BatchOptions, BatchResult } from './results.ts';
 
@@ -7,6 +8,7 @@ import type { BatchOptions, BatchResult } from './results.ts';
  *
  * @throws {FlotillaError} `FLOTILLA_SIM_INVALID`: a file cannot be imported or exports no
  *   simulation, a simulation cannot start, or none can run on the chosen `engine`. The whole batch ends.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an option is unknown.
  * @example
  * const { findings } = await runBatch({
  *   files: [import.meta.resolve('./shop.sim.ts')],
@@ -16,5 +18,21 @@ import type { BatchOptions, BatchResult } from './results.ts';
  * });
  */
 export function runBatch(options: BatchOptions): Promise<BatchResult> {
+	rejectUnknownOptions('runBatch', options, {
+		files: true,
+		simulations: true,
+		seeds: true,
+		regressions: true,
+		regressionsOfApp: true,
+		steer: true,
+		options: true,
+		saved: true,
+		jobs: true,
+		shrinkAttemptsMax: true,
+		findingsMax: true,
+		signal: true,
+		hangAfterMs: true,
+		on: true,
+	});
 	return new Batch(options).run();
 }

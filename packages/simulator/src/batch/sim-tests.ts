@@ -2,6 +2,7 @@ import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { findFile } from '@flotilla/loader';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { seedsFrom } from '../findings/sim-test.ts';
 import {
 	NO_TIMEOUT,
@@ -48,10 +49,18 @@ const SHRINK_ATTEMPTS = 60;
  * `sometimes` never happened.
  *
  * @param file The URL of the file, such as `import.meta.resolve('./shop.sim.ts')`.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an option is unknown.
  * @example
  * simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 20 });
  */
 export function simTests(file: string, options: SimTestsOptions = {}): void {
+	rejectUnknownOptions('simTests', options, {
+		seeds: true,
+		jobs: true,
+		forMs: true,
+		engine: true,
+		strict: true,
+	});
 	const { seeds = 10, jobs, forMs, engine, strict = false } = options;
 	// A project may write `.js` or no extension. The commands that a failure prints need the real file.
 	const path = findFile([fileURLToPath(file)]) ?? fileURLToPath(file);

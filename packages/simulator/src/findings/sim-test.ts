@@ -1,5 +1,6 @@
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { AppUrl } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
@@ -66,6 +67,7 @@ export function simTest(
 }
 
 function register(subject: Simulation, runs: SimTestRuns): void {
+	rejectUnknownOptions('simTest', runs, { seeds: true, regressions: true, strict: true });
 	const { seeds = 10, regressions, strict = false } = runs;
 	const numbers = seedsFrom(seeds);
 	const body = async (): Promise<void> => {

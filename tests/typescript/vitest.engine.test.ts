@@ -36,6 +36,9 @@ const files = {
 	'src/expect.test.ts': `import { simTest } from '@flotilla/simulator';
 		import { expect } from 'vitest';
 		import usual from './usual.sim';
+		type Erased = {
+			readonly movesAllLines: true;
+		};
 		const options = { seeds: 1, instances: 1, faults: 'none', settleMs: 1000 };
 		simTest('holds', usual.app, options, async (world) => {
 			world.eventually('one', () => expect(1).toBe(1));
@@ -44,6 +47,9 @@ const files = {
 		});
 		simTest('violated', usual.app, options, async (world) => {
 			world.eventually('later', () => expect(Promise.resolve(1)).resolves.toBe(2));
+		});
+		simTest('thrown', usual.app, options, async () => {
+			expect(1).toBe(3);
 		});`,
 };
 
@@ -86,10 +92,13 @@ test('under Vitest each simulation is a test, without its timeout', { skip }, as
 	);
 });
 
-test('a check may return the result of a matcher of Vitest', { skip }, async () => {
+test('a check may return a matcher of Vitest, and a failed one has its line', {
+	skip,
+}, async () => {
 	const results = await resultsOf('src/expect.test.ts');
-	assertStatuses(results, ['holds: passed', 'violated: failed']);
+	assertStatuses(results, ['holds: passed', 'violated: failed', 'thrown: failed']);
 	assert.match(results[1]?.failureMessages[0] ?? '', /expected 1 to be 2/);
+	assert.match(results[2]?.failureMessages[0] ?? '', /expect\.test\.ts:17 +expect\(1\)\.toBe\(3\)/);
 });
 
 test('simTest rejects a pool that uses node:vm, and names the alternatives', { skip }, async () => {

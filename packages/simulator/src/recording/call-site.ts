@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { fullStackOf } from '../kernel/full-stack.ts';
+import { sourceLineOf } from './vite-lines.ts';
 
 /** The stack of a moment. V8 formats it on first use, and most are never used. */
 export interface CallSite {
@@ -40,7 +41,7 @@ export function captureCallSite(binding?: BindingSite): CallSite {
 const FRAMES_MAX = 100;
 
 const FRAME =
-	/(at (?:async |new |(?:[\w$]+\.)?get )?[\w$.#]+ \(|\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):\d+\)?$/gm;
+	/(at (?:async |new |(?:[\w$]+\.)?get )?[\w$.#]+ \(|\(|at (?:async )?)(file:[^?\n]+?|\/[^?\n]+?)(?:\?[^:\n]*)?:(\d+):(\d+)\)?$/gm;
 
 /** `packages/` in the repository of Flotilla, and `node_modules/` elsewhere. */
 const packages = new URL('../../', import.meta.resolve('flotilla')).href;
@@ -78,9 +79,9 @@ function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
 	Error.stackTraceLimit = FRAMES_MAX;
 	try {
 		return [...fullStackOf(site).matchAll(FRAME)]
-			.map(([, before = '', file = '', line]) => ({
+			.map(([, before = '', file = '', line, column]) => ({
 				url: new URL(file, 'file:').href,
-				line: Number(line),
+				line: sourceLineOf(file, Number(line), Number(column)),
 				isInNamedFunction: before.endsWith(' ('),
 				isSetup: /\b(?:get|new) [^(]/.test(before),
 			}))

@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate, type World } from '@flotilla/simulator';
 import { Garden } from './garden/app.ts';
+import { quiet } from './quiet.ts';
 
 type Declare = (world: World) => void;
 
 function run(declare: Declare) {
-	const options = { seed: 1, faults: 'none', instances: 1, entries: 1, settleMs: 1_000 } as const;
+	const options = { ...quiet, entries: 1, settleMs: 1_000 };
 	return simulate(import.meta.resolve('./garden/app.ts'), options, async (world) => {
 		declare(world);
 		await world.client(Garden).water({ id: 'p-1' });
@@ -22,8 +23,9 @@ const misspelt = (world: World) => world.rows('garden')`select * from clams`;
 
 const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
 	'a call of rows': [always((rows) => rows('select 1' as never)), /tagged template.*as never/s],
-	'a misspelt column': [always('select di from claims'), /no such column: di.*world\.always/s],
+	'a misspelt column': [always('select di from claims'), /column:? "?di\b.*world\.always/s],
 	'a syntax error': [always('selct 1'), /syntax error/],
+	'two statements': [always('select 1 where false; select 2'), /one statement|multiple commands/],
 	'the bare name of a projected table': [always('select * from plots'), /"projection:wet:plots"/],
 	'a count': [always('select count(*) as n from claims'), /always returns a row/],
 	'a misspelt table': [(world) => world.eventually('x', () => misspelt(world)), /from clams/],

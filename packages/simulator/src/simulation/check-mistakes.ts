@@ -15,7 +15,7 @@ export interface CheckMistake {
 
 /** SQLite and PostgreSQL use these words for mistakes in the text of a query. Other errors may come from the data. */
 const INVALID_SQL =
-	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|read-?only (?:database|transaction)/;
+	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|read-?only (?:database|transaction)/;
 const MISSING_TABLE = /(?:no such table: |relation ")(?:\w+\.)?(\w+)/;
 const AGGREGATE = /^select (count|sum|avg) ?\(/;
 const MAY_HAVE_NO_ROW = /\b(?:group by|having|over|except|intersect|offset)\b/;

@@ -36,6 +36,29 @@ test('a write that names the row by another key is part of the story', async () 
 	assertShows(report, 'passes@1/pay');
 });
 
+test('if two rows of a group violate an invariant together, the story has the change of both', async () => {
+	const query =
+		"select holder from passes where state = 'paid' group by holder having count(*) > 1";
+	const report = await run(
+		async (world) => {
+			world.always('a guest pays one pass', 'passes', query);
+			const holders = { 'p-1': 'guest-7', 'p-2': 'guest-8', 'p-3': 'guest-7' };
+			for (const name of ['issue', 'pay'] as const) {
+				for (const [id, holder] of Object.entries(holders))
+					await calling([name, holder, id])(world);
+			}
+		},
+		[['const own = await load(t, id);', 'const own = { holder: principal.subject };']],
+	);
+	const payments = stepsOf(report).filter(
+		({ kind, text }) => kind === 'start' && text.includes('passes@1/pay'),
+	);
+	assert.deepEqual(
+		payments.map(({ text }) => /p-\d/.exec(text)?.[0]),
+		['p-1', 'p-3'],
+	);
+});
+
 test('a statement in a function shows its caller, also one just above it', async () => {
 	const inFunction: Edit = [
 		'await store.addPass(t, id, principal.subject);',

@@ -116,6 +116,7 @@ export function causesOf(
 		...runs,
 		...culprits.map(partOf),
 		...(suspect?.runs ?? []),
+		...culprits.flatMap((one) => history.precedentsOf(one, subject)).map(partOf),
 		...culprits.flatMap((one) => history.writersSeenBy(one)).map(partOf),
 		...(stalled === undefined ? [] : [stalled.run]),
 		...[...platformWrites, ...writers].map(writerOf).map(partOf),
@@ -303,6 +304,32 @@ class History {
 			);
 			return [...byColumn.values()];
 		});
+	}
+
+	/**
+	 * For each update of a transaction, the last one that has done the same to another row of the subject. A check of a
+	 * group needs both, and they name their rows by keys that it does not return.
+	 */
+	precedentsOf(transaction: RecordedTransaction, subject: Subject): readonly RecordedTransaction[] {
+		if (subject.ids.length === 0) return [];
+		const inserts = this.#writes.filter(
+			(write) => write.shape.verb === 'insert' && this.#isAbout(write, subject),
+		);
+		const isOfGroup = (write: RecordedStatement): boolean =>
+			write.shape.verb === 'update' &&
+			write.changes !== 0 &&
+			!this.#isAbout(write, subject) &&
+			inserts.some((insert) => concernSameRows(write, insert));
+		return writesOf(transaction)
+			.filter(isOfGroup)
+			.flatMap((write) => {
+				const isAlike = (other: RecordedStatement): boolean =>
+					other.shape.text === write.shape.text &&
+					other.transaction !== transaction &&
+					!concernSameRows(write, other);
+				return this.#writes.findLast((other) => isAlike(other) && isOfGroup(other)) ?? [];
+			})
+			.map(writerOf);
 	}
 
 	concerns(run: HandlerRun, subject: Subject): boolean {

@@ -415,12 +415,17 @@ export class SimulatedWorld implements World {
 			instancesOf: (service) => this.instances(service),
 			log: running.log,
 			isReplay: options.calls !== undefined,
+			focus: options.focus,
 		});
 		this.#aimed = aimed;
 		aimed.skewClocks();
 		const lagging = new LaggingSubscriptions(this.#kernel);
 		this.#hardware.aimedDelayMs = (subscriber, event) => lagging.delayMs(subscriber, event);
 		observer.startChecks(running.log);
+		observer.recording.onRun = (run) => {
+			aimed.began(run);
+			running.began(run);
+		};
 		observer.recording.onCommit = (transaction) => {
 			aimed.committed(transaction);
 			running.committed(transaction);

@@ -19,6 +19,8 @@ interface AimedFaultsParts {
 	readonly log: CallLog;
 	/** Whether the workload replays calls. */
 	readonly isReplay: boolean;
+	/** See `SimulateOptions.focus`. */
+	readonly focus: string | undefined;
 }
 
 /** At each occasion. The crash is tried first. */
@@ -49,6 +51,7 @@ export class AimedFaults {
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
 	#hasStruckStep = false;
+	#hasStruckJob = false;
 
 	constructor(parts: AimedFaultsParts) {
 		this.#parts = parts;
@@ -66,6 +69,18 @@ export class AimedFaults {
 			if (kernel.faults.strikesAimed('clock.jump', faultScope(machine), 0, probability, text))
 				machines.jumpClock(machine, -SKEW_MS);
 		}
+	}
+
+	/** With the focus on a takeover, ends the process that has begun the first job. Most jobs take only milliseconds. */
+	began(run: HandlerRun): void {
+		const { kernel, focus } = this.#parts;
+		if (focus !== 'job.taken-over' || run.cause?.kind !== 'enqueue' || this.#hasStruckJob) return;
+		const place = placeOf(`during ${run.name}`);
+		const text = (): string => `the process on ${run.machine} ends during the job ${run.name}`;
+		const { count, call } = this.#occasion(place, run);
+		const scope = faultScope(place);
+		this.#hasStruckJob = kernel.faults.strikesAimed('process.crash', scope, count, 1, text, call);
+		if (this.#hasStruckJob) this.#crash(run.machine);
 	}
 
 	committed(transaction: RecordedTransaction): void {

@@ -1,6 +1,6 @@
 import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
-import type { RecordedTransaction } from '../recording/records.ts';
+import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
@@ -38,6 +38,7 @@ export class Workload {
 	readonly #targets: readonly Target[];
 	readonly #callers: Callers;
 	readonly #users: Users;
+	readonly #busyLoops: BusyLoops;
 	/** The addresses of the sagas that have waited at the end of some drain. */
 	readonly #waiting = new Set<string>();
 	/** Those of the last drain, by command. */
@@ -51,6 +52,7 @@ export class Workload {
 		this.#choices = choices;
 		this.#targets = targetsOf(app, options);
 		this.#callers = new Callers(host);
+		this.#busyLoops = new BusyLoops(host);
 		this.log = new CallLog(host, this.#callers);
 		const parts = {
 			host,
@@ -67,8 +69,6 @@ export class Workload {
 		const { world, recording } = this.#host;
 		recording.onRead = (run, snapshot) => this.#users.read(run, snapshot);
 		recording.onBegin = (run, kind) => this.#users.beginning?.(run, kind);
-		const busyLoops = new BusyLoops(this.#host);
-		recording.onRun = (run) => busyLoops.began(run);
 		const statementLoops = new StatementLoops(this.#host);
 		recording.onResult = (statement) => statementLoops.returned(statement);
 		await this.#users.run();
@@ -81,6 +81,10 @@ export class Workload {
 		if (await this.#callers.checkTimeouts()) await this.#drain();
 		await checkRebuilds(this.#host, () => this.#drain());
 		this.#hintAtOthers();
+	}
+
+	began(run: HandlerRun): void {
+		this.#busyLoops.began(run);
 	}
 
 	committed(transaction: RecordedTransaction): void {

@@ -282,7 +282,7 @@ export const errorTable = {
 		when: 'A statement violates a database constraint.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Check before you write, or use `on conflict`.',
+		remedy: 'Check in the transaction that writes, or use `on conflict`.',
 	},
 	FLOTILLA_DATABASE_STATEMENT: {
 		when: 'The database rejected a statement.',

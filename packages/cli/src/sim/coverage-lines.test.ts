@@ -15,6 +15,11 @@ test('a batch that has tested little says so', () => {
 });
 
 test('a hint comes with the file in which to follow it', () => {
-	assert.match(coverageLines([reached, hinted]).join('\n'), /create app\.sim\.ts/);
-	assert.doesNotMatch(coverageLines([reached, missed]).join('\n'), /app\.sim\.ts/);
+	const app = new URL('shop.ts', import.meta.url).href;
+	assert.match(
+		coverageLines([reached, hinted], app).join('\n'),
+		/Create shop\.sim\.ts.*'\.\/shop\.ts'/s,
+	);
+	assert.doesNotMatch(coverageLines([reached, missed], app).join('\n'), /sim\.ts/);
+	assert.doesNotMatch(coverageLines([reached, hinted]).join('\n'), /sim\.ts/);
 });

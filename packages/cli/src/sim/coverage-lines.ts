@@ -1,3 +1,5 @@
+import { basename, parse } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { paint } from '@flotilla/server/cli';
 import type { CoverageItem } from '@flotilla/simulator';
 
@@ -12,14 +14,12 @@ const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, tit
 
 const NAMES_MAX = 12;
 
-const SCENARIO = [
-	'  `world` belongs to a scenario. If there is none yet, create app.sim.ts beside the app:',
-	"    import { simulation } from '@flotilla/simulator';",
-	"    export default simulation('app', import.meta.resolve('./app.ts'), {}, (world) => world.runWorkload({ … }));",
-];
-
-/** Says how much of the app and of the platform a batch has reached, and names the rest. */
-export function coverageLines(coverage: readonly CoverageItem[]): readonly string[] {
+/**
+ * Says how much of the app and of the platform a batch has reached, and names the rest.
+ *
+ * @param app The URL of the app, if it ran without a scenario.
+ */
+export function coverageLines(coverage: readonly CoverageItem[], app?: string): readonly string[] {
 	const groups = KINDS.map(([kind, plural, title]) => {
 		const all = coverage.filter((item) => item.kind === kind);
 		return { plural, title, all, missing: all.filter(({ count }) => count === 0) };
@@ -28,14 +28,23 @@ export function coverageLines(coverage: readonly CoverageItem[]): readonly strin
 	const shares = groups.map(
 		({ plural, all, missing }) => `${all.length - missing.length}/${all.length} ${plural}`,
 	);
+	const needsWorld = coverage.some(
+		({ count, hint }) => count === 0 && hint?.includes('runWorkload'),
+	);
 	return [
 		`Reached ${shares.join(', ')}`,
 		...groups.flatMap(({ title, missing }) =>
 			missing.length === 0 ? [] : [paint('yellow', `  ${title}:`), ...namesOf(missing)],
 		),
-		...(coverage.some(({ count, hint }) => count === 0 && hint?.includes('runWorkload'))
-			? SCENARIO
-			: []),
+		...(app !== undefined && needsWorld ? scenarioLines(basename(fileURLToPath(app))) : []),
+	];
+}
+
+function scenarioLines(app: string): readonly string[] {
+	return [
+		`  \`world\` belongs to a scenario. Create ${parse(app).name}.sim.ts beside the app:`,
+		"    import { simulation } from '@flotilla/simulator';",
+		`    export default simulation('app', import.meta.resolve('./${app}'), {}, (world) => world.runWorkload({ … }));`,
 	];
 }
 

@@ -13,6 +13,7 @@ import {
 	type BatchFinding,
 	type BatchResult,
 	findingText,
+	generatedName,
 	type Replay,
 	type SeedRun,
 	type SimulationName,
@@ -98,7 +99,7 @@ export class TextView implements View {
 
 	ended(result: BatchResult): void {
 		this.#progress.end();
-		print(`\n${summaryOf(result, this.#planned)}`);
+		print(`\n${summaryOf(result, this.#planned, this.#request)}`);
 	}
 
 	abandoned(): void {
@@ -156,14 +157,16 @@ function bodyOf({ simulation, seed, failure, investigated }: BatchFinding): stri
 	return `${simulation.name}: ${kind}: ${name}\n  ${message.replaceAll('\n', '\n  ')}\n  seed ${seed}`;
 }
 
-function summaryOf(result: BatchResult, planned: number): string {
+function summaryOf(result: BatchResult, planned: number, { batch }: SimRequest): string {
+	// A saved finding makes only the few calls that it needs.
+	const coverage = batch.saved?.calls === undefined ? result.coverage : [];
 	const {
 		runs,
 		findings,
 		warnings,
 		never,
 		neverCounts,
-		coverage,
+		simulations,
 		events,
 		virtualMs,
 		realMs,
@@ -193,7 +196,8 @@ function summaryOf(result: BatchResult, planned: number): string {
 	const hasCalled = coverage.some(
 		({ kind, count, hint }) => kind !== 'state' && (count > 0 || hint !== undefined),
 	);
-	if (findings.length === 0 || hasCalled) lines.push(...coverageLines(coverage));
+	const app = simulations.find(({ name }) => name === generatedName)?.file;
+	if (findings.length === 0 || hasCalled) lines.push(...coverageLines(coverage, app));
 	if (findings.length > 0 && coverage.some(({ hint }) => hint !== undefined))
 		lines.push('  A failure ends its run, so some of these may have lacked only time.');
 	return lines.join('\n');

@@ -41,6 +41,8 @@ export class Callers {
 	readonly #clients = new Map<string, Methods>();
 	/** The commands that have failed with the effect `none`, and were not retried. */
 	readonly #withoutEffect: PlannedCall[] = [];
+	/** By key, how many attempts of a command may have had an effect. Those in flight count. */
+	readonly #mayHaveActed = new Map<string, number>();
 	/** The last call of each operation that was given up while its handler seemed to hang. */
 	readonly #hanging = new Map<Target, PlannedCall>();
 
@@ -95,14 +97,32 @@ export class Callers {
 
 	/** Fails the run if a call has left writes although its error had the effect `none`. */
 	checkEffects(): void {
-		for (const call of this.#withoutEffect) {
-			const runs = this.#runsOf(call);
-			if (!runs.some(({ transactions }) => transactions.some(hasEffect))) continue;
-			const { address } = call.target.operation;
-			this.#host.fail('always', `a failure of ${address} with the effect 'none' leaves no writes`, {
-				message: `${address} ${textOf(call.input)} failed with the effect 'none', but has committed`,
-				runs,
-			});
+		for (const call of this.#withoutEffect) this.#checkEffect(call);
+	}
+
+	#checkEffect(call: PlannedCall): void {
+		const runs = this.#runsOf(call);
+		if (!runs.some(({ transactions }) => transactions.some(hasEffect))) return;
+		const { address } = call.target.operation;
+		this.#host.fail('always', `a failure of ${address} with the effect 'none' leaves no writes`, {
+			message: `${address} ${textOf(call.input)} failed with the effect 'none', but has committed`,
+			runs,
+		});
+	}
+
+	/** Checks a command at once if all attempts with its key have had the effect `none`. A retry would hide its writes. */
+	async #checkingEffect(call: PlannedCall, attempt: unknown): Promise<unknown> {
+		const key = runKeyOf(call);
+		const counts = this.#mayHaveActed;
+		counts.set(key, (counts.get(key) ?? 0) + 1);
+		try {
+			return await attempt;
+		} catch (error) {
+			if (isFlotillaError(error) && error.effect === 'none') {
+				counts.set(key, (counts.get(key) ?? 0) - 1);
+				if (counts.get(key) === 0) this.#checkEffect(call);
+			}
+			throw error;
 		}
 	}
 
@@ -173,6 +193,7 @@ export class Callers {
 			timeoutMs,
 			...(kind === 'command' && { idempotencyKey }),
 		};
+		if (kind === 'command') return this.#checkingEffect(call, client[name]?.(input, options));
 		if (!streaming) return client[name]?.(input, options);
 		// A stream may have nothing to say.
 		const leaving = new AbortController();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import {
@@ -237,6 +237,11 @@ test('--engine postgres skips the simulations that only run on SQLite, and fails
 		assert.match(some.stdout, /^1 simulation, seed 1\n+1 run in/);
 		assert.equal(none.code, 2);
 		assert.match(none.stderr, /Skipped 'lite'.*No simulation can run on PostgreSQL/s);
+		mkdirSync(join(directory, 'regressions'));
+		const saved = JSON.stringify({ version: 1, simulation: 'lite', seed: 1 });
+		writeFileSync(join(directory, 'regressions/lite.json'), saved);
+		const earlier = await flotilla(directory, ...few, '--simulation', 'lite');
+		assert.match(earlier.stdout, /after 1 earlier finding\n+1 run in/, earlier.stderr);
 	});
 });
 

@@ -37,6 +37,8 @@ export class Batch {
 	readonly #warnings = new Findings();
 	readonly #tally = new Tally();
 	readonly #simulations: SimulationName[] = [];
+	/** Those that get no seeds, because they cannot run on the engine. Their saved findings have their own. */
+	readonly #skipped = new Set<SimulationName>();
 	/** The second run of a seed, by its first. It has the stories of all its findings, also of those that wait when the batch stops. */
 	readonly #secondRuns = new WeakMap<Report, Report>();
 	#error: unknown;
@@ -76,7 +78,7 @@ export class Batch {
 			simulations: this.#simulations,
 			...this.#tally.sums,
 			findings: this.#findings.inOrderOf(this.#simulations),
-			never: this.#simulations.flatMap((simulation) => this.#tally.neverIn(simulation)),
+			never: this.#seeded.flatMap((simulation) => this.#tally.neverIn(simulation)),
 			warnings: this.#warnings.inOrderOf(this.#simulations),
 			coverage: this.#tally.coverage,
 			rolled: this.#simulations.filter((simulation) => this.#tally.hasRolled(simulation)),
@@ -120,25 +122,30 @@ export class Batch {
 		this.#simulations.push(...names.map((name) => ({ file, name })));
 	}
 
-	/** Removes the simulations that cannot run on PostgreSQL. One that cannot be checked stays, and its run says why. */
+	get #seeded(): readonly SimulationName[] {
+		return this.#simulations.filter((simulation) => !this.#skipped.has(simulation));
+	}
+
+	/** Skips the simulations that cannot run on PostgreSQL. One that cannot be checked stays, and its run says why. */
 	async #skipSqliteOnly(): Promise<void> {
-		const {
-			options,
-			seeds: [seed = 1],
-			on,
-		} = this.#options;
+		const { options = {}, seeds, regressions = false, on } = this.#options;
+		const [seed = 1] = seeds;
 		const all = this.#simulations.splice(0);
 		const results = await Promise.all(
 			all.map((one) =>
 				this.#pool.ask({ kind: 'check engine', ...one, options: { ...options, seed } }),
 			),
 		);
+		// A batch without seeds only lists the simulations, for later ones that may replay them.
+		const mayReplay = regressions || seeds.length === 0;
 		for (const [index, simulation] of all.entries()) {
 			const result = results[index];
 			const reason = result?.kind === 'checked' ? result.reason : undefined;
-			if (reason === undefined) this.#simulations.push(simulation);
-			else
-				on?.skipped?.(`Skipped '${simulation.name}', which cannot run on PostgreSQL: ${reason}.`);
+			if (reason === undefined || (mayReplay && replaysOf(simulation, options).length > 0))
+				this.#simulations.push(simulation);
+			if (reason === undefined) continue;
+			this.#skipped.add(simulation);
+			on?.skipped?.(`Skipped '${simulation.name}', which cannot run on PostgreSQL: ${reason}.`);
 		}
 		if (this.#simulations.length > 0 || all.length === 0) return;
 		throw new FlotillaError(
@@ -166,11 +173,9 @@ export class Batch {
 		earlierSeeds: number,
 	): Generator<Task> {
 		const { options, saved } = this.#options;
-		const goals = this.#simulations.map((one) =>
-			earlierSeeds > 0 ? this.#tally.goalsOf(one) : [],
-		);
+		const goals = this.#seeded.map((one) => (earlierSeeds > 0 ? this.#tally.goalsOf(one) : []));
 		yield* regressions;
-		for (const [place, simulation] of this.#simulations.entries()) {
+		for (const [place, simulation] of this.#seeded.entries()) {
 			const own = goals[place] ?? [];
 			for (const [index, seed] of seeds.entries()) {
 				const turn = (earlierSeeds - limits.seedsBeforeSteering + index) / 2;
@@ -186,7 +191,7 @@ export class Batch {
 
 	async #runAll(regressions: readonly Task[]): Promise<void> {
 		const { seeds, steer = false, on } = this.#options;
-		on?.planned?.(this.#simulations, regressions.length + this.#simulations.length * seeds.length);
+		on?.planned?.(this.#seeded, regressions.length + this.#seeded.length * seeds.length);
 		let end = steer ? limits.seedsBeforeSteering : seeds.length;
 		await this.#runRound(this.#tasks(regressions, seeds.slice(0, end), 0));
 		for (; end < seeds.length; end *= 2)

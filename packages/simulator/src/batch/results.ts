@@ -107,7 +107,7 @@ export interface BatchOptions {
 
 /** Receives the progress of a batch. */
 export interface BatchListener {
-	/** Called for each simulation that is left out, because it cannot run on the `engine` of the batch. @param remark A sentence with its name and the reason. */
+	/** Called for each simulation that gets no seeds, because it cannot run on the `engine` of the batch. @param remark A sentence with its name and the reason. */
 	skipped?(remark: string): void;
 	/** Called when the simulations are known. @param runs The number of runs without shrinking. */
 	planned?(simulations: readonly SimulationName[], runs: number): void;

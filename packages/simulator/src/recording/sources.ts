@@ -62,34 +62,42 @@ export class Sources {
 		const [service, , member] = address.split(/[@/]/);
 		const marks = [`contract\\(\\s*['"]${service}['"]`, `\\b${member}:`, `\\b${name}:`];
 		const urls = sites.flatMap(linesOf).map(({ url }) => url);
-		return this.#search(new RegExp(`^[^]*?${marks.join('[^]*?')}`), urls)?.line;
+		const [first] = this.#search(new RegExp(`^[^]*?${marks.join('[^]*?')}`), urls);
+		return first?.line;
 	}
 
 	/** Searches the module of an app and the files that it imports for the call of `service` with the contract of that name. */
 	findService(name: string, appUrl: string): SourceLine | undefined {
 		const contract = `contract\\(\\s*['"]${name}['"]`;
-		const declared = this.#search(new RegExp(`\\bconst (\\w+)(?::[^=;]+)?\\s*=\\s*${contract}`), [
-			appUrl,
-		]);
+		const declaration = new RegExp(`\\bconst (\\w+)(?::[^=;]+)?\\s*=\\s*${contract}`);
+		const [declared] = this.#search(declaration, [appUrl]);
 		const argument = declared === undefined ? contract : `${declared.match[1]}\\b`;
-		return this.#search(new RegExp(`\\bservice(?=\\(\\s*${argument})`), [appUrl])?.line;
+		const call = new RegExp(`\\bservice(?=\\(\\s*${argument})`);
+		const calls = [...this.#search(call, [appUrl])].map(({ line }) => line);
+		// The contracts of several services may have the same variable name, such as `Api`.
+		const home = declared?.line.url ?? '';
+		const candidates = [
+			calls,
+			calls.filter(({ url }) => url === home),
+			calls.filter(({ url }) => this.#importsOf(url).includes(home)),
+		];
+		return candidates.find(({ length }) => length === 1)?.[0];
 	}
 
-	/** Finds the first match in files and in all that they import, and the line in which it ends. */
-	#search(
+	/** Yields the first match in each of the files and of all that they import, with the line in which it ends. */
+	*#search(
 		pattern: RegExp,
 		roots: readonly string[],
-	): { readonly match: RegExpExecArray; readonly line: SourceLine } | undefined {
+	): Generator<{ readonly match: RegExpExecArray; readonly line: SourceLine }> {
 		const urls = new Set(roots);
 		for (const url of urls) {
 			const match = pattern.exec(this.#linesOf(url).join('\n'));
 			if (match !== null) {
 				const before = match.input.slice(0, match.index + match[0].length);
-				return { match, line: { url, line: before.split('\n').length } };
+				yield { match, line: { url, line: before.split('\n').length } };
 			}
 			for (const imported of this.#importsOf(url)) urls.add(imported);
 		}
-		return undefined;
 	}
 
 	#importsOf(url: string): readonly string[] {

@@ -42,13 +42,21 @@ test('if two rows of a group violate an invariant together, the story has the ch
 	const report = await run(
 		async (world) => {
 			world.always('a guest pays one pass', 'passes', query);
-			const holders = { 'p-1': 'guest-7', 'p-2': 'guest-8', 'p-3': 'guest-7' };
-			for (const name of ['issue', 'pay'] as const) {
-				for (const [id, holder] of Object.entries(holders))
-					await calling([name, holder, id])(world);
-			}
+			const holders = { 'p-1': 'guest-7', 'p-2': 'guest-8', 'p-3': 'guest-7', 'p-4': 'guest-7' };
+			for (const [id, holder] of Object.entries(holders))
+				await calling(['issue', holder, id])(world);
+			// The second has another group, and the third runs the same statement with another state.
+			await calling(
+				['pay', 'guest-7', 'p-1'],
+				['pay', 'guest-8', 'p-2'],
+				['giveBack', 'guest-7', 'p-4'],
+				['pay', 'guest-7', 'p-3'],
+			)(world);
 		},
-		[['const own = await load(t, id);', 'const own = { holder: principal.subject };']],
+		[
+			['const own = await load(t, id);', 'const own = { holder: principal.subject };'],
+			['const pass = await load(t, id);', "const pass = { holder: 'ada', price: 1 };"],
+		],
 	);
 	const payments = stepsOf(report).filter(
 		({ kind, text }) => kind === 'start' && text.includes('passes@1/pay'),

@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Suspicion } from '../checks/suspicion.ts';
+import { assignedValue } from '../recording/assignments.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import {
 	concernSameRows,
@@ -18,6 +20,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { shapeOf } from '../recording/sql-shape.ts';
+import { isState } from '../recording/values.ts';
 import type { CheckRead } from './evidence.ts';
 import { type Stalled, stalledWork } from './stalled.ts';
 
@@ -325,6 +328,7 @@ class History {
 			.flatMap((write) => {
 				const isAlike = (other: RecordedStatement): boolean =>
 					other.shape.text === write.shape.text &&
+					isDeepStrictEqual(statesSetBy(other), statesSetBy(write)) &&
 					other.transaction !== transaction &&
 					!concernSameRows(write, other);
 				return this.#writes.findLast((other) => isAlike(other) && isOfGroup(other)) ?? [];
@@ -402,6 +406,13 @@ class History {
 	#countOf(id: string): number {
 		return this.#counts.get(id) ?? 0;
 	}
+}
+
+/** Other values, such as times and amounts, differ between updates that do the same. */
+function statesSetBy(write: RecordedStatement): readonly unknown[] {
+	return write.shape.assigned
+		.map((column) => assignedValue(write, column))
+		.filter((value) => isState(value) || typeof value === 'boolean');
 }
 
 function ownIdsIn(value: unknown): readonly string[] {

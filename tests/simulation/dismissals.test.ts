@@ -89,6 +89,7 @@ async function warningsWith(comment: string) {
 test('a block comment dismisses a warning too', async () => {
 	for (const comment of [
 		'/* flotilla-ignore repeated-effect: harmless */',
+		'/* flotilla-ignore  repeated-effect: harmless */',
 		'/**\n * flotilla-ignore repeated-effect: harmless\n */',
 	])
 		assert.deepEqual(await warningsWith(comment), [], comment);
@@ -100,6 +101,7 @@ test('a warning says why the comment at its line does not dismiss it', async () 
 		'// flotilla-ignore repeated-effects: harmless':
 			"names 'repeated-effects' instead of 'repeated-effect'",
 		'// flotilla-ignore: harmless': "does not name the check 'repeated-effect'",
+		'// flotilla-ignore repeated-effect, lost-update: harmless': 'names several checks',
 		'// flotilla-ignore repeated-effect': 'needs a colon and a reason',
 		'// flotilla-ignore repeated-effect:\n// harmless':
 			'needs a colon and a reason on the same line',

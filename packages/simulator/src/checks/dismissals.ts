@@ -4,9 +4,9 @@ import type { CheckName, Suspicion } from './suspicion.ts';
 
 const DIRECTIVE = 'flotilla-ignore';
 
-/** A comment that begins with the directive, perhaps with the name of a check and the beginning of a reason. */
+/** A comment that begins with the directive, perhaps with the name of a check, and a comma or the beginning of a reason. */
 const COMMENT = new RegExp(
-	String.raw`(?://|/\*+|^\s*\*)\s*${DIRECTIVE}(?: ([\w-]+)(:\s*[^\s*])?)?`,
+	String.raw`(?://|/\*+|^\s*\*)\s*${DIRECTIVE}(?: +([\w-]+)(,|:\s*[^\s*])?)?`,
 	'g',
 );
 
@@ -51,6 +51,7 @@ function problemOf(text: string, check: CheckName): string | undefined {
 	if (comment === undefined) return `does not begin with '${DIRECTIVE}'`;
 	const [, name, reason] = comment;
 	if (name === undefined) return `does not name the check '${check}' after '${DIRECTIVE}'`;
+	if (reason === ',') return 'names several checks, and each needs a separate comment';
 	if (name !== check) return `names '${name}' instead of '${check}'`;
 	return reason === undefined ? 'needs a colon and a reason on the same line' : undefined;
 }

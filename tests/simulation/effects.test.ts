@@ -33,3 +33,16 @@ test("the effect 'none' is checked also for an error that the caller does not re
 		"a failure of timesheets@1/add with the effect 'none' leaves no writes",
 	]);
 });
+
+test('a second workload has new keys, so it is not blamed for the writes of the first', async () => {
+	const insert = `t.run\`insert into entries values (\${crypto.randomUUID()}, \${id}, \${id})\``;
+	const replacements = edited(app, [
+		['tx((t) => new Entries(t).approve(id))', `tx(async (t) => void (await ${insert}))`],
+	]);
+	const { failures } = await simulate(app, { ...quiet, replacements }, async (world) => {
+		const options = { calls: 9, exclude: ['timesheets.add', 'timesheets.bill'] };
+		await world.runWorkload(options);
+		await world.runWorkload(options);
+	});
+	assert.deepEqual(failures, []);
+});

@@ -110,6 +110,7 @@ export class SimulatedWorld implements World {
 	/** Present once a generated workload has begun. */
 	#guesses: GuessedDoubles | undefined;
 	#aimed: AimedFaults | undefined;
+	#generatedKeys = 0;
 	readonly #newEvents: NewEvents;
 	readonly #crashes: CrashDetector;
 	readonly #phases: RunPhases;
@@ -385,6 +386,7 @@ export class SimulatedWorld implements World {
 			focus: options.focus,
 			calls: options.calls,
 			skippedMs: () => this.#kernel.skippedMs,
+			nextKey: () => `generated-${++this.#generatedKeys}`,
 			settleMs: options.settleMs ?? defaults.settleMs,
 			isHealed: () => this.#phases.isHealed,
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),

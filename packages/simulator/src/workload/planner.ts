@@ -81,7 +81,6 @@ export class Planner {
 	readonly #beginnings = new Map<Target, Transition>();
 	readonly #commands: number;
 	#commandSuccesses = 0;
-	#keys = 0;
 
 	constructor(
 		host: WorkloadWorld,
@@ -251,14 +250,14 @@ export class Planner {
 				isPromising,
 				transitions,
 				isFirst,
-				idempotencyKey: this.#nextKey(),
+				idempotencyKey: this.#host.nextKey(),
 			}
 		);
 	}
 
 	/** The same call under a new key. */
 	twinOf(plan: Plan): Plan {
-		return { ...plan, idempotencyKey: this.#nextKey(), learn: () => {} };
+		return { ...plan, idempotencyKey: this.#host.nextKey(), learn: () => {} };
 	}
 
 	/** The same input under a new key, from the same caller or another one. */
@@ -424,10 +423,6 @@ export class Planner {
 
 	#hint({ operation }: Target, reason: string, remedy: string): void {
 		this.#host.hint(operation.address, `${reason}. ${remedy}`);
-	}
-
-	#nextKey(): string {
-		return `generated-${++this.#keys}`;
 	}
 }
 

@@ -22,6 +22,8 @@ export interface WorkloadWorld {
 	readonly settleMs: number;
 	/** The sum of all `world.skipTime` so far. */
 	skippedMs(): number;
+	/** Returns an idempotency key that no workload of the run has used. */
+	nextKey(): string;
 	isHealed(): boolean;
 	/** Waits until the checks of `world.whenIdle` hold, and fails the run if they do not. */
 	checkIdle(): Promise<void>;

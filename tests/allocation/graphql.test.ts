@@ -23,9 +23,16 @@ const notes = service(Notes, () => ({ queries: { get: ({ number }) => ({ number,
 const query = `query ($number: Int!, $whole: Boolean!) { notesGet(number: $number) { ...parts next { number } } }
 	fragment parts on Note { number text @include(if: $whole) }`;
 
+// On a busy machine, admission control would reject a part of the burst.
+const limits = { admissionDelayMs: Infinity };
+
 test('a GraphQL request promotes under 300 bytes, with a link and a charged response', async (t) => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'allocation-'));
-	await using fleet = await run(app('notes', [notes]), { dataDir: data.path, logLevel: 'error' });
+	await using fleet = await run(app('notes', [notes]), {
+		dataDir: data.path,
+		logLevel: 'error',
+		limits,
+	});
 	const links = [link('Note.next', Notes, 'get', ({ number }) => ({ number: number + 1 }))];
 	await using server = await gateway(fleet, { port: 0, graphql: { links } });
 	using opened = new DisposableStack();
@@ -37,7 +44,7 @@ test('a GraphQL request promotes under 300 bytes, with a link and a charged resp
 			`POST /graphql HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
 		);
 		const response = await connection.response();
-		assert.ok(response.body.endsWith(`"next":{"number":${number + 1}}}}}`));
+		assert.ok(response.body.endsWith(`"next":{"number":${number + 1}}}}}`), response.body);
 		idle.push(connection);
 	};
 	const bytes = await bytesPerRequest(request, {

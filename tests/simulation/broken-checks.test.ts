@@ -23,7 +23,10 @@ const misspelt = (world: World) => world.rows('garden')`select * from clams`;
 
 const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
 	'a call of rows': [always((rows) => rows('select 1' as never)), /tagged template.*as never/s],
-	'a misspelt column': [always('select di from claims'), /column:? "?di\b.*world\.always/s],
+	'a misspelt column': [
+		always('select di from claims'),
+		/(?:no such column: di|column "di" does not exist).*world\.always/s,
+	],
 	'a syntax error': [always('selct 1'), /syntax error/],
 	'two statements': [always('select 1 where false; select 2'), /one statement|multiple commands/],
 	'the bare name of a projected table': [always('select * from plots'), /"projection:wet:plots"/],

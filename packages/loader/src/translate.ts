@@ -39,7 +39,7 @@ export function translate(url: string, source: string): Translation {
 		nativeClassProperties: useDefineForClassFields ?? !/^es(?:.|201.|202[01])$/i.test(target ?? ''),
 	};
 	const input = JSON.stringify([VERSION, options, source]);
-	return cached(url, input, () => translated(url, source, options));
+	return cached(url, { input, compute: () => translated(url, source, options) });
 }
 
 /** Prefers the stripped code, which needs no source map. */

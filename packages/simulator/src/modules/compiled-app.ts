@@ -1,4 +1,5 @@
-import { type Factory, factorySource, type ImportKind, type Namespace } from './factory-source.ts';
+import { cachedFactorySource } from './cached-analysis.ts';
+import type { Factory, ImportKind, Namespace } from './factory-source.ts';
 
 /** The modules of an app that Node has loaded before. */
 export interface ModuleGraph {
@@ -70,7 +71,7 @@ function convert(url: string, graph: ModuleGraph): Converted | undefined {
 		return { dependencies: new Map(), load: async () => factory };
 	}
 	if (format !== 'module') return undefined;
-	const made = factorySource(
+	const made = cachedFactorySource(
 		{ url, source: text },
 		(specifier) => graph.resolve(specifier, url).kind,
 	);

@@ -1,5 +1,8 @@
-import { type AnyNode, parse } from 'acorn';
-import { analyze, type Scope, type Variable } from 'eslint-scope';
+import { createRequire } from 'node:module';
+import type { AnyNode, parse } from 'acorn';
+import type { Scope, Variable } from 'eslint-scope';
+
+const require = createRequire(import.meta.url);
 
 export interface ParsedModule {
 	readonly tree: ReturnType<typeof parse>;
@@ -10,8 +13,11 @@ export interface ParsedModule {
 
 /** Parses JavaScript; `undefined` if its syntax is newer than the parser. */
 export function parseModule(source: string): ParsedModule | undefined {
+	// On demand, because the results for an unchanged app are cached.
+	const acorn: typeof import('acorn') = require('acorn');
+	const { analyze }: typeof import('eslint-scope') = require('eslint-scope');
 	try {
-		const tree = parse(source, { ecmaVersion: 'latest', sourceType: 'module', ranges: true });
+		const tree = acorn.parse(source, { ecmaVersion: 'latest', sourceType: 'module', ranges: true });
 		const manager = analyze(tree as never, { ecmaVersion: 2025, sourceType: 'module' });
 		return {
 			tree,

@@ -1,4 +1,4 @@
-import { declarationsOf } from './declarations.ts';
+import { cachedDeclarations } from './cached-analysis.ts';
 
 /** The packages that a shared module may import. They keep no state of their callers. */
 const LIBRARY = /^(?:flotilla|zod(?:\/v4)?)$/;
@@ -51,7 +51,7 @@ export class SharedModules {
 		if (source === undefined) return;
 		// From here on, an import that leads back to this module finds it not shared.
 		this.#sources.delete(url);
-		const declarations = declarationsOf(source);
+		const declarations = cachedDeclarations({ url, source });
 		if (declarations === undefined) return;
 		const all = new Set([url]);
 		for (const specifier of declarations.imports.filter((one) => !LIBRARY.test(one))) {

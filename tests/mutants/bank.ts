@@ -160,7 +160,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'return [\n			numbering.sqlite,',
-				'return [newEvents.insert(rows, dialect), sql`update flotilla_log set position = entry where position is null`];\n		void [',
+				'return [newEvents.write(rows, dialect), sql`update flotilla_log set position = entry where position is null`];\n		void [',
 			],
 		],
 		simulations: [choreography],
@@ -282,7 +282,7 @@ export const bank: readonly Mutant[] = [
 				'noted = changeOf(result); return journal.unwritten;',
 			],
 			['committed?.();', 'journal.note(noted); committed?.();'],
-			['const changes = await transact(', 'let noted: Change; const changes = await transact('],
+			['const changes = await transact(', 'let noted!: Change; const changes = await transact('],
 		],
 		simulations: [trips, guidedTrips],
 	},
@@ -381,7 +381,7 @@ export const bank: readonly Mutant[] = [
 		name: 'new event lost in a rollout',
 		story: 'A subscription begins when the subscriber announces it.',
 		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
-		changes: [['undecided.filter((event) => !kept.includes(event))', '[]']],
+		changes: [['undecided.filter((event) => !kept.includes(event))', '[] as string[]']],
 		simulations: [newEvent],
 	},
 	{
@@ -797,7 +797,7 @@ export const bank: readonly Mutant[] = [
 		name: 'unreadable decision taken for an abort',
 		story: 'Without a decision that can be read, a transaction is presumed to have aborted.',
 		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
-		changes: [['.catch(() => undefined);', ".catch(() => 'abort');"]],
+		changes: [['.catch(() => undefined);', ".catch(() => 'abort' as const);"]],
 		simulations: [unheard],
 	},
 	{

@@ -16,7 +16,7 @@ export const consistencyBugs: readonly Mutant[] = [
 		changes: [
 			[
 				'options?.seen : parent.seen,',
-				'options?.seen : parent.seen?.constructor.parse(parent.seen.text),',
+				"options?.seen : parent.seen && (parent.seen.constructor as typeof import('../context/consistency.ts').Seen).parse(parent.seen.text),",
 			],
 		],
 		simulations: [oneGroup],

@@ -81,7 +81,7 @@ export const coreBugs: readonly Mutant[] = [
 		changes: [
 			[
 				"{ kind: 'newer-term', term: this.term }",
-				"{ kind: 'heartbeat-reply', term: this.term, beat: message.beat ?? 0 }",
+				"{ kind: 'heartbeat-reply', term: this.term, beat: 'beat' in message ? message.beat : 0 }",
 			],
 		],
 		simulations: [],
@@ -268,7 +268,7 @@ export const coreBugs: readonly Mutant[] = [
 		name: 'pbft: checkpoint without the last replies',
 		story: 'Replies are only a cache.',
 		file: 'packages/protocols/src/pbft/execution.ts',
-		changes: [['[...this.#replies.values()]', '[]']],
+		changes: [['[...this.#replies.values()]', '[...this.#replies.values()].slice(0, 0)']],
 		simulations: ['pbft'],
 	},
 	{

@@ -60,7 +60,7 @@ export const jobBugs: readonly Mutant[] = [
 		name: 'failed run of a schedule is not repeated',
 		story: 'A schedule runs again anyway.',
 		file: `${directory}/features/jobs/schedule.ts`,
-		changes: [["decision.state === 'retrying' && (", 'false && (']],
+		changes: [["(missed === 'all' || nowMs + decision.delayMs < dueMs)", 'Boolean(false)']],
 		simulations: schedules,
 	},
 	{

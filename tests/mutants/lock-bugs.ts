@@ -37,7 +37,7 @@ export const lockBugs: readonly Mutant[] = [
 		changes: [
 			[
 				'[releaseOf(grant)]',
-				'(await readQueue(this.#database, claim.name)).slice(0, 1).map(releaseOf)',
+				'(await readQueue(this.#database, claim.name)).slice(0, 1).map((row) => releaseOf({ name: String(row.name), holder: String(row.holder) }))',
 			],
 			['release: () => {', 'release: async () => {'],
 		],

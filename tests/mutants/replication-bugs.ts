@@ -14,7 +14,7 @@ export const replicationBugs: readonly Mutant[] = [
 				'return this.#counted(await this.#propose(id, entry));',
 				`this.#store.file.writer.exec('commit');
 				const apply = this.#store.apply.bind(this.#store);
-				const without = (one) => one.changes.id === id ? { ...one, changes: { ...one.changes, id: '', steps: [] } } : one;
+				const without = (one: import('./store.ts').Numbered) => one.changes.id === id ? { ...one, changes: { ...one.changes, id: '', steps: [] } } : one;
 				this.#store.apply = (entries) => apply(entries.map(without));
 				await this.#propose(id, entry).catch(() => {});
 				return true;`,

@@ -24,7 +24,7 @@ export const runtimeBugs: readonly Mutant[] = [
 		changes: [
 			[
 				'[...founders, ...ids].includes(own.id));',
-				'!own.replaces && founders.some((id) => nameOf(id) === name) || ids.includes(own.id));\n	if (witness && !own.replaces) return { founders: witness.founders, id: witness.founders.find((id) => nameOf(id) === name) };',
+				'!own.replaces && founders.some((id) => nameOf(id) === name) || ids.includes(own.id));\n	if (witness && !own.replaces) return Object.assign({ founders: witness.founders }, { id: witness.founders.find((id) => nameOf(id) === name) });',
 			],
 		],
 		simulations: harmed,

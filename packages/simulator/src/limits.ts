@@ -32,6 +32,10 @@ export const limits = {
 	/** Migrated databases that a thread keeps for later runs, and the size of each. */
 	databaseTemplates: 32,
 	databaseTemplateBytes: 4_000_000,
+	/** Queries of checks whose results a database keeps, the results of each, and the rows of a result. Others run again. */
+	cachedQueries: 100,
+	cachedResults: 50,
+	cachedRows: 200,
 	/** Events of one run of cores, after which it counts as stuck. */
 	eventsOfCores: 3_000_000,
 };

@@ -182,6 +182,13 @@ export function onlyReads(sql: string): boolean {
 	return word === 'select' || word === 'values';
 }
 
+/** Whether a write certainly leaves the schema and the settings as they are. */
+export function changesOnlyRows({ sql, values, changes }: Entry): boolean {
+	return changes !== undefined || (values !== undefined && writingRows.has(firstWord(sql)));
+}
+
+const writingRows: ReadonlySet<string> = new Set(['insert', 'replace', 'update', 'delete', 'with']);
+
 const reading: ReadonlySet<string> = new Set(['', 'select', 'values', 'explain', 'pragma']);
 
 const structuring: ReadonlySet<string> = new Set([

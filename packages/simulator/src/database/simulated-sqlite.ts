@@ -10,6 +10,7 @@ import {
 import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
+import { QueryCache } from './query-cache.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
 
 /**
@@ -26,6 +27,11 @@ interface Disk {
  * it.
  */
 const CHECKPOINT_COMMITS = 200;
+
+/** A transaction copies each page that it changes, and most tables of a run have few rows. The default is 4,096. */
+const PAGE_BYTES = 1_024;
+
+const QUERY_WITH_CTE = /^\s*with\b(?!.*\b(?:into|update|delete)\b)/is;
 
 /**
  * A SQLite database in memory with simulated time and randomness, for one connection at a time. It
@@ -44,6 +50,7 @@ export class SimulatedSqlite {
 	#replayed: { readonly entry: Entry; next: number } | undefined;
 	/** The statements of `rows`, which invariants repeat after every commit. */
 	readonly #prepared = new Map<string, StatementSync>();
+	#results: QueryCache;
 	readonly #listeners: (() => void)[] = [];
 	#impureCalls = 0;
 
@@ -51,6 +58,7 @@ export class SimulatedSqlite {
 	constructor(surroundings: Surroundings, image?: Uint8Array) {
 		this.#surroundings = surroundings;
 		this.#database = this.#open(':memory:');
+		this.#results = new QueryCache(this.#database);
 		if (image === undefined) return;
 		this.#database.deserialize(image);
 		// Otherwise each transaction would lock the image like a file.
@@ -108,6 +116,7 @@ export class SimulatedSqlite {
 		this.#database.close();
 		this.#database = image;
 		this.#prepared.clear();
+		this.#results = new QueryCache(image);
 		this.#disk = undefined;
 		return commits.length - kept;
 	}
@@ -117,10 +126,20 @@ export class SimulatedSqlite {
 	 * 2^53.
 	 */
 	rows(sql: string, values: readonly SqliteValue[] = []): readonly SqlRow[] {
+		const known = this.#results.get(sql, values);
+		if (known !== undefined) return known;
+		const read = () => this.#read(sql, values);
+		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
+	}
+
+	#read(sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
 		const prepare = () => getOrAdd(this.#prepared, sql, () => this.#prepareOne(sql));
 		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];
-		const read = (): SqlRow[] => (onlyReads(sql) ? select() : this.#withoutWriting(select));
-		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
+		if (!onlyReads(sql) && !QUERY_WITH_CTE.test(sql)) return this.#withoutWriting(select);
+		const { impureCalls } = this;
+		const rows = select();
+		if (this.impureCalls === impureCalls) this.#results.set(sql, values, rows);
+		return rows;
 	}
 
 	/** SQLite ignores all statements but the first. A connection of the platform rejects them. */
@@ -129,6 +148,7 @@ export class SimulatedSqlite {
 		return this.#database.prepare(sql);
 	}
 
+	/** Makes SQLite compile all statements again, also those of the processes. */
 	#withoutWriting<R>(work: () => R): R {
 		this.#database.exec('pragma query_only = on');
 		try {
@@ -151,6 +171,7 @@ export class SimulatedSqlite {
 	}
 
 	#committed(entries: readonly Entry[], isSynced: boolean): void {
+		this.#results.invalidate(entries);
 		if (isSynced) {
 			// A sync covers all earlier writes.
 			this.#disk?.image.close();
@@ -171,6 +192,7 @@ export class SimulatedSqlite {
 			enableDoubleQuotedStringLiterals: false,
 			allowExtension: false,
 		});
+		database.exec(`pragma page_size = ${PAGE_BYTES}`);
 		// As on the real host, except that schemas may use the replaced functions.
 		database.exec('pragma temp_store = memory; pragma case_sensitive_like = on');
 		replaceImpureFunctions(database, {

@@ -185,9 +185,10 @@ test('queries, results and rows beyond their limits are not kept', (t) => {
 				for (let count = 1; count <= results; count++) sqlite.rows(series, [count]);
 			}),
 			isKept(1, (sqlite) => {
-				sqlite.rows(series, [1]);
 				for (let count = 1; count < limits.cachedQueries + excess; count++)
 					sqlite.rows(`select ${count}`);
+				sqlite.rows(series, [1]);
+				sqlite.rows('select 0');
 			}),
 		];
 		assert.deepEqual(kept, Array(3).fill(excess === 0));

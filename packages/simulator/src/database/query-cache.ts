@@ -34,7 +34,7 @@ export class QueryCache {
 	set(sql: string, values: readonly SqliteValue[], rows: readonly SqlRow[]): void {
 		if (!values.every(fitsJson) || rows.length > limits.cachedRows) return;
 		const query = this.#queries.get(sql) ?? this.#add(sql);
-		if (query.writers === undefined || query.results.size >= limits.cachedResults) return;
+		if (query?.writers === undefined || query.results.size >= limits.cachedResults) return;
 		query.results.set(JSON.stringify(values), rows.map(copyOf));
 	}
 
@@ -54,8 +54,9 @@ export class QueryCache {
 		}
 	}
 
-	#add(sql: string): Query {
-		if (this.#queries.size >= limits.cachedQueries) this.#queries.clear();
+	/** Keeps the first queries. Checks run in a cycle, so each would be evicted before its next run. */
+	#add(sql: string): Query | undefined {
+		if (this.#queries.size >= limits.cachedQueries) return undefined;
 		this.#dependencies ??= new TableDependencies(this.#database);
 		const query = { writers: this.#dependencies.writersOf(sql), results: new Map() };
 		this.#queries.set(sql, query);

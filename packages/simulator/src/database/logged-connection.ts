@@ -9,6 +9,9 @@ import {
 /** The settings of `pragma synchronous` from which on a COMMIT syncs the write-ahead log. */
 const FULL = 2;
 
+/** Strings, quoted names and comments, in which a semicolon ends no statement. */
+const NO_CODE = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
+
 /**
  * An executed statement with everything that it got from its environment, so that it can be
  * repeated.
@@ -74,7 +77,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	exec(sql: string): void {
-		const kinds = sql.split(';').map(kindOf);
+		const kinds = sql.replaceAll(NO_CODE, ' ').split(';').map(kindOf);
 		const kind = (['writes', 'structures'] as const).find((one) => kinds.includes(one)) ?? 'reads';
 		if (kind === 'reads') this.#unlogged(sql, () => this.#inner.exec(sql));
 		else this.#logged({ sql, values: undefined, kind }, () => this.#inner.exec(sql));

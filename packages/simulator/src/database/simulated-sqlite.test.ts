@@ -115,3 +115,22 @@ test('listeners hear of every commit that wrote, when an observer can see it, an
 	assert.deepEqual(seen, [2, 3]);
 	sqlite.close();
 });
+
+test('a semicolon in a comment or a string does not hide the write of a script', () => {
+	const starts = [
+		'-- Euros before; values are cents now\n',
+		'/*; select */',
+		"select '--;', 1 as [/*];",
+	];
+	for (const start of starts) {
+		const { sqlite, writer, numbers } = storage();
+		const connection = writer('full');
+		connection.exec(create);
+		connection.exec('begin');
+		connection.exec(`${start} insert into t (n) values (1) /**/`);
+		assert.deepEqual(numbers(), [], start);
+		connection.exec('commit');
+		assert.deepEqual(numbers(), [1], start);
+		sqlite.close();
+	}
+});

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { dirname } from 'node:path/posix';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
 import { cutShortText, searchInterleavings } from '../findings/interleavings.ts';
@@ -119,6 +120,18 @@ export class Batch {
 		const twice = names.find((name, index) => names.indexOf(name) !== index);
 		if (twice !== undefined)
 			throw invalid(file, `it exports two simulations named '${twice}'. Rename one`);
+		// A saved finding knows its simulation by the directory and the name. That of a generated workload also has the file.
+		const other = this.#simulations.find(
+			(one) =>
+				one.file !== file &&
+				dirname(one.file) === dirname(file) &&
+				one.name !== generatedName &&
+				names.includes(one.name),
+		);
+		if (other !== undefined) {
+			const problem = `${fileURLToPath(other.file)} also exports a simulation named '${other.name}'`;
+			throw invalid(file, `${problem}, so they would replay each other's findings. Rename one`);
+		}
 		this.#simulations.push(...names.map((name) => ({ file, name })));
 	}
 

@@ -28,9 +28,7 @@ interface Disk {
  */
 const CHECKPOINT_COMMITS = 200;
 
-/** A transaction copies each page that it changes, and most tables of a run have few rows. The default is 4,096. */
-const PAGE_BYTES = 1_024;
-
+/** Without one of these words, a statement that begins with `with` cannot write. */
 const QUERY_WITH_CTE = /^\s*with\b(?!.*\b(?:into|update|delete)\b)/is;
 
 /**
@@ -192,7 +190,6 @@ export class SimulatedSqlite {
 			enableDoubleQuotedStringLiterals: false,
 			allowExtension: false,
 		});
-		database.exec(`pragma page_size = ${PAGE_BYTES}`);
 		// As on the real host, except that schemas may use the replaced functions.
 		database.exec('pragma temp_store = memory; pragma case_sensitive_like = on');
 		replaceImpureFunctions(database, {

@@ -1,4 +1,4 @@
-// Parsing an app costs each thread as much as a run. Its results stay in the compile cache, so only changed modules are parsed.
+// Parsing an app costs each thread as much as the start of a run. The results stay in the compile cache.
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';

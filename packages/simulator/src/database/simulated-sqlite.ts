@@ -17,7 +17,8 @@ import { replaceImpureFunctions, type Surroundings } from './virtual-functions.t
  * The synced state of a disk, and the changes that an operating system would still have to write.
  */
 interface Disk {
-	readonly image: DatabaseSync;
+	/** A database only where Node cannot serialize one. */
+	readonly image: Uint8Array | DatabaseSync;
 	/** Commits after the state of the image. */
 	readonly commits: (readonly Entry[])[];
 }
@@ -55,12 +56,8 @@ export class SimulatedSqlite {
 	/** @param image The initial content, from `serialize`. */
 	constructor(surroundings: Surroundings, image?: Uint8Array) {
 		this.#surroundings = surroundings;
-		this.#database = this.#open(':memory:');
+		this.#database = image === undefined ? this.#open(':memory:') : this.#deserialize(image);
 		this.#results = new QueryCache(this.#database);
-		if (image === undefined) return;
-		this.#database.deserialize(image);
-		// Otherwise each transaction would lock the image like a file.
-		this.#database.exec('pragma locking_mode = exclusive');
 	}
 
 	/** How often SQL has read the time or drawn a random number. */
@@ -88,7 +85,7 @@ export class SimulatedSqlite {
 			wallMs: () => this.#surroundings.wallMs(),
 			replay: (entries) => this.#replay(this.#database, entries),
 			beforeUnsynced: () => {
-				this.#disk ??= { image: this.#copy(), commits: [] };
+				this.#disk ??= { image: this.serialize() ?? this.#copy(), commits: [] };
 			},
 			committed: (entries, isSynced) => this.#committed(entries, isSynced),
 		});
@@ -110,11 +107,12 @@ export class SimulatedSqlite {
 		if (this.#disk === undefined) return 0;
 		const { image, commits } = this.#disk;
 		const kept = Math.floor(random.next() * (commits.length + 1));
-		for (const entries of commits.slice(0, kept)) this.#replay(image, entries);
+		const restored = image instanceof Uint8Array ? this.#deserialize(image) : image;
+		for (const entries of commits.slice(0, kept)) this.#replay(restored, entries);
 		this.#database.close();
-		this.#database = image;
+		this.#database = restored;
 		this.#prepared.clear();
-		this.#results = new QueryCache(image);
+		this.#results = new QueryCache(restored);
 		this.#disk = undefined;
 		return commits.length - kept;
 	}
@@ -164,24 +162,30 @@ export class SimulatedSqlite {
 	/** Frees the memory. */
 	close(): void {
 		this.disconnect();
-		this.#disk?.image.close();
+		this.#sync();
 		this.#database.close();
 	}
 
 	#committed(entries: readonly Entry[], isSynced: boolean): void {
 		this.#results.invalidate(entries);
-		if (isSynced) {
-			// A sync covers all earlier writes.
-			this.#disk?.image.close();
-			this.#disk = undefined;
-		} else if (this.#disk !== undefined) {
-			const { image, commits } = this.#disk;
-			commits.push(entries);
-			if (commits.length >= CHECKPOINT_COMMITS) {
-				for (const commit of commits.splice(0)) this.#replay(image, commit);
-			}
-		}
+		this.#disk?.commits.push(entries);
+		if (isSynced || this.#disk?.commits.length === CHECKPOINT_COMMITS) this.#sync();
 		for (const listener of this.#listeners) listener();
+	}
+
+	/** Makes all commits durable. The next unsynced transaction takes a new image. */
+	#sync(): void {
+		const image = this.#disk?.image;
+		if (!(image instanceof Uint8Array)) image?.close();
+		this.#disk = undefined;
+	}
+
+	#deserialize(image: Uint8Array): DatabaseSync {
+		const database = this.#open(':memory:');
+		database.deserialize(image);
+		// Otherwise each transaction would lock the image like a file.
+		database.exec('pragma locking_mode = exclusive');
+		return database;
 	}
 
 	#open(path: string): DatabaseSync {
@@ -238,6 +242,10 @@ export class SimulatedSqlite {
 		return runOutside(() => {
 			const image = this.#open(path);
 			this.#database.exec(`vacuum into '${path}'`);
+			// A vacuum increments this number. Replicas read it, so their traces would differ from those with `serialize`.
+			const version = this.#database.prepare('pragma schema_version').get()?.schema_version;
+			using unprotected = new DatabaseSync(path, { defensive: false });
+			unprotected.exec(`pragma schema_version = ${version}`);
 			return image;
 		});
 	}

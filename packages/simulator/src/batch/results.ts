@@ -11,7 +11,7 @@ import type { Report } from '../simulation/report.ts';
 export interface SimulationName {
 	/** A `file:` URL. */
 	readonly file: string;
-	/** The name of the simulation, unique in its file. */
+	/** The name of the simulation, unique in its directory. */
 	readonly name: string;
 }
 

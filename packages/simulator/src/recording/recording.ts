@@ -72,6 +72,8 @@ export class Recording {
 	onBegin: ((run: HandlerRun, kind: TransactionKind) => Promise<void> | undefined) | undefined;
 	/** For a workload. Takes each run of a handler before it begins. */
 	onRun: ((run: HandlerRun) => void) | undefined;
+	/** Takes it again when it has ended. */
+	onRunEnd: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */
 	onResult: ((statement: RecordedStatement) => void) | undefined;
 	/** The subscribing services, by the address of the event. */
@@ -149,7 +151,13 @@ export class Recording {
 			transaction.run = run;
 			run.transactions.push(transaction);
 		}
-		return this.ending(run, () => scopes.run({ run, transaction }, handler));
+		return this.observe(
+			() => scopes.run({ run, transaction }, handler),
+			(end) => {
+				run.end = end;
+				this.onRunEnd?.(run);
+			},
+		);
 	}
 
 	/** Describes a run that begins at this moment, without noting it. */

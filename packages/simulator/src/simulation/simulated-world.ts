@@ -428,6 +428,7 @@ export class SimulatedWorld implements World {
 			aimed.began(run);
 			running.began(run);
 		};
+		observer.recording.onRunEnd = (run) => aimed.ended(run);
 		observer.recording.onCommit = (transaction) => {
 			aimed.committed(transaction);
 			running.committed(transaction);

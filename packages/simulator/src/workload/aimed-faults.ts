@@ -1,3 +1,4 @@
+import { databaseMachineName } from '../database/database-protocol.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
@@ -37,6 +38,8 @@ const REQUEST_PROBABILITY = 0.5;
 const STRIKES_MAX = 3;
 const SKEW_MS = 60_000;
 const RESTART_AFTER_MS = 100;
+/** Longer than the immediate retries of a transaction, which would hide it from the job. */
+const OUTAGE_MS = 2_000;
 /** Longer than the default timeout of a call. */
 const PARTITION_MS = 12_000;
 
@@ -71,16 +74,39 @@ export class AimedFaults {
 		}
 	}
 
-	/** With the focus on a takeover, ends the process that has begun the first job. Most jobs take only milliseconds. */
+	/** With the focus on the recovery of a job, strikes the first job that begins. Most jobs take only milliseconds. */
 	began(run: HandlerRun): void {
-		const { kernel, focus } = this.#parts;
-		if (focus !== 'job.taken-over' || run.cause?.kind !== 'enqueue' || this.#hasStruckJob) return;
-		const place = placeOf(`during ${run.name}`);
-		const text = (): string => `the process on ${run.machine} ends during the job ${run.name}`;
-		const { count, call } = this.#occasion(place, run);
-		const scope = faultScope(place);
-		this.#hasStruckJob = kernel.faults.strikesAimed('process.crash', scope, count, 1, text, call);
-		if (this.#hasStruckJob) this.#crash(run.machine);
+		const { focus } = this.#parts;
+		if (focus === 'job.retried') this.#stopDatabaseOf(run);
+		if (focus !== 'job.taken-over') return;
+		if (this.#strikesJob(run, 'process.crash', `the process on ${run.machine} ends`))
+			this.#crash(run.machine);
+	}
+
+	/** Like `began`, between the handler of a job and the write of its outcome. */
+	ended(run: HandlerRun): void {
+		if (this.#parts.focus === 'job.outcome-unsaved') this.#stopDatabaseOf(run);
+	}
+
+	#stopDatabaseOf(job: HandlerRun): void {
+		const { machines } = this.#parts;
+		const database = databaseMachineName(job.service);
+		if (!machines.databases.includes(database) || !machines.running(database)) return;
+		if (!this.#strikesJob(job, 'database.crash', `the database machine ${database} stops`)) return;
+		this.#strike(OUTAGE_MS, () => {
+			machines.crash(database, 'power-loss');
+			return () => machines.restart(database);
+		});
+	}
+
+	#strikesJob(job: HandlerRun, fault: 'process.crash' | 'database.crash', what: string): boolean {
+		if (job.cause?.kind !== 'enqueue' || this.#hasStruckJob) return false;
+		const place = placeOf(`during ${job.name}`);
+		const text = (): string => `${what} during the job ${job.name}`;
+		const { count, call } = this.#occasion(place, job);
+		const { faults } = this.#parts.kernel;
+		this.#hasStruckJob = faults.strikesAimed(fault, faultScope(place), count, 1, text, call);
+		return this.#hasStruckJob;
 	}
 
 	committed(transaction: RecordedTransaction): void {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { calling, run } from './passes/runs.ts';
+import { type Calls, calling, run } from './passes/runs.ts';
 
 const faultOf = {
 	'job.taken-over': 'process.crash',
@@ -12,9 +12,30 @@ for (const [focus, fault] of Object.entries(faultOf)) {
 	const options = { focus, instances: 2, settleMs: 60_000 };
 
 	test(`a focus reaches ${focus} with a delayed job that runs only once, and briefly`, async () => {
-		const { coverage, failures } = await run(calling('issue'), [], { ...options, faults: [fault] });
-		assert.deepEqual(failures, []);
-		assert.ok(coverage.find(({ name }) => name === focus)?.count);
+		// In some seeds the outage hits a poll of the dispatcher, which then writes the outcome only afterwards.
+		for (const seed of focus === 'job.outcome-unsaved' ? [1, 2, 3] : [1]) {
+			const { coverage, failures } = await run(calling('issue'), [], {
+				...options,
+				seed,
+				faults: [fault],
+			});
+			assert.deepEqual(failures, []);
+			if (coverage.find(({ name }) => name === focus)?.count) return;
+		}
+		assert.fail('It was never reached.');
+	});
+
+	test(`a focus on ${focus} holds back other faults, and its faults replay`, async () => {
+		const stormy = { ...options, faults: 'all' } as const;
+		let workloadMs = 0;
+		const calls: Calls = async (world) => {
+			await calling('issue')(world);
+			workloadMs = world.nowMs();
+		};
+		const { faults, traceHash } = await run(calls, [], stormy);
+		assert.match(faults.find(({ atMs }) => atMs > workloadMs)?.text ?? '', /during the job/);
+		const replay = await run(calls, [], { ...stormy, only: faults.map(({ id }) => id) });
+		assert.equal(replay.traceHash, traceHash);
 	});
 
 	test(`a focus on ${focus} injects no fault that is not selected`, async () => {

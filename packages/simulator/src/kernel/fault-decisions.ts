@@ -50,6 +50,7 @@ export class FaultDecisions {
 	readonly #records: FaultRecord[] = [];
 	readonly #scopes = new Map<FaultName, number>();
 	#healed = false;
+	#isSuspended = false;
 
 	constructor(options: FaultDecisionsOptions) {
 		this.#options = options;
@@ -63,6 +64,15 @@ export class FaultDecisions {
 	/** Returns the current weight of a fault: 0 if it is disabled, or after the end of all faults. */
 	weight(fault: FaultName): number {
 		return this.#healed ? 0 : (this.#options.weights.get(fault) ?? 0);
+	}
+
+	/** Holds back all faults until `resume`, if `aimed` can strike then. A replay lists its faults, so it holds back none. */
+	suspendFor(aimed: FaultName): void {
+		this.#isSuspended = this.#options.selected?.includes(aimed) === true;
+	}
+
+	resume(): void {
+		this.#isSuspended = false;
 	}
 
 	/** Prevents all further faults. */
@@ -122,7 +132,7 @@ export class FaultDecisions {
 
 	/** Whether a planned fault may strike. */
 	allows(id: string): boolean {
-		return !this.#healed && (this.#options.only === undefined || this.#options.only.has(id));
+		return !this.#healed && (this.#options.only?.has(id) ?? !this.#isSuspended);
 	}
 
 	/** Records a fault that strikes now. */

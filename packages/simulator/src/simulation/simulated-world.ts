@@ -425,10 +425,10 @@ export class SimulatedWorld implements World {
 		this.#hardware.aimedDelayMs = (subscriber, event) => lagging.delayMs(subscriber, event);
 		observer.startChecks(running.log);
 		observer.recording.onRun = (run) => {
-			aimed.began(run);
+			aimed.reached('start', run);
 			running.began(run);
 		};
-		observer.recording.onRunEnd = (run) => aimed.ended(run);
+		observer.recording.onRunEnd = (run) => aimed.reached('end', run);
 		observer.recording.onCommit = (transaction) => {
 			aimed.committed(transaction);
 			running.committed(transaction);

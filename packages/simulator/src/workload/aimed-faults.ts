@@ -24,6 +24,19 @@ interface AimedFaultsParts {
 	readonly focus: string | undefined;
 }
 
+interface JobAim {
+	readonly fault: 'process.crash' | 'database.crash';
+	/** Whether it strikes before or after the handler. */
+	readonly moment: 'start' | 'end';
+}
+
+/** By focus. Most jobs take only milliseconds, which faults at random times miss. */
+const JOB_AIMS: Readonly<Record<string, JobAim>> = {
+	'job.taken-over': { fault: 'process.crash', moment: 'start' },
+	'job.retried': { fault: 'database.crash', moment: 'start' },
+	'job.outcome-unsaved': { fault: 'database.crash', moment: 'end' },
+};
+
 /** At each occasion. The crash is tried first. */
 const PROBABILITIES = {
 	'process.crash': 0.2,
@@ -54,10 +67,14 @@ export class AimedFaults {
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
 	#hasStruckStep = false;
-	#hasStruckJob = false;
+	/** Absent once it has struck. */
+	#jobAim: JobAim | undefined;
 
 	constructor(parts: AimedFaultsParts) {
 		this.#parts = parts;
+		this.#jobAim = JOB_AIMS[parts.focus ?? ''];
+		// Faults slow the calls down, so that a delayed job would only become due after `forMs`.
+		if (this.#jobAim !== undefined) parts.kernel.faults.suspendFor(this.#jobAim.fault);
 	}
 
 	/**
@@ -74,39 +91,40 @@ export class AimedFaults {
 		}
 	}
 
-	/** With the focus on the recovery of a job, strikes the first job that begins. Most jobs take only milliseconds. */
-	began(run: HandlerRun): void {
-		const { focus } = this.#parts;
-		if (focus === 'job.retried') this.#stopDatabaseOf(run);
-		if (focus !== 'job.taken-over') return;
-		if (this.#strikesJob(run, 'process.crash', `the process on ${run.machine} ends`))
-			this.#crash(run.machine);
-	}
-
-	/** Like `began`, between the handler of a job and the write of its outcome. */
-	ended(run: HandlerRun): void {
-		if (this.#parts.focus === 'job.outcome-unsaved') this.#stopDatabaseOf(run);
-	}
-
-	#stopDatabaseOf(job: HandlerRun): void {
-		const { machines } = this.#parts;
-		const database = databaseMachineName(job.service);
+	/** Takes a handler that begins or ends. With one of `JOB_AIMS` as the focus, strikes the first job. */
+	reached(moment: JobAim['moment'], run: HandlerRun): void {
+		if (this.#jobAim?.moment !== moment || run.cause?.kind !== 'enqueue') return;
+		const { kernel, machines } = this.#parts;
+		const { fault } = this.#jobAim;
+		kernel.faults.resume();
+		if (fault === 'process.crash') {
+			if (this.#strikesJob(run, fault, `the process on ${run.machine} ends`))
+				this.#crash(run.machine);
+			return;
+		}
+		// The outcome belongs to the service that has enqueued the job.
+		const database = databaseMachineName((moment === 'end' ? run.cause.run : run).service);
 		if (!machines.databases.includes(database) || !machines.running(database)) return;
-		if (!this.#strikesJob(job, 'database.crash', `the database machine ${database} stops`)) return;
+		if (!this.#strikesJob(run, fault, `the database machine ${database} stops`)) return;
 		this.#strike(OUTAGE_MS, () => {
 			machines.crash(database, 'power-loss');
 			return () => machines.restart(database);
 		});
+		// A crash during the outage would turn this into a takeover.
+		kernel.faults.suspendFor(fault);
+		kernel.after(2 * OUTAGE_MS, undefined, 'nemesis', 'faults resume', () =>
+			kernel.faults.resume(),
+		);
 	}
 
-	#strikesJob(job: HandlerRun, fault: 'process.crash' | 'database.crash', what: string): boolean {
-		if (job.cause?.kind !== 'enqueue' || this.#hasStruckJob) return false;
+	#strikesJob(job: HandlerRun, fault: JobAim['fault'], what: string): boolean {
 		const place = placeOf(`during ${job.name}`);
 		const text = (): string => `${what} during the job ${job.name}`;
 		const { count, call } = this.#occasion(place, job);
 		const { faults } = this.#parts.kernel;
-		this.#hasStruckJob = faults.strikesAimed(fault, faultScope(place), count, 1, text, call);
-		return this.#hasStruckJob;
+		const strikes = faults.strikesAimed(fault, faultScope(place), count, 1, text, call);
+		if (strikes) this.#jobAim = undefined;
+		return strikes;
 	}
 
 	committed(transaction: RecordedTransaction): void {

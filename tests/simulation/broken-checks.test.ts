@@ -27,6 +27,10 @@ const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
 		always('select di from claims'),
 		/(?:no such column: di|column "di" does not exist).*world\.always/s,
 	],
+	'a column in camelCase': [
+		always((rows) => rows`select 1 as paid_cents`.filter((row) => row.paidCents)),
+		/no column 'paidCents'.*'paid_cents'.*row\.paidCents/s,
+	],
 	'a syntax error': [always('selct 1'), /syntax error/],
 	'two statements': [always('select 1 where false; select 2'), /one statement|multiple commands/],
 	'the bare name of a projected table': [always('select * from plots'), /"projection:wet:plots"/],

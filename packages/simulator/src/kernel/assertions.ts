@@ -43,7 +43,7 @@ export function keyOfFailure({ kind, name }: Failure): string {
 	return `${kind}: ${name}`;
 }
 
-/** Reads the committed data of a service. Each row is an object by column. */
+/** Reads the committed data of a service. Each row is an object by column, with the names of the database: `paid_cents`, not `paidCents`. */
 export type ReadRows = (
 	strings: TemplateStringsArray,
 	...values: readonly (string | number | null | Sql)[]

@@ -1,4 +1,5 @@
 import type { Service } from 'flotilla';
+import type { SqlRow } from 'flotilla/engine';
 import type { Projection } from 'flotilla/projections';
 import { messageOf } from '../kernel/assertions.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';
@@ -28,6 +29,35 @@ export function requireTemplate(template: unknown): void {
 	if (Array.isArray(template)) return;
 	const problem = "'rows' was called as a function.";
 	const remedy = 'Use it as a tagged template, without parentheses: rows`select …`.';
+	reject(problem, remedy);
+}
+
+/**
+ * Makes rows throw when a check reads a column by its name in a handler's schema. A comparison with `undefined` would hold
+ * or fail whatever the data. The accessors are not enumerable, so copies and comparisons do not see them.
+ */
+export function rejectingCamelCase(rows: readonly SqlRow[]): readonly SqlRow[] {
+	const columns = Object.keys(rows[0] ?? {});
+	for (const column of columns) {
+		const name = column.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+		if (columns.includes(name)) continue;
+		const accessor: PropertyDescriptor = {
+			configurable: true,
+			get: () =>
+				reject(
+					`The row has no column '${name}'.`,
+					`A check gets the names of the database: write '${column}'.`,
+				),
+			set(value) {
+				Object.defineProperty(this, name, { value, enumerable: true, writable: true });
+			},
+		};
+		for (const row of rows) Object.defineProperty(row, name, accessor);
+	}
+	return rows;
+}
+
+function reject(problem: string, remedy: string): never {
 	const error = new TypeError(`${problem} ${remedy}`);
 	mistakes.set(error, { problem, remedy, site: captureCallSite() });
 	throw error;

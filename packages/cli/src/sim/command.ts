@@ -51,7 +51,10 @@ export function addSim(cli: Command): void {
 			'OLD NEW, two directories or modules: roll out and roll back during each run',
 		)
 		.option('--focus <NAME>', 'steer every run towards an operation, an error, a step or a state')
-		.option('--strict', 'look for warnings in your own scenarios too, and exit with 1 after one')
+		.option(
+			'--strict',
+			'look for warnings in your own scenarios too, and exit with 1 after one, or if no generated call succeeds',
+		)
 		.option('--no-save', 'do not save findings')
 		.option('--trace', 'print all events of one run')
 		.option('--json', 'print one JSON object per run, then a summary')

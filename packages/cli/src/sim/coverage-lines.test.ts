@@ -9,6 +9,7 @@ const hinted: CoverageItem = { ...missed, hint: 'give it an input: world.runWork
 
 test('a batch that has tested little says so', () => {
 	assert.match(caveatOf([reached, hinted, hinted]), /most operations never succeeded/);
+	assert.equal(caveatOf([hinted, missed]), ', but no operation succeeded');
 	assert.match(caveatOf([missed]), /no operation succeeded.*runWorkload/);
 	for (const coverage of [[], [reached, hinted], [reached, missed, missed]])
 		assert.equal(caveatOf(coverage), '');

@@ -50,6 +50,7 @@ function scenarioLines(app: string): readonly string[] {
 
 /** Qualifies "Nothing found" if the runs have tested little. Empty otherwise. */
 export function caveatOf(coverage: readonly CoverageItem[]): string {
+	if (hasOnlyFailedCalls(coverage)) return ', but no operation succeeded';
 	const operations = coverage.filter(({ kind }) => kind === 'operation');
 	const missing = operations.filter(({ count }) => count === 0);
 	// Only a generated workload gives hints. A scenario may be about few operations on purpose.
@@ -57,6 +58,15 @@ export function caveatOf(coverage: readonly CoverageItem[]): string {
 		return ', but most operations never succeeded';
 	if (operations.length === 0 || missing.length < operations.length) return '';
 	return ', but no operation succeeded. To generate calls, add `await world.runWorkload()` to the scenario';
+}
+
+/** Whether a generated workload, which alone gives hints, has got no operation to succeed. */
+export function hasOnlyFailedCalls(coverage: readonly CoverageItem[]): boolean {
+	const operations = coverage.filter(({ kind }) => kind === 'operation');
+	return (
+		operations.every(({ count }) => count === 0) &&
+		operations.some(({ hint }) => hint !== undefined)
+	);
 }
 
 function namesOf(items: readonly CoverageItem[]): readonly string[] {

@@ -9,6 +9,7 @@ import {
 import { readSettings, runLimitsOf } from '@flotilla/server/settings';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
+import { hasOnlyFailedCalls } from './coverage-lines.ts';
 import { JsonLines } from './json-lines.ts';
 import { type Configured, requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
@@ -37,7 +38,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
 		if (typed.focus !== undefined) remarkOnFocus(typed.focus, result, view);
-		return interruption.exitCode ?? exitCodeOf(result, typed);
+		return interruption.exitCode ?? exitCodeOf(result, request, typed);
 	} catch (error) {
 		view.abandoned?.();
 		throw withExample(error);
@@ -94,9 +95,12 @@ function remarkOnFocus(focus: string, { coverage }: BatchResult, view: View): vo
 }
 
 function exitCodeOf(
-	{ findings, warnings, never, neverCounts }: BatchResult,
+	{ findings, warnings, never, neverCounts, coverage }: BatchResult,
+	{ batch }: SimRequest,
 	{ strict }: SimArguments,
 ): number {
+	// A fix may reject all calls of a saved finding.
+	if (strict && batch.saved === undefined && hasOnlyFailedCalls(coverage)) return exitCodes.found;
 	const found = findings.length + (neverCounts ? never.length : 0) + (strict ? warnings.length : 0);
 	return found === 0 ? exitCodes.ok : exitCodes.found;
 }

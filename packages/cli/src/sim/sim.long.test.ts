@@ -212,6 +212,25 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	});
 });
 
+test('--strict fails if no generated call has succeeded', async () => {
+	const files = {
+		'picky.ts': `import { app, contract, service } from 'flotilla';
+			import { z } from 'zod';
+			const input = z.object({ vin: z.string().refine((vin) => vin.length === 4_711) });
+			const Cars = contract('cars', { version: 1, queries: { find: { input, output: z.int() } } });
+			export default app('cars', [service(Cars, {}, () => ({ queries: { find: () => 1 } }))]);`,
+	};
+	await inDirectory(files, async (directory) => {
+		const few = ['sim', 'picky.ts', '--seeds', '1', '--jobs', '1'];
+		const [usual, strict] = await Promise.all([
+			flotilla(directory, ...few),
+			flotilla(directory, ...few, '--strict'),
+		]);
+		assert.deepEqual([usual.code, strict.code], [0, 1], usual.stderr);
+		assert.match(strict.stdout, /Nothing found, but no operation succeeded\n/);
+	});
+});
+
 test('--engine postgres skips the simulations that only run on SQLite, and fails if these are all', async () => {
 	const files = {
 		'plain.ts': `import { app, contract, service } from 'flotilla';

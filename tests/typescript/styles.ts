@@ -227,6 +227,13 @@ export const failures: Readonly<Record<string, Failure>> = {
 		{ 'index.ts': "import 'node:path';\nmodule.exports = {};" },
 		/index\.ts:2: ReferenceError: .*\n.*\nThis is an ES module/,
 	],
+	circularEnum: [
+		{
+			'index.ts': "import './b.ts';\nexport enum A { X }",
+			'b.ts': "import { A } from './index.ts';\nexport const b = A.X;",
+		},
+		/b\.ts:2: .*\n.*\n.*into a third/,
+	],
 	decorator: [
 		{ 'index.ts': `${ENUM}// a@b\n@sealed class E {}` },
 		/index\.ts:5: SyntaxError: .*\n.*\nDecorators are not supported/,

@@ -122,6 +122,28 @@ describe('a read whose row others change', () => {
 		assert.deepEqual(await warningsAfter(3, -3, 4), ['suspected race in cards@1/change']));
 });
 
+describe('a race between two calls of a handler', () => {
+	const race = () =>
+		run(
+			(world) =>
+				Promise.all([5, 7].map((amount) => world.client(Cards).change({ ...five, amount }))),
+			{
+				credit: inTx(`const balance = amount; ${assign}`),
+				change: `
+				const { balance } = await call.cards.get({ id });
+				await new Promise((resolve) => setTimeout(resolve, 100 * amount));
+				await call.cards.credit({ id, amount: balance + amount });
+				return tx(() => {});`,
+			},
+		);
+
+	test('points to the caller, because the query and the command are correct', async () => {
+		const { message, place } = (await race()).warnings[0] ?? assert.fail('It is clean.');
+		assert.ok(message.includes(`called  ${place}  const { balance } = await call`), message);
+		assert.match(message, /called .*cards\.credit.*\n +written .*one command/s);
+	});
+});
+
 describe('a number that changes after its saga has written elsewhere', () => {
 	const calls: Calls = async (world) => {
 		// From a workload on, the checks watch which columns a handler uses.
@@ -207,6 +229,61 @@ describe('an input that names a row twice', () => {
 			'values that replace each other': together + assigning('amount'),
 		},
 	});
+});
+
+describe('stored lines that name a row twice', () => {
+	const stored = `const lines = await t.all(z.object({ id: z.string(), amount: z.int() }))\`
+		select id, 3 as amount from wallets union all select id, 4 from wallets\`;`;
+	const take = `const card = ${select} const balance = card.balance - amount; ${assign}`;
+	const atOnce = (code: string) =>
+		`await Promise.all(lines.map(async ({ id, amount }) => { ${code} }));`;
+	const calls: Calls = (world) => world.client(Cards).review({ id: 'order-1' });
+
+	testCases((code) => run(calls, { review: inTx(stored + code) }), {
+		warning: 'cards@1/review overwrites its own write',
+		lines: /overwritten .*set balance/,
+		bugs: { 'a read and a write for all lines at once': atOnce(take) },
+		idioms: {
+			'one line after another': `for (const { id, amount } of lines) { ${take} }`,
+			'differences in SQL for all lines at once': atOnce(select + subtract),
+			'a running difference': `const card = ${select.replace('{id}', "{'c-1'}")} ${atOnce(`const balance = card.balance -= amount; ${assign}`)}`,
+		},
+	});
+});
+
+describe('the story of a duplicate number has both writers', () => {
+	const writes = {
+		'an insert': sql('insert into cards (version, id, balance) values (1, :id, :amount)'),
+		'an insert without names of columns': sql('insert into cards values (:id, :amount, 1)'),
+		'an update':
+			sql('insert into cards values (:id, 0, 1)') +
+			sql('update cards set balance = :amount where id = :id'),
+	};
+	const query = 'select balance, count(*) from cards group by balance having count(*) > 1';
+	const calls: Calls = async (world) => {
+		world.always('numbers are unique', 'cards', query);
+		for (const [index, amount] of [2, 1, 3, 4, 1].entries())
+			await world.client(Cards).change({ id: `n-${index}`, amount });
+	};
+
+	for (const [name, write] of Object.entries(writes)) {
+		test(`of ${name}`, async () => {
+			const [story = []] = Object.values((await run(calls, { change: inTx(write) })).stories);
+			const starts = story.filter(({ kind }) => kind === 'start');
+			assert.deepEqual(
+				starts.map(({ text }) => /n-\d/.exec(text)?.[0]),
+				['n-1', 'n-4'],
+			);
+		});
+	}
+});
+
+test('a transaction without `await` is reported at its line, while a later call is in flight', async () => {
+	const change = `await load(id); await new Promise((resolve) => setTimeout(resolve, 100));\nvoid tx(async (t) => { ${add} });`;
+	const calls: Calls = (world) =>
+		Promise.all([0, 50].map((ms) => world.sleep(ms).then(() => world.client(Cards).change(five))));
+	const { failures } = await run(calls, { change });
+	assert.match(failures[0]?.message ?? '', /without awaiting.*\n +nearest .*void tx/);
 });
 
 describe('the story of a row', () => {

@@ -13,7 +13,7 @@ const sql = `
 
 const cards = service(
 	Cards,
-	{ uses: [locks], migrations: [{ name: '0001', sql }] },
+	{ needs: { cards: Cards }, uses: [locks], migrations: [{ name: '0001', sql }] },
 	(environment) => {
 		const cache = new Map<string, { balance: number }>();
 		const load = (id: string) =>

@@ -14,7 +14,7 @@ export function run(calls: Calls, bodies: Bodies): Promise<Report> {
 	let source = readFileSync(new URL(app), 'utf8');
 	for (const [name, body] of Object.entries(bodies)) {
 		const handler = `async ({ id, amount, lines }, { errors }) => {
-			const { tx, saga, lock } = environment;
+			const { tx, saga, lock, call } = environment;
 			${body}
 		}`;
 		source = source.replace(`${name}: () => {}`, `${name}: ${handler}`);

@@ -44,7 +44,8 @@ export async function runHandler(
 	try {
 		const result = await handler(input, call as never);
 		if (command?.effect !== 'unknown') return result;
-		problem = 'returned a result, but the outcome of its transaction is unknown';
+		problem =
+			'returned without awaiting its transaction, or ignored its error, so the outcome is unknown';
 	} catch (error) {
 		const isResponse = isDeclaredError(error) && error.operation === operation.address;
 		if (!isResponse || command?.effect === 'none') throw thrownByUser(call, error);

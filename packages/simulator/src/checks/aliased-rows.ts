@@ -20,7 +20,7 @@ const STATEMENTS_MAX = 100;
 const ROUNDING = 1e-6;
 
 /**
- * Finds transactions that lose their own update because their input names a row twice, as in a transfer to oneself: both writes
+ * Finds transactions that lose their own update because their input or a query names a row twice, as in a transfer to oneself: both writes
  * add an amount to the number that was read before either.
  */
 export function aliasedRows({ transactions }: Recording): Suspicion[] {
@@ -51,13 +51,27 @@ function narrowed(read: RecordedStatement, row: SqlRow): RecordedStatement {
 	return { ...read, statement: { strings: [''], values: [] }, rows: [row] };
 }
 
-/** The amounts that an input has beside the ids of a write that it names twice. None if there is no such id. */
+/** The lines over which a handler loops are in its input, or in the result of a query, such as those of an order. */
+function amountsOf({ run, first, second }: Rewrite): readonly number[] {
+	const given = amountsForAlias(second, run.input, run.principal?.subject);
+	if (given.length > 0) return given;
+	const stored = run.transactions
+		.flatMap(({ statements }) => statements)
+		.filter(
+			({ shape, order, rows = [] }) => !shape.isPlatform && order < first.order && rows.length > 1,
+		)
+		.map(({ rows }) => amountsForAlias(second, rows));
+	return stored.find(({ length }) => length > 0) ?? [];
+}
+
+/** The amounts that a value has beside the ids of a write that it names twice. None if there is no such id. */
 function amountsForAlias(
 	write: RecordedStatement,
-	{ input, principal }: HandlerRun,
+	source: unknown,
+	caller?: string,
 ): readonly number[] {
-	const objects = objectsIn(input).map((object) => Object.entries(object));
-	const given = [...objects.flatMap(idsIn), principal?.subject];
+	const objects = objectsIn(source).map((object) => Object.entries(object));
+	const given = [...objects.flatMap(idsIn), caller];
 	const aliased = parametersOf(write).filter((id) => given.indexOf(id) !== given.lastIndexOf(id));
 	// The amounts of further lines would only match by chance.
 	const lines = objects
@@ -80,11 +94,12 @@ function isId(name: string): boolean {
 	return isKeyColumn(name) || /^(?:from|to|source|target|sender|recipient)$/.test(name);
 }
 
-function losesAmount({ run, first, second, read }: Rewrite, column: string): boolean {
+function losesAmount(rewrite: Rewrite, column: string): boolean {
+	const { first, second, read } = rewrite;
 	const old = returnedValue(read, column);
 	const [between, last] = [first, second].map((write) => assignedValue(write, column));
 	if (!isQuantity(old) || !isQuantity(last)) return false;
-	const amounts = amountsForAlias(second, run);
+	const amounts = amountsOf(rewrite);
 	const isAmount = (value: number): boolean =>
 		value !== 0 && amounts.some((amount) => Math.abs(amount - Math.abs(value)) < ROUNDING);
 	// It may store its input, or stop at zero.

@@ -7,6 +7,7 @@ import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
+	callersOf,
 	errorOf,
 	type HandlerRun,
 	hasEffect,
@@ -24,7 +25,7 @@ import {
 	overwritesNumber,
 	staleAmounts,
 } from './stale-numbers.ts';
-import type { Suspicion } from './suspicion.ts';
+import type { SuspectLine, Suspicion } from './suspicion.ts';
 
 /** A query of a command that has yet to write. */
 interface Watch {
@@ -247,8 +248,10 @@ function suspicionOf(
 			),
 		summary: `${reader.name} read '${change.shape.target}' in one transaction and wrote in another. In between, ${other?.name ?? 'a projection'} changed what it had read.`,
 		lines: [
+			...callOf(read.transaction, own),
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },
 			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
+			...callOf(own, read.transaction),
 			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
 		],
 		remedy: remedyOf(own, read, change),
@@ -257,11 +260,22 @@ function suspicionOf(
 	};
 }
 
+/** The call that has led to one transaction and not to the other. Its handler combines them, so the race is there. */
+function callOf(one: RecordedTransaction, other: RecordedTransaction): readonly SuspectLine[] {
+	const shared = callersOf(other.run as HandlerRun).map(({ key }) => key);
+	const callee = callersOf(one.run as HandlerRun).findLast(
+		({ key, cause }) => cause?.kind === 'call' && !shared.includes(key),
+	);
+	return callee === undefined ? [] : [{ role: 'called', sites: [callee.cause?.site], isOwn: true }];
+}
+
 function remedyOf(
 	own: RecordedTransaction,
 	read: RecordedStatement,
 	change: RecordedStatement,
 ): string {
+	if (callOf(own, read.transaction).length > 0)
+		return 'Let one command both read and write, or pass it the expected value to compare in its transaction.';
 	// No condition verifies a sum.
 	if (mentions(read.shape.text, 'sum')) return 'Read in the transaction that writes.';
 	if (writesOf(own).some((one) => overwritesNumber(one, read, change)))

@@ -106,7 +106,8 @@ export function suspicionsOf(
 export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	const { name, summary, lines, options = [], remedy, atMs, isCertain } = suspicion;
 	const sites = lines.flatMap((one) => one.sites);
-	const declared = options.flatMap((option) => sources.findOption(option, sites) ?? []);
+	const found = options.flatMap((option) => sources.findOption(option, sites) ?? []);
+	const declared = new Map(found.map((one) => [`${one.url}:${one.line}`, one])).values();
 	const rows = [
 		...lines.flatMap((one) =>
 			lineAndCallerOf(one.sites).map((line, index) => ({

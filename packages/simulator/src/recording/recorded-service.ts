@@ -103,7 +103,13 @@ class RecordedService {
 				const begin = open as Open;
 				if (!recording.isOn) return begin(work, options);
 				const scope = { ...recording.scope, site: captureCallSite() };
-				return recording.within(scope, () => begin((t) => work(withHandle(t)), options));
+				const { run } = scope;
+				if (run !== undefined) run.pendingSite = scope.site;
+				const perform = (t: Members): unknown => {
+					if (run?.pendingSite === scope.site) run.pendingSite = undefined;
+					return work(withHandle(t));
+				};
+				return recording.within(scope, () => begin(perform, options));
 			};
 		return Object.assign(environment, {
 			...(typeof lock === 'function' && { lock: this.#handles.lock(lock) }),

@@ -199,12 +199,14 @@ export class Observer {
 		return last;
 	}
 
-	/** The run that has just thrown an error, or else the last one of that handler. */
+	/** The run that has just thrown an error, or else the one of that handler that has just returned, or else its last one. */
 	thrower(machine: string, handler: string, error: unknown): HandlerRun | undefined {
 		const own = this.recording.runs.filter((run) => run.machine === machine);
+		const named = own.filter(({ name }) => handler.endsWith(name));
 		return (
 			own.findLast(({ end }) => errorOf(end) === error) ??
-			own.findLast(({ name }) => handler.endsWith(name))
+			named.findLast(({ end }) => end?.atMs === this.#parts.kernel.nowMs) ??
+			named.at(-1)
 		);
 	}
 

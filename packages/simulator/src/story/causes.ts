@@ -21,6 +21,7 @@ import {
 } from '../recording/records.ts';
 import { shapeOf } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
+import { duplicateOf } from './duplicates.ts';
 import type { CheckRead } from './evidence.ts';
 import { type Stalled, stalledWork } from './stalled.ts';
 
@@ -120,6 +121,7 @@ export function causesOf(
 		...culprits.map(partOf),
 		...(suspect?.runs ?? []),
 		...culprits.flatMap((one) => history.precedentsOf(one, subject)).map(partOf),
+		...culprits.flatMap((one) => history.duplicatesOf(one, reads)).map(partOf),
 		...culprits.flatMap((one) => history.writersSeenBy(one)).map(partOf),
 		...(stalled === undefined ? [] : [stalled.run]),
 		...[...platformWrites, ...writers].map(writerOf).map(partOf),
@@ -333,6 +335,17 @@ class History {
 					!concernSameRows(write, other);
 				return this.#writes.findLast((other) => isAlike(other) && isOfGroup(other)) ?? [];
 			})
+			.map(writerOf);
+	}
+
+	/** See `duplicateOf`. Only the last such write of a transaction counts, because it may replace the earlier ones. */
+	duplicatesOf(
+		transaction: RecordedTransaction,
+		reads: readonly CheckRead[],
+	): readonly RecordedTransaction[] {
+		return writesOf(transaction)
+			.flatMap((write) => reads.flatMap((read) => duplicateOf(write, read, this.#writes) ?? []))
+			.slice(-1)
 			.map(writerOf);
 	}
 

@@ -72,5 +72,10 @@ function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefin
 		(left, right) => right.order - left.order,
 	);
 	const transaction = last?.transaction ?? transactions.at(-1);
-	return sources.locate(last?.site, transaction?.site, kind === 'step' ? cause?.site : undefined);
+	return sources.locate(
+		run.pendingSite,
+		last?.site,
+		transaction?.site,
+		kind === 'step' ? cause?.site : undefined,
+	);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Calls, calling, run } from './passes/runs.ts';
+import { type Calls, calling, exclude, run } from './passes/runs.ts';
 
 const faultOf = {
 	'job.taken-over': 'process.crash',
@@ -27,15 +27,23 @@ for (const [focus, fault] of Object.entries(faultOf)) {
 
 	test(`a focus on ${focus} holds back other faults, and its faults replay`, async () => {
 		const stormy = { ...options, faults: 'all' } as const;
-		let workloadMs = 0;
+		let enqueuedMs = 0;
 		const calls: Calls = async (world) => {
+			const workload = world.runWorkload({ calls: 60, exclude });
 			await calling('issue')(world);
-			workloadMs = world.nowMs();
+			enqueuedMs = world.nowMs();
+			await workload;
 		};
 		const { faults, traceHash } = await run(calls, [], stormy);
-		assert.match(faults.find(({ atMs }) => atMs > workloadMs)?.text ?? '', /during the job/);
+		assert.match(faults.find(({ atMs }) => atMs > enqueuedMs)?.text ?? '', /during the job/);
 		const replay = await run(calls, [], { ...stormy, only: faults.map(({ id }) => id) });
 		assert.equal(replay.traceHash, traceHash);
+	});
+
+	test(`a focus on ${focus} holds back no faults without a job`, async () => {
+		const calls: Calls = (world) => world.runWorkload({ calls: 60, exclude });
+		const { faults } = await run(calls, [], { ...options, faults: 'all' });
+		assert.ok(faults.some(({ atMs }) => atMs > 1_000));
 	});
 
 	test(`a focus on ${focus} injects no fault that is not selected`, async () => {

@@ -12,7 +12,9 @@ type Operation = Exclude<keyof typeof Passes.definition.commands, 'ping' | 'remi
 
 const app = import.meta.resolve('./app.ts');
 const files = [app, import.meta.resolve('./contracts.ts'), import.meta.resolve('./templates.ts')];
-const exclude = ['get', 'issue', 'pay', 'takeOver'].map((name) => `passes.${name}`);
+export const exclude: string[] = ['get', 'issue', 'pay', 'takeOver'].map(
+	(name) => `passes.${name}`,
+);
 
 function sourcesAfter(edits: readonly Edit[]): ReadonlyMap<string, string> {
 	const sources = new Map(files.map((url) => [url, readFileSync(new URL(url), 'utf8')]));

@@ -50,7 +50,7 @@ export class FaultDecisions {
 	readonly #records: FaultRecord[] = [];
 	readonly #scopes = new Map<FaultName, number>();
 	#healed = false;
-	#isSuspended = false;
+	#resumesAtMs = 0;
 
 	constructor(options: FaultDecisionsOptions) {
 		this.#options = options;
@@ -66,13 +66,14 @@ export class FaultDecisions {
 		return this.#healed ? 0 : (this.#options.weights.get(fault) ?? 0);
 	}
 
-	/** Holds back all faults until `resume`, if `aimed` can strike then. A replay lists its faults, so it holds back none. */
-	suspendFor(aimed: FaultName): void {
-		this.#isSuspended = this.#options.selected?.includes(aimed) === true;
+	/** Whether the simulation has a fault, even if it has no weight in this run. */
+	isSelected(fault: FaultName): boolean {
+		return this.#options.selected?.includes(fault) === true;
 	}
 
-	resume(): void {
-		this.#isSuspended = false;
+	/** Holds back all faults for some virtual time, in the place of an earlier suspension. A replay lists its faults, and ignores this. */
+	suspend(forMs: number): void {
+		this.#resumesAtMs = this.#options.nowMs() + forMs;
 	}
 
 	/** Prevents all further faults. */
@@ -109,7 +110,7 @@ export class FaultDecisions {
 		describe: () => string,
 		call?: number,
 	): boolean {
-		if (this.#healed || !this.#options.selected?.includes(fault)) return false;
+		if (this.#healed || !this.isSelected(fault)) return false;
 		// Shrinking moves these faults to other occasions, so one that is listed needs no luck.
 		const id = this.#draw(fault, scope, count, this.#options.only ? 1 : probability);
 		if (id !== undefined)
@@ -132,7 +133,9 @@ export class FaultDecisions {
 
 	/** Whether a planned fault may strike. */
 	allows(id: string): boolean {
-		return !this.#healed && (this.#options.only?.has(id) ?? !this.#isSuspended);
+		return (
+			!this.#healed && (this.#options.only?.has(id) ?? this.#options.nowMs() >= this.#resumesAtMs)
+		);
 	}
 
 	/** Records a fault that strikes now. */

@@ -53,6 +53,8 @@ const SKEW_MS = 60_000;
 const RESTART_AFTER_MS = 100;
 /** Longer than the immediate retries of a transaction, which would hide it from the job. */
 const OUTAGE_MS = 2_000;
+/** Half of the default `forMs`, so that a run whose job never starts still has faults. */
+const JOB_WAIT_MS = 15_000;
 /** Longer than the default timeout of a call. */
 const PARTITION_MS = 12_000;
 
@@ -67,14 +69,13 @@ export class AimedFaults {
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
 	#hasStruckStep = false;
+	#hasWaitedForJob = false;
 	/** Absent once it has struck. */
 	#jobAim: JobAim | undefined;
 
 	constructor(parts: AimedFaultsParts) {
 		this.#parts = parts;
 		this.#jobAim = JOB_AIMS[parts.focus ?? ''];
-		// Faults slow the calls down, so that a delayed job would only become due after `forMs`.
-		if (this.#jobAim !== undefined) parts.kernel.faults.suspendFor(this.#jobAim.fault);
 	}
 
 	/**
@@ -96,7 +97,7 @@ export class AimedFaults {
 		if (this.#jobAim?.moment !== moment || run.cause?.kind !== 'enqueue') return;
 		const { kernel, machines } = this.#parts;
 		const { fault } = this.#jobAim;
-		kernel.faults.resume();
+		kernel.faults.suspend(0);
 		if (fault === 'process.crash') {
 			if (this.#strikesJob(run, fault, `the process on ${run.machine} ends`))
 				this.#crash(run.machine);
@@ -111,10 +112,19 @@ export class AimedFaults {
 			return () => machines.restart(database);
 		});
 		// A crash during the outage would turn this into a takeover.
-		kernel.faults.suspendFor(fault);
-		kernel.after(2 * OUTAGE_MS, undefined, 'nemesis', 'faults resume', () =>
-			kernel.faults.resume(),
-		);
+		kernel.faults.suspend(2 * OUTAGE_MS);
+	}
+
+	/** Faults slow the calls down, so that a delayed job would only become due after `forMs`. */
+	#waitForJob({ actions, service }: RecordedTransaction): void {
+		const { kernel, machines } = this.#parts;
+		const fault = this.#jobAim?.fault;
+		if (fault === undefined || this.#hasWaitedForJob || !kernel.faults.isSelected(fault)) return;
+		if (!actions.some(({ kind }) => kind === 'enqueue')) return;
+		if (fault === 'database.crash' && !machines.databases.includes(databaseMachineName(service)))
+			return;
+		this.#hasWaitedForJob = true;
+		kernel.faults.suspend(JOB_WAIT_MS);
 	}
 
 	#strikesJob(job: HandlerRun, fault: JobAim['fault'], what: string): boolean {
@@ -129,6 +139,7 @@ export class AimedFaults {
 
 	committed(transaction: RecordedTransaction): void {
 		const { run } = transaction;
+		this.#waitForJob(transaction);
 		if (run !== undefined) this.#endSkewOfLoop(run);
 		if (run?.kind === 'step') this.#afterStep(run);
 		else if (run?.cause?.kind === 'call' && hasEffect(transaction))

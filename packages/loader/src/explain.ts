@@ -44,8 +44,8 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 	[/before initialization/, 'If modules import each other, move what both need into a third one.'],
 	[
 		// Unlike a class or a constant, an enum is `undefined` until its module has run.
-		/Cannot read properties of undefined \(reading '(\w+)'\)\n.*\b[A-Z]\w*\.\1\b/,
-		'If this is an enum of a module that imports this one, move it into a third module.',
+		/Cannot read properties of undefined \(reading '(\w+)'\)\n.*(?<!\.)\b[A-Z]\w*\.\1\b/,
+		'Define the value before it is read. If modules import each other, move what both need into a third one.',
 	],
 	[
 		/`await` .* never settles/,

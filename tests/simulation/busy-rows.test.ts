@@ -233,7 +233,7 @@ describe('an input that names a row twice', () => {
 
 describe('stored lines that name a row twice', () => {
 	const stored = `const lines = await t.all(z.object({ id: z.string(), amount: z.int() }))\`
-		select id, 3 as amount from wallets union all select id, 4 from wallets\`;`;
+		select id, 3 as amount from wallets union all select id, 4 from wallets union all select id, -10 from wallets\`;`;
 	const take = `const card = ${select} const balance = card.balance - amount; ${assign}`;
 	const atOnce = (code: string) =>
 		`await Promise.all(lines.map(async ({ id, amount }) => { ${code} }));`;
@@ -279,7 +279,7 @@ describe('the story of a duplicate number has both writers', () => {
 });
 
 test('a transaction without `await` is reported at its line, while a later call is in flight', async () => {
-	const change = `await load(id); await new Promise((resolve) => setTimeout(resolve, 100));\nvoid tx(async (t) => { ${add} });`;
+	const change = `await load(id); await new Promise((resolve) => setTimeout(resolve, 100));\nvoid tx(async (t) => { ${add} });\nvoid load(id);`;
 	const calls: Calls = (world) =>
 		Promise.all([0, 50].map((ms) => world.sleep(ms).then(() => world.client(Cards).change(five))));
 	const { failures } = await run(calls, { change });

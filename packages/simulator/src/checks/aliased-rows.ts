@@ -3,7 +3,7 @@ import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { concernSameRows, isKeyColumn, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
-import { isQuantity, objectsIn } from '../recording/values.ts';
+import { isQuantity, objectsIn, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Two updates of one row in a transaction, with no query for it between them. */
@@ -51,15 +51,20 @@ function narrowed(read: RecordedStatement, row: SqlRow): RecordedStatement {
 	return { ...read, statement: { strings: [''], values: [] }, rows: [row] };
 }
 
-/** The lines over which a handler loops are in its input, or in the result of a query, such as those of an order. */
-function amountsOf({ run, first, second }: Rewrite): readonly number[] {
+/**
+ * The lines over which a handler loops are in its input, or in the result of a query, such as those of an order.
+ *
+ * @param step The difference between both writes. All rows of a parent repeat its id, so a running total may add any of them.
+ */
+function amountsOf({ run, first, second }: Rewrite, step: number): readonly number[] {
 	const given = amountsForAlias(second, run.input, run.principal?.subject);
 	if (given.length > 0) return given;
+	const isStep = (value: unknown): boolean =>
+		isQuantity(value) && Math.abs(Math.abs(value) - Math.abs(step)) < ROUNDING;
 	const stored = run.transactions
 		.flatMap(({ statements }) => statements)
-		.filter(
-			({ shape, order, rows = [] }) => !shape.isPlatform && order < first.order && rows.length > 1,
-		)
+		.filter(({ shape, order }) => !shape.isPlatform && order < first.order)
+		.filter(({ rows = [] }) => rows.length > 1 && !scalarsIn(rows).some(isStep))
 		.map(({ rows }) => amountsForAlias(second, rows));
 	return stored.find(({ length }) => length > 0) ?? [];
 }
@@ -99,7 +104,7 @@ function losesAmount(rewrite: Rewrite, column: string): boolean {
 	const old = returnedValue(read, column);
 	const [between, last] = [first, second].map((write) => assignedValue(write, column));
 	if (!isQuantity(old) || !isQuantity(last)) return false;
-	const amounts = amountsOf(rewrite);
+	const amounts = amountsOf(rewrite, last - Number(between));
 	const isAmount = (value: number): boolean =>
 		value !== 0 && amounts.some((amount) => Math.abs(amount - Math.abs(value)) < ROUNDING);
 	// It may store its input, or stop at zero.

@@ -104,7 +104,7 @@ class RecordedService {
 				if (!recording.isOn) return begin(work, options);
 				const scope = { ...recording.scope, site: captureCallSite() };
 				const { run } = scope;
-				if (run !== undefined) run.pendingSite = scope.site;
+				if (run !== undefined && open === tx) run.pendingSite = scope.site;
 				const perform = (t: Members): unknown => {
 					if (run?.pendingSite === scope.site) run.pendingSite = undefined;
 					return work(withHandle(t));

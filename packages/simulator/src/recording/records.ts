@@ -48,7 +48,7 @@ export interface HandlerRun {
 	readonly isSaga?: boolean;
 	/** Whether it has only handed its command over to a saga. */
 	isDelegated?: boolean;
-	/** Its last call of `tx` or `read`, until the function begins. The transaction may not be among `transactions` yet. */
+	/** Its call of `tx`, until the function begins. The transaction may not be among `transactions` yet. */
 	pendingSite?: CallSite | undefined;
 	/** The calls of `s.child`. Only stories read them: checks take a child for a separate saga. */
 	children?: Action[];

@@ -1,4 +1,4 @@
-import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
+import type { HandlerRun, RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
 import type { Backlog } from './backlog.ts';
@@ -49,6 +49,10 @@ export class GeneratedUsers implements Users {
 
 	read(run: HandlerRun, transaction: RecordedTransaction): number {
 		return this.#races.race(run, transaction) ? READ_DELAY_MS : 0;
+	}
+
+	returned(statement: RecordedStatement): void {
+		this.#planner.returned(statement);
 	}
 
 	committed(transaction: RecordedTransaction): void {

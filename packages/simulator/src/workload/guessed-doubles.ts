@@ -71,6 +71,7 @@ function guessing(operation: Operation, values: Inputs): () => unknown {
 		anchor: undefined,
 		subjects: [],
 		stageOf: () => FRESH,
+		wouldFind: () => false,
 		isMinimal: true,
 	};
 	const guess = (): unknown =>

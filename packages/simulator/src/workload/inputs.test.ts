@@ -26,6 +26,7 @@ function inputsOf(
 		subjects: ['ada'],
 		isMinimal: false,
 		stageOf: () => ({ name: 'fresh', prospect: 1 }),
+		wouldFind: () => false,
 	};
 	return Array.from({ length: count }, () => inputs.generate(operation, material).input as never);
 }

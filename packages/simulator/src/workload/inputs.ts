@@ -14,6 +14,8 @@ export interface Material {
 	/** The subjects of the principals, which inputs may name. */
 	readonly subjects: readonly string[];
 	readonly stageOf: (field: Field, value: Scalar) => Stage;
+	/** See `Lookups`. */
+	readonly wouldFind: (field: Field, value: Scalar) => boolean;
 	/** Whether to leave out all optional fields. */
 	readonly isMinimal: boolean;
 }
@@ -52,6 +54,8 @@ const SIZE_MAX = 1_000_000;
 const VALUE_SIZE = 100;
 /** The least affinity of two names that mean the same. */
 const LIKELY = 5;
+/** The affinity of a value that is in the column in which a handler looks up a field. */
+const LOOKED_UP = 8;
 /** The name of a field that should differ from what is known. */
 const CHANGED = /^(?:new|to|target|destination)[A-Z_]/;
 const PERSON = /user|customer|member|owner|subject|employee|person|author|assignee|manager|by$/i;
@@ -198,10 +202,7 @@ export class Inputs {
 			['anchor', trust * (ofAnchor === undefined || ofAnchor.affinity < LIKELY ? 0 : 40)],
 			['likely', trust * 1.5 * (best(likely)?.affinity ?? 0)],
 			['guess', trust * (best(guesses)?.affinity ?? 0)],
-			[
-				'subject',
-				subjects.length === 0 ? 0 : PERSON.test(field.name) ? 6 : 0.1 * Number(isKey(field.name)),
-			],
+			['subject', subjectWeightOf(field, subjects, draft)],
 			['few', isString ? newWeight : 10 * (isReference ? 0.1 : 1)],
 			['rare', isString ? newWeight : isReference ? 0 : this.#largeWeight],
 		]);
@@ -276,7 +277,24 @@ export function matchesOf(operation: Operation, entity: Entity): readonly Match[
 	});
 }
 
+function subjectWeightOf(field: Field, subjects: readonly string[], { wouldFind }: Draft): number {
+	if (subjects.length === 0) return 0;
+	const namesPerson = PERSON.test(field.name) || subjects.some((one) => wouldFind(field, one));
+	return namesPerson ? 6 : 0.1 * Number(isKey(field.name));
+}
+
+/** The remembered values for a field: by their names, and those that only its lookups suggest. */
 function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
+	const fitting = fittingValuesFor(schema, type, field, draft);
+	const named = new Set(fitting.flatMap(({ value, affinity }) => (affinity < LIKELY ? [] : value)));
+	const isOnlyLookedUp = ({ value }: Candidate): boolean =>
+		!named.has(value) && draft.wouldFind(field, value);
+	return fitting
+		.map((one) => (isOnlyLookedUp(one) ? { ...one, affinity: LOOKED_UP } : one))
+		.filter(({ affinity }) => affinity > 0);
+}
+
+function fittingValuesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
 	const { entities, anchor } = draft;
 	const candidates: Candidate[] = [];
 	for (const entity of anchor === undefined || entities.includes(anchor)
@@ -287,8 +305,7 @@ function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft)
 			// The `id` beside an `orderId` is that of something else.
 			if (name === 'id' && (entity.fields.get(field.name) ?? value) !== value) continue;
 			const affinity = affinityOf(field, { name, topic: entity.topic });
-			if (affinity > 0)
-				candidates.push({ entity, origin: `${entity.origin} ${name}`, value, affinity });
+			candidates.push({ entity, origin: `${entity.origin} ${name}`, value, affinity });
 		}
 	}
 	return candidates;

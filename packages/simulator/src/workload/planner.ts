@@ -1,5 +1,5 @@
 import { messageOf } from '../kernel/assertions.ts';
-import type { RecordedTransaction } from '../recording/records.ts';
+import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
@@ -9,6 +9,7 @@ import type { Entity, Scalar } from './entity.ts';
 import { type Generated, Inputs } from './inputs.ts';
 import { LeftAlone } from './left-alone.ts';
 import type { Schema } from './literals.ts';
+import { Lookups } from './lookups.ts';
 import { Memory } from './memory.ts';
 import { missingServicesRemedy } from './missing-services.ts';
 import { type Move, Moves } from './moves.ts';
@@ -67,6 +68,7 @@ export class Planner {
 	readonly #memory: Memory;
 	readonly #permissions: Permissions;
 	readonly #transitions = new Transitions();
+	readonly #lookups = new Lookups();
 	readonly #moves: Moves;
 	readonly #leftAlone: LeftAlone;
 	readonly #newcomer: Newcomer;
@@ -170,6 +172,10 @@ export class Planner {
 		this.#leftAlone.committed(transaction);
 	}
 
+	returned(statement: RecordedStatement): void {
+		this.#lookups.returned(statement);
+	}
+
 	timePassed(): void {
 		this.#transitions.forgive();
 	}
@@ -231,6 +237,8 @@ export class Planner {
 			subjects: this.#principals.subjects,
 			isMinimal: isFirst,
 			stageOf: (field: Field, value: Scalar) => this.#moves.stageOf(target, { field, value }),
+			wouldFind: ({ name }: Field, value: Scalar) =>
+				this.#lookups.wouldFind(target.operation.address, name, value),
 		};
 		const generated = this.#validInput(target, () =>
 			this.#inputs.generate(target.operation, material),

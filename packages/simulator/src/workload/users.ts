@@ -1,4 +1,9 @@
-import type { HandlerRun, RecordedTransaction, TransactionKind } from '../recording/records.ts';
+import type {
+	HandlerRun,
+	RecordedStatement,
+	RecordedTransaction,
+	TransactionKind,
+} from '../recording/records.ts';
 import type { Backlog } from './backlog.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
@@ -19,6 +24,8 @@ export interface Users {
 	read(run: HandlerRun, transaction: RecordedTransaction): number;
 	/** See `Recording.onBegin`. */
 	beginning?(run: HandlerRun, kind: TransactionKind): Promise<void> | undefined;
+	/** Takes a statement of the app with its result. */
+	returned?(statement: RecordedStatement): void;
 	committed(transaction: RecordedTransaction): void;
 }
 

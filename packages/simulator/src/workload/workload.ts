@@ -70,7 +70,10 @@ export class Workload {
 		recording.onRead = (run, snapshot) => this.#users.read(run, snapshot);
 		recording.onBegin = (run, kind) => this.#users.beginning?.(run, kind);
 		const statementLoops = new StatementLoops(this.#host);
-		recording.onResult = (statement) => statementLoops.returned(statement);
+		recording.onResult = (statement) => {
+			statementLoops.returned(statement);
+			this.#users.returned?.(statement);
+		};
 		await this.#users.run();
 		await this.#revisitCaches();
 		await this.#visitOldDeadlines();

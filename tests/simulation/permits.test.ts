@@ -23,8 +23,8 @@ function run(
 	});
 }
 
-function clientOf(world: World, subject = 'ada') {
-	const principal = { subject, issuer: 'test', tenant: 'acme', scopes: ['user', 'clerk'] };
+function clientOf(world: World, subject = 'ada', tenant = 'acme') {
+	const principal = { subject, issuer: 'test', tenant, scopes: ['user', 'clerk'] };
 	return world.client(Permits, { principal });
 }
 
@@ -73,6 +73,23 @@ describe('a job that expires a row', () => {
 			assert.deepEqual(namesOf(report), [warning]);
 			assert.match(report.warnings[0]?.message ?? '', /postponed .*set valid_until.*\n +ended /s);
 		}
+	});
+
+	test('gets none if its `jobKey` has only missed it across tenants that the app does not have', async () => {
+		const withoutTenants: readonly Edit[] = [
+			bug,
+			[`\${currentTenant()}`, "'all'"],
+			['{ delayMs: DAY_MS }', '{ delayMs: DAY_MS, jobKey: id }'],
+		];
+		const withKey: Edit = ['{ at: new Date(untilMs) }', '{ at: new Date(untilMs), jobKey: id }'];
+		const extendingIn =
+			(tenant: string): Calls =>
+			async (world) => {
+				await clientOf(world, 'ada', tenant).extend(await clientOf(world).request());
+				world.skipTime(DAY_MS);
+			};
+		assert.deepEqual(namesOf(await run(extendingIn('other'), [...withoutTenants, withKey])), []);
+		assert.deepEqual(namesOf(await run(extendingIn('acme'), withoutTenants)), [warning]);
 	});
 
 	test('gets it also if SQL computes the new deadline', async () => {

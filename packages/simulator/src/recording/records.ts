@@ -284,3 +284,7 @@ export function dueMsOf({ kind, options }: Action): number | undefined {
 		? (options as { readonly at?: Date } | undefined)?.at?.getTime()
 		: undefined;
 }
+
+export function jobKeyOf({ options }: Action): string | undefined {
+	return (options as { readonly jobKey?: string } | undefined)?.jobKey;
+}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate } from '@flotilla/simulator';
 import { Front } from './crashes/app.ts';
+import { edited } from './edited.ts';
 
 const app = import.meta.resolve('./crashes/app.ts');
 
@@ -53,6 +54,32 @@ for (const [bug, handler] of Object.entries(handlers)) {
 test('a response that does not match its schema is a finding', async () => {
 	const [failure] = await failuresOf('output');
 	assert.equal(failure?.name, 'front@1/count threw FLOTILLA_OUTPUT_INVALID');
+});
+
+const crashIf = `throw new RangeError(\`a bug in the \${place}\`);`;
+
+for (const [bug, code] of [
+	['command', 'run: async ({ bug }) => {'],
+	['callee', 'queries: { look:'],
+	['subscriber', 'on: { front: { ran:'],
+] as const) {
+	test(`a crash of a ${bug} without a stack or a statement names the line of its handler`, async () => {
+		const replacements = edited(app, [[crashIf, "throw 'text';"]]);
+		const [failure] = await failuresOf(bug, { replacements, warnings: true });
+		const { message = '', place } = failure ?? {};
+		assert.ok(message.includes(`handler  ${place}  ${code}`), message);
+	});
+}
+
+test('an endless loop names its handler instead of the frames of the simulator', async () => {
+	const loop = 'while (bug === "command") await new Promise((resolve) => setImmediate(resolve));';
+	const replacements = edited(app, [["crashIf(bug, 'command');", loop]]);
+	const [failure] = await failuresOf('command', { replacements, warnings: true });
+	assert.equal(failure?.kind, 'stuck');
+	assert.match(
+		failure.message,
+		/probably in front@1\/run.*\n +handler .*app\.ts:\d+ +run: async.*$/,
+	);
 });
 
 test('faults neither cause a finding nor hide one', async () => {

@@ -22,6 +22,9 @@ export interface ContractOption {
 /** How many lines of a chain of calls a location quotes. */
 const CHAIN_LINES_MAX = 3;
 
+/** Follows the key of a property whose value is a function. */
+const FUNCTION_VALUE = String.raw`: (?:async\b|function\b|\(|\w+ =>)`;
+
 /** A line may only open a statement. Returns as much of the following lines as shows what it does. */
 function continuationOf(line: string, following: readonly string[]): string {
 	const [next = ''] = following;
@@ -82,6 +85,25 @@ export class Sources {
 			calls.filter(({ url }) => this.#importsOf(url).includes(home)),
 		];
 		return candidates.find(({ length }) => length === 1)?.[0];
+	}
+
+	/** Searches the call of `service` for the handler of an operation or an event. It misses one that is defined elsewhere. */
+	findHandler(
+		{ service, address }: { readonly service: string; readonly address: string },
+		appUrl: string,
+	): SourceLine | undefined {
+		const start = this.findService(service, appUrl);
+		if (start === undefined) return undefined;
+		const lines = this.#linesOf(start.url).slice(start.line - 1);
+		const next = lines.findIndex((text, index) => index > 0 && /\bservice\(/.test(text));
+		const name = RegExp.escape(address.slice(address.lastIndexOf('/') + 1));
+		const member = new RegExp(
+			`(?:^|[{,])\\s*(?:async )?\\*?${name}(?:\\(.*\\{$|${FUNCTION_VALUE})`,
+		);
+		const [found, other] = lines
+			.slice(0, next < 0 ? undefined : next)
+			.flatMap((text, index) => (member.test(text) ? { ...start, line: start.line + index } : []));
+		return other === undefined ? found : undefined;
 	}
 
 	/** Yields the first match in each of the files and of all that they import, with the line in which it ends. */

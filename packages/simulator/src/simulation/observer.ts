@@ -122,6 +122,7 @@ export class Observer {
 	attribute(failure: Failure, frames?: string): Failure {
 		if (frames) this.#thrown = { stack: frames };
 		const { kind, name, atMs } = failure;
+		if (kind === 'stuck') this.#explainLoop();
 		const mistake = this.#mistakes.get(name);
 		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually'))
 			return this.#withRemedy(this.#withPendingStart(failure));
@@ -129,6 +130,15 @@ export class Observer {
 		const text = `the check '${name}' could not run`;
 		this.#clues = { brokenCheck: { atMs, text, site } };
 		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
+	}
+
+	/** Stopping a loop loses its stack and its async context, so this takes the newest handler in progress on its machine. */
+	#explainLoop(): void {
+		const { eventMachine } = this.#parts.kernel;
+		const run = this.recording.runs.findLast(
+			({ machine, end }) => machine === eventMachine && end === undefined,
+		);
+		if (run !== undefined) this.explain({ runs: [run] });
 	}
 
 	#withPendingStart(failure: Failure): Failure {
@@ -228,7 +238,7 @@ export class Observer {
 		states: Report['states'],
 	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'script' | 'coverage'> {
 		const { recording } = this;
-		const { options } = this.#parts;
+		const { options, appUrlOf } = this.#parts;
 		const sources = new Sources(options.replacements);
 		const isComplete = given.every(({ kind }) => kind === 'eventually');
 		const suspicions = suspicionsOf(
@@ -255,7 +265,9 @@ export class Observer {
 		return {
 			failures: [
 				...given
-					.map((one) => withSourceLine(one, { ...this.#clues, thrown: this.#thrown }, sources))
+					.map((one) =>
+						withSourceLine(one, { ...this.#clues, thrown: this.#thrown, appUrlOf }, sources),
+					)
 					.map((one) => withIdempotentOption(one, this.#clues?.runs?.[0], { recording, sources })),
 				...found.filter(({ kind }) => kind !== 'warning'),
 			],

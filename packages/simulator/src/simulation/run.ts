@@ -82,7 +82,8 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 				? '\nNothing waits for this promise. Add `await`, or catch its error.'
 				: '';
 		const { text, frames } = describeError(error);
-		const where = `on ${machine}: ${text}${remedy}${frames}`;
+		// The simulator has made the error of a stuck event, so its stack says nothing about the app.
+		const where = `on ${machine}: ${text}${remedy}${kind === 'stuck' ? '' : frames}`;
 		const name = kind === 'escape' ? (escaped?.name ?? 'escape') : nameOf(error);
 		const failure = kind === 'uncaught' || kind === 'unhandled-rejection' ? 'unhandled' : kind;
 		world.fail(failure, name, where);

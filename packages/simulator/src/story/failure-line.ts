@@ -7,14 +7,13 @@ import type { Clues } from './causes.ts';
 interface LineClues extends Pick<Clues, 'runs' | 'transactions' | 'brokenCheck'> {
 	/** The stack of an error in the scenario, or at the start of a process. */
 	readonly thrown?: CallSite | undefined;
+	readonly appUrlOf: (machine: string) => string;
 }
 
 /** Gives a failure its line of the app. The error of a statement has the stack of the engine, which that line replaces. */
-export function withSourceLine(
-	failure: Failure,
-	{ runs = [], transactions = [], brokenCheck, thrown }: LineClues,
-	sources: Sources,
-): Failure {
+export function withSourceLine(failure: Failure, clues: LineClues, sources: Sources): Failure {
+	const { runs = [], transactions = [], brokenCheck, thrown } = clues;
+	if (failure.kind === 'stuck') return withLoop(failure, clues, sources);
 	const check = sources.locate(brokenCheck?.site);
 	if (check !== undefined) return withLine(failure, 'check', check);
 	const origin = sources.locate(thrown);
@@ -24,7 +23,7 @@ export function withSourceLine(
 		.find(({ error }) => framesOf(error) !== '' && failure.message.endsWith(framesOf(error)));
 	const source = rejected && sources.locate(rejected.site, rejected.transaction.site);
 	if (rejected === undefined || source === undefined)
-		return withoutPlatformStack(failure, runs[0], sources);
+		return withoutPlatformStack(failure, clues, sources);
 	const head = failure.message.slice(0, -framesOf(rejected.error).length);
 	return withLine({ ...failure, message: head }, 'rejected', source);
 }
@@ -39,11 +38,7 @@ const FRAME = /\n +at .*/g;
 const simulator = new URL('../', import.meta.url).href;
 
 /** Ends a stack at the app. If it has no line of the app, the last statement or action of the handler is the nearest one. */
-function withoutPlatformStack(
-	failure: Failure,
-	run: HandlerRun | undefined,
-	sources: Sources,
-): Failure {
+function withoutPlatformStack(failure: Failure, clues: LineClues, sources: Sources): Failure {
 	const { kind, name, message } = failure;
 	if (kind !== 'crash' && kind !== 'escape' && kind !== 'unhandled') return failure;
 	const head = message.replace(/(?:\n +at .*)+$/, '');
@@ -57,9 +52,27 @@ function withoutPlatformStack(
 	if (kind !== 'crash') return failure;
 	// An error without a code may be a bug of the platform or of a library, which only its stack locates. So may an escape.
 	const text = / threw FLOTILLA_(?!SIM_ESCAPE)\w+$/.test(name) ? head : message;
-	const source = run && lastLineOf(run, sources);
-	const shortened = { ...failure, message: text };
-	return source ? withLine(shortened, 'nearest', source) : shortened;
+	return withNearestLine({ ...failure, message: text }, clues, sources);
+}
+
+function withLoop(failure: Failure, clues: LineClues, sources: Sources): Failure {
+	const [run] = clues.runs ?? [];
+	if (run === undefined) return failure;
+	const message = `${failure.message}\nThe loop is probably in ${run.name}, the newest handler in progress there.`;
+	return withNearestLine({ ...failure, message }, clues, sources);
+}
+
+/** Adds the last line that the failed run is known to have reached, or else the beginning of its handler. */
+function withNearestLine(
+	failure: Failure,
+	{ runs: [run] = [], appUrlOf }: LineClues,
+	sources: Sources,
+): Failure {
+	if (run === undefined) return failure;
+	const last = lastLineOf(run, sources);
+	if (last !== undefined) return withLine(failure, 'nearest', last);
+	const handler = sources.findHandler(run, appUrlOf(run.machine));
+	return handler ? withLine(failure, 'handler', sources.locationOf(handler)) : failure;
 }
 
 function lastLineOf(run: HandlerRun, sources: Sources): SourceLocation | undefined {

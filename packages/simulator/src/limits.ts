@@ -6,6 +6,8 @@ export const limits = {
 	jobsUnlessSaid: 8,
 	/** How long the worker thread of a run may compute or wait before it counts as hung. A pause of the process does not count. */
 	hangAfterMs: 120_000,
+	/** A stuck run that has taken more real milliseconds than this is not shrunk. */
+	stuckRunMs: 20_000,
 	/** Bytes of a worker thread's heap above which the thread is replaced. Garbage alone reaches 300 MB between two collections. */
 	workerHeapBytes: 400_000_000,
 	/** Default number of runs to shrink a finding. */

@@ -263,7 +263,7 @@ export class Batch {
 		this.#tally.add(run);
 		this.#options.on?.ran?.(run);
 		const fresh: OpenFinding[] = [];
-		for (const failure of [...run.failures.slice(0, 1), ...(run.report?.warnings ?? [])]) {
+		for (const failure of [...independentOf(run.failures), ...(run.report?.warnings ?? [])]) {
 			const { finding, isNew } = (failure.kind === 'warning' ? this.#warnings : this.#findings).add(
 				run,
 				failure,
@@ -288,6 +288,8 @@ export class Batch {
 			limits.findingsShrunk
 		) {
 			finding.remark = `Only the first ${limits.findingsShrunk} findings are shrunk.`;
+		} else if (finding.failure.kind === 'stuck' && Number(report?.realMs) > limits.stuckRunMs) {
+			finding.remark = 'It was not shrunk, because each attempt would wait for the loop again.';
 		} else if (report !== undefined && this.#options.shrinkAttemptsMax !== 0) {
 			try {
 				await this.#investigate(finding, report, options, (rerun) => {
@@ -376,6 +378,11 @@ function replaysOf(
 		const problem = (error as Error).message.replace(/\.$/, '');
 		throw new FlotillaError('FLOTILLA_SIM_INVALID', `${problem}. Correct or delete the file.`);
 	}
+}
+
+/** Later failures often follow from the first. Those of the checks that need no author name its cause instead. */
+function independentOf(failures: readonly Failure[]): readonly Failure[] {
+	return failures.filter(({ kind }, index) => index === 0 || kind === 'always');
 }
 
 /** With fewer calls, a scenario may fail only because it expects more to have happened. */

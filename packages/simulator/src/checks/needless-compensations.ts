@@ -112,7 +112,8 @@ function suspicionOf(
 			{ role: 'step', sites: [step.site], isOwn: true },
 			{ role: 'undone', sites: [undo.site, site], isOwn: true },
 		],
-		remedy: 'Throw the error inside the step, so that it is not compensated.',
+		remedy:
+			'Compensate only if the result of the step says that it has written, or throw the error inside the step.',
 		runs: [run as HandlerRun, ...takers],
 		atMs: committedMs as number,
 	};

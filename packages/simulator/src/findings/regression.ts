@@ -152,6 +152,8 @@ export function readRegression(path: string): Regression {
 	} catch (error) {
 		throw new TypeError(`${path} is not a regression: ${(error as Error).message}`);
 	}
+	if (typeof value?.version !== 'number')
+		throw new TypeError(`${path} is not a regression: it has no number as its version.`);
 	if (value.version !== 1 && value.version !== 2 && value.version !== 3) {
 		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 to 3.`);
 	}

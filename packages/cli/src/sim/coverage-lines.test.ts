@@ -8,10 +8,10 @@ const missed: CoverageItem = { kind: 'operation', name: 'a@1/two', count: 0 };
 const hinted: CoverageItem = { ...missed, hint: 'give it an input: world.runWorkload({ … })' };
 
 test('a batch that has tested little says so', () => {
-	assert.match(caveatOf([reached, hinted, hinted]), /most operations never succeeded/);
+	assert.equal(caveatOf([reached, reached, hinted]), ', but 1 of 3 operations never succeeded');
 	assert.equal(caveatOf([hinted, missed]), ', but no operation succeeded');
 	assert.match(caveatOf([missed]), /no operation succeeded.*runWorkload/);
-	for (const coverage of [[], [reached, hinted], [reached, missed, missed]])
+	for (const coverage of [[], [reached], [reached, missed, missed]])
 		assert.equal(caveatOf(coverage), '');
 });
 

@@ -48,25 +48,28 @@ function scenarioLines(app: string): readonly string[] {
 	];
 }
 
-/** Qualifies "Nothing found" if the runs have tested little. Empty otherwise. */
+/** Qualifies "Nothing found" if the runs have left operations untested. Empty otherwise. */
 export function caveatOf(coverage: readonly CoverageItem[]): string {
-	if (hasOnlyFailedCalls(coverage)) return ', but no operation succeeded';
-	const operations = coverage.filter(({ kind }) => kind === 'operation');
+	const operations = operationsOf(coverage);
 	const missing = operations.filter(({ count }) => count === 0);
 	// Only a generated workload gives hints. A scenario may be about few operations on purpose.
-	if (missing.filter(({ hint }) => hint !== undefined).length > operations.length / 2)
-		return ', but most operations never succeeded';
-	if (operations.length === 0 || missing.length < operations.length) return '';
-	return ', but no operation succeeded. To generate calls, add `await world.runWorkload()` to the scenario';
+	const isGenerated = missing.some(({ hint }) => hint !== undefined);
+	if (!hasNoSuccess(coverage)) {
+		const share = `${missing.length} of ${operations.length} operations`;
+		return isGenerated ? `, but ${share} never succeeded` : '';
+	}
+	const remedy = '. To generate calls, add `await world.runWorkload()` to the scenario';
+	return `, but no operation succeeded${isGenerated ? '' : remedy}`;
 }
 
-/** Whether a generated workload, which alone gives hints, has got no operation to succeed. */
-export function hasOnlyFailedCalls(coverage: readonly CoverageItem[]): boolean {
-	const operations = coverage.filter(({ kind }) => kind === 'operation');
-	return (
-		operations.every(({ count }) => count === 0) &&
-		operations.some(({ hint }) => hint !== undefined)
-	);
+/** Whether the app has operations, and none of them has succeeded. */
+export function hasNoSuccess(coverage: readonly CoverageItem[]): boolean {
+	const operations = operationsOf(coverage);
+	return operations.length > 0 && operations.every(({ count }) => count === 0);
+}
+
+function operationsOf(coverage: readonly CoverageItem[]): readonly CoverageItem[] {
+	return coverage.filter(({ kind }) => kind === 'operation');
 }
 
 function namesOf(items: readonly CoverageItem[]): readonly string[] {

@@ -169,3 +169,73 @@ test('later seeds are steered to what earlier ones have missed, and --focus repe
 		assert.match(typo.stderr, /add:Full is neither .* It has: counter@1\/add:full\./);
 	});
 });
+
+test('a directory stands for its own app, never silently for that of the project around it', async () => {
+	const named = (name: string) => `import { app, contract, service } from 'flotilla';
+		const Api = contract('${name}', { version: 1, commands: { run: { idempotent: true } } });
+		export default app('${name}', [service(Api, {}, () => ({ commands: { run: () => {} } }))]);`;
+	const project = {
+		'flotilla.config.ts': "export default { app: './src/main.ts' };",
+		'src/main.ts': named('main'),
+		'other/app.ts': named('other'),
+		'notes/README.md': '',
+	};
+	await inDirectory(project, async (directory) => {
+		const cases = [
+			['.', '.', 'src/main.ts'],
+			['.', 'src', 'src/main.ts'],
+			['.', 'other', 'other/app.ts'],
+			['other', '.', 'app.ts'],
+			['notes', '.', 'src/main.ts'],
+			['.', 'notes', undefined],
+		] as const;
+		for (const [cwd, path, module] of cases) {
+			const few = ['--seeds', '1', '--jobs', '1', '--faults', 'none'];
+			const { code, stdout, stderr } = await flotilla(join(directory, cwd), 'sim', path, ...few);
+			assert.equal(code, module === undefined ? 2 : 0, stderr);
+			if (module === undefined) assert.match(stderr, /below notes, and no module with an app/);
+			else assert.match(stdout, new RegExp(`^1 simulation of (?:\\S*/)?${module}, seed 1\n`));
+		}
+	});
+});
+
+test('an invariant does not hide the check that names the cause of its violation', async () => {
+	const halfDone = {
+		'app.ts': `import { app, contract, service } from 'flotilla';
+			import { z } from 'zod';
+			const Stock = contract('stock', { version: 1, commands: { hold: {} } });
+			const Orders = contract('orders', { version: 1, commands: { place: { errors: { closed: z.object({}) }, auth: 'user' } } });
+			const migrations = [{ name: '0001', sql: 'create table holds (n bigint)' }];
+			export default app('shop', [
+				service(Stock, { migrations }, ({ tx }) => ({
+					commands: { hold: () => tx(async (t) => void (await t.run\`insert into holds values (1)\`)) },
+				})),
+				service(Orders, { needs: { stock: Stock }, migrations: [] }, ({ call }) => ({
+					commands: { place: async (_, { errors }) => { await call.stock.hold(); throw errors.closed({}); } },
+				})),
+			]);`,
+		'app.sim.ts': `import { simulation } from '@flotilla/simulator';
+			export default simulation('rules', import.meta.resolve('./app.ts'), { faults: 'none', instances: 1, settleMs: 2_000 }, (world) => {
+				world.eventually('nothing is held', () => world.rows('stock')\`select * from holds\`);
+				return world.runWorkload({ calls: 3 });
+			});`,
+	};
+	await inDirectory(halfDone, async (directory) => {
+		const { stdout } = await flotilla(directory, 'sim', '--seeds', '1', '--shrink-attempts', '0');
+		assert.match(stdout, /^2 findings$/m);
+		assert.match(stdout, /always: orders@1\/place fails, but leaves writes/);
+		assert.match(stdout, /eventually: nothing is held/);
+	});
+});
+
+const skip = !process.env.FLOTILLA_FULL && 'it waits 45 s for a loop, so it runs only with --full';
+
+test('an endless loop is reported with its handler, and is not shrunk', { skip }, async () => {
+	const looping = racing.replace('const { n } =', 'for (;;);\n$&');
+	await inDirectory({ ...files, 'app.ts': looping }, async (directory) => {
+		const { code, stdout } = await flotilla(directory, 'sim', '--seeds', '1');
+		assert.equal(code, 1);
+		assert.match(stdout, /probably in counter@1\/add.*\n +handler +app\.ts:\d+ +add: async/);
+		assert.match(stdout, /It was not shrunk, because each attempt/);
+	});
+});

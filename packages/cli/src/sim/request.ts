@@ -45,6 +45,8 @@ export interface SimRequest {
 	readonly shows: 'text' | 'json' | 'trace';
 	/** Whether findings are saved as files. */
 	readonly saves: boolean;
+	/** The URL of the app that runs in the place of a directory without simulations. */
+	readonly impliedApp?: string;
 }
 
 const SEEDS = 20;
@@ -71,7 +73,7 @@ export function requestOf(
 	typed: SimArguments,
 	{ limits = {}, settings, app }: Configured = {},
 ): SimRequest {
-	const { files, regression, isApp, app: beside } = findSimulations(path, app);
+	const { files, regression, isApp, impliedApp, app: beside } = findSimulations(path, app);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
 	if (regression !== undefined) rejectBesideRegression(typed);
@@ -85,6 +87,7 @@ export function requestOf(
 		shows: trace ? 'trace' : json ? 'json' : 'text',
 		// The old version will be gone when later runs replay their regressions.
 		saves: typed.save && regression === undefined && typed.rollout === undefined,
+		...(impliedApp !== undefined && { impliedApp }),
 		batch: {
 			files,
 			seeds,

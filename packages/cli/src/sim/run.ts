@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { resolve, sep } from 'node:path';
 import {
 	exitCodes,
 	findProject,
@@ -9,7 +9,7 @@ import {
 import { readSettings, runLimitsOf } from '@flotilla/server/settings';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
-import { hasOnlyFailedCalls } from './coverage-lines.ts';
+import { hasNoSuccess } from './coverage-lines.ts';
 import { JsonLines } from './json-lines.ts';
 import { type Configured, requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
@@ -48,11 +48,20 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 async function configuredFor(path: string): Promise<Configured> {
 	const project = projectAround(path);
 	const config = await readSettings(project, {});
-	const app =
-		typeof config.app === 'string'
-			? resolve(project.directory, config.app)
-			: (usualModuleIn(path) ?? project.usualModule);
+	const ofProject =
+		typeof config.app === 'string' ? resolve(project.directory, config.app) : project.usualModule;
+	const app = appOfDirectory(resolve(path), { directory: project.directory, app: ofProject });
 	return { limits: runLimitsOf(config), settings: config.settings, app };
+}
+
+/** A directory stands for the app in it. Only the current one may also stand for the project around it, as in other commands. */
+function appOfDirectory(
+	directory: string,
+	project: { readonly directory: string; readonly app: string | undefined },
+): string | undefined {
+	if (directory === project.directory || project.app?.startsWith(directory + sep))
+		return project.app;
+	return usualModuleIn(directory) ?? (directory === process.cwd() ? project.app : undefined);
 }
 
 /** A directory may have an app without being a package. */
@@ -100,7 +109,7 @@ function exitCodeOf(
 	{ strict }: SimArguments,
 ): number {
 	// A fix may reject all calls of a saved finding.
-	if (strict && batch.saved === undefined && hasOnlyFailedCalls(coverage)) return exitCodes.found;
+	if (strict && batch.saved === undefined && hasNoSuccess(coverage)) return exitCodes.found;
 	const found = findings.length + (neverCounts ? never.length : 0) + (strict ? warnings.length : 0);
 	return found === 0 ? exitCodes.ok : exitCodes.found;
 }

@@ -195,10 +195,14 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	const files = {
 		'throws.ts': "throw new Error('no luck');",
 		'empty.ts': 'export const nothing = 1;',
+		'other.json': '{ "version": "0.1.0" }',
+		'null.json': 'null',
 	};
 	await inDirectory(files, async (directory) => {
 		const rejections: readonly (readonly [path: string, says: RegExp])[] = [
 			['missing', /^error: There is no file or directory missing\.\n$/],
+			['other.json', /other\.json is not a regression/],
+			['null.json', /null\.json is not a regression/],
 			['throws.ts', /throws\.ts cannot be run: throws\.ts:1: Error: no luck/],
 			['empty.ts', /exports no simulation[\s\S]*export default simulation\(/],
 		];
@@ -212,13 +216,15 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 	});
 });
 
-test('--strict fails if no generated call has succeeded', async () => {
+test('--strict fails if no operation has succeeded', async () => {
 	const files = {
 		'picky.ts': `import { app, contract, service } from 'flotilla';
 			import { z } from 'zod';
 			const input = z.object({ vin: z.string().refine((vin) => vin.length === 4_711) });
 			const Cars = contract('cars', { version: 1, queries: { find: { input, output: z.int() } } });
 			export default app('cars', [service(Cars, {}, () => ({ queries: { find: () => 1 } }))]);`,
+		'idle.sim.ts': `import { simulation } from '@flotilla/simulator';
+			export default simulation('idle', import.meta.resolve('./app.ts'), { forMs: 0 }, async () => {});`,
 	};
 	await inDirectory(files, async (directory) => {
 		const few = ['sim', 'picky.ts', '--seeds', '1', '--jobs', '1'];
@@ -228,6 +234,9 @@ test('--strict fails if no generated call has succeeded', async () => {
 		]);
 		assert.deepEqual([usual.code, strict.code], [0, 1], usual.stderr);
 		assert.match(strict.stdout, /Nothing found, but no operation succeeded\n/);
+		const idle = await flotilla(directory, 'sim', 'idle.sim.ts', '--seeds', '1', '--strict');
+		assert.equal(idle.code, 1, idle.stderr);
+		assert.match(idle.stdout, /no operation succeeded\. To generate calls/);
 	});
 });
 

@@ -13,6 +13,8 @@ export interface FoundSimulations {
 	readonly files: readonly string[];
 	/** Whether the file may be the module of an app, which gets a generated workload. */
 	readonly isApp?: boolean;
+	/** The URL of that module, if the path names only a directory. */
+	readonly impliedApp?: string;
 	/** The URL of an app beside the simulations. It may have findings from before they were written. */
 	readonly app?: string;
 	/** The saved finding to replay, if the path names one. */
@@ -23,7 +25,7 @@ export interface FoundSimulations {
  * Finds the simulations to run: all `*.sim.ts` below a directory, one file, or that of a saved
  * finding. A directory without any stands for its app.
  *
- * @param app The path of the module with the app of the project.
+ * @param app The path of the module with the app of that directory.
  * @throws {UsageError} The path names no simulation.
  */
 export function findSimulations(path: string, app?: string): FoundSimulations {
@@ -32,7 +34,7 @@ export function findSimulations(path: string, app?: string): FoundSimulations {
 		const files = [...simulationsBelow(whole)];
 		if (files.length > 0)
 			return { files: files.map(urlOf), ...(app?.startsWith(whole + sep) && { app: urlOf(app) }) };
-		if (app !== undefined) return { files: [urlOf(app)], isApp: true };
+		if (app !== undefined) return { files: [urlOf(app)], isApp: true, impliedApp: urlOf(app) };
 		throw new UsageError(
 			`There is no *.sim.ts below ${path}, and no module with an app. Name the module that exports your app by default, or write a simulation.\n\n${EXAMPLE}`,
 		);

@@ -48,14 +48,16 @@ export class TextView implements View {
 	}
 
 	planned(simulations: readonly SimulationName[], runs: number): void {
-		const { seeds } = this.#request.batch;
+		const { batch, impliedApp } = this.#request;
+		const { seeds } = batch;
 		this.#planned = runs;
 		const [first, last] = [seeds[0], seeds.at(-1)];
 		const which = first === last ? `seed ${first}` : `seeds ${first} to ${last}`;
 		const earlier = runs - simulations.length * seeds.length;
 		const also = earlier === 0 ? '' : `, after ${quantity(earlier, 'earlier finding')}`;
+		const app = impliedApp === undefined ? '' : ` of ${shownPath(impliedApp)}`;
 		this.#progress.around(() => {
-			print(`${quantity(simulations.length, 'simulation')}, ${which}${also}`);
+			print(`${quantity(simulations.length, 'simulation')}${app}, ${which}${also}`);
 		});
 	}
 

@@ -157,3 +157,25 @@ test('a warning is printed, and fails a test only with `strict`', async () => {
 	assert.equal(stderr.match(warning)?.length, 2, stderr);
 	assert.equal(stdout.match(warning)?.length, 2, stdout);
 });
+
+test('a simulation that cannot run on the engine never counts as a passed test', async () => {
+	const { stdout, stderr } = await runTests({
+		'app.ts': app.replace('{ migrations:', "{ database: { dialect: 'sqlite' }, migrations:"),
+		'plain.ts': `import { app, contract, service } from 'flotilla';
+			export default app('plain', [service(contract('plain', { version: 1 }), {}, () => ({}))]);`,
+		'counter.sim.ts': simulations,
+		'mixed.sim.ts': `import { simulation } from '@flotilla/simulator';
+			const of = (name, file) => simulation(name, import.meta.resolve(file), { forMs: 0 }, async () => {});
+			export default [of('lite', './app.ts'), of('plain', './plain.ts')];`,
+		'counter.test.ts': `import { simTests } from '@flotilla/simulator';
+			for (const file of ['./mixed.sim.ts', './counter.sim.ts'])
+				simTests(import.meta.resolve(file), { seeds: 1, jobs: 1, engine: 'postgres' });`,
+	});
+	assert.deepEqual(
+		stdout.match(/^ *(?:not )?ok \d.*/gm),
+		['    ok 1 - plain', 'ok 1 - mixed.sim.ts', 'not ok 2 - counter.sim.ts'],
+		stdout,
+	);
+	assert.match(stderr, /Skipped 'lite'.* dialect 'sqlite'/);
+	assert.match(stdout, /No simulation can run on PostgreSQL/);
+});

@@ -71,10 +71,27 @@ for (const [bug, code] of [
 	});
 }
 
+test('a handler is found by its code, also with types and beside a property of its name', async () => {
+	const replacements = edited(app, [
+		["look: ({ bug }) => crashIf(bug, 'callee')", 'look'],
+		["let lastBug = '';", "let lastBug = '';\nconst other = { look: () => 1 };"],
+		[
+			'function crashIf',
+			"function look({ bug }: { bug: string }): void {\nif (bug === 'callee') throw 'text';\n}\nfunction crashIf",
+		],
+	]);
+	const [failure] = await failuresOf('callee', { replacements, warnings: true });
+	assert.match(failure?.message ?? '', /handler .*app\.ts:\d+ +function look/);
+});
+
 test('an endless loop names its handler instead of the frames of the simulator', async () => {
 	const loop = 'while (bug === "command") await new Promise((resolve) => setImmediate(resolve));';
 	const replacements = edited(app, [["crashIf(bug, 'command');", loop]]);
-	const [failure] = await failuresOf('command', { replacements, warnings: true });
+	const options = { seed: 1, faults: 'none', instances: 1, replacements, warnings: true } as const;
+	const { failures } = await simulate(app, options, (world) =>
+		world.client(Front).run({ bug: 'command' }, { timeoutMs: 60_000 }),
+	);
+	const [failure] = failures;
 	assert.equal(failure?.kind, 'stuck');
 	assert.match(
 		failure.message,

@@ -88,8 +88,15 @@ describe('a job that expires a row', () => {
 				await clientOf(world, 'ada', tenant).extend(await clientOf(world).request());
 				world.skipTime(DAY_MS);
 			};
-		assert.deepEqual(namesOf(await run(extendingIn('other'), [...withoutTenants, withKey])), []);
-		assert.deepEqual(namesOf(await run(extendingIn('acme'), withoutTenants)), [warning]);
+		const cancelling: Edit = [
+			't.enqueue.self.expire({ id }, { at: new Date(untilMs) })',
+			'await t.cancelJob.self.expire(id)',
+		];
+		for (const attempt of [withKey, cancelling])
+			assert.deepEqual(namesOf(await run(extendingIn('other'), [...withoutTenants, attempt])), []);
+		// Without an attempt to replace the job, the tenant makes no difference.
+		for (const tenant of ['acme', 'other'])
+			assert.deepEqual(namesOf(await run(extendingIn(tenant), withoutTenants)), [warning]);
 	});
 
 	test('gets it also if SQL computes the new deadline', async () => {

@@ -288,7 +288,7 @@ export class Batch {
 			limits.findingsShrunk
 		) {
 			finding.remark = `Only the first ${limits.findingsShrunk} findings are shrunk.`;
-		} else if (finding.failure.kind === 'stuck' && Number(report?.realMs) > limits.stuckRunMs) {
+		} else if (report?.failures[0]?.kind === 'stuck' && report.realMs > limits.stuckRunMs) {
 			finding.remark = 'It was not shrunk, because each attempt would wait for the loop again.';
 		} else if (report !== undefined && this.#options.shrinkAttemptsMax !== 0) {
 			try {

@@ -170,7 +170,8 @@ class RecordedService {
 			if (!this.#recording.isOn) return handler(data, delivery as never);
 			this.#handles.transaction(delivery.t);
 			const key = `${name} ${delivery.id}`;
-			const run = { ...this.#common(address, data), kind: 'subscriber', name, key } as const;
+			const common = this.#common(address, data);
+			const run = { ...common, kind: 'subscriber', name, key, subscriber: handler } as const;
 			return this.#recording.run(run, () => handler(data, delivery as never));
 		};
 	}

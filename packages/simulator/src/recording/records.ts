@@ -33,6 +33,8 @@ export interface HandlerRun {
 	readonly operation?: Operation;
 	/** The function of the app for that operation. Some checks read its text. */
 	readonly handler?: unknown;
+	/** The function of the app, for a subscriber. */
+	readonly subscriber?: unknown;
 	/** The call of that operation. Its signal aborts at its deadline. */
 	readonly call?: { readonly signal: AbortSignal };
 	/** Present for the runs of `ProjectionRuns`. */
@@ -52,6 +54,8 @@ export interface HandlerRun {
 	pendingSite?: CallSite | undefined;
 	/** The calls of `s.child`. Only stories read them: checks take a child for a separate saga. */
 	children?: Action[];
+	/** Its calls of `t.cancelJob`, each with the option `jobKey`. They are no actions, because many find no job. */
+	cancelledJobs?: Action[];
 	/** The random ids of a saga's code outside of its steps. */
 	draws?: Draw[];
 	/** Its calls of `lock`. They are no actions, because they have no lasting effect. */

@@ -22,8 +22,8 @@ export interface ContractOption {
 /** How many lines of a chain of calls a location quotes. */
 const CHAIN_LINES_MAX = 3;
 
-/** Follows the key of a property whose value is a function. */
-const FUNCTION_VALUE = String.raw`: (?:async\b|function\b|\(|\w+ =>)`;
+/** This much of a function identifies it. */
+const FUNCTION_PREFIX_LENGTH = 500;
 
 /** A line may only open a statement. Returns as much of the following lines as shows what it does. */
 function continuationOf(line: string, following: readonly string[]): string {
@@ -87,23 +87,18 @@ export class Sources {
 		return candidates.find(({ length }) => length === 1)?.[0];
 	}
 
-	/** Searches the call of `service` for the handler of an operation or an event. It misses one that is defined elsewhere. */
-	findHandler(
-		{ service, address }: { readonly service: string; readonly address: string },
-		appUrl: string,
-	): SourceLine | undefined {
-		const start = this.findService(service, appUrl);
-		if (start === undefined) return undefined;
-		const lines = this.#linesOf(start.url).slice(start.line - 1);
-		const next = lines.findIndex((text, index) => index > 0 && /\bservice\(/.test(text));
-		const name = RegExp.escape(address.slice(address.lastIndexOf('/') + 1));
-		const member = new RegExp(
-			`(?:^|[{,])\\s*(?:async )?\\*?${name}(?:\\(.*\\{$|${FUNCTION_VALUE})`,
+	/** Searches the module of an app and the files that it imports for the text of a function. Finds none that was transformed. */
+	findFunction(code: unknown, appUrl: string): SourceLine | undefined {
+		if (typeof code !== 'function') return undefined;
+		// Stripping has replaced each character of a type by a space. The match ends where the function begins.
+		const parts = String(code).slice(0, FUNCTION_PREFIX_LENGTH).split(/(\s+)/);
+		const text = parts.map((part, index) =>
+			index % 2 === 0 ? RegExp.escape(part) : `[^]{${part.length}}`,
 		);
-		const [found, other] = lines
-			.slice(0, next < 0 ? undefined : next)
-			.flatMap((text, index) => (member.test(text) ? { ...start, line: start.line + index } : []));
-		return other === undefined ? found : undefined;
+		const pattern = text.join('');
+		const [found, other] = this.#search(new RegExp(`(?=${pattern})`), [appUrl]);
+		const rest = found?.match.input.slice(found.match.index + 1) ?? '';
+		return other === undefined && !new RegExp(pattern).test(rest) ? found?.line : undefined;
 	}
 
 	/** Yields the first match in each of the files and of all that they import, with the line in which it ends. */

@@ -132,13 +132,15 @@ export class Observer {
 		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
 	}
 
-	/** Stopping a loop loses its stack and its async context, so this takes the newest handler in progress on its machine. */
+	/** Stopping a loop loses its stack and its async context. Unless a handler has only just begun, any in progress may have it. */
 	#explainLoop(): void {
-		const { eventMachine } = this.#parts.kernel;
-		const run = this.recording.runs.findLast(
-			({ machine, end }) => machine === eventMachine && end === undefined,
-		);
-		if (run !== undefined) this.explain({ runs: [run] });
+		const { eventMachine, nowMs } = this.#parts.kernel;
+		const inProgress = this.recording.runs
+			.filter(({ machine, end }) => machine === eventMachine && end === undefined)
+			.reverse();
+		const [newest] = inProgress;
+		if (newest !== undefined)
+			this.explain({ runs: newest.startMs === nowMs ? [newest] : inProgress });
 	}
 
 	#withPendingStart(failure: Failure): Failure {

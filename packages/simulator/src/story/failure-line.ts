@@ -56,10 +56,11 @@ function withoutPlatformStack(failure: Failure, clues: LineClues, sources: Sourc
 }
 
 function withLoop(failure: Failure, clues: LineClues, sources: Sources): Failure {
-	const [run] = clues.runs ?? [];
-	if (run === undefined) return failure;
-	const message = `${failure.message}\nThe loop is probably in ${run.name}, the newest handler in progress there.`;
-	return withNearestLine({ ...failure, message }, clues, sources);
+	const names = [...new Set(clues.runs?.map(({ name }) => name))];
+	if (names.length === 0) return failure;
+	const message = `${failure.message}\nThe loop is probably in ${names.join(' or in ')}.`;
+	const named = { ...failure, message };
+	return names.length === 1 ? withNearestLine(named, clues, sources) : named;
 }
 
 /** Adds the last line that the failed run is known to have reached, or else the beginning of its handler. */
@@ -71,7 +72,7 @@ function withNearestLine(
 	if (run === undefined) return failure;
 	const last = lastLineOf(run, sources);
 	if (last !== undefined) return withLine(failure, 'nearest', last);
-	const handler = sources.findHandler(run, appUrlOf(run.machine));
+	const handler = sources.findFunction(run.handler ?? run.subscriber, appUrlOf(run.machine));
 	return handler ? withLine(failure, 'handler', sources.locationOf(handler)) : failure;
 }
 

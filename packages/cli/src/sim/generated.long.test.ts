@@ -175,15 +175,17 @@ test('a directory stands for its own app, never silently for that of the project
 		const Api = contract('${name}', { version: 1, commands: { run: { idempotent: true } } });
 		export default app('${name}', [service(Api, {}, () => ({ commands: { run: () => {} } }))]);`;
 	const project = {
-		'flotilla.config.ts': "export default { app: './src/main.ts' };",
-		'src/main.ts': named('main'),
+		'flotilla.config.ts': "export default { app: './services/src/main.ts' };",
+		'services/src/main.ts': named('main'),
+		'services/app.ts': named('services'),
 		'other/app.ts': named('other'),
 		'notes/README.md': '',
 	};
 	await inDirectory(project, async (directory) => {
 		const cases = [
 			['.', '.', 'src/main.ts'],
-			['.', 'src', 'src/main.ts'],
+			['.', 'services/src', 'src/main.ts'],
+			['.', 'services', 'services/app.ts'],
 			['.', 'other', 'other/app.ts'],
 			['other', '.', 'app.ts'],
 			['notes', '.', 'src/main.ts'],

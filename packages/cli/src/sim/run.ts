@@ -1,4 +1,4 @@
-import { resolve, sep } from 'node:path';
+import { dirname, resolve, sep } from 'node:path';
 import {
 	exitCodes,
 	findProject,
@@ -59,9 +59,10 @@ function appOfDirectory(
 	directory: string,
 	project: { readonly directory: string; readonly app: string | undefined },
 ): string | undefined {
-	if (directory === project.directory || project.app?.startsWith(directory + sep))
-		return project.app;
-	return usualModuleIn(directory) ?? (directory === process.cwd() ? project.app : undefined);
+	const { app } = project;
+	if (directory === project.directory || (app && dirname(app) === directory)) return app;
+	const mayBeProject = app?.startsWith(directory + sep) || directory === process.cwd();
+	return usualModuleIn(directory) ?? (mayBeProject ? app : undefined);
 }
 
 /** A directory may have an app without being a package. */

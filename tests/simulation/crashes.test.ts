@@ -84,6 +84,15 @@ test('a handler is found by its code, also with types and beside a property of i
 	assert.match(failure?.message ?? '', /handler .*app\.ts:\d+ +function look/);
 });
 
+test('a handler is found in a module that has been transformed for an enum', async () => {
+	const replacements = edited(app, [
+		[crashIf, "throw 'text';"],
+		["let lastBug = '';", "let lastBug = '';\nenum Mood {\n\n\nCalm, Angry }"],
+	]);
+	const [failure] = await failuresOf('command', { replacements, warnings: true });
+	assert.match(failure?.message ?? '', /handler .*app\.ts:\d+ +run: async/);
+});
+
 test('an endless loop names its handler instead of the frames of the simulator', async () => {
 	const loop = 'while (bug === "command") await new Promise((resolve) => setImmediate(resolve));';
 	const replacements = edited(app, [["crashIf(bug, 'command');", loop]]);
@@ -93,10 +102,27 @@ test('an endless loop names its handler instead of the frames of the simulator',
 	);
 	const [failure] = failures;
 	assert.equal(failure?.kind, 'stuck');
+	assert.equal(failure.name, 'an endless loop in front');
 	assert.match(
 		failure.message,
 		/probably in front@1\/run.*\n +handler .*app\.ts:\d+ +run: async.*$/,
 	);
+});
+
+test('a loop that begins among several handlers in progress blames none of their lines', async () => {
+	const pause = (ms: number) => `await new Promise((resolve) => setTimeout(resolve, ${ms}));`;
+	const loop = 'while (bug === "command") await new Promise((resolve) => setImmediate(resolve));';
+	const replacements = edited(app, [
+		["crashIf(bug, 'command');", pause(1_000) + loop],
+		['pay: async ({ bug }) => {', `pay: async ({ bug }) => {${pause(30_000)}`],
+	]);
+	const options = { seed: 1, faults: 'none', instances: 1, replacements, warnings: true } as const;
+	const { failures } = await simulate(app, options, async (world) => {
+		const [front, patient] = [world.client(Front), { timeoutMs: 60_000 }];
+		await Promise.all([front.pay({ bug: '' }, patient), front.run({ bug: 'command' }, patient)]);
+	});
+	assert.match(failures[0]?.message ?? '', /probably in front@1\/\w+ or in front@1\/\w+\.$/);
+	assert.equal(failures[0]?.place, undefined);
 });
 
 test('faults neither cause a finding nor hide one', async () => {

@@ -1,7 +1,7 @@
 // For @flotilla/server, @flotilla/cli and @flotilla/simulator. Not a stable interface.
 
 export { cached } from './cache.ts';
-export { compile } from './compile.ts';
+export { type Compiled, compile } from './compile.ts';
 export { explainLoadFailure, isLoadFailure, placesOf } from './explain.ts';
 export { aliasesOf, findFile } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';

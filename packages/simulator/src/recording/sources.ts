@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { getOrAdd } from '../kernel/collections.ts';
 import { resolvedImport } from '../modules/incarnation.ts';
 import { type CallSite, isOfApp, linesOf, type SourceLine } from './call-site.ts';
+import { linesWith } from './compiled-lines.ts';
 
 /** A line of the app, for a reader. */
 export interface SourceLocation {
@@ -21,9 +22,6 @@ export interface ContractOption {
 
 /** How many lines of a chain of calls a location quotes. */
 const CHAIN_LINES_MAX = 3;
-
-/** This much of a function identifies it. */
-const FUNCTION_PREFIX_LENGTH = 500;
 
 /** A line may only open a statement. Returns as much of the following lines as shows what it does. */
 function continuationOf(line: string, following: readonly string[]): string {
@@ -57,6 +55,11 @@ export class Sources {
 		return { place, code: own + continuationOf(own, rest) };
 	}
 
+	/** Whether one of the modules matches a pattern, or a file of the app that they import. */
+	has(pattern: RegExp, urls: readonly string[]): boolean {
+		return this.#search(pattern, urls).next().done === false;
+	}
+
 	/** Searches the files that the given code imports, also through others, for an option of an operation or an event. */
 	findOption(
 		{ address, name }: ContractOption,
@@ -87,18 +90,14 @@ export class Sources {
 		return candidates.find(({ length }) => length === 1)?.[0];
 	}
 
-	/** Searches the module of an app and the files that it imports for the text of a function. Finds none that was transformed. */
+	/** Searches the module of an app and the files that it imports for a function. Finds none whose text occurs twice. */
 	findFunction(code: unknown, appUrl: string): SourceLine | undefined {
 		if (typeof code !== 'function') return undefined;
-		// Stripping has replaced each character of a type by a space. The match ends where the function begins.
-		const parts = String(code).slice(0, FUNCTION_PREFIX_LENGTH).split(/(\s+)/);
-		const text = parts.map((part, index) =>
-			index % 2 === 0 ? RegExp.escape(part) : `[^]{${part.length}}`,
+		const text = String(code);
+		const [found, other] = this.#modulesFrom([appUrl]).flatMap((url) =>
+			linesWith(text, url, this.#textOf(url)).map((line) => ({ url, line })),
 		);
-		const pattern = text.join('');
-		const [found, other] = this.#search(new RegExp(`(?=${pattern})`), [appUrl]);
-		const rest = found?.match.input.slice(found.match.index + 1) ?? '';
-		return other === undefined && !new RegExp(pattern).test(rest) ? found?.line : undefined;
+		return other === undefined ? found : undefined;
 	}
 
 	/** Yields the first match in each of the files and of all that they import, with the line in which it ends. */
@@ -106,21 +105,25 @@ export class Sources {
 		pattern: RegExp,
 		roots: readonly string[],
 	): Generator<{ readonly match: RegExpExecArray; readonly line: SourceLine }> {
+		for (const url of this.#modulesFrom(roots)) {
+			const match = pattern.exec(this.#textOf(url));
+			if (match === null) continue;
+			const before = match.input.slice(0, match.index + match[0].length);
+			yield { match, line: { url, line: before.split('\n').length } };
+		}
+	}
+
+	/** The given files, and then all of the app that they import, also through others. */
+	*#modulesFrom(roots: readonly string[]): Generator<string> {
 		const urls = new Set(roots);
 		for (const url of urls) {
-			const match = pattern.exec(this.#linesOf(url).join('\n'));
-			if (match !== null) {
-				const before = match.input.slice(0, match.index + match[0].length);
-				yield { match, line: { url, line: before.split('\n').length } };
-			}
+			yield url;
 			for (const imported of this.#importsOf(url)) urls.add(imported);
 		}
 	}
 
 	#importsOf(url: string): readonly string[] {
-		const imports = this.#linesOf(url)
-			.join('\n')
-			.matchAll(/from ['"]([^'"]+)['"]/g);
+		const imports = this.#textOf(url).matchAll(/(?:from|^import) ['"]([^'"]+)['"]/gm);
 		return [...imports]
 			.flatMap(([, specifier = '']) => resolvedImport(specifier, url) ?? [])
 			.filter(isOfApp);
@@ -135,6 +138,10 @@ export class Sources {
 		let first = line - 1;
 		while (/^\s*(?:\/\/|\/?\*)/.test(lines[first - 1] ?? '')) first--;
 		return lines.slice(first, line).map((text, index) => ({ url, line: first + index + 1, text }));
+	}
+
+	#textOf(url: string): string {
+		return this.#linesOf(url).join('\n');
 	}
 
 	#linesOf(url: string): readonly string[] {

@@ -1,4 +1,4 @@
-import { type DriveEnd, type DriveOptions, drive } from '../drive/drive.ts';
+import { type DriveEnd, type DriveFailure, type DriveOptions, drive } from '../drive/drive.ts';
 import { nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
 import { Kernel } from '../kernel/kernel.ts';
@@ -76,7 +76,7 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 	if (end.kind === 'idle') {
 		world.fail('no progress', 'the scenario', 'nothing is left that could happen');
 	} else if (end.kind === 'failed') {
-		const { kind, machine, error, escape: escaped } = end.failure;
+		const { kind, machine, error } = end.failure;
 		const remedy =
 			kind === 'unhandled-rejection'
 				? '\nNothing waits for this promise. Add `await`, or catch its error.'
@@ -84,8 +84,13 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 		const { text, frames } = describeError(error);
 		// The simulator has made the error of a stuck event, so its stack says nothing about the app.
 		const where = `on ${machine}: ${text}${remedy}${kind === 'stuck' ? '' : frames}`;
-		const name = kind === 'escape' ? (escaped?.name ?? 'escape') : nameOf(error);
 		const failure = kind === 'uncaught' || kind === 'unhandled-rejection' ? 'unhandled' : kind;
-		world.fail(failure, name, where);
+		world.fail(failure, headlineOf(end.failure), where);
 	}
+}
+
+/** The same for all seeds and instances, so that they count as one finding. */
+function headlineOf({ kind, machine, error, escape: escaped }: DriveFailure): string {
+	if (kind === 'stuck') return `an endless loop in ${machine.replace(/-\d+$/, '')}`;
+	return kind === 'escape' ? (escaped?.name ?? 'escape') : nameOf(error);
 }

@@ -92,3 +92,9 @@ test('a start is broken only if other seeds fail alike', async () => {
 	assert.equal(await isBroken(() => true), true);
 	assert.equal(await isBroken((seed) => seed < 5), undefined);
 });
+
+test('a failed start counts as broken until other seeds have been tried', () => {
+	const report = reportOf([], true);
+	assert.equal(unshrunk({ ...report, hasFailedToStart: true }, failure).isBrokenStart, true);
+	assert.equal(unshrunk(report, failure).isBrokenStart, undefined);
+});

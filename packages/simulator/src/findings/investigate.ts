@@ -24,7 +24,10 @@ export interface Finding {
 	readonly faultsBefore: number;
 	/** Whether the limit of attempts ended the shrinking, so that a higher one may remove more. */
 	readonly isCutShort?: boolean;
-	/** Whether the app fails to start in this way with other seeds too, and without faults. Any later run would find it again. */
+	/**
+	 * Whether the app fails to start in this way with other seeds too, and without faults. Any later run would find it again.
+	 * A failed start counts as such if the batch was stopped before other seeds were tried.
+	 */
 	readonly isBrokenStart?: boolean;
 	/** The report of the shrunk run, with a description of its last events. */
 	readonly report: Report;
@@ -87,6 +90,7 @@ export function unshrunk(report: Report, failure: Failure): Finding {
 		failure: sameIn(report, failure) ?? failure,
 		faults,
 		faultsBefore: faults.length,
+		...(report.hasFailedToStart && { isBrokenStart: true }),
 		report,
 	};
 }

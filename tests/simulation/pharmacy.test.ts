@@ -8,6 +8,9 @@ import { Pharmacy } from './pharmacy/contracts.ts';
 
 const app = import.meta.resolve('./pharmacy/app.ts');
 
+/** It only greets, so that the fills of the scenario are left to their timers. */
+const workload = { calls: 1, exclude: ['pharmacy.fill', 'pharmacy.cancel', 'pharmacy.revoke'] };
+
 /** The workload after the calls runs the timers and the schedule. */
 async function namesAfter(calls: Calls, ...edits: readonly Edit[]): Promise<readonly string[]> {
 	const options = {
@@ -17,9 +20,9 @@ async function namesAfter(calls: Calls, ...edits: readonly Edit[]): Promise<read
 		replacements: edited(app, edits),
 	} as const;
 	const report = await simulate(app, options, async (world) => {
-		await world.runWorkload({ calls: 1, exclude: ['pharmacy.fill', 'pharmacy.revoke'] });
+		await world.runWorkload(workload);
 		await calls(world);
-		await world.runWorkload({ calls: 1, exclude: ['pharmacy.fill', 'pharmacy.revoke'] });
+		await world.runWorkload(workload);
 	});
 	return namesOf(report);
 }

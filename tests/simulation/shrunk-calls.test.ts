@@ -52,7 +52,7 @@ test('a race takes two rivals, the call that made their id, and no fault', async
 	const finding = await find(withBug('lots.buy'));
 	assert.deepEqual(operationsOf(finding), ['offer', 'buy', 'buy']);
 	assert.deepEqual(finding.faults, []);
-	assert.deepEqual(finding.calls?.at(-1)?.rivalOf?.tables, ['lots']);
+	assert.deepEqual(finding.calls?.find(({ rivalOf }) => rivalOf)?.rivalOf?.tables, ['lots']);
 	assert.match(
 		findingText('buy', finding),
 		/calls reproduce it:\n.*lots\.buy {"lotId":1} by .*no fault at all/s,

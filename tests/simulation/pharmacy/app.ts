@@ -27,6 +27,7 @@ const options = { needs: { self: Pharmacy }, migrations: [{ name: '0001', sql }]
 
 const pharmacy = service(Pharmacy, options, ({ tx }) => ({
 	commands: {
+		greet: () => {},
 		fill: (_, { commandId: id }) =>
 			tx(async (t) => {
 				await t.run`update prescriptions set refills = refills - 1 where id = ${PRESCRIPTION}`;

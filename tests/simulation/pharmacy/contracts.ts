@@ -6,6 +6,7 @@ const Id = z.object({ id: z.string() });
 export const Pharmacy = contract('pharmacy', {
 	version: 1,
 	commands: {
+		greet: { auth: 'user' },
 		fill: { output: Id, auth: 'user' },
 		cancel: { input: Id, auth: 'user' },
 		revoke: { auth: 'user' },

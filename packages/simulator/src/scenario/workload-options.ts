@@ -14,7 +14,10 @@ export interface WorkloadOptions {
 	readonly exclude?: readonly string[];
 	/** Commands to call although they have no `auth`. In an app where others have it, they count as internal. */
 	readonly include?: readonly string[];
-	/** The callers. Default: three subjects in two tenants, each with the scope that the operation requires. */
+	/**
+	 * The callers. Default: three subjects, each with the scope that the operation requires. They are in two tenants if the code of
+	 * the app has the word `tenant` or `currentTenant`, and otherwise in none.
+	 */
 	readonly principals?: readonly Principal[];
 	/** About how many calls a run makes, 1 to 10_000. Default: 30 for each command, but 90 to 240. */
 	readonly calls?: number;

@@ -155,14 +155,14 @@ export class Observer {
 		this.explain({ runs: [run] });
 		const reason = `The \`start\` of ${run.service} has not returned, and its process takes no calls until then. Do not await work that never ends there.`;
 		const named = { ...failure, message: `${failure.message}\n${reason}` };
-		return this.#withSources((sources) => {
+		return this.withSources((sources) => {
 			const line = sources.findService(run.service, appUrlOf(run.machine));
 			return line ? withLine(named, 'defined', sources.locationOf(line)) : named;
 		});
 	}
 
 	/** Reads source files during the run, which a process may not. */
-	#withSources<T>(read: (sources: Sources) => T): T {
+	withSources<T>(read: (sources: Sources) => T): T {
 		return runOutside(() => read(new Sources(this.#parts.options.replacements)));
 	}
 
@@ -187,7 +187,7 @@ export class Observer {
 
 	/** Describes a suspicion that has come up during the run; `undefined` if a comment dismisses it. */
 	failureOf(suspicion: Suspicion): Failure | undefined {
-		return this.#withSources((sources) =>
+		return this.withSources((sources) =>
 			isDismissed(suspicion, sources) ? undefined : failureOf(suspicion, sources),
 		);
 	}

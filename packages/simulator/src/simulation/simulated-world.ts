@@ -34,6 +34,7 @@ import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedFaults } from '../workload/aimed-faults.ts';
 import { GuessedDoubles } from '../workload/guessed-doubles.ts';
 import { LaggingSubscriptions } from '../workload/lagging-subscriptions.ts';
+import { usesTenants } from '../workload/uses-tenants.ts';
 import { Workload } from '../workload/workload.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
 import { notingInvalidSql } from './check-mistakes.ts';
@@ -370,7 +371,7 @@ export class SimulatedWorld implements World {
 	}
 
 	async runWorkload(workload: WorkloadOptions = {}): Promise<void> {
-		const { app, options } = this.#parts;
+		const { app, options, urls } = this.#parts;
 		if (options.calls !== undefined && this.#guesses !== undefined)
 			throw new TypeError(
 				'Saved calls belong to one workload, but the scenario now runs several. Delete the regression.',
@@ -388,6 +389,8 @@ export class SimulatedWorld implements World {
 			skippedMs: () => this.#kernel.skippedMs,
 			nextKey: () => `generated-${++this.#generatedKeys}`,
 			settleMs: options.settleMs ?? defaults.settleMs,
+			usesTenants: () =>
+				observer.withSources((sources) => usesTenants(sources, [urls.old, urls.new])),
 			isHealed: () => this.#phases.isHealed,
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
 			progressed: (waitMs) => this.#phases.progressed(waitMs),

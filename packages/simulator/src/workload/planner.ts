@@ -104,7 +104,7 @@ export class Planner {
 			part === undefined
 				? new Inputs(choices, choices.pick([0.3, 1]))
 				: new Inputs(choices, 4, focused);
-		this.#principals = new Principals(choices, options.principals);
+		this.#principals = new Principals(choices, options.principals, host.usesTenants());
 		this.#endingShare = choices.pick(ENDING_SHARES);
 		const weightOf = ({ operation: { kind, address } }: Target): number =>
 			(kind === 'command' ? 3 : 0.7) *

@@ -23,11 +23,14 @@ export function registersUsers({ kind, auth, name }: Operation): boolean {
 export class Principals {
 	readonly #choices: Choices;
 	readonly #given: readonly Principal[] | undefined;
+	/** Those of the callers that it makes up. */
+	readonly #tenants: readonly (string | undefined)[];
 	readonly #registered: string[] = [];
 
-	constructor(choices: Choices, given: readonly Principal[] | undefined) {
+	constructor(choices: Choices, given: readonly Principal[] | undefined, usesTenants: boolean) {
 		this.#choices = choices;
 		this.#given = given;
+		this.#tenants = usesTenants ? TENANTS : [undefined];
 	}
 
 	get subjects(): readonly string[] {
@@ -46,7 +49,7 @@ export class Principals {
 	tenant(anchor: Entity | undefined): string | undefined {
 		if (anchor?.principal !== undefined) return anchor.principal.tenant;
 		if (this.#given !== undefined) return this.#choices.pick(this.#given).tenant;
-		return TENANTS[this.#choices.chance(FIRST_TENANT_SHARE) ? 0 : 1];
+		return this.#tenants.at(this.#choices.chance(FIRST_TENANT_SHARE) ? 0 : -1);
 	}
 
 	/** Chooses a caller: mostly the owner of the data, sometimes a colleague, rarely somebody of another tenant. */
@@ -60,7 +63,7 @@ export class Principals {
 		const { address, auth } = operation;
 		if (registersUsers(operation) || (auth === 'public' && choices.chance(0.3))) return undefined;
 		const scopes = auth === undefined || auth === 'public' ? [] : [auth];
-		const all = this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes));
+		const all = this.#given ?? this.#tenants.flatMap((one) => this.#madeUp(one, scopes));
 		const allowed = all.filter((one) => scopes.every((scope) => one.scopes.includes(scope)));
 		const colleagues = allowed.filter((one) => one.tenant === tenant);
 		const known = colleagues.find(({ subject }) => subject === permitted);
@@ -83,7 +86,7 @@ export class Principals {
 	colleaguesOf(principal: Principal | undefined): readonly Principal[] {
 		if (principal === undefined) return [];
 		const { subject, tenant, scopes } = principal;
-		return (this.#given ?? this.#madeUp(tenant as string, scopes))
+		return (this.#given ?? this.#madeUp(tenant, scopes))
 			.filter((one) => one.subject !== subject && one.tenant === tenant)
 			.filter((one) => scopes.every((scope) => one.scopes.includes(scope)))
 			.slice(0, SUBJECTS.length - 1);
@@ -93,13 +96,14 @@ export class Principals {
 	ofOtherTenant(principal: Principal | undefined): Principal | undefined {
 		if (principal === undefined) return undefined;
 		const { tenant, scopes } = principal;
-		return (this.#given ?? TENANTS.flatMap((one) => this.#madeUp(one, scopes))).find(
+		return (this.#given ?? this.#tenants.flatMap((one) => this.#madeUp(one, scopes))).find(
 			(one) => one.tenant !== tenant && scopes.every((scope) => one.scopes.includes(scope)),
 		);
 	}
 
-	#madeUp(tenant: string, scopes: readonly string[]): readonly Principal[] {
-		return this.subjects.map((subject) => ({ subject, issuer: 'simulator', tenant, scopes }));
+	#madeUp(tenant: string | undefined, scopes: readonly string[]): readonly Principal[] {
+		const common = { issuer: 'simulator', ...(tenant !== undefined && { tenant }), scopes };
+		return this.subjects.map((subject) => ({ subject, ...common }));
 	}
 
 	#ownerOf(anchor: Entity | undefined): string | undefined {

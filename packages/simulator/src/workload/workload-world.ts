@@ -20,6 +20,8 @@ export interface WorkloadWorld {
 	/** See `SimulateOptions.calls`. */
 	readonly calls: readonly ScriptedCall[] | undefined;
 	readonly settleMs: number;
+	/** See `usesTenants`. */
+	usesTenants(): boolean;
 	/** The sum of all `world.skipTime` so far. */
 	skippedMs(): number;
 	/** Returns an idempotency key that no workload of the run has used. */

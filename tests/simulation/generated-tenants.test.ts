@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { quiet } from './quiet.ts';
+
+const app = import.meta.resolve('./digests/app.ts');
+
+test('in an app without tenants, all generated callers share a `jobKey`', async () => {
+	const { failures, warnings } = await simulate(app, quiet, async (world) => {
+		world.always(
+			'no digest is sent twice within an hour',
+			'digests',
+			`select * from sent as one, sent as other
+			where one.topic = other.topic and one.id <> other.id and abs(one.at_ms - other.at_ms) < 3600000`,
+		);
+		await world.runWorkload();
+	});
+	assert.deepEqual([...failures, ...warnings], []);
+});
+
+async function tenantsWith(edits: readonly Edit[]): Promise<readonly unknown[]> {
+	const options = { ...quiet, entries: 1, replacements: edited(app, edits) };
+	const { script } = await simulate(app, options, (world) => world.runWorkload({ calls: 45 }));
+	const principals = script?.calls.flatMap(({ principal }) => principal ?? []) ?? [];
+	return [...new Set(principals.map(({ tenant }) => tenant))].sort();
+}
+
+const handler = 'request: ({ topic }) =>';
+
+for (const [way, edit] of Object.entries<Edit>({
+	'`currentTenant`': ['({ tx }) =>', '({ tx, currentTenant }) =>'],
+	'the principal': [handler, 'request: ({ topic }, { principal: { tenant } = {} }) =>'],
+})) {
+	test(`the callers are in two tenants if the app gets one from ${way}`, async () => {
+		assert.deepEqual(await tenantsWith([edit]), ['tenant-1', 'tenant-2']);
+	});
+}
+
+test('a comment about tenants gives the callers none', async () => {
+	const comment: Edit = [handler, `// There is only one tenant.\n${handler}`];
+	assert.deepEqual(await tenantsWith([comment]), [undefined]);
+});

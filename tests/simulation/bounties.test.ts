@@ -9,6 +9,7 @@ const lookups = [
 	['classify', 'as the item of a list, in a table whose insert names no columns'],
 	['challenge', 'in a nested field, by an update of a row with a generated id'],
 	['thank', 'among the subjects of callers'],
+	['consult', 'as a number, among ids that the database has generated'],
 	['award', 'by a later job, after the call has succeeded'],
 ] as const;
 

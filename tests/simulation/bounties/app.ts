@@ -18,11 +18,13 @@ const Board = contract('board', {
 	commands: {
 		addLabel: { input: z.object({ title: Name }), auth },
 		addTeam: { output: z.object({ handle: z.uuid() }), auth },
+		addExpert: { output: z.object({ id: z.int() }), auth },
 		checkIn: { auth },
 		post: { input: z.object({ sponsor: Name }), errors, auth },
 		classify: { input: z.object({ topics: z.array(Name).min(1).max(1) }), errors, auth },
 		challenge: { input: z.object({ match: z.object({ rival: z.uuid() }) }), errors, auth },
 		thank: { input: z.object({ hunter: Name }), errors, auth },
+		consult: { input: z.object({ mentor: z.int().min(1) }), errors, auth },
 		nominate: { input: z.object({ category: Name }), auth },
 		review: { input: z.object({ wanted: Name }) },
 		award: {},
@@ -54,6 +56,7 @@ const registry = service(
 const migrations = migrationOf(`
 	create table labels (caption text primary key);
 	create table teams (id text primary key);
+	create table experts (id bigint primary key);
 	create table visitors (who text primary key);`);
 
 const findLabel = (t: Reader, caption: string | undefined) =>
@@ -74,6 +77,11 @@ const board = service(
 					await t.run`insert into teams (id) values (${handle})`;
 					return { handle };
 				}),
+			addExpert: () =>
+				tx(
+					(t) => t.one(z.object({ id: z.int() }))`
+						insert into experts (id) select coalesce(max(id), 7000) + 1 from experts returning id`,
+				),
 			checkIn: (_, { principal }) =>
 				tx(async (t) => {
 					await t.run`insert into visitors (who) values (${principal.subject}) on conflict do nothing`;
@@ -92,6 +100,11 @@ const board = service(
 			thank: ({ hunter }, { errors }) =>
 				tx(async (t) => {
 					const row = await t.first(Found)`select 1 as found from visitors where who = ${hunter}`;
+					if (row === undefined) throw errors.unknown({});
+				}),
+			consult: ({ mentor }, { errors }) =>
+				tx(async (t) => {
+					const row = await t.first(Found)`select 1 as found from experts where id = ${mentor}`;
 					if (row === undefined) throw errors.unknown({});
 				}),
 			nominate: ({ category }) =>

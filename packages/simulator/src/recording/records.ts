@@ -231,6 +231,13 @@ export function outermostOf(run: HandlerRun): HandlerRun {
 	return callersOf(run).at(-1) as HandlerRun;
 }
 
+/** The run that has led to another one, through calls, steps, events and jobs. */
+export function rootOf(run: HandlerRun): HandlerRun {
+	let origin = run;
+	while (origin.cause !== undefined) origin = origin.cause.run;
+	return origin;
+}
+
 export function errorOf(ending: Ending | undefined): unknown {
 	return ending !== undefined && 'error' in ending ? ending.error : undefined;
 }

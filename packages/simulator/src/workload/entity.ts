@@ -21,3 +21,12 @@ export function asObject(value: unknown): object {
 	if (value === undefined || value === null) return {};
 	return typeof value === 'object' && !Array.isArray(value) ? value : { value };
 }
+
+/** The names of the fields that have a scalar, at any depth. The items of a list have its name. */
+export function fieldsWith(scalar: Scalar, value: unknown, name = ''): readonly string[] {
+	if (value === scalar) return [name];
+	if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return [];
+	return Object.entries(value).flatMap(([key, member]) =>
+		fieldsWith(scalar, member, Array.isArray(value) ? name : key),
+	);
+}

@@ -23,7 +23,7 @@ export class GeneratedUsers implements Users {
 
 	constructor(parts: UsersParts, options: WorkloadOptions) {
 		const { host, choices, targets, callers, log } = parts;
-		const planner = new Planner(host, choices, targets, options);
+		const planner = new Planner(parts, options);
 		this.#parts = parts;
 		this.#planner = planner;
 		this.#traffic = new Traffic({ world: host.world, choices, planner, callers, log });

@@ -22,11 +22,14 @@ function inputsOf(
 	const inputs = new Inputs(choices, 1, isFocused ? operation.address : undefined);
 	const material = {
 		entities: memory.entities,
+		aliases: memory.aliases,
 		anchor: undefined,
 		subjects: ['ada'],
 		isMinimal: false,
 		stageOf: () => ({ name: 'fresh', prospect: 1 }),
 		wouldFind: () => false,
+		exists: () => false,
+		isUnique: () => false,
 	};
 	return Array.from({ length: count }, () => inputs.generate(operation, material).input as never);
 }

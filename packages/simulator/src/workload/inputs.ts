@@ -1,14 +1,25 @@
 import { type Operation, resolveReference } from 'flotilla/gateway';
 import { isStateColumn } from '../recording/values.ts';
+import type { AliasNames } from './aliases.ts';
 import type { Choices, Weighted } from './choices.ts';
 import type { Entity, Scalar } from './entity.ts';
 import { fits, Literals, type Schema } from './literals.ts';
 import type { Stage } from './memory.ts';
-import { affinityOf, type Field, isKey, supplies, thingOf, topicOf, wordsOf } from './names.ts';
+import {
+	affinityOf,
+	type Field,
+	isKey,
+	type Match,
+	supplies,
+	thingOf,
+	topicOf,
+	wordsOf,
+} from './names.ts';
 
 /** The material for one input. */
 export interface Material {
 	readonly entities: readonly Entity[];
+	readonly aliases: AliasNames;
 	/** The entity that the call is about. By default the first one from which a value is taken. */
 	readonly anchor: Entity | undefined;
 	/** The subjects of the principals, which inputs may name. */
@@ -16,6 +27,10 @@ export interface Material {
 	readonly stageOf: (field: Field, value: Scalar) => Stage;
 	/** See `Lookups`. */
 	readonly wouldFind: (field: Field, value: Scalar) => boolean;
+	/** Whether an id is known to be in the column that the app compares with a field. */
+	readonly exists: (field: Field, id: Scalar) => boolean;
+	/** See `UniqueFields`. */
+	readonly isUnique: (field: Field) => boolean;
 	/** Whether to leave out all optional fields. */
 	readonly isMinimal: boolean;
 }
@@ -47,6 +62,8 @@ const SIZES = [
 	['supply', 5],
 	['small', 1],
 ] as const;
+/** The share of the calls in which a field gets a new string, if it takes each only once. */
+const UNIQUE_SHARE = 0.8;
 const DEPTH_MAX = 6;
 /** In characters. An input is cut short there, and the hint then says that it is invalid. */
 const SIZE_MAX = 1_000_000;
@@ -54,6 +71,8 @@ const SIZE_MAX = 1_000_000;
 const VALUE_SIZE = 100;
 /** The least affinity of two names that mean the same. */
 const LIKELY = 5;
+/** The affinity of equal names. */
+const SAME = 10;
 /** The affinity of a value that is in the column in which a handler looks up a field. */
 const LOOKED_UP = 8;
 /** The name of a field that should differ from what is known. */
@@ -118,9 +137,10 @@ export class Inputs {
 	#object(schema: Schema, outer: Field, draft: Draft, depth: number): object {
 		const { properties = {}, required = [], additionalProperties: rest, propertyNames } = schema;
 		const topic = [...wordsOf(outer.name), ...outer.topic];
+		const aliasOf = (name: string): string => draft.aliases.get(name) ?? name;
 		const isGiven = (name: string): boolean =>
 			required.includes(name) ||
-			(depth < DEPTH_MAX && !draft.isMinimal && this.#hasOptional(name, draft));
+			(depth < DEPTH_MAX && !draft.isMinimal && this.#hasOptional(aliasOf(name), draft));
 		const names = [...new Set([...Object.keys(properties), ...required])].filter(isGiven);
 		if (names.length === 0 && propertyNames !== undefined && depth < DEPTH_MAX) {
 			names.push(String(this.#value(propertyNames, outer, draft, depth + 1)));
@@ -132,15 +152,16 @@ export class Inputs {
 				.toSorted((left, right) => isEnum(left) - isEnum(right))
 				.map((name) => [
 					name,
-					this.#value(properties[name] ?? rest, { name, topic }, draft, depth + 1),
+					this.#value(properties[name] ?? rest, { name: aliasOf(name), topic }, draft, depth + 1),
 				]),
 		);
 		return Object.fromEntries(names.map((name) => [name, values.get(name)]));
 	}
 
 	/** Calls succeed more often without an optional id, such as that of a coupon. But a call about that coupon should use it. */
-	#hasOptional(name: string, { operation, anchor }: Draft): boolean {
-		const matches = anchor !== undefined && isKey(name) ? matchesOf(operation, anchor) : [];
+	#hasOptional(name: string, { operation, anchor, aliases }: Draft): boolean {
+		const matches =
+			anchor !== undefined && isKey(name) ? matchesOf(operation, anchor, aliases) : [];
 		if (matches.some(({ field }) => field.name === name)) return this.#choices.chance(0.75);
 		const options = [
 			['yes', 1],
@@ -185,6 +206,8 @@ export class Inputs {
 		const choices = this.#choices;
 		const question = `${draft.operation.address} ${field.name}`;
 		const isString = type === 'string';
+		if (isString && draft.isUnique(field) && choices.chance(UNIQUE_SHARE))
+			return this.#literals.string(field, schema, true);
 		const isReference = isString || isKey(field.name) || /version|revision/i.test(field.name);
 		const mayRepeat = !isReference || choices.chance(0.1);
 		const candidates = candidatesFor(schema, type, field, draft).filter(
@@ -199,7 +222,7 @@ export class Inputs {
 		const { method, path = '' } = draft.operation.http ?? {};
 		const newWeight = method !== 'PUT' && path.includes(`{${field.name}}`) ? 0.4 : 1.5;
 		const source = choices.learned(question, [
-			['anchor', trust * (ofAnchor === undefined || ofAnchor.affinity < LIKELY ? 0 : 40)],
+			['anchor', trust * anchorWeightOf(ofAnchor, field, draft)],
 			['likely', trust * 1.5 * (best(likely)?.affinity ?? 0)],
 			['guess', trust * (best(guesses)?.affinity ?? 0)],
 			['subject', subjectWeightOf(field, subjects, draft)],
@@ -253,19 +276,17 @@ export class Inputs {
 	}
 }
 
-/** A value of an entity that a field of an input can take. */
-export interface Match {
-	readonly field: Field;
-	readonly value: Scalar;
-}
-
 /** Returns the fields that an operation has for the keys of an entity. None if it cannot be about that entity. */
-export function matchesOf(operation: Operation, entity: Entity): readonly Match[] {
+export function matchesOf(
+	operation: Operation,
+	entity: Entity,
+	aliases: AliasNames,
+): readonly Match[] {
 	if (operation.input === undefined) return [];
 	const { properties = {} } = resolved(operation.input.json as Schema, operation);
 	const topic = topicOf(operation);
 	return Object.keys(properties).flatMap((name) => {
-		const field = { name, topic };
+		const field = { name: aliases.get(name) ?? name, topic };
 		const affinities = [...entity.fields]
 			.filter(([known, value]) => typeof value === 'string' || isKey(known))
 			.map(([known, value]) => ({
@@ -277,6 +298,18 @@ export function matchesOf(operation: Operation, entity: Entity): readonly Match[
 	});
 }
 
+function anchorWeightOf(
+	candidate: Candidate | undefined,
+	{ name }: Field,
+	{ aliases, used }: Draft,
+): number {
+	if (candidate === undefined || candidate.affinity < LIKELY) return 0;
+	// A further id with its own role, such as the reviewer of a claim, is rarely the one that the claim already has.
+	const hasOwnRole =
+		candidate.affinity < SAME && used.size > 0 && aliases.values().some((alias) => alias === name);
+	return hasOwnRole ? 1 : 40;
+}
+
 function subjectWeightOf(field: Field, subjects: readonly string[], { wouldFind }: Draft): number {
 	if (subjects.length === 0) return 0;
 	const namesPerson = PERSON.test(field.name) || subjects.some((one) => wouldFind(field, one));
@@ -285,7 +318,13 @@ function subjectWeightOf(field: Field, subjects: readonly string[], { wouldFind 
 
 /** The remembered values for a field: by their names, and those that only its lookups suggest. */
 function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
-	const fitting = fittingValuesFor(schema, type, field, draft);
+	const all = fittingValuesFor(schema, type, field, draft);
+	// Each table counts from 1, so names alone often take the id of one for that of another.
+	const existing = all.filter(
+		({ value, affinity }) =>
+			typeof value === 'number' && affinity >= LIKELY && draft.exists(field, value),
+	);
+	const fitting = existing.length > 0 ? existing : all;
 	const named = new Set(fitting.flatMap(({ value, affinity }) => (affinity < LIKELY ? [] : value)));
 	const isOnlyLookedUp = ({ value }: Candidate): boolean =>
 		!named.has(value) && draft.wouldFind(field, value);

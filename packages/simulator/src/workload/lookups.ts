@@ -1,7 +1,8 @@
 import { getOrAdd } from '../kernel/collections.ts';
 import { bindingsOf } from '../recording/bindings.ts';
-import type { HandlerRun, RecordedStatement } from '../recording/records.ts';
+import { type RecordedStatement, rootOf } from '../recording/records.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
+import { fieldsWith } from './entity.ts';
 
 /**
  * Learns from the SQL of an app which values a field of an input needs, whatever its name. If a call with
@@ -30,7 +31,7 @@ export class Lookups {
 
 	#missed({ statement, shape, transaction }: RecordedStatement): void {
 		if (transaction.run === undefined) return;
-		const { address, input } = originOf(transaction.run);
+		const { address, input } = rootOf(transaction.run);
 		for (const { role, column, value } of bindingsOf(statement)) {
 			if (role !== 'selecting' || column === '' || typeof value !== 'string') continue;
 			const [field, other] = new Set(fieldsWith(value, input));
@@ -63,22 +64,6 @@ export class Lookups {
 /** Stands for all columns of an insert that names none. */
 const UNNAMED = '';
 
-function columnKeyOf(service: string, table: string, column: string): string {
+export function columnKeyOf(service: string, table: string, column: string): string {
 	return `${service} ${table} ${fieldKeyOf(column)}`;
-}
-
-/** The run that has led to another one, through calls, steps, events and jobs. */
-function originOf(run: HandlerRun): HandlerRun {
-	let origin = run;
-	while (origin.cause !== undefined) origin = origin.cause.run;
-	return origin;
-}
-
-/** The names of the fields that have a string, at any depth. The items of a list have its name. */
-function fieldsWith(text: string, value: unknown, name = ''): readonly string[] {
-	if (value === text) return [name];
-	if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return [];
-	return Object.entries(value).flatMap(([key, member]) =>
-		fieldsWith(text, member, Array.isArray(value) ? name : key),
-	);
 }

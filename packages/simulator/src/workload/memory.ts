@@ -3,6 +3,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
+import { type AliasNames, withAliases } from './aliases.ts';
 import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
 import { Ids } from './ids.ts';
 import { deletes, ends, type Field, isKey, topicOf, wordsOf } from './names.ts';
@@ -29,7 +30,10 @@ const SCANNED_ITEMS = 100;
 
 /** The values that a workload has sent and received. */
 export class Memory {
+	readonly ids: Ids;
 	readonly sources: Sources;
+	/** Entities have their fields under these names. */
+	readonly aliases: AliasNames;
 	/** The oldest first. By content, so that reading a list again adds nothing. */
 	readonly #entities = new Map<string, Entity>();
 	/** By id: its last successful command, its last change of state, or both. */
@@ -42,16 +46,16 @@ export class Memory {
 	readonly #rejections = new Map<string, Set<string>>();
 	/** The items of lists that were remembered, as JSON. */
 	readonly #seenItems = new Set<string>();
-	readonly #ids: Ids;
 	/** Their addresses. */
 	readonly #commands: ReadonlySet<string>;
 
-	constructor(operations: readonly Operation[]) {
-		this.#ids = new Ids(operations);
+	constructor(operations: readonly Operation[], aliases: AliasNames = new Map()) {
+		this.aliases = aliases;
+		this.ids = new Ids(operations, aliases);
 		this.#commands = new Set(
 			operations.flatMap(({ kind, address }) => (kind === 'command' ? address : [])),
 		);
-		this.sources = new Sources(this.#ids);
+		this.sources = new Sources(this.ids);
 	}
 
 	get entities(): readonly Entity[] {
@@ -59,7 +63,7 @@ export class Memory {
 	}
 
 	stageOf(field: Field, value: Scalar, { address }: Operation): Stage {
-		const id = this.#ids.of(field, value);
+		const id = this.ids.of(field, value);
 		const stage = getOrAdd(this.#stagesInContext, id, () =>
 			this.#inContext(id, this.sources.of(field, value)),
 		);
@@ -71,7 +75,7 @@ export class Memory {
 	#inContext(id: string, source: Source | undefined): Stage {
 		const stage = this.#stages.get(id) ?? (source ? FRESH : UNKNOWN);
 		if (source === undefined || this.#states.has(id)) return stage;
-		const around = [...this.#ids.ofEntity(source.entity).values()].flatMap(
+		const around = [...this.ids.ofEntity(source.entity).values()].flatMap(
 			(other) => this.#states.get(other) ?? [],
 		);
 		return {
@@ -82,13 +86,13 @@ export class Memory {
 
 	/** Takes the input of a call that has failed with a declared error. */
 	failed(operation: Operation, input: unknown): void {
-		for (const id of this.#ids.ofInput(operation, input))
+		for (const id of this.ids.ofInput(operation, input))
 			getOrAdd(this.#rejections, id, () => new Set()).add(operation.address);
 	}
 
 	/** Takes a change that no response has shown. */
 	changed({ field, id: value, state }: StateChange): void {
-		const id = this.#ids.of(field, value);
+		const id = this.ids.of(field, value);
 		if (this.#states.get(id) === state) return;
 		this.#states.set(id, state);
 		this.#enter(id, state, isCancelled(state));
@@ -96,15 +100,18 @@ export class Memory {
 
 	/** The subject who first used one of the values of an input, with the scope of its operation. */
 	ownerOf(operation: Operation, input: unknown): string | undefined {
-		const ids = this.#ids.ofInput(operation, input);
+		const ids = this.ids.ofInput(operation, input);
 		const isOwn = (entity: Entity): boolean =>
 			entity.principal?.scopes.includes(operation.auth ?? '') === true &&
-			[...this.#ids.ofEntity(entity)].some(([name, id]) => isKey(name) && ids.includes(id));
+			[...this.ids.ofEntity(entity)].some(([name, id]) => isKey(name) && ids.includes(id));
 		return this.entities.find(isOwn)?.principal?.subject;
 	}
 
 	/** Returns the entity of the call itself: its input together with its output. For a query, a new item of its list instead. */
-	add({ operation, principal, input, output }: Exchange): Entity {
+	add({ operation, principal, ...exchange }: Exchange): Entity {
+		const [input, output] = [exchange.input, exchange.output].map((one) =>
+			withAliases(one, this.aliases),
+		);
 		const common = { origin: operation.address, topic: topicOf(operation), principal };
 		if (operation.kind === 'command') this.#succeeded(operation, input);
 		// A query may succeed for an id that names nothing.
@@ -122,12 +129,12 @@ export class Memory {
 	}
 
 	#succeeded(operation: Operation, input: unknown): void {
-		const ids = this.#ids.ofInput(operation, input);
+		const ids = this.ids.ofInput(operation, input);
 		const only = ids.length === 1 ? ids[0] : undefined;
 		for (const id of ids) this.#enter(id, operation.address, ends(operation) && id === only);
 		if (!deletes(operation) || only === undefined) return;
 		for (const [key, entity] of this.#entities) {
-			if ([...this.#ids.ofEntity(entity).values()].includes(only)) this.#entities.delete(key);
+			if ([...this.ids.ofEntity(entity).values()].includes(only)) this.#entities.delete(key);
 		}
 	}
 
@@ -137,7 +144,7 @@ export class Memory {
 			if (isScalar(value)) fields.set(name, value);
 			else if (typeof value === 'object' && value !== null) this.#addInner(name, value, common);
 		}
-		const entity = this.#ids.narrowed({ ...common, fields });
+		const entity = this.ids.narrowed({ ...common, fields });
 		const key = JSON.stringify([common.origin, [...fields]]);
 		this.#noteState(entity);
 		if (fields.size > 0) this.#entities.set(key, entity);
@@ -149,7 +156,7 @@ export class Memory {
 	#noteState({ origin, fields, topic }: Entity): void {
 		const [value, state] = [fields.get('id'), fields.get('status') ?? fields.get('state')];
 		if (value === undefined || typeof state !== 'string') return;
-		const id = this.#ids.of({ name: 'id', topic }, value);
+		const id = this.ids.of({ name: 'id', topic }, value);
 		if (this.#states.get(id) === state) return;
 		this.#states.set(id, state);
 		const name = this.#commands.has(origin) ? `${origin} ${state}` : state;

@@ -1,8 +1,8 @@
 import { getOrAdd, memoized } from '../kernel/collections.ts';
-import { asObject, type Entity, isScalar } from './entity.ts';
-import { type Match, matchesOf } from './inputs.ts';
+import type { Entity } from './entity.ts';
+import { matchesOf } from './inputs.ts';
 import type { Memory, Stage } from './memory.ts';
-import { ends, isKey, topicOf } from './names.ts';
+import { ends, isKey, type Match } from './names.ts';
 import type { Target } from './targets.ts';
 import { type Transition, type Transitions, transitionOf } from './transitions.ts';
 
@@ -70,12 +70,9 @@ export class Moves {
 
 	/** One for each id of an input, or a single one if it has none. */
 	transitionsIn(target: Target, input: unknown): readonly Transition[] {
-		const topic = topicOf(target.operation);
-		const own = Object.entries(asObject(input)).flatMap(([name, value]) =>
-			isKey(name) && isScalar(value)
-				? this.#transitionOf(target, { field: { name, topic }, value })
-				: [],
-		);
+		const own = this.#memory.ids
+			.keysOf(target.operation, input)
+			.map((id) => this.#transitionOf(target, id));
 		return own.length > 0 ? own : [target.operation.address];
 	}
 
@@ -107,6 +104,6 @@ export class Moves {
 
 	#matchesOf({ target, entity }: Move): readonly Match[] {
 		const known = getOrAdd(this.#matches, entity, () => new Map<Target, readonly Match[]>());
-		return getOrAdd(known, target, () => matchesOf(target.operation, entity));
+		return getOrAdd(known, target, () => matchesOf(target.operation, entity, this.#memory.aliases));
 	}
 }

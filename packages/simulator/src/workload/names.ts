@@ -1,5 +1,6 @@
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd, memoized } from '../kernel/collections.ts';
+import type { Scalar } from './entity.ts';
 
 /** Splits a name into its words, in lower case and singular: `roomIds` gives `room` and `id`. */
 export function wordsOf(name: string): readonly string[] {
@@ -84,6 +85,12 @@ export interface Field {
 	readonly name: string;
 	/** See `topicOf`. It includes the names of the objects around the field. */
 	readonly topic: readonly string[];
+}
+
+/** A field of an input, with a value that it has or can take. */
+export interface Match {
+	readonly field: Field;
+	readonly value: Scalar;
 }
 
 const KEY_WORDS: ReadonlySet<string> = new Set([

@@ -2,18 +2,20 @@ import { messageOf } from '../kernel/assertions.ts';
 import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
+import type { Exchange } from '../scenario/call-monitor.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import type { Aliases } from './aliases.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
-import type { Entity, Scalar } from './entity.ts';
-import { type Generated, Inputs } from './inputs.ts';
+import type { Entity } from './entity.ts';
+import { type Generated, Inputs, type Material } from './inputs.ts';
 import { LeftAlone } from './left-alone.ts';
 import type { Schema } from './literals.ts';
 import { Lookups } from './lookups.ts';
 import { Memory } from './memory.ts';
 import { missingServicesRemedy } from './missing-services.ts';
 import { type Move, Moves } from './moves.ts';
-import { ends, type Field, isKey } from './names.ts';
+import { ends, isKey } from './names.ts';
 import { Newcomer } from './newcomer.ts';
 import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
@@ -21,6 +23,8 @@ import type { Roles } from './sources.ts';
 import { unrequestedChanges } from './state-changes.ts';
 import { problemOf, shortNameOf, type Target } from './targets.ts';
 import { isBeginning, type Transition, Transitions } from './transitions.ts';
+import { UniqueFields } from './unique-fields.ts';
+import type { UsersParts } from './users.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** A call with the decisions behind it. */
@@ -65,11 +69,16 @@ export class Planner {
 	readonly #choices: Choices;
 	readonly #inputs: Inputs;
 	readonly #principals: Principals;
-	readonly #memory: Memory;
+	readonly #targets: readonly Target[];
+	readonly #aliases: Aliases;
+	/** The successful calls, of which the memory is made. */
+	readonly #exchanges: Exchange[];
+	#memory!: Memory;
 	readonly #permissions: Permissions;
 	readonly #transitions = new Transitions();
 	readonly #lookups = new Lookups();
-	readonly #moves: Moves;
+	readonly #uniqueFields = new UniqueFields();
+	#moves!: Moves;
 	readonly #leftAlone: LeftAlone;
 	readonly #newcomer: Newcomer;
 	/** Swarm testing: each run has its own mix of operations. */
@@ -84,18 +93,14 @@ export class Planner {
 	readonly #commands: number;
 	#commandSuccesses = 0;
 
-	constructor(
-		host: WorkloadWorld,
-		choices: Choices,
-		targets: readonly Target[],
-		options: WorkloadOptions,
-	) {
+	constructor({ host, choices, targets, aliases }: UsersParts, options: WorkloadOptions) {
 		const [focused, part] = host.focus?.split(':') ?? [];
 		this.#host = host;
 		this.#choices = choices;
 		this.#commands = targets.filter(({ operation }) => operation.kind === 'command').length || 1;
-		this.#memory = new Memory(targets.map(({ operation }) => operation));
-		this.#moves = new Moves(targets, this.#memory, this.#transitions);
+		this.#targets = targets;
+		this.#aliases = aliases;
+		this.#exchanges = [...host.earlier];
 		this.#leftAlone = new LeftAlone(host.recording, choices);
 		this.#newcomer = new Newcomer(host.world.seed);
 		this.#permissions = new Permissions(choices);
@@ -111,7 +116,24 @@ export class Planner {
 			(0.4 + choices.below(1.2)) *
 			(address === focused ? FOCUS_WEIGHT : 1);
 		this.#weights = new Map(targets.map((target) => [target, weightOf(target)]));
-		for (const exchange of host.earlier) this.#memory.add(exchange);
+		this.#rebuildMemory();
+	}
+
+	/** A new alias changes which values are ids. It comes early, so the rejections that this forgets are few. */
+	#rebuildMemory(): void {
+		const operations = this.#targets.map(({ operation }) => operation);
+		this.#memory = new Memory(operations, this.#aliases.names);
+		this.#moves = new Moves(this.#targets, this.#memory, this.#transitions);
+		for (const exchange of this.#exchanges)
+			if (!this.#namesNothing(exchange)) this.#memory.add(exchange);
+	}
+
+	/** An idempotent command also succeeds for an id that no row has. Others should not follow it there. */
+	#namesNothing({ operation, input, output }: Exchange): boolean {
+		const ids = output === undefined ? this.#memory.ids.keysOf(operation, input) : [];
+		return ids.some(
+			({ field, value }) => this.#aliases.exists(operation.address, field.name, value) === false,
+		);
 	}
 
 	/** Chooses an operation. It prefers those that have succeeded rarely, as long as they do not only fail. */
@@ -174,6 +196,7 @@ export class Planner {
 
 	returned(statement: RecordedStatement): void {
 		this.#lookups.returned(statement);
+		if (this.#aliases.names !== this.#memory.aliases) this.#rebuildMemory();
 	}
 
 	timePassed(): void {
@@ -231,15 +254,7 @@ export class Planner {
 		const entities = this.#memory.entities.filter(
 			({ principal }) => principal === undefined || principal.tenant === tenant,
 		);
-		const material = {
-			entities,
-			anchor: about,
-			subjects: this.#principals.subjects,
-			isMinimal: isFirst,
-			stageOf: (field: Field, value: Scalar) => this.#moves.stageOf(target, { field, value }),
-			wouldFind: ({ name }: Field, value: Scalar) =>
-				this.#lookups.wouldFind(target.operation.address, name, value),
-		};
+		const material = { ...this.#knowledgeOf(target), entities, anchor: about, isMinimal: isFirst };
 		const generated = this.#validInput(target, () =>
 			this.#inputs.generate(target.operation, material),
 		);
@@ -261,6 +276,30 @@ export class Planner {
 				idempotencyKey: this.#host.nextKey(),
 			}
 		);
+	}
+
+	#knowledgeOf(target: Target): Omit<Material, 'entities' | 'anchor' | 'isMinimal'> {
+		const { address } = target.operation;
+		return {
+			aliases: this.#aliases.names,
+			subjects: this.#principals.subjects,
+			exists: ({ name }, id) => this.#aliases.exists(address, name, id) === true,
+			isUnique: ({ name }) => this.#uniqueFields.has(address, name),
+			stageOf: (field, value) => this.#moves.stageOf(target, { field, value }),
+			wouldFind: ({ name }, value) =>
+				this.#lookups.wouldFind(address, this.#aliases.fieldOf(name), value),
+		};
+	}
+
+	/** Whether a call has named one thing and created another, as a booking of a room does. */
+	competes({ target, input }: Plan, { fields }: Entity): boolean {
+		const given: readonly unknown[] = this.#memory.ids
+			.keysOf(target.operation, input)
+			.map(({ value }) => value);
+		const own = fields.has('id')
+			? [fields.get('id')]
+			: [...fields].filter(([name]) => isKey(name)).map(([, value]) => value);
+		return given.length > 0 && own.some((id) => !given.includes(id));
 	}
 
 	/** The same call under a new key. */
@@ -307,15 +346,17 @@ export class Planner {
 		this.#streaks.set(target, hasFailed ? (this.#streaks.get(target) ?? 0) + 1 : 0);
 		if (outcome.kind === 'declared')
 			this.#rejected(plan, isDenial(outcome.code) ? DENIAL_WEIGHT : 1);
+		if (outcome.kind === 'declared') this.#uniqueFields.failed(operation.address, input);
 		if (hasFailed) return undefined;
-		if (operation.kind === 'command') this.#commandSuccesses++;
+		if (operation.kind === 'command') {
+			this.#commandSuccesses++;
+			this.#uniqueFields.succeeded(operation.address, input, this.#memory.entities);
+		}
 		const output = outcome.kind === 'result' ? outcome.value : undefined;
-		const entity = this.#memory.add({
-			operation,
-			principal: isFirst ? undefined : principal,
-			input,
-			output,
-		});
+		const exchange = { operation, principal: isFirst ? undefined : principal, input, output };
+		if (this.#namesNothing(exchange)) return undefined;
+		this.#exchanges.push(exchange);
+		const entity = this.#memory.add(exchange);
 		for (const [other, streak] of this.#streaks) {
 			if (this.#moves.fits({ target: other, entity })) this.#streaks.set(other, streak / 4);
 		}

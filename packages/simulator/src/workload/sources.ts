@@ -1,8 +1,8 @@
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
-import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
+import type { Entity, Scalar } from './entity.ts';
 import type { Ids } from './ids.ts';
-import { type Field, isKey, topicOf } from './names.ts';
+import { type Field, isKey } from './names.ts';
 
 /** The first call that had an id, in its input or its response. */
 export interface Source {
@@ -63,10 +63,8 @@ export class Sources {
 				if (next !== id && (isKey(name) || subjects.includes(next))) follow([...path, name], next);
 			}
 		};
-		for (const [name, value] of Object.entries(asObject(input))) {
-			if (isKey(name) && isScalar(value))
-				follow([name], this.#ids.of({ name, topic: topicOf(operation) }, value));
-		}
+		for (const { field, value } of this.#ids.keysOf(operation, input))
+			follow([field.name], this.#ids.of(field, value));
 		return roles;
 	}
 }

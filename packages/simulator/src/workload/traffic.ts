@@ -3,7 +3,6 @@ import type { World } from '../scenario/scenario.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
-import { isKey } from './names.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { CallLog, RacedRead } from './script/call-log.ts';
 import type { Target } from './targets.ts';
@@ -145,7 +144,7 @@ export class Traffic {
 		this.#imitations.set(target, RARE_IMITATION);
 		const others = await Promise.all(planner.crowd(plan).map((one) => this.#send(one, false)));
 		const all = [entity, ...others.filter((one) => one !== undefined)];
-		if (competes(plan, entity) && (all.length > 1 || choices.chance(0.7)))
+		if (planner.competes(plan, entity) && (all.length > 1 || choices.chance(0.7)))
 			this.#imitations.set(target, FREQUENT_IMITATION);
 		return choices.pick(all);
 	}
@@ -217,15 +216,4 @@ export class Traffic {
 		this.#sent.set(runKeyOf(plan), plan);
 		return this.#parts.log.send(plan, { mayGiveUp });
 	}
-}
-
-/** Whether a call has named one thing and created another, as a booking of a room does. */
-function competes({ input }: Plan, { fields }: Entity): boolean {
-	const given = Object.entries(input ?? {})
-		.filter(([name]) => isKey(name))
-		.map(([, value]) => value);
-	const own = fields.has('id')
-		? [fields.get('id')]
-		: [...fields].filter(([name]) => isKey(name)).map(([, value]) => value);
-	return given.length > 0 && own.some((id) => !given.includes(id));
 }

@@ -4,6 +4,7 @@ import type {
 	RecordedTransaction,
 	TransactionKind,
 } from '../recording/records.ts';
+import type { Aliases } from './aliases.ts';
 import type { Backlog } from './backlog.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
@@ -33,6 +34,7 @@ export interface UsersParts {
 	readonly host: WorkloadWorld;
 	readonly choices: Choices;
 	readonly targets: readonly Target[];
+	readonly aliases: Aliases;
 	readonly callers: Callers;
 	readonly log: CallLog;
 	/** Waits until no work is due. */

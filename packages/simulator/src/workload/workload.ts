@@ -2,6 +2,7 @@ import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { Aliases } from './aliases.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
 import { Callers, type PlannedCall } from './callers.ts';
@@ -36,6 +37,7 @@ export class Workload {
 	readonly #host: WorkloadWorld;
 	readonly #choices: Choices;
 	readonly #targets: readonly Target[];
+	readonly #aliases: Aliases;
 	readonly #callers: Callers;
 	readonly #users: Users;
 	readonly #busyLoops: BusyLoops;
@@ -51,13 +53,15 @@ export class Workload {
 		this.#host = host;
 		this.#choices = choices;
 		this.#targets = targetsOf(app, options);
+		this.#aliases = new Aliases(this.#targets.map(({ operation }) => operation));
 		this.#callers = new Callers(host);
 		this.#busyLoops = new BusyLoops(host);
-		this.log = new CallLog(host, this.#callers);
+		this.log = new CallLog(host, this.#callers, this.#aliases);
 		const parts = {
 			host,
 			choices,
 			targets: this.#targets,
+			aliases: this.#aliases,
 			callers: this.#callers,
 			log: this.log,
 			drain: () => this.#drain(),
@@ -72,6 +76,7 @@ export class Workload {
 		const statementLoops = new StatementLoops(this.#host);
 		recording.onResult = (statement) => {
 			statementLoops.returned(statement);
+			this.#aliases.returned(statement);
 			this.#users.returned?.(statement);
 		};
 		await this.#users.run();

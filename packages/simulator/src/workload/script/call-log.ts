@@ -6,6 +6,7 @@ import {
 	tablesIn,
 } from '../../recording/records.ts';
 import type { Exchange } from '../../scenario/call-monitor.ts';
+import type { Aliases } from '../aliases.ts';
 import { type Callers, type Outcome, type PlannedCall, runKeyOf } from '../callers.ts';
 import { shortNameOf } from '../targets.ts';
 import type { WorkloadWorld } from '../workload-world.ts';
@@ -60,11 +61,13 @@ export class CallLog {
 	readonly setup: ReadonlyMap<CallLink['call'], Exchange>;
 	readonly #host: WorkloadWorld;
 	readonly #callers: Callers;
+	readonly #aliases: Aliases;
 	readonly #calls: LoggedCall[] = [];
 
-	constructor(host: WorkloadWorld, callers: Callers) {
+	constructor(host: WorkloadWorld, callers: Callers, aliases: Aliases) {
 		this.#host = host;
 		this.#callers = callers;
+		this.#aliases = aliases;
 		this.setup = named(host.earlier);
 	}
 
@@ -96,7 +99,7 @@ export class CallLog {
 	}
 
 	scripted(): readonly ScriptedCall[] {
-		const links = new Links();
+		const links = new Links(this.#aliases.names);
 		for (const [name, { operation, input, output }] of this.setup) {
 			links.requested(operation, { input });
 			links.responded(name, operation, output);

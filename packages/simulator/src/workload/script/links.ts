@@ -1,5 +1,6 @@
 import type { Operation } from 'flotilla/gateway';
 import { getOrAdd } from '../../kernel/collections.ts';
+import type { AliasNames } from '../aliases.ts';
 import { isScalar, type Scalar } from '../entity.ts';
 import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../names.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
@@ -19,9 +20,14 @@ export class Links {
 	readonly #returned = new Map<Scalar, (Leaf & Pick<CallLink, 'call'>)[]>();
 	/** The strings that a caller has made up. They are the same in every replay. */
 	readonly #invented = new Set<Scalar>();
+	readonly #aliases: AliasNames;
+
+	constructor(aliases: AliasNames) {
+		this.#aliases = aliases;
+	}
 
 	responded(call: CallLink['call'], operation: Operation, output: unknown): void {
-		for (const leaf of leavesOf(output, { name: 'id', topic: topicOf(operation) })) {
+		for (const leaf of this.#leavesOf(output, 'id', operation)) {
 			if (this.#invented.has(leaf.value) || !mayBeId(leaf)) continue;
 			getOrAdd(this.#returned, leaf.value, () => []).push({ ...leaf, call });
 		}
@@ -32,13 +38,20 @@ export class Links {
 			input,
 			principal: { subject: principal?.subject, tenant: principal?.tenant },
 		};
-		const leaves = leavesOf(request, { name: '', topic: topicOf(operation) }).filter(mayBeId);
+		const leaves = this.#leavesOf(request, '', operation).filter(mayBeId);
 		return leaves.flatMap((leaf) => {
 			const source = this.#sourceOf(leaf);
 			if (source !== undefined) return { to: leaf.path, call: source.call, from: source.path };
 			if (typeof leaf.value === 'string') this.#invented.add(leaf.value);
 			return [];
 		});
+	}
+
+	#leavesOf(value: unknown, name: string, operation: Operation): readonly Leaf[] {
+		return leavesOf(value, { name, topic: topicOf(operation) }).map((leaf) => ({
+			...leaf,
+			name: this.#aliases.get(leaf.name) ?? leaf.name,
+		}));
 	}
 
 	/** The first response with an id is usually that of the call that has created it. */

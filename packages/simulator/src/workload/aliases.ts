@@ -1,0 +1,184 @@
+import type { Operation } from 'flotilla/gateway';
+import { getOrAdd } from '../kernel/collections.ts';
+import { type Binding, bindingsOf } from '../recording/bindings.ts';
+import { type HandlerRun, type RecordedStatement, rootOf } from '../recording/records.ts';
+import { scalarsIn } from '../recording/values.ts';
+import { fieldsWith, isScalar, type Scalar } from './entity.ts';
+import { IdUses } from './id-uses.ts';
+import type { Schema } from './literals.ts';
+import { columnKeyOf } from './lookups.ts';
+import { isKey, thingOf, topicOf, wordsOf } from './names.ts';
+
+/** The aliases by the names of their fields. */
+export type AliasNames = ReadonlyMap<string, string>;
+
+/** A column with ids, in the database of one service. */
+interface Column {
+	readonly key: string;
+	/** `order` for `orders.id` and for `lines.order_id`. */
+	readonly thing: string | undefined;
+}
+
+/**
+ * Gives conventional names to the fields that the SQL of an app uses as ids. A workload relates calls by the names of their
+ * fields, and `{ claim: 7, assignee: 2 }` looks like two amounts. It sees them as `claim_id` and `assignee_person_id`.
+ */
+export class Aliases {
+	readonly #operations: ReadonlyMap<string, Operation>;
+	/** The things that names already lead to: those of operations, of services and of the ids in responses. */
+	readonly #named: ReadonlySet<string | undefined>;
+	/** By the address of an operation and the key of a column. */
+	readonly #uses = new Map<string, IdUses>();
+	/** By the name of a field: the column that has its values. */
+	readonly #columns = new Map<string, Column>();
+	/** By the key of a column: the thing that the operation returns whose calls make up its values. */
+	readonly #created = new Map<string, string | undefined>();
+	/** By the key of a column: its values. `null` once an insert has not shown the id that the database has generated. */
+	readonly #ids = new Map<string, Set<unknown> | null>();
+	/** By the address of an operation and the name of a field: the keys of the columns that its values reach. */
+	readonly #reached = new Map<string, Set<string>>();
+	#names: AliasNames = new Map();
+
+	constructor(operations: readonly Operation[]) {
+		this.#operations = new Map(operations.map((one) => [one.address, one]));
+		const returned = operations.flatMap(freshFieldsOf).filter(isKey);
+		this.#named = new Set([
+			...operations.flatMap(topicOf),
+			...returned.map((name) => thingOf({ name })),
+		]);
+	}
+
+	/** It is another map after each change. */
+	get names(): AliasNames {
+		return this.#names;
+	}
+
+	/** The reverse of `names`. Any other name stays as it is. */
+	fieldOf(alias: string): string {
+		return this.#names.entries().find(([, one]) => one === alias)?.[0] ?? alias;
+	}
+
+	/** Whether a row has the id that a field names; `undefined` if that is unknown. A column that only refers to rows lacks some. */
+	exists(address: string, alias: string, id: Scalar): boolean | undefined {
+		const reached = this.#reached.get(`${address} ${this.fieldOf(alias)}`) ?? [];
+		const key = [...reached].find((one) => this.#created.has(one));
+		return key === undefined ? undefined : this.#ids.get(key)?.has(id);
+	}
+
+	/** Takes a statement of the app with its result. */
+	returned(recorded: RecordedStatement): void {
+		const { shape, transaction, rows = [], changes = 0 } = recorded;
+		if (transaction.run === undefined) return;
+		const cells = bindingsOf(recorded.statement).filter(({ column }) => isIdColumn(column));
+		for (const { column: name, value } of cells) {
+			const column = columnOf(recorded, name);
+			if (isScalar(value)) this.#used(column, value, rootOf(transaction.run));
+			// A migration may have inserted the row.
+			if (cells.length === 1 && rows.length + changes > 0) this.#ids.get(column.key)?.add(value);
+		}
+		if (shape.verb === 'insert') this.#inserted(recorded, cells, commandBehind(transaction.run));
+	}
+
+	#used(column: Column, value: Scalar, call: HandlerRun): void {
+		const [field, other] = new Set(fieldsWith(value, call.input));
+		// With the same value in two fields, either may be the one that was used.
+		if (other !== undefined || !this.#operations.has(call.address)) return;
+		const uses = getOrAdd(this.#uses, `${call.address} ${column.key}`, () => new IdUses());
+		uses.add(call, field, value);
+		// Unlike a number, a string says enough once its name shows that it is an id.
+		if (!field || (typeof value === 'string' && isKey(field))) return;
+		if (!uses.comeFrom(field)) return;
+		getOrAdd(this.#reached, `${call.address} ${field}`, () => new Set()).add(column.key);
+		const known = this.#columns.get(field);
+		if (known !== undefined && (this.#created.has(known.key) || !this.#created.has(column.key)))
+			return;
+		this.#columns.set(field, column);
+		this.#rename();
+	}
+
+	#inserted(recorded: RecordedStatement, cells: readonly Binding[], command: HandlerRun): void {
+		const operation = this.#operations.get(command.address);
+		const given = scalarsIn(command.input);
+		// The database generates an `id` that the statement leaves out.
+		for (const name of new Set(['id', ...cells.map(({ column }) => column)])) {
+			const { key } = columnOf(recorded, name);
+			const bound = cells.flatMap(({ column, value }) => (column === name ? [value] : []));
+			const returned = recorded.rows?.flatMap((row) => row[name] ?? []) ?? [];
+			if (recorded.changes !== 0) this.#add(key, [...bound, ...returned]);
+			if (operation === undefined || this.#created.has(key)) continue;
+			if (bound.some((value) => given.includes(value))) continue;
+			this.#created.set(key, returnedThingOf(operation));
+			this.#rename();
+		}
+	}
+
+	#add(key: string, ids: readonly unknown[]): void {
+		const known = ids.length === 0 ? null : getOrAdd(this.#ids, key, () => new Set());
+		for (const id of ids) known?.add(id);
+		this.#ids.set(key, known);
+	}
+
+	#rename(): void {
+		const names = [...this.#columns].flatMap(([name, column]) => {
+			const alias = this.#aliasOf(name, column);
+			return alias === name ? [] : [[name, alias] as const];
+		});
+		const isSame = names.every(([name, alias]) => this.#names.get(name) === alias);
+		if (!isSame || names.length !== this.#names.size) this.#names = new Map(names);
+	}
+
+	#aliasOf(name: string, column: Column): string {
+		const own = thingOf({ name });
+		if (own === undefined) return name;
+		const thing = this.#named.has(own) ? own : (this.#created.get(column.key) ?? column.thing);
+		if (thing !== undefined && thing !== own) return `${name}_${thing}_id`;
+		return isKey(name) ? name : `${name}_id`;
+	}
+}
+
+/** Returns an input or a response in which the fields have their aliases. */
+export function withAliases(value: unknown, names: AliasNames): unknown {
+	if (names.size === 0 || typeof value !== 'object' || value === null) return value;
+	if (Array.isArray(value)) return value.map((item) => withAliases(item, names));
+	if (ArrayBuffer.isView(value)) return value;
+	return Object.fromEntries(
+		Object.entries(value).map(([name, member]) => [
+			names.get(name) ?? name,
+			withAliases(member, names),
+		]),
+	);
+}
+
+/** A subscriber often copies the id of an event into its own table. */
+function commandBehind(run: HandlerRun): HandlerRun {
+	return run.kind === 'command' || run.cause === undefined ? run : commandBehind(run.cause.run);
+}
+
+function isIdColumn(name: string): boolean {
+	return wordsOf(name).at(-1) === 'id';
+}
+
+/** The first table of a join is usually the one whose rows it selects. */
+function columnOf({ transaction, shape }: RecordedStatement, name: string): Column {
+	const [table = ''] = shape.tables;
+	return {
+		key: columnKeyOf(transaction.service, table, name),
+		thing: thingOf({ name }) ?? wordsOf(table).at(-1),
+	};
+}
+
+/** The fields of a response that its input lacks. */
+function freshFieldsOf({ input, output }: Operation): readonly string[] {
+	const [given = [], returned = []] = [input, output].map((schema) =>
+		Object.keys((schema?.json as Schema | undefined)?.properties ?? {}),
+	);
+	return returned.filter((name) => !given.includes(name));
+}
+
+/** The thing whose id a command returns without having got it, as a workload names it. */
+function returnedThingOf(operation: Operation): string | undefined {
+	const fresh = freshFieldsOf(operation);
+	if (fresh.includes('id')) return topicOf(operation)[0];
+	const name = fresh.find(isKey);
+	return name && thingOf({ name });
+}

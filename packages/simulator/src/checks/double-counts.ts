@@ -25,6 +25,9 @@ const ID_OR_TIME = /^[\w:-]*[0-9a-f]{8}|^\d{4}-\d\d-\d\d/i;
 /** In such a state, each instalment moves the same amount. */
 const ONGOING = /ing$|active|partial|partly|open|current|progress/i;
 const OF_ROUND = /^(?:last|next)_?(?:run|exec|due|charge|bill|pa[iy])/;
+/** Without a column for its state, a row has ended if this one is not null. */
+const TIME_OF_END =
+	/^(?:cancell?ed|refunded|reversed|voided|revoked|returned|released|deleted|redeemed)_at(?:_ms)?$/;
 const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
@@ -126,12 +129,14 @@ function recurs({ shape, transaction: { run } }: RecordedStatement): boolean {
 }
 
 function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
-	return shape.assigned.filter(
+	const states = shape.assigned.filter(
 		(column) =>
 			!shape.incremented.includes(column) &&
 			!isTimeOfChange(column) &&
 			!/^last|_at(?:_ms)?$/.test(column),
 	);
+	if (states.length > 0) return states;
+	return shape.assigned.filter((one) => TIME_OF_END.test(one) && !shape.incremented.includes(one));
 }
 
 /** A write and those that accompany it, also in a subscriber or a job, unless that is the next run of the same job. */
@@ -170,7 +175,12 @@ function mayAffect(other: RecordedStatement, write: RecordedStatement): boolean 
 }
 
 function setSameState(first: RecordedStatement, again: RecordedStatement): boolean {
-	const isSame = (column: string): boolean => assignSameValue(first, again, column);
+	const isSame = (column: string): boolean =>
+		TIME_OF_END.test(column)
+			? [first, again].every(
+					(one) => one.shape.assigned.includes(column) && assignedValue(one, column) !== null,
+				)
+			: assignSameValue(first, again, column);
 	// An upsert that does not name its columns.
 	const isEqual =
 		again.shape.verb === 'insert' && textOf(first.statement) === textOf(again.statement);

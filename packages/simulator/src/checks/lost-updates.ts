@@ -23,6 +23,7 @@ import {
 	addsToOldNumber,
 	missesStaleAmount,
 	overwritesNumber,
+	repeatsNextNumber,
 	staleAmounts,
 } from './stale-numbers.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
@@ -215,6 +216,7 @@ function isGuarded(
 		if (!mayHaveSeen(statement, change) && mayHaveSeen(read, change)) return false;
 		if (own.some((write) => addsToOldNumber(write, read, statement))) return false;
 		if (text === read.shape.text) return true;
+		if (own.some((write) => repeatsNextNumber(write, read, change))) return false;
 		return concernSameRows(statement, change) && concernSameRows(statement, read);
 	});
 }

@@ -1,6 +1,7 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import { numberOr } from '../recording/common-form.ts';
 import { isKeyColumn } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement, writesOf } from '../recording/records.ts';
@@ -60,6 +61,25 @@ export function addsToOldNumber(
 		if (before === 0 && !TOTAL.test(column)) return false;
 		return value !== before && follows(before) && !follows(now);
 	});
+}
+
+/** Whether a write gives a row the number after an old `max`, which another statement has taken since. */
+export function repeatsNextNumber(
+	write: RecordedStatement,
+	old: RecordedStatement,
+	change: RecordedStatement,
+): boolean {
+	const [, column] = /\bmax\((?:\w+\.)?(\w+)\)/.exec(old.shape.text) ?? [];
+	if (column === undefined || write.shape.target !== change.shape.target) return false;
+	const [own, other] = [write, change].map((one) => writtenNumberOf(one, column));
+	return write.changes !== 0 && own !== undefined && own === other;
+}
+
+function writtenNumberOf({ statement }: RecordedStatement, column: string): number | undefined {
+	const written = bindingsOf(statement).find(
+		(one) => one.role !== 'selecting' && one.column.toLowerCase() === column,
+	);
+	return spellsQuantity(written?.value) ? Number(written?.value) : undefined;
 }
 
 /** The amounts in an old result, and the sums of its columns, that the current result no longer has. */

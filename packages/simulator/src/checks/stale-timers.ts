@@ -20,6 +20,9 @@ interface Change {
 const TIMED_OUT =
 	/expire|lapse|time.?out|timed.?out|no.?show|missed|overdue|abandon|forfeit|cancel/i;
 
+/** Such as `State.Paid`. */
+const ENUM_MEMBER = /\b[A-Z]\w*\.([A-Z]\w*)/g;
+
 /**
  * Finds delayed jobs that check for some states of their row, but not for the one that a user has given it since: the timeout
  * of an invoice skips one that is `cancelled`, and forgets one that is `paid`.
@@ -98,7 +101,8 @@ function insertsState(
 function overlooks(write: RecordedStatement, column: string, state: string): boolean {
 	if (conditionHas(write, state)) return false;
 	const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
-	const code = plain(String(write.transaction.run?.handler));
+	// The members of enums mostly have the names of their values.
+	const code = plain(String(write.transaction.run?.handler).replaceAll(ENUM_MEMBER, "'$1'"));
 	const comparisons = new RegExp(`${plain(column)}\\s*(?:[!=]==|!=|<>|not in \\()\\s*(\\S)`, 'g');
 	const operands = [...code.matchAll(comparisons)].map(([, first]) => first);
 	return (

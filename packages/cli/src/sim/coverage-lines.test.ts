@@ -24,3 +24,9 @@ test('a hint comes with the file in which to follow it', () => {
 	assert.doesNotMatch(coverageLines([reached, missed], app).join('\n'), /sim\.ts/);
 	assert.doesNotMatch(coverageLines([reached, hinted]).join('\n'), /sim\.ts/);
 });
+
+test('an operation that lacks its data is offered as a focus', () => {
+	const rejected = { ...missed, hint: 'world.runWorkload({ examples: { … } })' };
+	assert.match(coverageLines([reached, rejected]).join('\n'), /--focus a@1\/two$/);
+	assert.doesNotMatch(coverageLines([reached, hinted]).join('\n'), /--focus/);
+});

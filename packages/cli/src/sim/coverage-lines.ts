@@ -36,8 +36,16 @@ export function coverageLines(coverage: readonly CoverageItem[], app?: string): 
 		...groups.flatMap(({ title, missing }) =>
 			missing.length === 0 ? [] : [paint('yellow', `  ${title}:`), ...namesOf(missing)],
 		),
+		...focusLines(coverage),
 		...(app !== undefined && needsWorld ? scenarioLines(basename(fileURLToPath(app))) : []),
 	];
+}
+
+function focusLines(coverage: readonly CoverageItem[]): readonly string[] {
+	const rejected = coverage.find(({ count, hint }) => count === 0 && hint?.includes('examples'));
+	return rejected === undefined
+		? []
+		: [`  If other commands must come first, steer every run there: --focus ${rejected.name}`];
 }
 
 function scenarioLines(app: string): readonly string[] {

@@ -1,5 +1,4 @@
 import type { Failure } from '../kernel/assertions.ts';
-import { lineAndCallerOf } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
@@ -110,7 +109,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	const declared = new Map(found.map((one) => [`${one.url}:${one.line}`, one])).values();
 	const rows = [
 		...lines.flatMap((one) =>
-			lineAndCallerOf(one.sites).map((line, index) => ({
+			sources.lineAndCallerOf(one.sites).map((line, index) => ({
 				role: index === 0 ? one.role : 'from',
 				line,
 			})),
@@ -120,7 +119,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	const width = Math.max(...rows.map(({ role }) => role.length));
 	const marked = lines
 		.filter(({ isOwn }) => isOwn)
-		.map(({ sites }) => lineAndCallerOf(sites).at(-1))
+		.map(({ sites }) => sources.lineAndCallerOf(sites).at(-1))
 		.find((line) => line !== undefined);
 	const place = marked && sources.locationOf(marked).place;
 	const message = [

@@ -1,4 +1,5 @@
 import { explainLoadFailure, isLoadFailure } from '@flotilla/loader';
+import { withCauses } from 'flotilla/engine';
 import { framesOf, messageOf } from '../kernel/assertions.ts';
 import { fullStackOf } from '../kernel/full-stack.ts';
 import { runOutside } from '../kernel/kernel.ts';
@@ -16,6 +17,18 @@ export function describeError(error: unknown): DescribedError {
 	return explanation === undefined
 		? { text: messageOf(error), frames }
 		: { text: explanation, frames: '' };
+}
+
+/** Adds the texts of the causes. A query library wraps the error that says what has happened. */
+export function describeWithCauses(error: unknown): DescribedError {
+	const own = describeError(error);
+	try {
+		const texts = new Set(withCauses(error).map((one) => describeError(one).text));
+		return { ...own, text: [...texts].join('\nCaused by: ') };
+	} catch {
+		// The getter of a cause has thrown.
+		return own;
+	}
 }
 
 function explainImportFailure(error: unknown): string | undefined {

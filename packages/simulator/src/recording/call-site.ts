@@ -62,19 +62,32 @@ function withBinding(
 	// Otherwise the last call may belong to another statement, as in `Promise.all`.
 	const isOnlyCall = isDeepStrictEqual(earliest, latest);
 	if (innermost === undefined)
-		return isOnlyCall ? bound : bound.filter((line) => earliest.some((one) => isSame(one, line)));
-	const place = bound.findIndex((line) => isSame(line, innermost));
+		return isOnlyCall
+			? bound
+			: bound.filter((line) => earliest.some((one) => isSameLine(one, line)));
+	const place = bound.findIndex((line) => isSameLine(line, innermost));
+	if (place < 0 && isOnlyCall) return withCaller(own, bound);
 	if (place < 0 || isUsed || !isOnlyCall) return own;
 	// If a repository has awaited its query, a function that it calls only provides the client.
 	const isInHandler = bound.slice(place).every(({ url }) => url === innermost.url);
 	return bound.slice(isInHandler ? Math.max(0, place - 1) : place);
 }
 
-function isSame(one: SourceLine, other: SourceLine): boolean {
+/** `return orders(t).save(order)` is in no stack of the method's statements. But it has just called `db(t)`. */
+function withCaller(own: readonly Frame[], bound: readonly Frame[]): readonly Frame[] {
+	const inner = own.filter(({ url }) => bound.every((line) => line.url !== url));
+	const [outer] = own.slice(inner.length);
+	// A handler that has kept its repository in a variable awaits the method below that line.
+	const isAwaited = outer !== undefined && !bound.some((line) => isSameLine(line, outer));
+	return inner.length === 0 || isAwaited ? own : [...inner, ...bound];
+}
+
+export function isSameLine(one: SourceLine, other: SourceLine): boolean {
 	return one.url === other.url && one.line === other.line;
 }
 
-function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
+/** Like `linesOf`, without those that only a binding shows. */
+export function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
 	const { stackTraceLimit } = Error;
 	Error.stackTraceLimit = FRAMES_MAX;
 	try {
@@ -97,8 +110,11 @@ const NEAR = 2;
 const FAR = 12;
 
 /** Returns the innermost line of the app, and the line that has called its function if that is elsewhere. */
-export function lineAndCallerOf(sites: readonly (CallSite | undefined)[]): readonly SourceLine[] {
-	const [line, ...outer] = sites.flatMap(linesOf);
+export function lineAndCallerOf(
+	sites: readonly (CallSite | undefined)[],
+	isShown: (line: SourceLine) => boolean = () => true,
+): readonly SourceLine[] {
+	const [line, ...outer] = sites.flatMap(linesOf).filter(isShown);
 	if (line === undefined) return [];
 	const above = line.isInNamedFunction ? NEAR : FAR;
 	const caller = outer.find(

@@ -1,7 +1,9 @@
 import { isPromise } from '../kernel/assertions.ts';
+import { runOutside } from '../kernel/kernel.ts';
 import type { Members } from './members.ts';
+import { isPassedOn } from './passed-on.ts';
 import type { Recording } from './recording.ts';
-import type { RecordedTransaction } from './records.ts';
+import type { RecordedStatement, RecordedTransaction } from './records.ts';
 import { UsedColumns } from './used-columns.ts';
 
 export type Open = (work: (t: Members) => unknown, options: unknown) => Promise<unknown>;
@@ -20,11 +22,14 @@ export function recordedRead(read: Open, recording: Recording): Open {
 		const watched = (t: Members): unknown => {
 			snapshot = recording.scope.transaction;
 			const outcome = work(snapshot === undefined ? t : withUsedColumns(t, snapshot));
+			// Drizzle and Prisma have their own kind of promise.
 			isBareQuery = isPromise(outcome) && !(outcome instanceof Promise);
 			return outcome;
 		};
 		return read(watched, options).then((result) => {
-			if (snapshot !== undefined && isBareQuery) watchResult(snapshot, result);
+			const isUnseen = (query: RecordedStatement): boolean =>
+				isBareQuery || runOutside(() => isPassedOn(query, scope.callback, recording.sources));
+			if (snapshot !== undefined) watchResult(snapshot, result, isUnseen);
 			const delayMs = snapshot === undefined ? 0 : onRead(run, snapshot);
 			return delayMs === 0
 				? result
@@ -33,11 +38,15 @@ export function recordedRead(read: Open, recording: Recording): Open {
 	};
 }
 
-/** Drizzle and Prisma have their own kind of promise. If `read` gets one, no code of the app has seen its rows yet. */
-function watchResult({ statements }: RecordedTransaction, result: unknown): void {
+/** @param isUnseen Whether no code of the app has seen the rows of a query yet. */
+function watchResult(
+	{ statements }: RecordedTransaction,
+	result: unknown,
+	isUnseen: (query: RecordedStatement) => boolean,
+): void {
 	const [query, ...others] = statements.filter(({ shape }) => !shape.isPlatform);
 	const [row] = query?.rows ?? [];
-	if (query?.original.isRaw && row !== undefined && others.length === 0)
+	if (query?.original.isRaw && row !== undefined && others.length === 0 && isUnseen(query))
 		query.used = UsedColumns.watchResult(row, result);
 }
 

@@ -18,6 +18,7 @@ import {
 	type TransactionKind,
 } from './records.ts';
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
+import type { Sources } from './sources.ts';
 import { shapeOf } from './sql-shape.ts';
 import { StepResults } from './step-results.ts';
 import { TableTraits } from './table-traits.ts';
@@ -32,6 +33,8 @@ export interface Scope {
 	readonly transaction?: RecordedTransaction | undefined;
 	/** See `RecordedStatement.share`. */
 	readonly share?: RecordedTransaction | undefined;
+	/** The function that the app has passed to that `tx` or `read`. */
+	readonly callback?: unknown;
 }
 
 /** Follows a recording while it grows. It must not throw. */
@@ -80,6 +83,7 @@ export class Recording {
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
+	readonly sources: Sources;
 	readonly traits: TableTraits = new TableTraits();
 	readonly stepResults: StepResults = new StepResults();
 	readonly projections: ProjectionRuns = new ProjectionRuns();
@@ -100,7 +104,8 @@ export class Recording {
 	#listener: RecordingListener | undefined;
 	#order = 0;
 
-	constructor(kernel: Kernel) {
+	constructor(kernel: Kernel, sources: Sources) {
+		this.sources = sources;
 		this.#kernel = kernel;
 	}
 

@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getOrAdd } from '../kernel/collections.ts';
+import { runOutside } from '../kernel/kernel.ts';
 import { resolvedImport } from '../modules/incarnation.ts';
-import { type CallSite, isOfApp, linesOf, type SourceLine } from './call-site.ts';
+import { type CallSite, isOfApp, lineAndCallerOf, linesOf, type SourceLine } from './call-site.ts';
 import { linesWith } from './compiled-lines.ts';
 
 /** A line of the app, for a reader. */
@@ -23,6 +24,9 @@ export interface ContractOption {
 /** How many lines of a chain of calls a location quotes. */
 const CHAIN_LINES_MAX = 3;
 
+/** Such as `(t) => new Orders(db(t))`. If a method returns its query without `await`, this is the innermost line that is known. */
+const FACTORY = /(?:=>|^return) new \w+\((?:\w+, )*\w+\(\w+\)(?:, \w+)*\);?$/;
+
 /** A line may only open a statement. Returns as much of the following lines as shows what it does. */
 function continuationOf(line: string, following: readonly string[]): string {
 	const [next = ''] = following;
@@ -32,7 +36,7 @@ function continuationOf(line: string, following: readonly string[]): string {
 	return following.slice(0, end < 0 ? undefined : end).join('');
 }
 
-/** Reads the source files of an app. It uses the real disk, so call it after a run. */
+/** Reads the source files of an app from the real disk, also during a run. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
 	readonly #files = new Map<string, readonly string[]>();
@@ -43,8 +47,13 @@ export class Sources {
 
 	/** The innermost line of the app in the first site that has one. */
 	locate(...sites: readonly (CallSite | undefined)[]): SourceLocation | undefined {
-		const [line] = sites.flatMap(linesOf);
+		const [line] = this.lineAndCallerOf(sites);
 		return line && this.locationOf(line);
+	}
+
+	/** See `lineAndCallerOf`. It leaves out the lines that only make a repository. */
+	lineAndCallerOf(sites: readonly (CallSite | undefined)[]): readonly SourceLine[] {
+		return lineAndCallerOf(sites, (line) => !FACTORY.test(this.locationOf(line).code));
 	}
 
 	locationOf({ url, line }: SourceLine): SourceLocation {
@@ -53,6 +62,14 @@ export class Sources {
 			.slice(line - 1, line - 1 + CHAIN_LINES_MAX)
 			.map((text) => text.trim());
 		return { place, code: own + continuationOf(own, rest) };
+	}
+
+	/** The code from the beginning of a line on, without its indentation. */
+	textFrom({ url, line }: SourceLine, lines: number): string {
+		return this.#linesOf(url)
+			.slice(line - 1, line - 1 + lines)
+			.join('\n')
+			.trim();
 	}
 
 	/** Whether one of the modules matches a pattern, or a file of the app that they import. */
@@ -147,7 +164,8 @@ export class Sources {
 	#linesOf(url: string): readonly string[] {
 		return getOrAdd(this.#files, url, () => {
 			try {
-				return (this.#replacements?.get(url) ?? readFileSync(new URL(url), 'utf8')).split('\n');
+				const read = () => readFileSync(new URL(url), 'utf8');
+				return (this.#replacements?.get(url) ?? runOutside(read)).split('\n');
 			} catch {
 				// A source map may name a file that does not exist here.
 				return [];

@@ -76,7 +76,7 @@ export class Observer {
 
 	constructor(parts: ObserverParts) {
 		this.#parts = parts;
-		this.recording = new Recording(parts.kernel);
+		this.recording = new Recording(parts.kernel, new Sources(parts.options.replacements));
 		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
 		if (parts.options.entries || parts.options.warnings) this.#startRecording();
@@ -155,15 +155,15 @@ export class Observer {
 		this.explain({ runs: [run] });
 		const reason = `The \`start\` of ${run.service} has not returned, and its process takes no calls until then. Do not await work that never ends there.`;
 		const named = { ...failure, message: `${failure.message}\n${reason}` };
-		return this.withSources((sources) => {
+		return this.#withSources((sources) => {
 			const line = sources.findService(run.service, appUrlOf(run.machine));
 			return line ? withLine(named, 'defined', sources.locationOf(line)) : named;
 		});
 	}
 
-	/** Reads source files during the run, which a process may not. */
-	withSources<T>(read: (sources: Sources) => T): T {
-		return runOutside(() => read(new Sources(this.#parts.options.replacements)));
+	/** Describes source lines during the run, with the real working directory. */
+	#withSources<T>(read: (sources: Sources) => T): T {
+		return runOutside(() => read(this.recording.sources));
 	}
 
 	#withRemedy(failure: Failure): Failure {
@@ -187,7 +187,7 @@ export class Observer {
 
 	/** Describes a suspicion that has come up during the run; `undefined` if a comment dismisses it. */
 	failureOf(suspicion: Suspicion): Failure | undefined {
-		return this.withSources((sources) =>
+		return this.#withSources((sources) =>
 			isDismissed(suspicion, sources) ? undefined : failureOf(suspicion, sources),
 		);
 	}
@@ -241,7 +241,7 @@ export class Observer {
 	): Pick<Report, 'failures' | 'warnings' | 'stories' | 'script' | 'coverage'> {
 		const { recording } = this;
 		const { options, appUrlOf } = this.#parts;
-		const sources = new Sources(options.replacements);
+		const { sources } = recording;
 		const isComplete = given.every(({ kind }) => kind === 'eventually');
 		const suspicions = suspicionsOf(
 			{ recording, lostUpdates: this.#lostUpdates, sources },

@@ -3,7 +3,7 @@ import { nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { clearPlatformCaches } from '../machine/machine-app.ts';
-import { describeError } from '../modules/import-failure.ts';
+import { describeWithCauses } from '../modules/import-failure.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspectVersions } from './inspect.ts';
@@ -81,7 +81,7 @@ function check(end: DriveEnd, world: SimulatedWorld): void {
 			kind === 'unhandled-rejection'
 				? '\nNothing waits for this promise. Add `await`, or catch its error.'
 				: '';
-		const { text, frames } = describeError(error);
+		const { text, frames } = describeWithCauses(error);
 		// The simulator has made the error of a stuck event, so its stack says nothing about the app.
 		const where = `on ${machine}: ${text}${remedy}${kind === 'stuck' ? '' : frames}`;
 		const failure = kind === 'uncaught' || kind === 'unhandled-rejection' ? 'unhandled' : kind;

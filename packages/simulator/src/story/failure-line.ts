@@ -49,6 +49,12 @@ function withoutPlatformStack(failure: Failure, clues: LineClues, sources: Sourc
 		.filter((frame) => isOfApp(frame) || !frame.includes(simulator));
 	const place = sources.locate({ stack: inner.join('') })?.place;
 	if (place !== undefined) return { ...failure, message: head + inner.join(''), place };
+	if (kind === 'unhandled') {
+		const external = frames.filter(
+			(frame) => !frame.includes(simulator) && !frame.includes('node:'),
+		);
+		return { ...failure, message: head + external.join('') };
+	}
 	if (kind !== 'crash') return failure;
 	// An error without a code may be a bug of the platform or of a library, which only its stack locates. So may an escape.
 	const text = / threw FLOTILLA_(?!SIM_ESCAPE)\w+$/.test(name) ? head : message;

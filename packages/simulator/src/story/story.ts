@@ -336,9 +336,8 @@ class StepWriter {
 	}
 
 	#source(...sites: readonly (CallSite | undefined)[]): Pick<StoryStep, 'source' | 'caller'> {
-		const [source, caller] = lineAndCallerOf(sites).map((line) =>
-			this.#parts.sources.locationOf(line),
-		);
+		const { sources } = this.#parts;
+		const [source, caller] = sources.lineAndCallerOf(sites).map((line) => sources.locationOf(line));
 		return { ...(source && { source }), ...(caller && { caller }) };
 	}
 }

@@ -1,0 +1,31 @@
+import { fullStackOf } from '../kernel/full-stack.ts';
+import { isSameLine, linesOf, ownLinesOf } from './call-site.ts';
+import type { RecordedStatement } from './records.ts';
+import type { Sources } from './sources.ts';
+
+/** Such as `(t) => orders(t).find(id)`. */
+const ONE_CALL = /^\(?\w+\s*\)?\s*=>\s*(?!.*(?:\.then\(|=>))[\w.]+\(.*\)$/s;
+
+/** A function that returns the result of its query, or the first row of it, without looking at it. */
+const RETURNS_RESULT =
+	/^(?:return \(?await [^;{}]*;|const \[?(\w+)\]? = await (?:(?!\.then\()[^;])*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
+
+/** Enough for the query of a repository, with one call on each line. */
+const LINES_MAX = 16;
+
+/**
+ * Whether `read` returns the rows of a query library's statement before any code of the app has looked at them. A library
+ * copies its rows, so unlike those of a template they cannot be watched from the start.
+ *
+ * @param work The callback of `read`.
+ */
+export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sources): boolean {
+	if (!ONE_CALL.test(String(work))) return false;
+	const callers = linesOf(query.transaction.site);
+	const awaiting = ownLinesOf(query.site).filter(
+		(line) => !callers.some((caller) => isSameLine(caller, line)),
+	);
+	// Other libraries may send a statement from a later tick, whose stack lacks the functions that await it.
+	if (awaiting.length === 0) return fullStackOf(query.site).includes('/kysely/');
+	return awaiting.every((line) => RETURNS_RESULT.test(sources.textFrom(line, LINES_MAX)));
+}

@@ -1,0 +1,197 @@
+// Bugs and commands that a blind trial with query libraries, generated ids and enums had missed.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type Report, simulate } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { Faculty, Grants } from './grants/contracts.ts';
+import { type Calls, namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+
+const app = import.meta.resolve('./grants/app.ts');
+const principal = { subject: 'ada', issuer: 'test', scopes: ['user'] };
+
+describe('a workload for an app with numeric ids under any names', async () => {
+	const reports: Report[] = [];
+	for (const seed of [1, 2, 3])
+		reports.push(await simulate(app, { ...quiet, seed, entries: 1 }, (one) => one.runWorkload()));
+	const callsOf = (name: string) =>
+		reports.flatMap(({ script }) => script?.calls ?? []).filter((one) => one.operation === name);
+	const successesOf = (name: string) => callsOf(name).filter(({ response }) => response === 'ok');
+
+	test('finds nothing in the correct app', () => {
+		assert.deepEqual(reports.flatMap(namesOf), []);
+	});
+
+	test('takes many rows to the end of their process', () => {
+		assert.ok(successesOf('grants.pay').length >= 10);
+	});
+
+	test('learns that a new person needs a new email address', () => {
+		// Otherwise about a quarter of the calls succeed. Races and imitations still repeat an address.
+		assert.ok(successesOf('faculty.appoint').length > 0.4 * callsOf('faculty.appoint').length);
+	});
+
+	test('links the ids to their responses, so that calls can be left out', () => {
+		for (const { links = [] } of successesOf('grants.pay'))
+			assert.deepEqual(
+				links.map(({ from, to }) => [from, to]),
+				[[['id'], ['input', 'grant']]],
+			);
+	});
+
+	test('does not take an amount for an id', () => {
+		const linked = callsOf('grants.draft').flatMap(({ links = [] }) =>
+			links.map(({ to }) => to[1]),
+		);
+		assert.deepEqual([...new Set(linked)], ['applicant']);
+	});
+});
+
+function run(calls: Calls, edits: readonly Edit[]): Promise<Report> {
+	const options = { ...quiet, warnings: true, replacements: edited(app, edits) };
+	return simulate(app, options, async (world) => {
+		for (const email of ['ada@example.com', 'grace@example.com'])
+			await world.client(Faculty, { principal }).appoint({ email });
+		await world.sleep(3_000);
+		await calls(world);
+		await world.sleep(3_000);
+	});
+}
+
+describe('the number after a `max`', () => {
+	const reading = 'const { last } = await repo(t).lastSerial(applicant);';
+	const early: readonly Edit[] = [
+		[reading, ''],
+		[
+			'return await tx(',
+			'const { last } = await read((t) => repo(t).lastSerial(applicant));\nreturn await tx(',
+		],
+	];
+	const racing: Calls = (world) => {
+		const grants = world.client(Grants, { principal });
+		return Promise.all([1, 2, 3].map((pages) => grants.draft({ applicant: 1, pages })));
+	};
+
+	test('is stale although the transaction reads those rows again', async () => {
+		const report = await run(racing, early);
+		assert.deepEqual(namesOf(report), ['suspected race in grants@1/draft']);
+		assert.match(report.warnings[0]?.message ?? '', /written .*app\.ts:\d+ .*repo\(t\)\.add\(/);
+		assert.doesNotMatch(report.warnings[0]?.message ?? '', /new GrantRepository/);
+	});
+
+	test('is no problem if the transaction takes it from the rows that it has read', async () => {
+		const recounting: Edit = ['Number(last) + 1', 'Math.max(Number(last), earlier.length) + 1'];
+		assert.deepEqual(namesOf(await run(racing, [...early, recounting])), []);
+	});
+});
+
+test('a job that compares with the wrong member of an enum gets a warning', async () => {
+	const reviewing: Calls = async (world) => {
+		const grants = world.client(Grants, { principal });
+		const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
+		await grants.submit({ grant, reviewer: 2 });
+		await grants.review({ grant });
+		world.skipTime(31 * 86_400_000);
+	};
+	const guard = '?.state !== State.Submitted) return;';
+	const namesWith = async (other: string) => namesOf(await run(reviewing, [[guard, other]]));
+	assert.deepEqual(await namesWith('?.state === State.Paid) return;'), [
+		'suspected race in grants@1/lapse',
+	]);
+	// This one means to let a reviewed grant lapse.
+	assert.deepEqual(await namesWith('?.state !== State.Reviewed) return;'), []);
+});
+
+test('a refund that is marked only by its time must not be counted twice', async () => {
+	async function namesAfter(...changes: readonly string[]) {
+		const marking = changes.map(
+			(change) => `() => tx(async (t) => {
+				const { changes } = await t.run\`update grants set refunded_at = ${change}\`;
+				if (changes > 0) await t.run\`update members set refunds = refunds + 1 where person_id = 1\`;
+			})`,
+		);
+		const reminding: Calls = async (world) => {
+			const grants = world.client(Grants, { principal });
+			const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
+			for (const _ of changes) await grants.remind({ grant });
+		};
+		return namesOf(
+			await run(reminding, [
+				['state text not null)', 'state text not null, refunded_at bigint)'],
+				[
+					'(person_id bigint primary key)',
+					'(person_id bigint primary key, refunds bigint default 0)',
+				],
+				['void (await read((t) => repo(t).find(grant))),', `[${marking.join()}][turn++](),`],
+				['const GRANTS_MAX', 'let turn = 0; const GRANTS_MAX'],
+			]),
+		);
+	}
+	const [now, never] = ['Date.now()', 'null'].map((time) => `\${${time}} where id = \${grant}`) as [
+		string,
+		string,
+	];
+	const guarded = `${now} and refunded_at is null`;
+	assert.deepEqual(await namesAfter(now, now), ['grants@1/remind counts the same change twice']);
+	assert.deepEqual(await namesAfter(guarded, guarded), []);
+	assert.deepEqual(await namesAfter(now, never, now), []);
+});
+
+describe('a row that `read` gets from a repository', () => {
+	/** Lets two calls of `remind` race, which resets a grant after a check. */
+	function raceAfter(check: string): Promise<Report> {
+		const handler = `{
+			${check}
+			await tx(async (t) => {
+				await repo(t).member(1);
+				return repo(t).saveState(grant, crypto.randomUUID());
+			});
+		},`;
+		const racing: Calls = async (world) => {
+			const grants = world.client(Grants, { principal });
+			const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
+			await Promise.all([1, 2, 3].map(() => grants.remind({ grant })));
+		};
+		return run(racing, [['void (await read((t) => repo(t).find(grant))),', handler]]);
+	}
+	const race = ['suspected race in grants@1/remind'];
+
+	for (const method of ['find', 'load']) {
+		test(`counts only with the columns that the handler uses, after \`${method}\``, async () => {
+			const row = `(await read((t) => repo(t).${method}(grant)))`;
+			assert.deepEqual(namesOf(await raceAfter(`if (!${row}) return;`)), []);
+			assert.deepEqual(namesOf(await raceAfter(`if (${row}?.state !== 'draft') return;`)), race);
+		});
+	}
+
+	test('counts with all columns if other code may have checked it', async () => {
+		for (const work of [
+			'(t) => repo(t).loadDraft(grant)',
+			"(t) => repo(t).find(grant).then((row) => row?.state === 'draft' && row)",
+			"async (t) => { const row = await repo(t).find(grant); return row?.state === 'draft' && row; }",
+		])
+			assert.deepEqual(namesOf(await raceAfter(`if (!(await read(${work}))) return;`)), race, work);
+	});
+
+	test('leads to the line that returns the write without `await`', async () => {
+		const { warnings } = await raceAfter('await read((t) => repo(t).loadDraft(grant));');
+		assert.match(
+			warnings[0]?.message ?? '',
+			/written .*repository\.ts.*\n +from .*app\.ts:\d+ +return repo\(t\)\.saveState/,
+		);
+	});
+});
+
+test('a rejection of a library that nothing awaits shows its cause, and no frame of the simulator', async () => {
+	const failing =
+		"void Promise.reject(Object.assign(new Error('Failed query', { cause: new Error('closed') }), { stack: STACK }))";
+	const frames = [import.meta.resolve('kysely'), import.meta.resolve('@flotilla/simulator')];
+	const stack = JSON.stringify(
+		['Error', ...frames.map((url) => `    at run (${url}:1:1)`)].join('\n'),
+	);
+	const { failures } = await run(
+		(world) => world.client(Grants, { principal }).remind({ grant: 1 }),
+		[['void (await read((t) => repo(t).find(grant)))', failing.replace('STACK', stack)]],
+	);
+	assert.match(failures[0]?.message ?? '', /Failed query\nCaused by: closed\n.*\n +at .*kysely.*$/);
+});

@@ -30,6 +30,14 @@ const handler = 'request: ({ topic }) =>';
 
 for (const [way, edit] of Object.entries<Edit>({
 	'`currentTenant`': ['({ tx }) =>', '({ tx, currentTenant }) =>'],
+	'a variable': [
+		handler,
+		'request: ({ topic }, call, user = call.principal, own = user?.tenant) =>',
+	],
+	'a module that it loads later': [
+		handler,
+		"request: ({ topic }, _, load = () => import('node:path')) =>",
+	],
 	'the principal': [handler, 'request: ({ topic }, { principal: { tenant } = {} }) =>'],
 })) {
 	test(`the callers are in two tenants if the app gets one from ${way}`, async () => {
@@ -38,6 +46,13 @@ for (const [way, edit] of Object.entries<Edit>({
 }
 
 test('a comment about tenants gives the callers none', async () => {
-	const comment: Edit = [handler, `// There is only one tenant.\n${handler}`];
-	assert.deepEqual(await tenantsWith([comment]), [undefined]);
+	for (const comment of [`// There is one tenant.\n${handler}`, `${handler} // for one tenant`])
+		assert.deepEqual(await tenantsWith([[handler, comment]]), [undefined]);
+});
+
+test('nor does the tenant of a landlord, unless the app also reads that of its caller', async () => {
+	const landlord: Edit = ['z.object({ topic:', 'z.object({ tenant: z.string().optional(), topic:'];
+	assert.deepEqual(await tenantsWith([landlord]), [undefined]);
+	const reading: Edit = [handler, 'request: ({ topic }, call, own = call.principal?.tenant) =>'];
+	assert.deepEqual(await tenantsWith([landlord, reading]), ['tenant-1', 'tenant-2']);
 });

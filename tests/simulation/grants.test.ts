@@ -79,6 +79,15 @@ describe('the number after a `max`', () => {
 		assert.doesNotMatch(report.warnings[0]?.message ?? '', /new GrantRepository/);
 	});
 
+	test('is no problem if the transaction reads that column again', async () => {
+		const sharing: Edit = [
+			'Number(last) + 1',
+			`Number((await db(t).selectFrom('grants').select('serial').where('applicantId', '=', applicant)
+				.orderBy('serial', 'desc').executeTakeFirst())?.serial ?? 1)`,
+		];
+		assert.deepEqual(namesOf(await run(racing, [...early, sharing])), []);
+	});
+
 	test('is no problem if the transaction takes it from the rows that it has read', async () => {
 		const recounting: Edit = ['Number(last) + 1', 'Math.max(Number(last), earlier.length) + 1'];
 		assert.deepEqual(namesOf(await run(racing, [...early, recounting])), []);
@@ -98,7 +107,12 @@ test('a job that compares with the wrong member of an enum gets a warning', asyn
 	assert.deepEqual(await namesWith('?.state === State.Paid) return;'), [
 		'suspected race in grants@1/lapse',
 	]);
-	// This one means to let a reviewed grant lapse.
+	// These mean to let a reviewed grant lapse, also under a name that differs from its value.
+	const renamed: readonly Edit[] = [
+		[guard, '?.state !== State.Reviewed) return;'],
+		['Reviewed', 'Seen'],
+	];
+	assert.deepEqual(namesOf(await run(reviewing, renamed)), []);
 	assert.deepEqual(await namesWith('?.state !== State.Reviewed) return;'), []);
 });
 
@@ -137,9 +151,26 @@ test('a refund that is marked only by its time must not be counted twice', async
 	assert.deepEqual(await namesAfter(now, never, now), []);
 });
 
+test('partial refunds may each set that time', async () => {
+	const refund = `draft: ({ applicant, pages }) => tx(async (t) => {
+		await t.run\`update members set refunded_at = \${Date.now()} where person_id = \${applicant}\`;
+		await t.run\`update members set refunds = refunds + \${pages} where person_id = 2\`;
+		return { id: 1 };
+	}),`;
+	const twice: Calls = async (world) => {
+		const grants = world.client(Grants, { principal });
+		for (const _ of [1, 2]) await grants.draft({ applicant: 1, pages: 1 });
+	};
+	const edits: readonly Edit[] = [
+		['bigint primary key);', 'bigint primary key, refunded_at bigint, refunds bigint default 0);'],
+		['remind: async', `${refund} remind: async`],
+	];
+	assert.deepEqual(namesOf(await run(twice, edits)), []);
+});
+
 describe('a row that `read` gets from a repository', () => {
 	/** Lets two calls of `remind` race, which resets a grant after a check. */
-	function raceAfter(check: string): Promise<Report> {
+	function raceAfter(check: string, ...edits: readonly Edit[]): Promise<Report> {
 		const handler = `{
 			${check}
 			await tx(async (t) => {
@@ -152,7 +183,7 @@ describe('a row that `read` gets from a repository', () => {
 			const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
 			await Promise.all([1, 2, 3].map(() => grants.remind({ grant })));
 		};
-		return run(racing, [['void (await read((t) => repo(t).find(grant))),', handler]]);
+		return run(racing, [['void (await read((t) => repo(t).find(grant))),', handler], ...edits]);
 	}
 	const race = ['suspected race in grants@1/remind'];
 
@@ -167,10 +198,30 @@ describe('a row that `read` gets from a repository', () => {
 	test('counts with all columns if other code may have checked it', async () => {
 		for (const work of [
 			'(t) => repo(t).loadDraft(grant)',
+			'(t) => repo(t).pickDraft(grant)',
 			"(t) => repo(t).find(grant).then((row) => row?.state === 'draft' && row)",
 			"async (t) => { const row = await repo(t).find(grant); return row?.state === 'draft' && row; }",
 		])
 			assert.deepEqual(namesOf(await raceAfter(`if (!(await read(${work}))) return;`)), race, work);
+	});
+
+	test('counts with all columns if a helper may have checked it in `then`', async () => {
+		const helper: Edit = [
+			'const migrationOf',
+			"const draft = (t, id) => repo(t).find(id).then((row) => row?.state === 'draft' && row);\nconst migrationOf",
+		];
+		const check = 'if (!(await read((t) => draft(t, grant)))) return;';
+		assert.deepEqual(namesOf(await raceAfter(check, helper)), race);
+	});
+
+	test('leads to the handler, also through a helper that others share', async () => {
+		const helper: Edit = [
+			'const migrationOf',
+			'async function draft(t, id) {\nconst row = await repo(t).loadDraft(id);\nreturn row;\n}\nconst migrationOf',
+		];
+		const { warnings } = await raceAfter('await read((t) => draft(t, grant));', helper);
+		const { message = '', place } = warnings[0] ?? {};
+		assert.ok(message.includes(`from  ${place}  await read(`), message);
 	});
 
 	test('leads to the line that returns the write without `await`', async () => {

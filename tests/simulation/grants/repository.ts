@@ -32,6 +32,12 @@ export class GrantRepository {
 		return row?.state === 'draft' ? row : undefined;
 	}
 
+	async pickDraft(id: number) {
+		return (await this.#db.selectFrom('grants').selectAll().where('id', '=', id).execute()).find(
+			(row) => row.state === 'draft',
+		);
+	}
+
 	async saveState(id: number, state: string) {
 		await this.#db.updateTable('grants').set({ state }).where('id', '=', id).execute();
 	}

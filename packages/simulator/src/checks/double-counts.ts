@@ -128,14 +128,16 @@ function recurs({ shape, transaction: { run } }: RecordedStatement): boolean {
 	return isNextRound || shape.assigned.some((column) => OF_ROUND.test(column));
 }
 
-function stateColumnsOf({ shape }: RecordedStatement): readonly string[] {
+function stateColumnsOf(write: RecordedStatement): readonly string[] {
+	const { shape } = write;
 	const states = shape.assigned.filter(
 		(column) =>
 			!shape.incremented.includes(column) &&
 			!isTimeOfChange(column) &&
 			!/^last|_at(?:_ms)?$/.test(column),
 	);
-	if (states.length > 0) return states;
+	// A command with more than the id of its row, such as an amount, may be a partial one.
+	if (states.length > 0 || scalarsIn(write.transaction.run?.input).length !== 1) return states;
 	return shape.assigned.filter((one) => TIME_OF_END.test(one) && !shape.incremented.includes(one));
 }
 

@@ -71,6 +71,11 @@ export function repeatsNextNumber(
 ): boolean {
 	const [, column] = /\bmax\((?:\w+\.)?(\w+)\)/.exec(old.shape.text) ?? [];
 	if (column === undefined || write.shape.target !== change.shape.target) return false;
+	const isReadAgain = ({ order, shape, used }: RecordedStatement): boolean =>
+		order < write.order &&
+		shape.verb === 'select' &&
+		(used?.has(column) ?? mentions(shape.text, column));
+	if (write.transaction.statements.some(isReadAgain)) return false;
 	const [own, other] = [write, change].map((one) => writtenNumberOf(one, column));
 	return write.changes !== 0 && own !== undefined && own === other;
 }

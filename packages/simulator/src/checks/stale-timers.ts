@@ -1,4 +1,5 @@
 import { assignedValue, conditionHas, insertsValue } from '../recording/assignments.ts';
+import { linesOf } from '../recording/call-site.ts';
 import { concernSameRows, namesRows, readBefore } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -8,6 +9,7 @@ import {
 	type RecordedStatement,
 	writesByTable,
 } from '../recording/records.ts';
+import type { Sources } from '../recording/sources.ts';
 import { isCancelled, isState } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -21,13 +23,13 @@ const TIMED_OUT =
 	/expire|lapse|time.?out|timed.?out|no.?show|missed|overdue|abandon|forfeit|cancel/i;
 
 /** Such as `State.Paid`. */
-const ENUM_MEMBER = /\b[A-Z]\w*\.([A-Z]\w*)/g;
+const ENUM_MEMBER = /\b([A-Z]\w*)\.([A-Z]\w*)/g;
 
 /**
  * Finds delayed jobs that check for some states of their row, but not for the one that a user has given it since: the timeout
  * of an invoice skips one that is `cancelled`, and forgets one that is `paid`.
  */
-export function staleTimers({ transactions }: Recording): Suspicion[] {
+export function staleTimers({ transactions, sources }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((write, index) => {
 			const { run } = write.transaction;
@@ -38,7 +40,7 @@ export function staleTimers({ transactions }: Recording): Suspicion[] {
 			return write.shape.assigned.flatMap((column) => {
 				const [late] = changesOf([write], column);
 				const missed = late && missedBy(late, { earlier, column }, cause);
-				return missed && overlooks(write, column, missed.state)
+				return missed && overlooks(write, column, missed.state, sources)
 					? suspicionOf(cause, missed, late)
 					: [];
 			});
@@ -98,11 +100,15 @@ function insertsState(
 }
 
 /** Whether a job checks a column only for known states, none of which is this one. A helper or a constant may have it. */
-function overlooks(write: RecordedStatement, column: string, state: string): boolean {
+function overlooks(
+	write: RecordedStatement,
+	column: string,
+	state: string,
+	sources: Sources,
+): boolean {
 	if (conditionHas(write, state)) return false;
 	const plain = (text: string): string => text.replaceAll('_', '').toLowerCase();
-	// The members of enums mostly have the names of their values.
-	const code = plain(String(write.transaction.run?.handler).replaceAll(ENUM_MEMBER, "'$1'"));
+	const code = plain(handlerTextOf(write, sources));
 	const comparisons = new RegExp(`${plain(column)}\\s*(?:[!=]==|!=|<>|not in \\()\\s*(\\S)`, 'g');
 	const operands = [...code.matchAll(comparisons)].map(([, first]) => first);
 	return (
@@ -110,6 +116,15 @@ function overlooks(write: RecordedStatement, column: string, state: string): boo
 		operands.every((first) => first === "'" || first === '"') &&
 		!code.includes(plain(state))
 	);
+}
+
+/** The code of a write's handler, with the strings of the enums whose declarations can be found. */
+function handlerTextOf({ transaction }: RecordedStatement, sources: Sources): string {
+	const [line] = linesOf(transaction.site);
+	return String(transaction.run?.handler).replaceAll(ENUM_MEMBER, (whole, name, member) => {
+		const declaration = `\\b(?:enum|const) ${name}\\b[^{}]*\\{[^}]*?\\b${member}\\s*[=:]\\s*(['"].*?['"])`;
+		return (line && sources.find(new RegExp(declaration), line.url)?.[1]) ?? whole;
+	});
 }
 
 /** The code of a query library has no operator to search for, but its statement shows the states that it skips. */

@@ -1,4 +1,5 @@
 import type { Failure } from '../kernel/assertions.ts';
+import type { SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
@@ -34,7 +35,7 @@ import { sharedJobKeys } from './shared-job-keys.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleSteps } from './stale-steps.ts';
 import { staleTimers } from './stale-timers.ts';
-import type { Suspicion } from './suspicion.ts';
+import type { SuspectLine, Suspicion } from './suspicion.ts';
 import { tenantLeaks } from './tenant-leaks.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
@@ -109,7 +110,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	const declared = new Map(found.map((one) => [`${one.url}:${one.line}`, one])).values();
 	const rows = [
 		...lines.flatMap((one) =>
-			sources.lineAndCallerOf(one.sites).map((line, index) => ({
+			shownLinesOf(one, sources).map((line, index) => ({
 				role: index === 0 ? one.role : 'from',
 				line,
 			})),
@@ -119,7 +120,7 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 	const width = Math.max(...rows.map(({ role }) => role.length));
 	const marked = lines
 		.filter(({ isOwn }) => isOwn)
-		.map(({ sites }) => sources.lineAndCallerOf(sites).at(-1))
+		.map((one) => shownLinesOf(one, sources).at(-1))
 		.find((line) => line !== undefined);
 	const place = marked && sources.locationOf(marked).place;
 	const message = [
@@ -129,4 +130,17 @@ export function failureOf(suspicion: Suspicion, sources: Sources): Failure {
 		...(place === undefined ? [] : dismissalAdvice(suspicion, place, sources)),
 	].join('\n');
 	return { kind: isCertain ? 'always' : 'warning', name, message, atMs, ...(place && { place }) };
+}
+
+/** The call of `read` is usually this close above the lines of its callback. */
+const CALLBACK_LINES = 12;
+
+/** Helpers that many handlers share may hide the handler whose `read` is too early. */
+function shownLinesOf({ role, sites }: SuspectLine, sources: Sources): readonly SourceLine[] {
+	const lines = sources.lineAndCallerOf(sites);
+	const [opening] = role === 'read' ? sources.lineAndCallerOf(sites.slice(1)) : [];
+	if (opening === undefined) return lines;
+	const isInside = ({ url, line }: SourceLine): boolean =>
+		url === opening.url && line >= opening.line && line <= opening.line + CALLBACK_LINES;
+	return lines.some(isInside) ? lines : [...lines, opening];
 }

@@ -27,6 +27,8 @@ export interface SourceLine {
 
 interface Frame extends SourceLine {
 	readonly isInNamedFunction: boolean;
+	/** Whether it is in a method of a class. */
+	readonly isInMethod: boolean;
 	/** Whether it is in a getter or a constructor, where a repository only gets its client. */
 	readonly isSetup: boolean;
 }
@@ -75,11 +77,9 @@ function withBinding(
 
 /** `return orders(t).save(order)` is in no stack of the method's statements. But it has just called `db(t)`. */
 function withCaller(own: readonly Frame[], bound: readonly Frame[]): readonly Frame[] {
-	const inner = own.filter(({ url }) => bound.every((line) => line.url !== url));
-	const [outer] = own.slice(inner.length);
-	// A handler that has kept its repository in a variable awaits the method below that line.
-	const isAwaited = outer !== undefined && !bound.some((line) => isSameLine(line, outer));
-	return inner.length === 0 || isAwaited ? own : [...inner, ...bound];
+	const isOfRepository = ({ url, isInMethod }: Frame): boolean =>
+		isInMethod || bound.every((line) => line.url !== url);
+	return own.every(isOfRepository) ? [...own, ...bound] : own;
 }
 
 export function isSameLine(one: SourceLine, other: SourceLine): boolean {
@@ -96,6 +96,7 @@ export function ownLinesOf(site: CallSite | undefined): readonly Frame[] {
 				url: new URL(file, 'file:').href,
 				line: sourceLineOf(file, Number(line), Number(column)),
 				isInNamedFunction: before.endsWith(' ('),
+				isInMethod: /^at (?:async )?(?!Object\.)[A-Z]\w*\.#?\w+ \($/.test(before),
 				isSetup: /\b(?:get|new) [^(]/.test(before),
 			}))
 			.filter(({ url }) => isOfApp(url));

@@ -4,11 +4,13 @@ import type { RecordedStatement } from './records.ts';
 import type { Sources } from './sources.ts';
 
 /** Such as `(t) => orders(t).find(id)`. */
-const ONE_CALL = /^\(?\w+\s*\)?\s*=>\s*(?!.*(?:\.then\(|=>))[\w.]+\(.*\)$/s;
+const ONE_CALL = /^\(?\w+\s*\)?\s*=>\s*(?!.*=>)[\w.]+\(.*\)$/s;
 
 /** A function that returns the result of its query, or the first row of it, without looking at it. */
 const RETURNS_RESULT =
-	/^(?:return \(?await [^;{}]*;|const \[?(\w+)\]? = await (?:(?!\.then\()[^;])*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
+	/^(?:return await [^;{}]*;|const \[?(\w+)\]? = await [^;]*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
+
+const THEN = /\.then\(/;
 
 /** Enough for the query of a repository, with one call on each line. */
 const LINES_MAX = 16;
@@ -20,8 +22,10 @@ const LINES_MAX = 16;
  * @param work The callback of `read`.
  */
 export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sources): boolean {
-	if (!ONE_CALL.test(String(work))) return false;
 	const callers = linesOf(query.transaction.site);
+	if (!ONE_CALL.test(String(work)) || callers.length === 0) return false;
+	// No stack shows a function that waits in this way.
+	if (callers.some(({ url }) => sources.has(THEN, url))) return false;
 	const awaiting = ownLinesOf(query.site).filter(
 		(line) => !callers.some((caller) => isSameLine(caller, line)),
 	);

@@ -25,7 +25,7 @@ export interface ContractOption {
 const CHAIN_LINES_MAX = 3;
 
 /** Such as `(t) => new Orders(db(t))`. If a method returns its query without `await`, this is the innermost line that is known. */
-const FACTORY = /(?:=>|^return) new \w+\((?:\w+, )*\w+\(\w+\)(?:, \w+)*\);?$/;
+const FACTORY = /(?:=>|^return) new \w+\((?:\w+(?:\(\w*\)!?)?(?:, )?)*\);?$/;
 
 /** A line may only open a statement. Returns as much of the following lines as shows what it does. */
 function continuationOf(line: string, following: readonly string[]): string {
@@ -39,6 +39,8 @@ function continuationOf(line: string, following: readonly string[]): string {
 /** Reads the source files of an app from the real disk, also during a run. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
+	/** By the module and the pattern. */
+	readonly #matches = new Map<string, RegExpExecArray | null>();
 	readonly #files = new Map<string, readonly string[]>();
 
 	constructor(replacements: ReadonlyMap<string, string> | undefined) {
@@ -72,9 +74,15 @@ export class Sources {
 			.trim();
 	}
 
-	/** Whether one of the modules matches a pattern, or a file of the app that they import. */
-	has(pattern: RegExp, urls: readonly string[]): boolean {
-		return this.#search(pattern, urls).next().done === false;
+	/** Returns the first match in a module, or in a file of the app that it imports. */
+	find(pattern: RegExp, url: string): RegExpExecArray | undefined {
+		const search = () => this.#search(pattern, [url]).next().value?.match ?? null;
+		return getOrAdd(this.#matches, `${url} ${pattern}`, search) ?? undefined;
+	}
+
+	/** Like `find`. */
+	has(pattern: RegExp, url: string): boolean {
+		return this.find(pattern, url) !== undefined;
 	}
 
 	/** Searches the files that the given code imports, also through others, for an option of an operation or an event. */

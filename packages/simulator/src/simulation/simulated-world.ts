@@ -389,7 +389,7 @@ export class SimulatedWorld implements World {
 			skippedMs: () => this.#kernel.skippedMs,
 			nextKey: () => `generated-${++this.#generatedKeys}`,
 			settleMs: options.settleMs ?? defaults.settleMs,
-			usesTenants: () => usesTenants(observer.recording.sources, [urls.old, urls.new]),
+			usesTenants: () => usesTenants(app, observer.recording.sources, [urls.old, urls.new]),
 			isHealed: () => this.#phases.isHealed,
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
 			progressed: (waitMs) => this.#phases.progressed(waitMs),

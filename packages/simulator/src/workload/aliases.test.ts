@@ -45,11 +45,9 @@ test('a field is named after the thing that the creator of its rows returns', ()
 	for (const hero of [1, 2])
 		call(aliases, 'praise', { hero })`select * from people where id = ${hero}`;
 	assert.deepEqual([...aliases.names], [['hero', 'hero_person_id']]);
-	const exists = (id: number) => aliases.exists('staff@1/praise', 'hero_person_id', id);
-	assert.deepEqual([exists(1), exists(2)], [true, false]);
 });
 
-test('the field `id` keeps its name, and has another column in each operation', () => {
+test('the field `id` keeps its name', () => {
 	const aliases = withPeople();
 	call(aliases, 'addTeam', undefined, [
 		{ id: 2 },
@@ -59,21 +57,11 @@ test('the field `id` keeps its name, and has another column in each operation', 
 		call(aliases, 'dissolve', { id })`delete from teams where id = ${id}`;
 	}
 	assert.equal(aliases.names.size, 0);
-	assert.equal(aliases.exists('staff@1/promote', 'id', 2), false);
-	assert.equal(aliases.exists('staff@1/dissolve', 'id', 2), true);
 });
 
-test('a column that only refers to some ids does not say which are valid', () => {
-	const aliases = withPeople();
+test('without a creator, it is named after its column', () => {
+	const aliases = new Aliases([...operations.values()]);
 	for (const hero of [1, 2])
-		call(aliases, 'praise', { hero })`insert into praises (person_id) values (${hero})`;
-	assert.deepEqual([...aliases.names.values()], ['hero_person_id']);
-	assert.equal(aliases.exists('staff@1/praise', 'hero_person_id', 3), undefined);
-});
-
-test('nor does one whose inserts do not return the generated id', () => {
-	const aliases = withPeople();
-	call(aliases, 'addTeam', undefined)`insert into teams default values`;
-	for (const id of [1, 2]) call(aliases, 'dissolve', { id })`delete from teams where id = ${id}`;
-	assert.equal(aliases.exists('staff@1/dissolve', 'id', 1), undefined);
+		call(aliases, 'praise', { hero })`insert into praises (member_id) values (${hero})`;
+	assert.deepEqual([...aliases.names.values()], ['hero_member_id']);
 });

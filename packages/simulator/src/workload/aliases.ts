@@ -33,10 +33,6 @@ export class Aliases {
 	readonly #columns = new Map<string, Column>();
 	/** By the key of a column: the thing that the operation returns whose calls make up its values. */
 	readonly #created = new Map<string, string | undefined>();
-	/** By the key of a column: its values. `null` once an insert has not shown the id that the database has generated. */
-	readonly #ids = new Map<string, Set<unknown> | null>();
-	/** By the address of an operation and the name of a field: the keys of the columns that its values reach. */
-	readonly #reached = new Map<string, Set<string>>();
 	#names: AliasNames = new Map();
 
 	constructor(operations: readonly Operation[]) {
@@ -58,25 +54,14 @@ export class Aliases {
 		return this.#names.entries().find(([, one]) => one === alias)?.[0] ?? alias;
 	}
 
-	/** Whether a row has the id that a field names; `undefined` if that is unknown. A column that only refers to rows lacks some. */
-	exists(address: string, alias: string, id: Scalar): boolean | undefined {
-		const reached = this.#reached.get(`${address} ${this.fieldOf(alias)}`) ?? [];
-		const key = [...reached].find((one) => this.#created.has(one));
-		return key === undefined ? undefined : this.#ids.get(key)?.has(id);
-	}
-
 	/** Takes a statement of the app with its result. */
 	returned(recorded: RecordedStatement): void {
-		const { shape, transaction, rows = [], changes = 0 } = recorded;
-		if (transaction.run === undefined) return;
+		const { run } = recorded.transaction;
+		if (run === undefined) return;
 		const cells = bindingsOf(recorded.statement).filter(({ column }) => isIdColumn(column));
-		for (const { column: name, value } of cells) {
-			const column = columnOf(recorded, name);
-			if (isScalar(value)) this.#used(column, value, rootOf(transaction.run));
-			// A migration may have inserted the row.
-			if (cells.length === 1 && rows.length + changes > 0) this.#ids.get(column.key)?.add(value);
-		}
-		if (shape.verb === 'insert') this.#inserted(recorded, cells, commandBehind(transaction.run));
+		for (const { column, value } of cells)
+			if (isScalar(value)) this.#used(columnOf(recorded, column), value, rootOf(run));
+		if (recorded.shape.verb === 'insert') this.#inserted(recorded, cells, commandBehind(run));
 	}
 
 	#used(column: Column, value: Scalar, call: HandlerRun): void {
@@ -88,7 +73,6 @@ export class Aliases {
 		// Unlike a number, a string says enough once its name shows that it is an id.
 		if (!field || (typeof value === 'string' && isKey(field))) return;
 		if (!uses.comeFrom(field)) return;
-		getOrAdd(this.#reached, `${call.address} ${field}`, () => new Set()).add(column.key);
 		const known = this.#columns.get(field);
 		if (known !== undefined && (this.#created.has(known.key) || !this.#created.has(column.key)))
 			return;
@@ -98,24 +82,15 @@ export class Aliases {
 
 	#inserted(recorded: RecordedStatement, cells: readonly Binding[], command: HandlerRun): void {
 		const operation = this.#operations.get(command.address);
-		const given = scalarsIn(command.input);
+		if (operation === undefined) return;
+		const given = cells.filter(({ value }) => scalarsIn(command.input).includes(value));
 		// The database generates an `id` that the statement leaves out.
-		for (const name of new Set(['id', ...cells.map(({ column }) => column)])) {
+		for (const name of ['id', ...cells.map(({ column }) => column)]) {
 			const { key } = columnOf(recorded, name);
-			const bound = cells.flatMap(({ column, value }) => (column === name ? [value] : []));
-			const returned = recorded.rows?.flatMap((row) => row[name] ?? []) ?? [];
-			if (recorded.changes !== 0) this.#add(key, [...bound, ...returned]);
-			if (operation === undefined || this.#created.has(key)) continue;
-			if (bound.some((value) => given.includes(value))) continue;
+			if (this.#created.has(key) || given.some(({ column }) => column === name)) continue;
 			this.#created.set(key, returnedThingOf(operation));
 			this.#rename();
 		}
-	}
-
-	#add(key: string, ids: readonly unknown[]): void {
-		const known = ids.length === 0 ? null : getOrAdd(this.#ids, key, () => new Set());
-		for (const id of ids) known?.add(id);
-		this.#ids.set(key, known);
 	}
 
 	#rename(): void {

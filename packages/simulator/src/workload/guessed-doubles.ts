@@ -71,7 +71,6 @@ function guessing(operation: Operation, values: Inputs): () => unknown {
 		anchor: undefined,
 		subjects: [],
 		aliases: new Map(),
-		exists: () => false,
 		isUnique: () => false,
 		stageOf: () => FRESH,
 		wouldFind: () => false,

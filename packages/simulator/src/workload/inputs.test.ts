@@ -28,7 +28,6 @@ function inputsOf(
 		isMinimal: false,
 		stageOf: () => ({ name: 'fresh', prospect: 1 }),
 		wouldFind: () => false,
-		exists: () => false,
 		isUnique: () => false,
 	};
 	return Array.from({ length: count }, () => inputs.generate(operation, material).input as never);

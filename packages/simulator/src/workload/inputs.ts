@@ -27,8 +27,6 @@ export interface Material {
 	readonly stageOf: (field: Field, value: Scalar) => Stage;
 	/** See `Lookups`. */
 	readonly wouldFind: (field: Field, value: Scalar) => boolean;
-	/** Whether an id is known to be in the column that the app compares with a field. */
-	readonly exists: (field: Field, id: Scalar) => boolean;
 	/** See `UniqueFields`. */
 	readonly isUnique: (field: Field) => boolean;
 	/** Whether to leave out all optional fields. */
@@ -318,13 +316,7 @@ function subjectWeightOf(field: Field, subjects: readonly string[], { wouldFind 
 
 /** The remembered values for a field: by their names, and those that only its lookups suggest. */
 function candidatesFor(schema: Schema, type: string, field: Field, draft: Draft): Candidate[] {
-	const all = fittingValuesFor(schema, type, field, draft);
-	// Each table counts from 1, so names alone often take the id of one for that of another.
-	const existing = all.filter(
-		({ value, affinity }) =>
-			typeof value === 'number' && affinity >= LIKELY && draft.exists(field, value),
-	);
-	const fitting = existing.length > 0 ? existing : all;
+	const fitting = fittingValuesFor(schema, type, field, draft);
 	const named = new Set(fitting.flatMap(({ value, affinity }) => (affinity < LIKELY ? [] : value)));
 	const isOnlyLookedUp = ({ value }: Candidate): boolean =>
 		!named.has(value) && draft.wouldFind(field, value);

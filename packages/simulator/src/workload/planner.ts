@@ -124,16 +124,7 @@ export class Planner {
 		const operations = this.#targets.map(({ operation }) => operation);
 		this.#memory = new Memory(operations, this.#aliases.names);
 		this.#moves = new Moves(this.#targets, this.#memory, this.#transitions);
-		for (const exchange of this.#exchanges)
-			if (!this.#namesNothing(exchange)) this.#memory.add(exchange);
-	}
-
-	/** An idempotent command also succeeds for an id that no row has. Others should not follow it there. */
-	#namesNothing({ operation, input, output }: Exchange): boolean {
-		const ids = output === undefined ? this.#memory.ids.keysOf(operation, input) : [];
-		return ids.some(
-			({ field, value }) => this.#aliases.exists(operation.address, field.name, value) === false,
-		);
+		for (const exchange of this.#exchanges) this.#memory.add(exchange);
 	}
 
 	/** Chooses an operation. It prefers those that have succeeded rarely, as long as they do not only fail. */
@@ -283,7 +274,6 @@ export class Planner {
 		return {
 			aliases: this.#aliases.names,
 			subjects: this.#principals.subjects,
-			exists: ({ name }, id) => this.#aliases.exists(address, name, id) === true,
 			isUnique: ({ name }) => this.#uniqueFields.has(address, name),
 			stageOf: (field, value) => this.#moves.stageOf(target, { field, value }),
 			wouldFind: ({ name }, value) =>
@@ -354,7 +344,6 @@ export class Planner {
 		}
 		const output = outcome.kind === 'result' ? outcome.value : undefined;
 		const exchange = { operation, principal: isFirst ? undefined : principal, input, output };
-		if (this.#namesNothing(exchange)) return undefined;
 		this.#exchanges.push(exchange);
 		const entity = this.#memory.add(exchange);
 		for (const [other, streak] of this.#streaks) {

@@ -1,7 +1,16 @@
+import type { App } from 'flotilla';
 import type { Sources } from '../recording/sources.ts';
 
-/** A line that is no comment, and has one of the names under which an app gets the tenant. */
-const NAMES_TENANT = /^(?![\t ]*(?:\/\/|\/?\*)).*\b(?:currentTenant|tenant)\b/m;
+/** Matches a piece of code, unless a comment precedes it in its line. */
+function inCode(piece: string): RegExp {
+	return new RegExp(String.raw`^(?![\t ]*/?\*)(?:(?!(?<!:)//).)*?(?:${piece})`, 'm');
+}
+
+/** A module that is imported later cannot be searched. */
+const READS_TENANT = inCode(
+	String.raw`\bcurrentTenant\b|[pP]rincipal[!?]?\.tenant\b|principal: \{[^}]*\btenant\b|\btenant\b[^{}]*\} = [\w.]*principal|\bimport\(`,
+);
+const NAMES_TENANT = inCode(String.raw`\btenant\b`);
 
 /**
  * Whether the callers of an app have tenants. The platform keeps a `jobKey` apart by tenant, so with tenants that the app
@@ -11,6 +20,14 @@ const NAMES_TENANT = /^(?![\t ]*(?:\/\/|\/?\*)).*\b(?:currentTenant|tenant)\b/m;
  *
  * @param appUrls The modules of all versions of the app.
  */
-export function usesTenants(sources: Sources, appUrls: readonly string[]): boolean {
-	return sources.has(NAMES_TENANT, appUrls);
+export function usesTenants(app: App, sources: Sources, appUrls: readonly string[]): boolean {
+	const signs = hasTenantField(app) ? [READS_TENANT] : [READS_TENANT, NAMES_TENANT];
+	return appUrls.some((url) => signs.some((sign) => sources.has(sign, url)));
+}
+
+/** A client never chooses its tenant. So in an input the word has another meaning, as it has for a landlord. */
+function hasTenantField({ services }: App): boolean {
+	return services
+		.flatMap(({ contract }) => [...contract.operations.values()])
+		.some(({ input }) => JSON.stringify(input?.json ?? {}).includes('"tenant":'));
 }

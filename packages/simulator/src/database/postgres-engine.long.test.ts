@@ -159,6 +159,99 @@ test('only a transaction with an advisory lock makes others wait', async (contex
 	assert.deepEqual([locking.transaction.holdsLock, plain.transaction.holdsLock], [true, false]);
 });
 
+test('a statement that only reads or changes rows is one request, and an insert two', async (context) => {
+	const { begin, server } = await open(context, 'create table notes (id serial, body text)');
+	const first = begin();
+	first.run('insert into notes default values');
+	first.commit();
+	const execute = context.mock.method(server, 'execute');
+	const { run } = begin();
+	const requestsFor = (text: string): number => {
+		execute.mock.resetCalls();
+		run(text);
+		return execute.mock.callCount();
+	};
+	const statements = [
+		'select * from notes',
+		`update notes set body = 'new'`,
+		'insert into notes default values',
+		'delete from notes',
+	];
+	assert.deepEqual(statements.map(requestsFor), [1, 1, 2, 1]);
+});
+
+/** Ways to evaluate an expression that the statement does not show. */
+const hiddenCode: Record<string, (expression: string) => readonly [string, string]> = {
+	'a function': (expression) => [
+		`create function "Next"() returns bigint language sql as $$ select ${expression} $$`,
+		'select "Next"() as n',
+	],
+	'a view': (expression) => [`create view next as select ${expression} as n`, 'select * from next'],
+	'a trigger': (expression) => [
+		`create function stamp() returns trigger language plpgsql as $$ begin new.n = ${expression}; return new; end $$;
+		create trigger stamp before update on slots for each row execute function stamp()`,
+		'update slots set n = 0 returning n',
+	],
+	'a rule': (expression) => [
+		`create rule stamp as on update to slots do instead update copies set n = ${expression} returning n`,
+		'update slots set n = 0 returning n',
+	],
+	'an operator': (expression) => [
+		`create function hidden(int) returns bigint language sql as $$ select ${expression} $$;
+		create operator !! (rightarg = int, function = hidden)`,
+		'select !! 1 as n',
+	],
+};
+const slots = `
+	create sequence numbers;
+	create table slots (n bigint default nextval('numbers'));
+	insert into slots values (0);
+	create table copies as select * from slots`;
+
+for (const [name, hide] of Object.entries(hiddenCode)) {
+	test(`a number that ${name} has taken is repeated`, async (context) => {
+		const [definition, statement] = hide(`nextval('numbers')`);
+		const { begin, rows } = await open(context, `${slots}; ${definition}`);
+		const taking = begin();
+		assert.deepEqual(taking.run(statement), [{ n: 1 }]);
+		rows('select 1');
+		assert.equal(taking.transaction.enter(), true);
+	});
+
+	test(`a lock that ${name} has taken is noticed, also if a transaction has created it`, async (context) => {
+		const [definition, statement] = hide('pg_try_advisory_xact_lock(1)::int::bigint');
+		const { begin } = await open(context, slots);
+		const [defining, locking] = [begin(), begin()];
+		defining.run(`do $outer$ begin ${definition}; end $outer$`);
+		defining.commit();
+		locking.run(statement);
+		assert.equal(locking.transaction.holdsLock, true);
+	});
+}
+
+test('a number that an update has taken from a default is repeated', async (context) => {
+	const { begin, rows } = await open(context, slots);
+	const taking = begin();
+	assert.deepEqual(taking.run('update slots set n = DEFAULT returning n'), [{ n: 1 }]);
+	rows('select 1');
+	assert.equal(taking.transaction.enter(), true);
+});
+
+test('numbers that a deferred trigger has taken do not count for the next statement', async (context) => {
+	const { begin, rows } = await open(
+		context,
+		`${slots};
+		create function take() returns trigger language plpgsql as $$ begin perform nextval('numbers'); return null; end $$;
+		create constraint trigger take after update on copies initially deferred for each row execute function take()`,
+	);
+	const [first, second] = [begin(), begin()];
+	first.run('update copies set n = 1');
+	first.commit();
+	assert.deepEqual(second.run('insert into slots default values returning n'), [{ n: 2 }]);
+	rows('select 1');
+	assert.equal(second.transaction.enter(), true);
+});
+
 test('statements that sleep, ask for input or crash the server end at once', async (context) => {
 	const { begin, rows } = await open(
 		context,

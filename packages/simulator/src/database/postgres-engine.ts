@@ -18,6 +18,7 @@ import {
 	lockedOut,
 } from './database-engine.ts';
 import { Sequences, sequenceFunctions, type TakenNumbers } from './sequences.ts';
+import { type SideEffect, SideEffects } from './side-effects.ts';
 
 const hasWritten = sql`select 1 where pg_current_xact_id_if_assigned() is not null`;
 
@@ -32,6 +33,7 @@ export class PostgresEngine implements DatabaseEngine {
 	readonly #server: DeterministicPostgres;
 	readonly #surroundings: EngineSurroundings;
 	readonly #sequences: Sequences;
+	readonly #sideEffects: SideEffects;
 	readonly #listeners: (() => void)[] = [];
 	/** The transaction that is open in the only session. */
 	#resident: Transaction | undefined;
@@ -45,6 +47,7 @@ export class PostgresEngine implements DatabaseEngine {
 		this.#server = server;
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
+		this.#sideEffects = new SideEffects(server);
 		this.#startAlone(0);
 		server.script(sequenceFunctions);
 		server.serve(surroundings.service, declaration);
@@ -59,6 +62,7 @@ export class PostgresEngine implements DatabaseEngine {
 			steps: [],
 			holdsLock: false,
 			hasSavepoint: false,
+			isOpaque: false,
 		};
 		return {
 			get holdsLock() {
@@ -76,8 +80,11 @@ export class PostgresEngine implements DatabaseEngine {
 				this.#now(() => this.#script(transaction, text));
 				transaction.hasSavepoint = true;
 			},
-			script: (text) =>
-				this.#now(() => this.#sequences.unwatched(() => this.#script(transaction, text))),
+			script: (text) => {
+				transaction.isOpaque = true;
+				this.#now(() => this.#sequences.unwatched(() => this.#script(transaction, text)));
+				if (access === 'write') this.#sideEffects.readCatalog();
+			},
 			commit: (preparedAs) => this.#commit(transaction, preparedAs),
 		};
 	}
@@ -91,6 +98,7 @@ export class PostgresEngine implements DatabaseEngine {
 				if (path === undefined) server.prepareMigration('session');
 				else server.script(`set search_path = ${path}`);
 				const result = this.#now(() => this.#sequences.unwatched(() => server.run(text)));
+				this.#sideEffects.readCatalog();
 				path = server.run('show search_path').rows[0]?.search_path;
 				return result;
 			} finally {
@@ -162,6 +170,8 @@ export class PostgresEngine implements DatabaseEngine {
 		this.#resident = undefined;
 		if (this.#server.isInTransaction) this.#server.script('rollback');
 		this.#sequences.settle();
+		// Its end may have run deferred triggers, or have undone the restart of a sequence.
+		if (transaction.isOpaque) this.#sequences.forget();
 		// A lock of the session would outlast the transaction, and all connections share the session.
 		if (transaction.holdsLock) this.#server.script('select pg_advisory_unlock_all()');
 	}
@@ -174,21 +184,32 @@ export class PostgresEngine implements DatabaseEngine {
 			return true;
 		}
 		const run = (): string => this.#server.execute(step.statement).text;
-		const { taken } = step;
+		const { taken, sideEffect } = step;
+		if (sideEffect === 'none') return run() === step.text;
 		const again = taken ? this.#sequences.takeAgain(taken, run) : this.#sequences.unwatched(run);
 		return again === step.text;
 	}
 
 	#execute(transaction: Transaction, statement: SqlStatement): Executed {
 		const { access, steps } = transaction;
+		const sideEffect = this.#sideEffectOf(statement, access);
+		transaction.isOpaque ||= sideEffect === 'any';
 		const run = () => this.#server.execute(statement);
 		const { result: outcome, taken } =
-			access === 'write'
+			access === 'write' && sideEffect !== 'none'
 				? this.#sequences.take(run)
-				: { result: this.#sequences.unwatched(run), taken: undefined };
-		steps.push({ atMs: this.#server.nowMs, statement, text: outcome.text, taken });
-		if (access === 'write') transaction.holdsLock ||= this.#finds(hasAdvisoryLock);
+				: { result: run(), taken: undefined };
+		steps.push({ atMs: this.#server.nowMs, statement, text: outcome.text, sideEffect, taken });
+		if (access === 'write' && sideEffect === 'any') {
+			transaction.holdsLock ||= this.#finds(hasAdvisoryLock);
+			this.#sideEffects.readCatalog();
+		}
 		return { result: outcome.result, rows: JSON.stringify(outcome.result.rows) };
+	}
+
+	#sideEffectOf(statement: SqlStatement, access: Access): SideEffect {
+		if (access === 'write') return this.#sideEffects.of(statement);
+		return access === 'exclusive' ? 'any' : 'none';
 	}
 
 	#script({ steps }: Transaction, script: string): void {
@@ -199,10 +220,12 @@ export class PostgresEngine implements DatabaseEngine {
 	#commit({ access }: Transaction, preparedAs: string | undefined): void {
 		const isChange = this.#finds(hasWritten);
 		const end = preparedAs === undefined ? 'commit' : `prepare transaction '${preparedAs}'`;
-		// Deferred triggers run now.
-		this.#now(() => this.#sequences.unwatched(() => this.#server.script(end)));
+		this.#now(() => this.#server.script(end));
 		this.#leave();
-		if (access === 'exclusive') this.#server.resetSession();
+		if (access === 'exclusive') {
+			this.#server.resetSession();
+			this.#sideEffects.readCatalog();
+		}
 		if (isChange && preparedAs === undefined) this.#committed();
 	}
 
@@ -235,6 +258,8 @@ interface Transaction {
 	readonly steps: Step[];
 	holdsLock: boolean;
 	hasSavepoint: boolean;
+	/** Whether it has run a script, or a statement that may have any side effect. */
+	isOpaque: boolean;
 }
 
 type Step = { readonly atMs: number } & (
@@ -243,6 +268,7 @@ type Step = { readonly atMs: number } & (
 			readonly statement: SqlStatement;
 			/** The result that its client got. */
 			readonly text: string;
+			readonly sideEffect: SideEffect;
 			readonly taken: TakenNumbers | undefined;
 	  }
 );

@@ -63,8 +63,13 @@ export class Sequences {
 
 	/** Runs work whose numbers need not be repeated. */
 	unwatched<R>(run: () => R): R {
-		this.#known = undefined;
+		this.forget();
 		return run();
+	}
+
+	/** Call it when the sequences may have changed in another way. */
+	forget(): void {
+		this.#known = undefined;
 	}
 
 	/** Moves the sequences forward again. After a repetition that has failed, it must follow the rollback. */
@@ -80,7 +85,7 @@ export class Sequences {
 	}
 
 	#continueFrom(numbers: NextNumbers): void {
-		this.#known = undefined;
+		this.forget();
 		this.#server.execute(sql`select flotilla_continue_from(${JSON.stringify(numbers)})`);
 	}
 }

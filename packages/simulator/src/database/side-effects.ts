@@ -1,0 +1,48 @@
+import type { DeterministicPostgres } from '@flotilla/pglite/simulation';
+import { sql } from 'flotilla';
+import type { SqlStatement } from 'flotilla/engine';
+
+/** What a statement may do besides reading and changing rows: take `numbers` of sequences, or have `any` effect, such as a lock. */
+export type SideEffect = 'none' | 'numbers' | 'any';
+
+/** Object ids below 16384 belong to the server. Triggers, defaults, operators and casts depend on their functions. */
+const storedCode = sql`
+	select to_json(array(select distinct lower(proname) from pg_proc where oid >= 16384)) as functions,
+		exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid >= 16384)
+		or exists (select from pg_rewrite where oid >= 16384) or exists (select from pg_policy) as is_implicit`;
+
+const ON_ROWS = /^\s*(?:select|insert|update|delete|merge|with)\b/;
+const STATEFUL_FUNCTION = /advisory|nextval|setval/;
+const USES_DEFAULTS = /\b(?:insert|default)\b/;
+
+/**
+ * Tells from its text what a statement cannot have done. Asking the server about sequences and locks after each statement
+ * would cost more than most statements do.
+ */
+export class SideEffects {
+	readonly #server: DeterministicPostgres;
+	/** The names of the stored functions, also of those that were dropped or rolled back. */
+	readonly #functions = new Set<string>();
+	/** Whether code may run that no statement names, such as a trigger or a view. */
+	#hasImplicitCode = false;
+
+	constructor(server: DeterministicPostgres) {
+		this.#server = server;
+	}
+
+	of({ strings }: SqlStatement): SideEffect {
+		if (this.#hasImplicitCode) return 'any';
+		const text = strings.join(' ').toLowerCase();
+		if (!ON_ROWS.test(text) || STATEFUL_FUNCTION.test(text)) return 'any';
+		if (this.#functions.values().some((name) => text.includes(name))) return 'any';
+		return USES_DEFAULTS.test(text) ? 'numbers' : 'none';
+	}
+
+	/** Notes the stored code. Call it after SQL that may have added some, before the next use of `of`. */
+	readCatalog(): void {
+		if (this.#hasImplicitCode) return;
+		const [row = {}] = this.#server.execute(storedCode).result.rows;
+		for (const name of row.functions as readonly string[]) this.#functions.add(name);
+		this.#hasImplicitCode = Boolean(row.is_implicit);
+	}
+}

@@ -8,6 +8,7 @@ import {
 	type WorkloadOptions,
 	type World,
 } from '@flotilla/simulator';
+import { edited } from './edited.ts';
 import { Bank } from './generated/contracts.ts';
 
 const app = import.meta.resolve('./generated/app.ts');
@@ -431,6 +432,22 @@ test('coverage names what was not reached, with a hint that reaches it', async (
 	assert.equal(items.get('state atomic.asked'), undefined);
 	const helped = await itemsOf({ examples: { 'bank.redeem': [{ code: 'WELCOME' }] } });
 	assert.ok(helped.get('operation bank@1/redeem')?.count);
+});
+
+test('a hint names the most frequent error, and not the last one', async () => {
+	const contracts = edited(import.meta.resolve('./generated/contracts.ts'), [
+		['unknownCode: z.object({})', 'unknownCode: z.object({}), rare: z.object({})'],
+	]);
+	for (const remainder of [0, 1, 2]) {
+		const service = edited(app, [
+			['const tables = `', 'let calls = 0;\nconst tables = `'],
+			["if (code !== 'WELCOME')", `if (++calls % 3 === ${remainder}) throw errors.rare({});\n`],
+		]);
+		const replacements = new Map([...contracts, ...service]);
+		const { coverage } = await run(['redeem'], 1, { replacements, instances: 1 });
+		const { hint = '' } = coverage.find(({ name }) => name === 'bank@1/redeem') ?? {};
+		assert.match(hint, /^it failed with 'unknownCode'/);
+	}
 });
 
 test('a hint does not blame the input for a timeout during the faults', async () => {

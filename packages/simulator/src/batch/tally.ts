@@ -3,6 +3,9 @@ import { neverHappened } from '../findings/seeds.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { NeverHappened, SeedRun, SimulationName } from './results.ts';
 
+/** For each operation. The message of a schema's refinement may differ in every run. */
+const HINTS_MAX = 50;
+
 /** Sums up the runs of a batch. Its size does not grow with the number of runs. */
 export class Tally {
 	#runs = 0;
@@ -10,6 +13,8 @@ export class Tally {
 	#virtualMs = 0;
 	/** By simulation, and then by kind and name. */
 	readonly #coverage = new Map<SimulationName, Map<string, CoverageItem>>();
+	/** How many runs gave each hint, by the name of the operation. */
+	readonly #hints = new Map<string, Map<string, number>>();
 	readonly #generated = new Set<SimulationName>();
 	readonly #sometimes = new Map<SimulationName, Record<string, number>>();
 	readonly #rolled = new Set<SimulationName>();
@@ -28,6 +33,11 @@ export class Tally {
 			getOrAdd(this.#coverage, simulation, () => new Map()),
 			report.coverage,
 		);
+		for (const { name, count, hint } of report.coverage) {
+			if (count > 0 || hint === undefined) continue;
+			const runs = getOrAdd(this.#hints, name, () => new Map());
+			if (runs.has(hint) || runs.size < HINTS_MAX) runs.set(hint, (runs.get(hint) ?? 0) + 1);
+		}
 	}
 
 	get sums(): { readonly runs: number; readonly events: number; readonly virtualMs: number } {
@@ -38,7 +48,11 @@ export class Tally {
 	get coverage(): readonly CoverageItem[] {
 		const sums = new Map<string, CoverageItem>();
 		for (const items of this.#coverage.values()) merge(sums, [...items.values()]);
-		return sorted(sums);
+		return sorted(sums).map((item) => {
+			const isMissing = item.kind === 'operation' && item.count === 0;
+			const runs = isMissing ? this.#hints.get(item.name) : undefined;
+			return runs === undefined ? item : { ...item, hint: mostFrequent(runs) };
+		});
 	}
 
 	/** The unreached items of a simulation that a `focus` can influence. */
@@ -73,18 +87,16 @@ function addTo(sums: Record<string, number>, counts: Readonly<Record<string, num
 }
 
 function merge(sums: Map<string, CoverageItem>, items: readonly CoverageItem[]): void {
-	for (const { kind, name, count: more, hint: newer } of items) {
-		const known = sums.get(`${kind} ${name}`);
-		const count = (known?.count ?? 0) + more;
-		// The least one, so that the order of the threads does not matter.
-		const [hint] = [known?.hint, newer].filter((one) => one !== undefined).sort();
-		sums.set(`${kind} ${name}`, {
-			kind,
-			name,
-			count,
-			...(count === 0 && hint !== undefined && { hint }),
-		});
+	for (const { kind, name, count } of items) {
+		const key = `${kind} ${name}`;
+		sums.set(key, { kind, name, count: (sums.get(key)?.count ?? 0) + count });
 	}
+}
+
+/** Takes the least of equally frequent ones, so that the order of the threads does not matter. */
+function mostFrequent(counts: ReadonlyMap<string, number>): string {
+	const most = Math.max(...counts.values());
+	return [...counts.keys()].sort().find((text) => counts.get(text) === most) as string;
 }
 
 function sorted(items: ReadonlyMap<string, CoverageItem>): readonly CoverageItem[] {

@@ -1,4 +1,5 @@
 import { messageOf } from '../kernel/assertions.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
@@ -88,6 +89,8 @@ export class Planner {
 	readonly #streaks = new Map<Target, number>();
 	readonly #endingShare: number;
 	readonly #failures = new Map<Target, number>();
+	/** By the code of the error. */
+	readonly #errorCounts = new Map<Target, Map<string, number>>();
 	/** The commands that have succeeded without a known id, each with the transition of that call. */
 	readonly #beginnings = new Map<Target, Transition>();
 	readonly #commands: number;
@@ -329,7 +332,7 @@ export class Planner {
 		const { operation } = target;
 		if (outcome.kind !== 'rejected') learn(outcome.kind !== 'declared');
 		if (outcome.kind !== 'result' && (this.#host.isHealed() || !isRetryable(outcome.code)))
-			this.#hint(target, `it failed with '${outcome.code}'`, this.#remedyFor(target, outcome.code));
+			this.#hintAtFailure(target, outcome.code);
 		const hasFailed = outcome.kind === 'declared' || outcome.kind === 'rejected';
 		if (hasFailed) this.#failures.set(target, (this.#failures.get(target) ?? 0) + 1);
 		else this.#successes.set(target, (this.#successes.get(target) ?? 0) + 1);
@@ -446,6 +449,15 @@ export class Planner {
 		this.#streaks.set(target, (this.#streaks.get(target) ?? 0) + 1);
 		this.#hint(target, `no valid input was found (${problem})`, inputRemedyOf(target));
 		return undefined;
+	}
+
+	/** Names the most frequent error. A rare one is mostly about a call that was meant to fail, such as with an unknown id. */
+	#hintAtFailure(target: Target, code: string): void {
+		const counts = getOrAdd(this.#errorCounts, target, () => new Map());
+		const count = (counts.get(code) ?? 0) + 1;
+		counts.set(code, count);
+		if (count === Math.max(...counts.values()))
+			this.#hint(target, `it failed with '${code}'`, this.#remedyFor(target, code));
 	}
 
 	#remedyFor(target: Target, code: string): string {

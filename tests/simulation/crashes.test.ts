@@ -93,6 +93,21 @@ test('a handler is found in a module that has been transformed for an enum', asy
 	assert.match(failure?.message ?? '', /handler .*app\.ts:\d+ +run: async/);
 });
 
+test('an error of a library is named by its class, or by the error of the platform that it wraps', async () => {
+	const nameAfter = async (cause: string) => {
+		const replacements = edited(app, [
+			['import { app,', 'import { FlotillaError, app,'],
+			[crashIf, `throw new (class QueryError extends Error {})('failed', { cause: ${cause} });`],
+		]);
+		return (await failuresOf('command', { replacements }))[0]?.name;
+	};
+	assert.equal(await nameAfter('undefined'), 'front@1/run threw QueryError');
+	assert.equal(
+		await nameAfter("new FlotillaError('FLOTILLA_DATABASE_CONSTRAINT', 'a duplicate key')"),
+		'front@1/run threw FLOTILLA_DATABASE_CONSTRAINT',
+	);
+});
+
 test('an endless loop names its handler instead of the frames of the simulator', async () => {
 	const loop = 'while (bug === "command") await new Promise((resolve) => setImmediate(resolve));';
 	const replacements = edited(app, [["crashIf(bug, 'command');", loop]]);

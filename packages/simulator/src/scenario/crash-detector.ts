@@ -85,7 +85,7 @@ export class CrashDetector {
 		const described = causes.map(describeError);
 		const text = described.map((cause) => cause.text).join('\nCaused by: ');
 		return {
-			name: `${handler} threw ${kindOf(error)}`,
+			name: `${handler} threw ${shortNameOf(error)}`,
 			message: `${handler} failed on ${process.machine}: ${text}${described[0]?.frames}`,
 		};
 	}
@@ -139,4 +139,13 @@ function causesOf(error: unknown): readonly unknown[] {
 function kindOf(error: unknown): string {
 	const { code, name } = (error ?? {}) as { readonly code?: unknown; readonly name?: unknown };
 	return [code, name].find((one) => typeof one === 'string') ?? 'a value that is no error';
+}
+
+/** The errors of query libraries have the `name` of their base class, and Drizzle wraps the one that says what has happened. */
+function shortNameOf(error: unknown): string {
+	const kind = kindOf(error);
+	const className = (error as object | undefined)?.constructor?.name;
+	if (kind !== 'Error' || !className || className === 'Error' || className === 'Object')
+		return kind;
+	return withCauses(error).find((cause) => isFlotillaError(cause))?.code ?? className;
 }

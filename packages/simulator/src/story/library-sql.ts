@@ -1,16 +1,18 @@
-import type { SqlRow, SqlStatement } from 'flotilla/engine';
-import { asTemplate } from '../database/statement-text.ts';
+import type { SqlRow } from 'flotilla/engine';
+import { statementInWords } from '../database/statement-text.ts';
 import type { RecordedStatement } from '../recording/records.ts';
+
+/** Prisma adds these to most statements. */
+const FILLER = / AND 1=1\b|(?: LIMIT 1)? OFFSET 0\b/g;
 
 /**
  * Shortens the statement of a query library to what a person would write. Its quotes, prefixes and lists of all columns
  * would leave a line no room for the values.
  */
 export function abridged({
-	original,
+	statement,
 	shape,
-}: Pick<RecordedStatement, 'original' | 'shape'>): SqlStatement {
-	const statement = asTemplate(original);
+}: Pick<RecordedStatement, 'statement' | 'shape'>): string {
 	const hasOneSource =
 		shape.tables.length === 1 && !/ join |.\bselect | from [\w. ]+,/.test(shape.text);
 	const prefix = hasOneSource ? /"(?!excluded")\w+"\.(?=")/g : /"public"\./g;
@@ -21,7 +23,7 @@ export function abridged({
 			.replace(/^(select) (?:[\w.:]+, ){3,}[\w.:]+(?= from )/i, '$1 …')
 			.replace(/ returning [\w.:, *]+$/i, ''),
 	);
-	return { strings, values: statement.values };
+	return statementInWords({ strings, values: statement.values }, Infinity).replaceAll(FILLER, '');
 }
 
 /** Moves some columns to the front of a row, where a short line keeps them. @param columns In lower case. */

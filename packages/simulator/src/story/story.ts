@@ -296,7 +296,7 @@ class StepWriter {
 		const dropped = rolledBackWriteOf(transaction);
 		const steps = (dropped ? [dropped, ...some] : some).map((recorded): Step => {
 			const { original, site, atMs, order } = recorded;
-			const text = cut(statementInWords(original.isRaw ? abridged(recorded) : original, Infinity));
+			const text = cut(original.isRaw ? abridged(recorded) : statementInWords(original, Infinity));
 			const result =
 				recorded === dropped
 					? 'only in an earlier run, rolled back'

@@ -69,6 +69,27 @@ for (const { warning, bug, calls, line } of cases) {
 	});
 }
 
+test('an ignored error of a debit gets a warning under any name, unless it says that nothing is there', async () => {
+	const namesWith = async (error: string, change: string) => {
+		const edits: readonly Edit[] = [
+			bugs.ignoredError,
+			['inUse: Empty', `${error}: Empty`],
+			['errors.inUse', `errors.${error}`],
+			[
+				'holder text);\n\tinsert into lockers',
+				'holder text, keys bigint default 1);\n\tinsert into lockers (id, holder)',
+			],
+			['update lockers set holder', `update lockers set keys = keys ${change}, holder`],
+		];
+		return namesOf(await run(twoLockers, edits));
+	};
+	assert.deepEqual(await namesWith('sorry', '- 1'), [
+		"passes@1/rentLocker ignores an error of the step 'occupy'",
+	]);
+	assert.deepEqual(await namesWith('sorry', '+ 1'), []);
+	assert.deepEqual(await namesWith('notHeld', '- 1'), []);
+});
+
 test('an error of any name shows that rows have owners, if only the owner was compared', async () => {
 	const edits = (condition: string): readonly Edit[] => [
 		bugs.anyHolder,

@@ -3,38 +3,65 @@ import {
 	type Action,
 	COMPENSATED,
 	callersOf,
+	type HandlerRun,
 	hasEffect,
 	hasSucceeded,
 	outermostOf,
+	tableOf,
+	writesOf,
 } from '../recording/records.ts';
+import { movementsOf } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** `try` is also the way to ignore an error on purpose, usually one of these. */
 const NOTHING_TO_DO = /already|duplicate|exists/i;
 const OBSTACLE = /in_?use|unavailable|conflict|blocked|frozen|suspended|closed|occupied/i;
 const SHORTAGE =
-	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken/i;
+	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credit|stock)/i;
+const ABSENCE = /^(?:not|unknown|missing|no_?such)|not_?found/i;
 
 /** Finds handlers that succeed although they have not got what they asked for, and never looked at the result of `try`. */
 export function ignoredErrors({ runs }: Recording): Suspicion[] {
 	const succeeded = new Set(
 		runs.filter((run) => !run.isDelegated && hasSucceeded(run)).map(({ key }) => key),
 	);
+	let debits: ReadonlySet<string> | undefined;
+	const isDebit = (address: string): boolean => {
+		debits ??= new Set(runs.filter(hasLoweredCounter).map((run) => run.address));
+		return debits.has(address);
+	};
 	return runs
 		.filter((run) => hasSucceeded(run) && succeeded.has(outermostOf(run).key))
-		.flatMap(({ actions }) => actions.filter(isIgnored))
+		.flatMap(({ actions }) => actions.filter((action) => isIgnored(action, isDebit)))
 		.map(suspicionOf);
 }
 
-function isIgnored(action: Action): boolean {
+function hasLoweredCounter({ kind, transactions }: HandlerRun): boolean {
+	const writes = kind === 'command' ? transactions.flatMap(writesOf) : [];
+	return writes
+		.flatMap(movementsOf)
+		.some(({ write, resource, direction }) => direction < 0 && resource !== tableOf(write));
+}
+
+/** @param isDebit Whether a command has lowered a counter in any of its calls. */
+function isIgnored(action: Action, isDebit: (address: string) => boolean): boolean {
 	const { unreadError: code, run } = action;
 	if (code === undefined || NOTHING_TO_DO.test(code)) return false;
 	// A step with a compensation acquires something.
 	const acquires = [action, ...callersOf(run).map(({ cause }) => cause)].some(
 		(one) => one?.options === COMPENSATED,
 	);
-	const isNeeded = SHORTAGE.test(code) || (OBSTACLE.test(code) && isAmidCompensations(action));
+	// A release lowers a counter too, and may well find nothing to release.
+	const isRejectedDebit = (): boolean => !ABSENCE.test(code) && calleesOf(action).some(isDebit);
+	const isNeeded =
+		SHORTAGE.test(code) ||
+		(isAmidCompensations(action) && (OBSTACLE.test(code) || isRejectedDebit()));
 	return (acquires || isNeeded) && continuesAfter(action);
+}
+
+function calleesOf({ effects }: Action): readonly string[] {
+	const calls = effects.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'call'));
+	return calls.map(({ target }) => target);
 }
 
 /** A saga prepares compensations because a later step may fail. That is hardly its last one. */

@@ -36,7 +36,7 @@ for (const [way, edit] of Object.entries<Edit>({
 	],
 	'a module that it loads later': [
 		handler,
-		"request: ({ topic }, _, load = () => import('node:path')) =>",
+		"request: ({ topic }, _, load = () => import('./app.ts')) =>",
 	],
 	'the principal': [handler, 'request: ({ topic }, { principal: { tenant } = {} }) =>'],
 })) {
@@ -50,9 +50,16 @@ test('a comment about tenants gives the callers none', async () => {
 		assert.deepEqual(await tenantsWith([[handler, comment]]), [undefined]);
 });
 
+test('nor does a package that it loads later, as the client of Prisma does, or an imported type', async () => {
+	const loading = `request: ({ topic }, _: import('./app.ts').Call, load = () => [import('node:path'), import("zod")]) =>`;
+	assert.deepEqual(await tenantsWith([[handler, loading]]), [undefined]);
+});
+
 test('nor does the tenant of a landlord, unless the app also reads that of its caller', async () => {
 	const landlord: Edit = ['z.object({ topic:', 'z.object({ tenant: z.string().optional(), topic:'];
 	assert.deepEqual(await tenantsWith([landlord]), [undefined]);
 	const reading: Edit = [handler, 'request: ({ topic }, call, own = call.principal?.tenant) =>'];
 	assert.deepEqual(await tenantsWith([landlord, reading]), ['tenant-1', 'tenant-2']);
+	const helper = 'request: ({ topic }, _, own = (who: Principal) => who.tenant) =>';
+	assert.deepEqual(await tenantsWith([landlord, [handler, helper]]), ['tenant-1', 'tenant-2']);
 });

@@ -195,10 +195,27 @@ describe('a row that `read` gets from a repository', () => {
 		});
 	}
 
+	test('counts only with those columns after an async callback, and beside an unrelated `then`', async () => {
+		const unrelated: Edit = [
+			'const migrationOf',
+			'const rates = (url) => fetch(url).then(String);\nconst migrationOf',
+		];
+		for (const work of [
+			'async (t) => repo(t).find(grant)',
+			'async (t) => await repo(t).load(grant)',
+		])
+			assert.deepEqual(
+				namesOf(await raceAfter(`if (!(await read(${work}))) return;`, unrelated)),
+				[],
+			);
+	});
+
 	test('counts with all columns if other code may have checked it', async () => {
 		for (const work of [
 			'(t) => repo(t).loadDraft(grant)',
 			'(t) => repo(t).pickDraft(grant)',
+			'(t) => repo(t).checkDraft(grant)',
+			'async (t) => Boolean(await repo(t).loadDraft(grant))',
 			"(t) => repo(t).find(grant).then((row) => row?.state === 'draft' && row)",
 			"async (t) => { const row = await repo(t).find(grant); return row?.state === 'draft' && row; }",
 		])
@@ -230,6 +247,35 @@ describe('a row that `read` gets from a repository', () => {
 			warnings[0]?.message ?? '',
 			/written .*repository\.ts.*\n +from .*app\.ts:\d+ +return repo\(t\)\.saveState/,
 		);
+	});
+});
+
+describe('a write of a query library', () => {
+	const update = "db(t)\n.updateTable('members').set({ personId: 1 }).where('personId', '=', 1)";
+
+	function runWith(code: string): Promise<Report> {
+		return run(
+			(world) => world.client(Grants, { principal }).remind({ grant: 1 }),
+			[['void (await read((t) => repo(t).find(grant)))', `tx(async (t) => {\n${code}\n})`]],
+		);
+	}
+
+	test('gets a warning if it is never executed', async () => {
+		for (const code of [`await ${update};`, `if (grant > 0) ${update}\nawait repo(t).find(1)`]) {
+			const report = await runWith(code);
+			assert.deepEqual(namesOf(report), ['grants@1/remind builds a write that it never executes']);
+			assert.match(report.warnings[0]?.message ?? '', /built .*app\.ts:\d+ .*db\(t\)\.updateTable/);
+		}
+	});
+
+	test('gets none if it is executed later, or its line never runs', async () => {
+		for (const code of [
+			`await ${update}.execute();`,
+			`const query =\n${update};\nawait repo(t).find(1);\nawait query.execute();`,
+			`const all = [\n${update},\n${update}\n];\nfor (const one of all) await one.execute();`,
+			`if (grant < 0) ${update};\nawait repo(t).find(1);`,
+		])
+			assert.deepEqual(namesOf(await runWith(code)), [], code);
 	});
 });
 

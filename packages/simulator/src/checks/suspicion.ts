@@ -18,6 +18,7 @@ export type CheckName =
 	| 'impure-transaction'
 	| 'dropped-signal'
 	| 'unreleased-lock'
+	| 'unexecuted-query'
 	| 'busy-loop';
 
 /** A pattern in a recording that is usually a bug. */

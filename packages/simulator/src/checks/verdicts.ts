@@ -37,6 +37,7 @@ import { staleSteps } from './stale-steps.ts';
 import { staleTimers } from './stale-timers.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
 import { tenantLeaks } from './tenant-leaks.ts';
+import { unexecutedQueries } from './unexecuted-queries.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
 import { usesAfterRelease } from './uses-after-release.ts';
@@ -59,7 +60,10 @@ export function suspicionsOf(
 	const { recording, lostUpdates, sources } = parts;
 	const endings = new Endings(recording);
 	return [
+		...unexecutedQueries(recording, sources),
 		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
+		// Before the missing compensation that it causes.
+		...unknownOutcomes(recording),
 		...(isComplete
 			? [
 					...partialEffects(recording),
@@ -94,7 +98,6 @@ export function suspicionsOf(
 		...ignoredGuards(recording),
 		...ignoredConflicts(recording),
 		...ignoredErrors(recording),
-		...unknownOutcomes(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),
 		...droppedSignals(recording),

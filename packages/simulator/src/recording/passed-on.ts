@@ -4,13 +4,16 @@ import type { RecordedStatement } from './records.ts';
 import type { Sources } from './sources.ts';
 
 /** Such as `(t) => orders(t).find(id)`. */
-const ONE_CALL = /^\(?\w+\s*\)?\s*=>\s*(?!.*=>)[\w.]+\(.*\)$/s;
+const ONE_CALL =
+	/^(?:async\s*)?\(?\w+\s*\)?\s*=>\s*(?:await )?(?!.*(?:=>|\bawait\b))[\w.]+\(.*\)$/s;
 
 /** A function that returns the result of its query, or the first row of it, without looking at it. */
 const RETURNS_RESULT =
-	/^(?:return await [^;{}]*;|const \[?(\w+)\]? = await [^;]*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
+	/^(?:return await (?![^;]*\bawait\b)[^;{}]*;|const \[?(\w+)\]? = await (?![^;]*\bawait\b)[^;]*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
 
-const THEN = /\.then\(/;
+/** Except on promises that have no rows. */
+const THEN =
+	/\.then\((?<!\b(?:(?:fetch|import|call\.[\w.]+)\([^()]*\)|Promise\.resolve\(\))\s*\.then\()/;
 
 /** Enough for the query of a repository, with one call on each line. */
 const LINES_MAX = 16;
@@ -24,8 +27,8 @@ const LINES_MAX = 16;
 export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sources): boolean {
 	const callers = linesOf(query.transaction.site);
 	if (!ONE_CALL.test(String(work)) || callers.length === 0) return false;
-	// No stack shows a function that waits in this way.
-	if (callers.some(({ url }) => sources.has(THEN, url))) return false;
+	// No stack shows a function that waits in this way, and an injected repository may be in any file.
+	if (sources.has(THEN)) return false;
 	const awaiting = ownLinesOf(query.site).filter(
 		(line) => !callers.some((caller) => isSameLine(caller, line)),
 	);

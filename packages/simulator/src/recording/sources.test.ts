@@ -19,7 +19,7 @@ async function fileOfBeta(files: Readonly<Record<string, string>>): Promise<stri
 			writeFileSync(join(directory, name), `const contract = String, service = String;\n${text}`);
 		const { href } = pathToFileURL(join(directory, 'app.ts'));
 		await loadIncarnation(href, ++incarnations);
-		const line = new Sources(undefined).findService('beta', href);
+		const line = new Sources(undefined, [href]).findService('beta', href);
 		return line && basename(line.url);
 	} finally {
 		rmSync(directory, { recursive: true });

@@ -39,12 +39,15 @@ function continuationOf(line: string, following: readonly string[]): string {
 /** Reads the source files of an app from the real disk, also during a run. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
+	readonly #appUrls: readonly string[];
 	/** By the module and the pattern. */
 	readonly #matches = new Map<string, RegExpExecArray | null>();
 	readonly #files = new Map<string, readonly string[]>();
 
-	constructor(replacements: ReadonlyMap<string, string> | undefined) {
+	/** @param appUrls The modules of all versions of the app. */
+	constructor(replacements: ReadonlyMap<string, string> | undefined, appUrls: readonly string[]) {
 		this.#replacements = replacements;
+		this.#appUrls = appUrls;
 	}
 
 	/** The innermost line of the app in the first site that has one. */
@@ -80,9 +83,19 @@ export class Sources {
 		return getOrAdd(this.#matches, `${url} ${pattern}`, search) ?? undefined;
 	}
 
-	/** Like `find`. */
-	has(pattern: RegExp, url: string): boolean {
-		return this.find(pattern, url) !== undefined;
+	/** Whether any file of the app matches. */
+	has(pattern: RegExp): boolean {
+		return this.#appUrls.some((url) => this.find(pattern, url) !== undefined);
+	}
+
+	/** Returns the lines in all files of the app at which a global pattern begins to match. */
+	linesOfApp(pattern: RegExp): readonly SourceLine[] {
+		return [...this.#modulesFrom(this.#appUrls)].flatMap((url) =>
+			[...this.#textOf(url).matchAll(pattern)].map(({ input, index }) => ({
+				url,
+				line: input.slice(0, index).split('\n').length,
+			})),
+		);
 	}
 
 	/** Searches the files that the given code imports, also through others, for an option of an operation or an event. */

@@ -29,6 +29,8 @@ export interface ObserverParts {
 	readonly kernel: Kernel;
 	readonly app: App;
 	readonly options: SimulateOptions;
+	/** The modules of all versions of the app. */
+	readonly appUrls: readonly string[];
 	/** The module with the version of the app that a machine runs. */
 	readonly appUrlOf: (machine: string) => string;
 	/** Reads the committed data. */
@@ -76,7 +78,8 @@ export class Observer {
 
 	constructor(parts: ObserverParts) {
 		this.#parts = parts;
-		this.recording = new Recording(parts.kernel, new Sources(parts.options.replacements));
+		const sources = new Sources(parts.options.replacements, parts.appUrls);
+		this.recording = new Recording(parts.kernel, sources);
 		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
 		if (parts.options.entries || parts.options.warnings) this.#startRecording();

@@ -162,7 +162,8 @@ export class SimulatedWorld implements World {
 		const rows = (service: string, statement: SqlStatement) =>
 			this.#hardware.rows(service, statement);
 		const appUrlOf = (machine: string) => this.#urlFor(machine);
-		this.#observer = new Observer({ kernel, app: parts.app, options, appUrlOf, rows });
+		const appUrls = [parts.urls.old, parts.urls.new];
+		this.#observer = new Observer({ kernel, app: parts.app, options, appUrls, appUrlOf, rows });
 		this.#log.onRecord = (record) => this.#observer.recording.logged(record);
 		const replicated = Boolean(options.replicated);
 		kernel.skipsMonotonic = replicated;
@@ -371,7 +372,7 @@ export class SimulatedWorld implements World {
 	}
 
 	async runWorkload(workload: WorkloadOptions = {}): Promise<void> {
-		const { app, options, urls } = this.#parts;
+		const { app, options } = this.#parts;
 		if (options.calls !== undefined && this.#guesses !== undefined)
 			throw new TypeError(
 				'Saved calls belong to one workload, but the scenario now runs several. Delete the regression.',
@@ -389,7 +390,7 @@ export class SimulatedWorld implements World {
 			skippedMs: () => this.#kernel.skippedMs,
 			nextKey: () => `generated-${++this.#generatedKeys}`,
 			settleMs: options.settleMs ?? defaults.settleMs,
-			usesTenants: () => usesTenants(app, observer.recording.sources, [urls.old, urls.new]),
+			usesTenants: () => usesTenants(app, observer.recording.sources),
 			isHealed: () => this.#phases.isHealed,
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
 			progressed: (waitMs) => this.#phases.progressed(waitMs),

@@ -6,9 +6,15 @@ function inCode(piece: string): RegExp {
 	return new RegExp(String.raw`^(?![\t ]*/?\*)(?:(?!(?<!:)//).)*?(?:${piece})`, 'm');
 }
 
-/** A module that is imported later cannot be searched. */
 const READS_TENANT = inCode(
-	String.raw`\bcurrentTenant\b|[pP]rincipal[!?]?\.tenant\b|principal: \{[^}]*\btenant\b|\btenant\b[^{}]*\} = [\w.]*principal|\bimport\(`,
+	String.raw`\bcurrentTenant\b|(?:[pP]rincipal|\bcaller|\bactor)[!?]?\.tenant\b|principal: \{[^}]*\btenant\b|\btenant\b[^{}]*\} = [\w.]*principal`,
+);
+/** A parameter of that type, under any name. */
+const READS_FROM_PARAMETER =
+	/\b(\w+)\??: Principal\b[\s\S]*?\b\1[!?]?\.tenant\b|\btenant\b[^{}]*\}: Principal\b/;
+/** A file of the app that is imported later cannot be searched. Packages, which Prisma's client imports, and types are none. */
+const IMPORTS_LATER = inCode(
+	String.raw`(?<!typeof )\bimport\((?!\s*['"](?:@\w|[a-z])|[^()]*\)\.[A-Z])`,
 );
 const NAMES_TENANT = inCode(String.raw`\btenant\b`);
 
@@ -17,12 +23,12 @@ const NAMES_TENANT = inCode(String.raw`\btenant\b`);
  * does not expect, one caller would neither replace nor cancel the job of another, of a guest or of a schedule.
  *
  * The first call already needs its tenant, so this reads the code instead of watching the run.
- *
- * @param appUrls The modules of all versions of the app.
  */
-export function usesTenants(app: App, sources: Sources, appUrls: readonly string[]): boolean {
-	const signs = hasTenantField(app) ? [READS_TENANT] : [READS_TENANT, NAMES_TENANT];
-	return appUrls.some((url) => signs.some((sign) => sources.has(sign, url)));
+export function usesTenants(app: App, sources: Sources): boolean {
+	const signs = [READS_TENANT, READS_FROM_PARAMETER, IMPORTS_LATER];
+	return (
+		signs.some((sign) => sources.has(sign)) || (!hasTenantField(app) && sources.has(NAMES_TENANT))
+	);
 }
 
 /** A client never chooses its tenant. So in an input the word has another meaning, as it has for a landlord. */

@@ -38,6 +38,10 @@ for (const [way, edit] of Object.entries<Edit>({
 		handler,
 		"request: ({ topic }, _, load = () => import('./app.ts')) =>",
 	],
+	'a module that it loads later by an alias': [
+		handler,
+		"request: ({ topic }, _, load = () => import('@app/org.ts')) =>",
+	],
 	'the principal': [handler, 'request: ({ topic }, { principal: { tenant } = {} }) =>'],
 })) {
 	test(`the callers are in two tenants if the app gets one from ${way}`, async () => {

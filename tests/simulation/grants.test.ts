@@ -198,7 +198,7 @@ describe('a row that `read` gets from a repository', () => {
 	test('counts only with those columns after an async callback, and beside an unrelated `then`', async () => {
 		const unrelated: Edit = [
 			'const migrationOf',
-			'const rates = (url) => fetch(url).then(String);\nconst migrationOf',
+			'const rates = (url) => fetch(new URL(url)).then(String); // Never .then()\nconst migrationOf',
 		];
 		for (const work of [
 			'async (t) => repo(t).find(grant)',
@@ -261,7 +261,11 @@ describe('a write of a query library', () => {
 	}
 
 	test('gets a warning if it is never executed', async () => {
-		for (const code of [`await ${update};`, `if (grant > 0) ${update}\nawait repo(t).find(1)`]) {
+		for (const code of [
+			`await ${update};`,
+			`if (grant > 0) ${update}\nawait repo(t).find(1)`,
+			`const bound = repo(t);\n${update};\nawait bound.find(1);`,
+		]) {
 			const report = await runWith(code);
 			assert.deepEqual(namesOf(report), ['grants@1/remind builds a write that it never executes']);
 			assert.match(report.warnings[0]?.message ?? '', /built .*app\.ts:\d+ .*db\(t\)\.updateTable/);

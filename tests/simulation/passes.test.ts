@@ -70,9 +70,13 @@ for (const { warning, bug, calls, line } of cases) {
 }
 
 test('an ignored error of a debit gets a warning under any name, unless it says that nothing is there', async () => {
+	const amount = `\${keys}`;
 	const namesWith = async (error: string, change: string) => {
 		const edits: readonly Edit[] = [
 			bugs.ignoredError,
+			['occupy: { ...byId,', 'occupy: { input: ById.extend({ keys: z.int() }),'],
+			['occupy: ({ id },', 'occupy: ({ id, keys },'],
+			['try.occupy({ id })', 'try.occupy({ id, keys: 2 })'],
 			['inUse: Empty', `${error}: Empty`],
 			['errors.inUse', `errors.${error}`],
 			[
@@ -83,11 +87,12 @@ test('an ignored error of a debit gets a warning under any name, unless it says 
 		];
 		return namesOf(await run(twoLockers, edits));
 	};
-	assert.deepEqual(await namesWith('sorry', '- 1'), [
+	assert.deepEqual(await namesWith('sorry', `- ${amount}`), [
 		"passes@1/rentLocker ignores an error of the step 'occupy'",
 	]);
-	assert.deepEqual(await namesWith('sorry', '+ 1'), []);
-	assert.deepEqual(await namesWith('notHeld', '- 1'), []);
+	assert.deepEqual(await namesWith('sorry', `+ ${amount}`), []);
+	assert.deepEqual(await namesWith('noCreditCard', '- 1'), []);
+	assert.deepEqual(await namesWith('notHeld', `- ${amount}`), []);
 });
 
 test('an error of any name shows that rows have owners, if only the owner was compared', async () => {

@@ -10,6 +10,8 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
+import { scalarsIn } from '../recording/values.ts';
+import { amountsOf } from './counters.ts';
 import { movementsOf } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -17,8 +19,8 @@ import type { Suspicion } from './suspicion.ts';
 const NOTHING_TO_DO = /already|duplicate|exists/i;
 const OBSTACLE = /in_?use|unavailable|conflict|blocked|frozen|suspended|closed|occupied/i;
 const SHORTAGE =
-	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credit|stock)/i;
-const ABSENCE = /^(?:not|unknown|missing|no_?such)|not_?found/i;
+	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credits?|stock)(?:_?left)?$/i;
+const ABSENCE = /^(?:not|unknown|missing|no_?such)|not_?found|ended|expired/i;
 
 /** Finds handlers that succeed although they have not got what they asked for, and never looked at the result of `try`. */
 export function ignoredErrors({ runs }: Recording): Suspicion[] {
@@ -27,7 +29,7 @@ export function ignoredErrors({ runs }: Recording): Suspicion[] {
 	);
 	let debits: ReadonlySet<string> | undefined;
 	const isDebit = (address: string): boolean => {
-		debits ??= new Set(runs.filter(hasLoweredCounter).map((run) => run.address));
+		debits ??= new Set(runs.filter(hasDebited).map((run) => run.address));
 		return debits.has(address);
 	};
 	return runs
@@ -36,14 +38,17 @@ export function ignoredErrors({ runs }: Recording): Suspicion[] {
 		.map(suspicionOf);
 }
 
-function hasLoweredCounter({ kind, transactions }: HandlerRun): boolean {
+/** Whether a command has lowered a counter by an amount from its input. */
+function hasDebited({ kind, input, transactions }: HandlerRun): boolean {
 	const writes = kind === 'command' ? transactions.flatMap(writesOf) : [];
+	const given = scalarsIn(input);
 	return writes
+		.filter((write) => amountsOf(write).some((amount) => given.includes(amount)))
 		.flatMap(movementsOf)
 		.some(({ write, resource, direction }) => direction < 0 && resource !== tableOf(write));
 }
 
-/** @param isDebit Whether a command has lowered a counter in any of its calls. */
+/** @param isDebit Whether a command has debited in any of its calls. */
 function isIgnored(action: Action, isDebit: (address: string) => boolean): boolean {
 	const { unreadError: code, run } = action;
 	if (code === undefined || NOTHING_TO_DO.test(code)) return false;
@@ -51,7 +56,7 @@ function isIgnored(action: Action, isDebit: (address: string) => boolean): boole
 	const acquires = [action, ...callersOf(run).map(({ cause }) => cause)].some(
 		(one) => one?.options === COMPENSATED,
 	);
-	// A release lowers a counter too, and may well find nothing to release.
+	// A release or an optional step lowers a counter too, and may well find nothing to do.
 	const isRejectedDebit = (): boolean => !ABSENCE.test(code) && calleesOf(action).some(isDebit);
 	const isNeeded =
 		SHORTAGE.test(code) ||

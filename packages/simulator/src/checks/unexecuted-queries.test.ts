@@ -14,6 +14,7 @@ const lazyWrites = [
 	'db(t).insert(seats).values({ id }).onConflictDoNothing()',
 	'this.#db\n\t.update(seats)\n\t.set({ holder })\n\t.where(eq(seats.id, id))',
 	'db(t).delete(seats).where(eq(seats.id, id))',
+	'db(t).delete(seats)',
 	'db(t).seat.updateMany({\n\twhere: { id },\n\tdata: { holder },\n})',
 ];
 
@@ -30,5 +31,7 @@ test('a write of Drizzle or Prisma is suspect unless something takes its result'
 test('a write of Kysely is suspect without `execute`, even if it is awaited', () => {
 	const write = "await db(t).deleteFrom('seats').where('id', '=', id)";
 	assert.deepEqual(suspectsIn(`${write};`), [2]);
-	assert.deepEqual(suspectsIn(`${write}.executeTakeFirst();`), []);
+	assert.deepEqual(suspectsIn(`const result = ${write};`), [2]);
+	assert.deepEqual(suspectsIn(`case 'free':\n${write};`), [3]);
+	assert.deepEqual(suspectsIn(`${write}\n.$if(isOwn, narrow)\n.executeTakeFirst();`), []);
 });

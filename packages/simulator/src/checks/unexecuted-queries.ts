@@ -10,14 +10,14 @@ const PREFIX = String.raw`(?:if ?\(.*\) |else )?(?:void )?`;
 /** Such as `db(t)`, or `this.db` for a getter. */
 const CLIENT = String.raw`[\w.#]+(?:\([\w.#]*\))?`;
 
-const BEGINS_WRITE = new RegExp(
-	String.raw`^[\t ]*${PREFIX}(?:await )?${CLIENT}(?:\s*\.\w+)?\s*\.(?:insert|update|delete|create|upsert)\w*\(`,
-	'gm',
-);
+/** Kysely does nothing without `execute`, even if it is awaited. */
+const OF_KYSELY = String.raw`(?:(?:const \w+(?:: \w+)? = )?await )?${CLIENT}\s*\.(?:insertInto|updateTable|deleteFrom)\(`;
+const OF_OTHERS = String.raw`${CLIENT}(?:\s*\.\w+)?\s*\.(?:insert|update|delete|create|upsert)(?:Many)?\(`;
+const BEGINS_WRITE = new RegExp(String.raw`^[\t ]*${PREFIX}(?:${OF_KYSELY}|${OF_OTHERS})`, 'gm');
 
 /** The outlines of writes that do nothing. */
-const KYSELY = String.raw`(?:await )?${CLIENT}\.(?:insertInto|updateTable|deleteFrom)\(\)(?:\.(?!execute|stream)\w+\(\))*`;
-const DRIZZLE = String.raw`${CLIENT}\.(?:insert\(\)\.values|update\(\)\.set|delete\(\)\.where)\(\)(?:\.(?:from|where|returning|onConflict\w+)\(\))*`;
+const KYSELY = String.raw`${OF_KYSELY}\)(?:\.(?!execute|stream|compile)[\w$]+\(\))*`;
+const DRIZZLE = String.raw`${CLIENT}\.(?:insert\(\)\.values|update\(\)\.set|delete)\(\)(?:\.(?:from|where|returning|onConflict\w+)\(\))*`;
 const PRISMA = String.raw`${CLIENT}\.\w+\.(?:create|update|upsert|delete)(?:Many)?\(\)`;
 const UNEXECUTED = new RegExp(`^${PREFIX}(?:${KYSELY}|${DRIZZLE}|${PRISMA})$`);
 
@@ -33,28 +33,24 @@ const LINES_BEFORE = 8;
 export function unexecutedQueries({ transactions }: Recording, sources: Sources): Suspicion[] {
 	const suspects = suspectLinesOf(sources);
 	if (suspects.length === 0) return [];
-	const isSuspect = (site: CallSite): boolean =>
-		ownLinesOf(site).some((line) => suspects.some((one) => isSameLine(one, line)));
 	return transactions.flatMap((transaction) => {
 		const { run, committedMs } = transaction;
 		if (run === undefined || committedMs === undefined) return [];
-		return unusedBindingsOf(transaction)
-			.filter(isSuspect)
-			.map((site) => ({
-				check: 'unexecuted-query',
-				name: `${run.name} builds a write that it never executes`,
-				summary: `${run.name} built a write with its query library, and committed without sending it.`,
-				lines: [{ role: 'built', sites: [site], isOwn: true }],
-				remedy: 'Await the query. With Kysely, end it with `.execute()` too.',
-				runs: [run],
-				atMs: committedMs,
-			}));
+		return unexecutedIn(transaction, suspects).map((site) => ({
+			check: 'unexecuted-query',
+			name: `${run.name} builds a write that it never executes`,
+			summary: `${run.name} built a write with its query library, and committed without sending it.`,
+			lines: [{ role: 'built', sites: [site], isOwn: true }],
+			remedy: 'Await the query. With Kysely, end it with `.execute()` too.',
+			runs: [run],
+			atMs: committedMs,
+		}));
 	});
 }
 
 /** The statements in the text of an app that look like such a write. */
 export function suspectLinesOf(sources: Sources): readonly SourceLine[] {
-	return sources.linesOfApp(BEGINS_WRITE).filter((line) => isUnexecuted(line, sources));
+	return sources.matchesInApp(BEGINS_WRITE).filter((line) => isUnexecuted(line, sources));
 }
 
 function isUnexecuted({ url, line }: SourceLine, sources: Sources): boolean {
@@ -64,12 +60,15 @@ function isUnexecuted({ url, line }: SourceLine, sources: Sources): boolean {
 	return outline !== undefined && UNEXECUTED.test(outline);
 }
 
-/** The calls of `db(t)` that another one, or the end of the transaction, has followed before any statement. */
-function unusedBindingsOf({ statements, bindingSite }: RecordedTransaction): readonly CallSite[] {
-	const superseded = statements.flatMap(({ site }) => {
-		const { binding } = site ?? {};
-		return binding === undefined || binding.first === binding.last ? [] : [binding.first];
+/** The calls of `db(t)` from suspect lines that have sent no statement. */
+function unexecutedIn(
+	{ statements, bindings = [] }: RecordedTransaction,
+	suspects: readonly SourceLine[],
+): readonly CallSite[] {
+	const hasSent = (line: SourceLine): boolean =>
+		statements.some(({ site }) => ownLinesOf(site).some((one) => isSameLine(one, line)));
+	return bindings.filter((site) => {
+		const line = ownLinesOf(site).find(({ isSetup }) => !isSetup);
+		return line !== undefined && suspects.some((one) => isSameLine(one, line)) && !hasSent(line);
 	});
-	const final = bindingSite?.isUsed === false ? [bindingSite.first, bindingSite.last] : [];
-	return [...new Set([...superseded, ...final])];
 }

@@ -183,8 +183,8 @@ test('a statement that only reads or changes rows is one request, and an insert 
 /** Ways to evaluate an expression that the statement does not show. */
 const hiddenCode: Record<string, (expression: string) => readonly [string, string]> = {
 	'a function': (expression) => [
-		`create function "Next"() returns bigint language sql as $$ select ${expression} $$`,
-		'select "Next"() as n',
+		`create function "Übernehmen"() returns bigint language sql as $$ select ${expression} $$`,
+		'select "Übernehmen"() as n',
 	],
 	'a view': (expression) => [`create view next as select ${expression} as n`, 'select * from next'],
 	'a trigger': (expression) => [
@@ -235,6 +235,21 @@ test('a number that an update has taken from a default is repeated', async (cont
 	assert.deepEqual(taking.run('update slots set n = DEFAULT returning n'), [{ n: 1 }]);
 	rows('select 1');
 	assert.equal(taking.transaction.enter(), true);
+});
+
+test('a number that a deletion has given to a referencing row is repeated', async (context) => {
+	const { begin, rows } = await open(
+		context,
+		`${slots};
+		create table owners as select generate_series(0, 9)::bigint as n;
+		alter table owners add primary key (n);
+		alter table slots add foreign key (n) references owners on delete set default`,
+	);
+	const deleting = begin();
+	deleting.run('delete from owners where n = 0');
+	assert.deepEqual(deleting.run('select n from slots'), [{ n: 1 }]);
+	rows('select 1');
+	assert.equal(deleting.transaction.enter(), true);
 });
 
 test('numbers that a deferred trigger has taken do not count for the next statement', async (context) => {

@@ -2,13 +2,14 @@ import type { DeterministicPostgres } from '@flotilla/pglite/simulation';
 import { sql } from 'flotilla';
 import type { SqlStatement } from 'flotilla/engine';
 
-/** What a statement may do besides reading and changing rows: take `numbers` of sequences, or have `any` effect, such as a lock. */
+/** Besides reading and changing rows, a statement may take `numbers` of sequences, or have `any` effect, such as a lock. */
 export type SideEffect = 'none' | 'numbers' | 'any';
 
-/** Object ids below 16384 belong to the server. Triggers, defaults, operators and casts depend on their functions. */
+/** Object ids below 16384 belong to the server. Triggers, defaults, operators and casts depend on their functions. `d` is `set default`. */
 const storedCode = sql`
-	select to_json(array(select distinct lower(proname) from pg_proc where oid >= 16384)) as functions,
+	select to_json(array(select distinct proname from pg_proc where oid >= 16384)) as functions,
 		exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid >= 16384)
+		or exists (select from pg_constraint where 'd' in (confdeltype, confupdtype))
 		or exists (select from pg_rewrite where oid >= 16384) or exists (select from pg_policy) as is_implicit`;
 
 const ON_ROWS = /^\s*(?:select|insert|update|delete|merge|with)\b/;
@@ -16,7 +17,7 @@ const STATEFUL_FUNCTION = /advisory|nextval|setval/;
 const USES_DEFAULTS = /\b(?:insert|default)\b/;
 
 /**
- * Tells from its text what a statement cannot have done. Asking the server about sequences and locks after each statement
+ * Rules out side effects by the text of a statement. Asking the server about sequences and locks after each statement
  * would cost more than most statements do.
  */
 export class SideEffects {
@@ -42,7 +43,7 @@ export class SideEffects {
 	readCatalog(): void {
 		if (this.#hasImplicitCode) return;
 		const [row = {}] = this.#server.execute(storedCode).result.rows;
-		for (const name of row.functions as readonly string[]) this.#functions.add(name);
+		for (const name of row.functions as readonly string[]) this.#functions.add(name.toLowerCase());
 		this.#hasImplicitCode = Boolean(row.is_implicit);
 	}
 }

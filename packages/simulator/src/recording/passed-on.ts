@@ -11,9 +11,12 @@ const ONE_CALL =
 const RETURNS_RESULT =
 	/^(?:return await (?![^;]*\bawait\b)[^;{}]*;|const \[?(\w+)\]? = await (?![^;]*\bawait\b)[^;]*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
 
-/** Except on promises that have no rows. */
+/** Outside of comments, and except on promises that have no rows. */
 const THEN =
-	/\.then\((?<!\b(?:(?:fetch|import|call\.[\w.]+)\([^()]*\)|Promise\.resolve\(\))\s*\.then\()/;
+	/\.then\((?<!(?:(?<!:)\/\/.*|^[\t ]*\/?\*.*|\b(?:(?:fetch|import|call\.[\w.]+)\((?:[^()]|\([^()]*\))*\)|Promise\.resolve\(\))\s*)\.then\()/m;
+
+/** On a query of Kysely. */
+const THEN_ON_QUERY = /\.execute\w*\(\)\s*\.then\(/;
 
 /** Enough for the query of a repository, with one call on each line. */
 const LINES_MAX = 16;
@@ -28,7 +31,8 @@ export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sou
 	const callers = linesOf(query.transaction.site);
 	if (!ONE_CALL.test(String(work)) || callers.length === 0) return false;
 	// No stack shows a function that waits in this way, and an injected repository may be in any file.
-	if (sources.has(THEN)) return false;
+	if (callers.some(({ url }) => sources.find(THEN, url)) || sources.has(THEN_ON_QUERY))
+		return false;
 	const awaiting = ownLinesOf(query.site).filter(
 		(line) => !callers.some((caller) => isSameLine(caller, line)),
 	);

@@ -140,6 +140,8 @@ export interface RecordedTransaction {
 	readonly site: CallSite | undefined;
 	/** Where it has last called `db(t)`. See `watchBindings`. */
 	bindingSite?: BindingSite;
+	/** All those calls. */
+	bindings?: CallSite[];
 	/** Absent for a projection, and for the platform's own work. */
 	run: HandlerRun | undefined;
 	statements: RecordedStatement[];

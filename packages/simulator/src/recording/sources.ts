@@ -88,14 +88,16 @@ export class Sources {
 		return this.#appUrls.some((url) => this.find(pattern, url) !== undefined);
 	}
 
-	/** Returns the lines in all files of the app at which a global pattern begins to match. */
-	linesOfApp(pattern: RegExp): readonly SourceLine[] {
-		return [...this.#modulesFrom(this.#appUrls)].flatMap((url) =>
-			[...this.#textOf(url).matchAll(pattern)].map(({ input, index }) => ({
-				url,
-				line: input.slice(0, index).split('\n').length,
-			})),
-		);
+	/** Returns the matches of a global pattern in all files of the app, each with the line in which it begins. */
+	matchesInApp(pattern: RegExp): readonly (SourceLine & { readonly match: RegExpExecArray })[] {
+		return [...this.#modulesFrom(this.#appUrls)].flatMap((url) => {
+			let [line, counted] = [1, 0];
+			return [...this.#textOf(url).matchAll(pattern)].map((match) => {
+				line += match.input.slice(counted, match.index).split('\n').length - 1;
+				counted = match.index;
+				return { url, line, match };
+			});
+		});
 	}
 
 	/** Searches the files that the given code imports, also through others, for an option of an operation or an event. */

@@ -1,8 +1,8 @@
 const STRING_OR_COMMENT =
 	/'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`[^`]*`|\/\/.*|\/\*[\s\S]*?\*\//g;
 
-/** Ends a line after which an expression goes on. */
-const OPEN_END = /(?:[=([,?:.&|+]|=>|\b(?:await|return|yield))$/;
+/** Ends a line after which an expression continues. The colon of a `case` does not. */
+const OPEN_END = /(?:[=([,?.&|+]|(?<!\bdefault|\bcase [^:\n]+):|=>|\b(?:await|return|yield))$/;
 
 /**
  * Returns a statement of TypeScript without what is inside of its brackets, such as `await db().update().set()`. It needs
@@ -13,7 +13,7 @@ const OPEN_END = /(?:[=([,?:.&|+]|=>|\b(?:await|return|yield))$/;
 export function outlineOf(code: string, before: string): string | undefined {
 	if (OPEN_END.test(before.replaceAll(STRING_OR_COMMENT, withoutContent).trimEnd()))
 		return undefined;
-	const text = code.replaceAll(STRING_OR_COMMENT, withoutContent).replaceAll(/\s+(?=\.\w)/g, '');
+	const text = code.replaceAll(STRING_OR_COMMENT, withoutContent).replaceAll(/\s+(?=\.[\w$])/g, '');
 	let [outline, depth] = ['', 0];
 	for (const character of text) {
 		if (depth === 0 && ';\n}'.includes(character)) return outline.trim();

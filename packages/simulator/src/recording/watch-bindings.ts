@@ -17,6 +17,8 @@ export function watchBindings(t: Members, { scope: { transaction } }: Recording)
 			const { bindingSite } = transaction;
 			const first = bindingSite === undefined || bindingSite.isUsed ? last : bindingSite.first;
 			transaction.bindingSite = { first, last, isUsed: false };
+			transaction.bindings ??= [];
+			transaction.bindings.push(last);
 			return dialect;
 		},
 	});

@@ -2,8 +2,8 @@ import type { SqlRow } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 
-/** Prisma adds these to most statements. */
-const FILLER = / AND 1=1\b|(?: LIMIT 1)? OFFSET 0\b/g;
+/** The additions of Prisma to most statements; or a value, whose content must stay. */
+const FILLER = /("(?:\\.|[^"\\])*")| AND 1=1\b| OFFSET 0\b/g;
 
 /**
  * Shortens the statement of a query library to what a person would write. Its quotes, prefixes and lists of all columns
@@ -23,7 +23,7 @@ export function abridged({
 			.replace(/^(select) (?:[\w.:]+, ){3,}[\w.:]+(?= from )/i, '$1 …')
 			.replace(/ returning [\w.:, *]+$/i, ''),
 	);
-	return statementInWords({ strings, values: statement.values }, Infinity).replaceAll(FILLER, '');
+	return statementInWords({ strings, values: statement.values }, Infinity).replaceAll(FILLER, '$1');
 }
 
 /** Moves some columns to the front of a row, where a short line keeps them. @param columns In lower case. */

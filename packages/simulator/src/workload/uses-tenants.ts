@@ -1,5 +1,6 @@
 import type { App } from 'flotilla';
 import type { Sources } from '../recording/sources.ts';
+import { importsFileLater } from './later-imports.ts';
 
 /** Matches a piece of code, unless a comment precedes it in its line. */
 function inCode(piece: string): RegExp {
@@ -12,10 +13,6 @@ const READS_TENANT = inCode(
 /** A parameter of that type, under any name. */
 const READS_FROM_PARAMETER =
 	/\b(\w+)\??: Principal\b[\s\S]*?\b\1[!?]?\.tenant\b|\btenant\b[^{}]*\}: Principal\b/;
-/** A file of the app that is imported later cannot be searched. Packages, which Prisma's client imports, and types are none. */
-const IMPORTS_LATER = inCode(
-	String.raw`(?<!typeof )\bimport\((?!\s*['"](?:@\w|[a-z])|[^()]*\)\.[A-Z])`,
-);
 const NAMES_TENANT = inCode(String.raw`\btenant\b`);
 
 /**
@@ -25,10 +22,13 @@ const NAMES_TENANT = inCode(String.raw`\btenant\b`);
  * The first call already needs its tenant, so this reads the code instead of watching the run.
  */
 export function usesTenants(app: App, sources: Sources): boolean {
-	const signs = [READS_TENANT, READS_FROM_PARAMETER, IMPORTS_LATER];
-	return (
-		signs.some((sign) => sources.has(sign)) || (!hasTenantField(app) && sources.has(NAMES_TENANT))
-	);
+	const signs = [
+		READS_TENANT,
+		READS_FROM_PARAMETER,
+		...(hasTenantField(app) ? [] : [NAMES_TENANT]),
+	];
+	// A file that is imported later cannot be searched.
+	return signs.some((sign) => sources.has(sign)) || importsFileLater(sources);
 }
 
 /** A client never chooses its tenant. So in an input the word has another meaning, as it has for a landlord. */

@@ -201,6 +201,18 @@ const hiddenCode: Record<string, (expression: string) => readonly [string, strin
 		create operator !! (rightarg = int, function = hidden)`,
 		'select !! 1 as n',
 	],
+	'the default of a column': (expression) => [
+		`alter table slots alter n set default ${expression}`,
+		'update slots set n = DEFAULT returning n',
+	],
+	'the default of a domain': (expression) => [
+		`create domain stamp as bigint default ${expression}; create table stamps (n stamp)`,
+		'insert into stamps default values returning n',
+	],
+	'a check constraint': (expression) => [
+		`alter table slots add check (${expression} = n) not valid`,
+		'update slots set n = 1 returning n',
+	],
 };
 const slots = `
 	create sequence numbers;

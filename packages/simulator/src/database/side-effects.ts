@@ -5,16 +5,22 @@ import type { SqlStatement } from 'flotilla/engine';
 /** Besides reading and changing rows, a statement may take `numbers` of sequences, or have `any` effect, such as a lock. */
 export type SideEffect = 'none' | 'numbers' | 'any';
 
-/** Object ids below 16384 belong to the server. Triggers, defaults, operators and casts depend on their functions. `d` is `set default`. */
+const ON_ROWS = /^\s*(?:select|insert|update|delete|merge|with)\b/;
+const STATEFUL_FUNCTION = /advisory|nextval|setval/;
+const USES_DEFAULTS = /\b(?:insert|default)\b/;
+
+/**
+ * Object ids below 16384 belong to the server, and `d` is `set default`. Triggers, defaults, operators and casts depend on
+ * their stored functions. A call of a built-in function shows only in the text of a default or a constraint.
+ */
 const storedCode = sql`
 	select to_json(array(select distinct proname from pg_proc where oid >= 16384)) as functions,
 		exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid >= 16384)
 		or exists (select from pg_constraint where 'd' in (confdeltype, confupdtype))
+		or exists (select from pg_constraint where pg_get_expr(conbin, conrelid) ~ ${STATEFUL_FUNCTION.source})
+		or exists (select from pg_attrdef where pg_get_expr(adbin, adrelid) ~ 'advisory')
+		or exists (select from pg_type where typdefault ~ 'advisory')
 		or exists (select from pg_rewrite where oid >= 16384) or exists (select from pg_policy) as is_implicit`;
-
-const ON_ROWS = /^\s*(?:select|insert|update|delete|merge|with)\b/;
-const STATEFUL_FUNCTION = /advisory|nextval|setval/;
-const USES_DEFAULTS = /\b(?:insert|default)\b/;
 
 /**
  * Rules out side effects by the text of a statement. Asking the server about sequences and locks after each statement

@@ -67,3 +67,16 @@ test('nor does the tenant of a landlord, unless the app also reads that of its c
 	const helper = 'request: ({ topic }, _, own = (who: Principal) => who.tenant) =>';
 	assert.deepEqual(await tenantsWith([landlord, [handler, helper]]), ['tenant-1', 'tenant-2']);
 });
+
+test('beside such a field, any use of the principal may read its tenant, except that of another property', async () => {
+	const operator: Edit = ['z.object({ topic:', 'z.object({ tenant: z.string().optional(), topic:'];
+	const using = (parameters: string) =>
+		tenantsWith([operator, [handler, `request: ({ topic }, ${parameters}) =>`]]);
+	for (const parameters of [
+		'{ principal: user }, own = user?.tenant',
+		'{ principal }, { tenant: own } = Object(principal)',
+		'{ principal }, [, user] = [topic, principal, topic], own = user?.tenant',
+	])
+		assert.deepEqual(await using(parameters), ['tenant-1', 'tenant-2'], parameters);
+	assert.deepEqual(await using('{ errors, principal }, name = principal?.subject'), [undefined]);
+});

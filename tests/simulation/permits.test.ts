@@ -23,8 +23,8 @@ function run(
 	});
 }
 
-function clientOf(world: World, subject = 'ada') {
-	const principal = { subject, issuer: 'test', tenant: 'acme', scopes: ['user', 'clerk'] };
+function clientOf(world: World, subject = 'ada', tenant = 'acme') {
+	const principal = { subject, issuer: 'test', tenant, scopes: ['user', 'clerk'] };
 	return world.client(Permits, { principal });
 }
 
@@ -73,6 +73,30 @@ describe('a job that expires a row', () => {
 			assert.deepEqual(namesOf(report), [warning]);
 			assert.match(report.warnings[0]?.message ?? '', /postponed .*set valid_until.*\n +ended /s);
 		}
+	});
+
+	test('gets none if its `jobKey` has only missed it across tenants that the app does not have', async () => {
+		const withoutTenants: readonly Edit[] = [
+			bug,
+			[`\${currentTenant()}`, "'all'"],
+			['{ delayMs: DAY_MS }', '{ delayMs: DAY_MS, jobKey: id }'],
+		];
+		const withKey: Edit = ['{ at: new Date(untilMs) }', '{ at: new Date(untilMs), jobKey: id }'];
+		const extendingIn =
+			(tenant: string): Calls =>
+			async (world) => {
+				await clientOf(world, 'ada', tenant).extend(await clientOf(world).request());
+				world.skipTime(DAY_MS);
+			};
+		const cancelling: Edit = [
+			't.enqueue.self.expire({ id }, { at: new Date(untilMs) })',
+			'await t.cancelJob.self.expire(id)',
+		];
+		for (const attempt of [withKey, cancelling])
+			assert.deepEqual(namesOf(await run(extendingIn('other'), [...withoutTenants, attempt])), []);
+		// Without an attempt to replace the job, the tenant makes no difference.
+		for (const tenant of ['acme', 'other'])
+			assert.deepEqual(namesOf(await run(extendingIn(tenant), withoutTenants)), [warning]);
 	});
 
 	test('gets it also if SQL computes the new deadline', async () => {

@@ -5,6 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
 	hasCommitted,
+	jobKeyOf,
 	type RecordedStatement,
 	tableOf,
 	writesOf,
@@ -46,10 +47,6 @@ interface Collision {
 	readonly kept: Action;
 	/** The write by which the kept job has ended its own row. */
 	readonly ending: RecordedStatement;
-}
-
-function jobKeyOf({ options }: Action): string | undefined {
-	return (options as { readonly jobKey?: string } | undefined)?.jobKey;
 }
 
 /** A job that was enqueued after the other one had begun may still be waiting. */

@@ -23,6 +23,7 @@ import { incompleteCompensations } from './incomplete-compensations.ts';
 import { lateWrites } from './late-writes.ts';
 import { lostTimers } from './lost-timers.ts';
 import type { LostUpdates } from './lost-updates.ts';
+import { needsMadeUpTenants } from './made-up-tenants.ts';
 import { missingAuthorizations } from './missing-authorizations.ts';
 import { missingEvents } from './missing-events.ts';
 import { missingReleases } from './missing-releases.ts';
@@ -102,7 +103,7 @@ export function suspicionsOf(
 		...droppedWrites(recording),
 		...droppedSignals(recording),
 		...unreleasedLocks(recording),
-	].filter((one) => !isDismissed(one, sources));
+	].filter((one) => !isDismissed(one, sources) && !needsMadeUpTenants(one, recording));
 }
 
 /** Describes a suspicion with its lines. */

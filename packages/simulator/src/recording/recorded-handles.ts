@@ -39,7 +39,7 @@ export class RecordedHandles {
 		const { onRead, scope } = this.#recording;
 		if (onRead && scope.transaction) withUsedColumns(t, scope.transaction);
 		watchBindings(t, this.#recording);
-		const { emit, enqueue, startSaga, signal, cancelSaga } = t as Record<
+		const { emit, enqueue, cancelJob, startSaga, signal, cancelSaga } = t as Record<
 			string,
 			Members | undefined
 		>;
@@ -50,6 +50,9 @@ export class RecordedHandles {
 		return Object.assign(t, {
 			...(emit && { emit: mapped(emit, emitter) }),
 			...(enqueue && { enqueue: this.#byNeed(enqueue, enqueuers) }),
+			...(cancelJob && {
+				cancelJob: this.#byNeed(cancelJob, (members, needed) => this.#cancellers(members, needed)),
+			}),
 			...(startSaga && { startSaga: this.#operations('start saga', startSaga, contract) }),
 			...(signal && { signal: this.#acting({ kind: 'other', target: SIGNALS }, signal) }),
 			...(cancelSaga && {
@@ -90,6 +93,19 @@ export class RecordedHandles {
 			run.locks.push(request);
 			return this.#recording.ending(request, () => acquire(name, ...rest));
 		};
+	}
+
+	#cancellers(members: Members, contract: Contract): Members {
+		return mapped(members, (name, cancel) => (jobKey: unknown, options: unknown) => {
+			const { run } = this.#recording.scope;
+			const target = contract.operations.get(name)?.address ?? name;
+			if (run !== undefined) {
+				const given = { kind: 'other', target, input: undefined, options: { jobKey } } as const;
+				run.cancelledJobs ??= [];
+				run.cancelledJobs.push(this.#recording.actionOf(run, given));
+			}
+			return (cancel as Method)(jobKey, options);
+		});
 	}
 
 	#child(command: string, start: Method, attempt: HandlerRun): Method {

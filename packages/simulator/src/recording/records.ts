@@ -54,6 +54,8 @@ export interface HandlerRun {
 	pendingSite?: CallSite | undefined;
 	/** The calls of `s.child`. Only stories read them: checks take a child for a separate saga. */
 	children?: Action[];
+	/** Its calls of `t.cancelJob`, each with the option `jobKey`. They are no actions, because many find no job. */
+	cancelledJobs?: Action[];
 	/** The random ids of a saga's code outside of its steps. */
 	draws?: Draw[];
 	/** Its calls of `lock`. They are no actions, because they have no lasting effect. */
@@ -294,4 +296,8 @@ export function dueMsOf({ kind, options }: Action): number | undefined {
 	return kind === 'enqueue'
 		? (options as { readonly at?: Date } | undefined)?.at?.getTime()
 		: undefined;
+}
+
+export function jobKeyOf({ options }: Action): string | undefined {
+	return (options as { readonly jobKey?: string } | undefined)?.jobKey;
 }

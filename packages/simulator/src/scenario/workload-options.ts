@@ -16,7 +16,7 @@ export interface WorkloadOptions {
 	readonly include?: readonly string[];
 	/**
 	 * The callers. Default: three subjects, each with the scope that the operation requires. They are in two tenants if the code of
-	 * the app has the word `tenant` or `currentTenant`, and otherwise in none.
+	 * the app may read a tenant, and otherwise in none. Set them if only a package reads it.
 	 */
 	readonly principals?: readonly Principal[];
 	/** About how many calls a run makes, 1 to 10_000. Default: 30 for each command, but 90 to 240. */

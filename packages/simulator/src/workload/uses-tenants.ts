@@ -7,31 +7,29 @@ function inCode(piece: string): RegExp {
 	return new RegExp(String.raw`^(?![\t ]*/?\*)(?:(?!(?<!:)//).)*?(?:${piece})`, 'm');
 }
 
-const READS_TENANT = inCode(
-	String.raw`\bcurrentTenant\b|(?:[pP]rincipal|\bcaller|\bactor)[!?]?\.tenant\b|principal: \{[^}]*\btenant\b|\btenant\b[^{}]*\} = [\w.]*principal`,
-);
-/** A parameter of that type, under any name. */
-const READS_FROM_PARAMETER =
-	/\b(\w+)\??: Principal\b[\s\S]*?\b\1[!?]?\.tenant\b|\btenant\b[^{}]*\}: Principal\b/;
+const CURRENT_TENANT = inCode(String.raw`\bcurrentTenant\b`);
 const NAMES_TENANT = inCode(String.raw`\btenant\b`);
+
+/** Such as in `{ errors, principal }`, which only declares the variable. */
+const SHORTHAND = String.raw`principal\s*[,}](?<=\{(?:[\w\s:]+,)*\s*principal\s*[,}])`;
+const OTHER_PROPERTY = String.raw`[!?]?\.(?:subject|issuer|scopes|claims)\b`;
+/** From here on, the principal may have any name. */
+const PASSES_PRINCIPAL = inCode(String.raw`(?!${SHORTHAND})[pP]rincipal\b(?!${OTHER_PROPERTY})`);
 
 /**
  * Whether the callers of an app have tenants. The platform keeps a `jobKey` apart by tenant, so with tenants that the app
  * does not expect, one caller would neither replace nor cancel the job of another, of a guest or of a schedule.
  *
- * The first call already needs its tenant, so this reads the code instead of watching the run.
+ * The first call already needs its tenant, so this reads the code instead of watching the run. In doubt, callers have
+ * tenants: without them, a leak would go unnoticed. `needsMadeUpTenants` drops the warnings that a wrong guess causes.
  */
 export function usesTenants(app: App, sources: Sources): boolean {
-	const signs = [
-		READS_TENANT,
-		READS_FROM_PARAMETER,
-		...(hasTenantField(app) ? [] : [NAMES_TENANT]),
-	];
 	// A file that is imported later cannot be searched.
-	return signs.some((sign) => sources.has(sign)) || importsFileLater(sources);
+	if (sources.has(CURRENT_TENANT) || importsFileLater(sources)) return true;
+	return sources.has(NAMES_TENANT) && (!hasTenantField(app) || sources.has(PASSES_PRINCIPAL));
 }
 
-/** A client never chooses its tenant. So in an input the word has another meaning, as it has for a landlord. */
+/** A client never chooses its tenant. So in an input the word may have another meaning, as it has for a landlord. */
 function hasTenantField({ services }: App): boolean {
 	return services
 		.flatMap(({ contract }) => [...contract.operations.values()])

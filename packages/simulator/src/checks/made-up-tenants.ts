@@ -1,0 +1,33 @@
+import type { Recording } from '../recording/recording.ts';
+import { type HandlerRun, hasCommitted, jobKeyOf } from '../recording/records.ts';
+import { tenantTablesOf } from '../recording/tenant-tables.ts';
+import type { Suspicion } from './suspicion.ts';
+
+/**
+ * Whether a suspicion needs a job that has only run because of the tenants that a workload makes up. A `jobKey` belongs to
+ * a tenant, so a caller of another one neither replaces nor cancels the job. In an app without tenants, every caller would.
+ */
+export function needsMadeUpTenants({ runs }: Suspicion, recording: Recording): boolean {
+	return (
+		runs.some((run) => wasMissedByOtherTenant(run, recording)) &&
+		tenantTablesOf(recording).length === 0
+	);
+}
+
+/** Whether a run is a job that a handler of another tenant has tried to replace or to cancel while it waited. */
+function wasMissedByOtherTenant({ cause, startMs }: HandlerRun, recording: Recording): boolean {
+	const jobKey = cause && jobKeyOf(cause);
+	if (cause === undefined || jobKey === undefined) return false;
+	const namesJob = ({ actions, cancelledJobs = [] }: HandlerRun): boolean =>
+		[...actions, ...cancelledJobs].some(
+			(one) =>
+				one.target === cause.target &&
+				jobKeyOf(one) === jobKey &&
+				one.order > cause.order &&
+				one.atMs <= startMs,
+		);
+	return recording.runs.some(
+		(run) =>
+			run.principal?.tenant !== cause.run.principal?.tenant && hasCommitted(run) && namesJob(run),
+	);
+}

@@ -71,7 +71,7 @@ for (const { warning, bug, calls, line } of cases) {
 
 test('an ignored error of a debit gets a warning under any name, unless it says that nothing is there', async () => {
 	const amount = `\${keys}`;
-	const namesWith = async (error: string, change: string) => {
+	const namesWith = async (error: string, change: string, ...others: readonly Edit[]) => {
 		const edits: readonly Edit[] = [
 			bugs.ignoredError,
 			['occupy: { ...byId,', 'occupy: { input: ById.extend({ keys: z.int() }),'],
@@ -84,6 +84,7 @@ test('an ignored error of a debit gets a warning under any name, unless it says 
 				'holder text, keys bigint default 1);\n\tinsert into lockers (id, holder)',
 			],
 			['update lockers set holder', `update lockers set keys = keys ${change}, holder`],
+			...others,
 		];
 		return namesOf(await run(twoLockers, edits));
 	};
@@ -93,6 +94,9 @@ test('an ignored error of a debit gets a warning under any name, unless it says 
 	assert.deepEqual(await namesWith('sorry', `+ ${amount}`), []);
 	assert.deepEqual(await namesWith('noCreditCard', '- 1'), []);
 	assert.deepEqual(await namesWith('notHeld', `- ${amount}`), []);
+	assert.equal((await namesWith('noStockAvailable', '- 1')).length, 1);
+	const byKeyAlone: Edit = ["'locker-1'} and holder is null", "'locker-1'} and keys = 1"];
+	assert.deepEqual(await namesWith('sorry', `- ${amount}`, byKeyAlone), []);
 });
 
 test('an error of any name shows that rows have owners, if only the owner was compared', async () => {

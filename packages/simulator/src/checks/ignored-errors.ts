@@ -19,8 +19,10 @@ import type { Suspicion } from './suspicion.ts';
 const NOTHING_TO_DO = /already|duplicate|exists/i;
 const OBSTACLE = /in_?use|unavailable|conflict|blocked|frozen|suspended|closed|occupied/i;
 const SHORTAGE =
-	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credits?|stock)(?:_?left)?$/i;
+	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credits?|stock)(?:_?(?:left|available|remaining))?$/i;
 const ABSENCE = /^(?:not|unknown|missing|no_?such)|not_?found|ended|expired/i;
+/** A condition with more than equalities. */
+const COMPARES = /[<>]|\b(?:is|between)\b/;
 
 /** Finds handlers that succeed although they have not got what they asked for, and never looked at the result of `try`. */
 export function ignoredErrors({ runs }: Recording): Suspicion[] {
@@ -57,16 +59,28 @@ function isIgnored(action: Action, isDebit: (address: string) => boolean): boole
 		(one) => one?.options === COMPENSATED,
 	);
 	// A release or an optional step lowers a counter too, and may well find nothing to do.
-	const isRejectedDebit = (): boolean => !ABSENCE.test(code) && calleesOf(action).some(isDebit);
+	const isRejectedDebit = (): boolean =>
+		!ABSENCE.test(code) &&
+		callsOf(action).some((call) => isDebit(call.target) && !hasFoundNothing(call));
 	const isNeeded =
 		SHORTAGE.test(code) ||
 		(isAmidCompensations(action) && (OBSTACLE.test(code) || isRejectedDebit()));
 	return (acquires || isNeeded) && continuesAfter(action);
 }
 
-function calleesOf({ effects }: Action): readonly string[] {
-	const calls = effects.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'call'));
-	return calls.map(({ target }) => target);
+function callsOf({ effects }: Action): readonly Action[] {
+	return effects.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'call'));
+}
+
+/** Whether no statement of the callee can have compared a balance. A repeated call has none: it gets the stored response. */
+function hasFoundNothing({ effects }: Action): boolean {
+	return effects
+		.flatMap(({ transactions }) => transactions.flatMap(({ statements }) => statements))
+		.filter(({ shape }) => !shape.isPlatform)
+		.every(
+			({ shape, rows, changes, error }) =>
+				!rows?.length && !changes && error === undefined && !COMPARES.test(shape.condition),
+		);
 }
 
 /** A saga prepares compensations because a later step may fail. That is hardly its last one. */

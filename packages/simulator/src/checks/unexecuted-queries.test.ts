@@ -28,6 +28,11 @@ test('a write of Drizzle or Prisma is suspect unless something takes its result'
 	}
 });
 
+test('a long comment does not hide what takes the result', () => {
+	const comment = '// The seat is free again.\n'.repeat(20);
+	assert.deepEqual(suspectsIn(`const free = () =>\n${comment}db(t).delete(seats);`), []);
+});
+
 test('a write of Kysely is suspect without `execute`, even if it is awaited', () => {
 	const write = "await db(t).deleteFrom('seats').where('id', '=', id)";
 	assert.deepEqual(suspectsIn(`${write};`), [2]);

@@ -23,7 +23,7 @@ const UNEXECUTED = new RegExp(`^${PREFIX}(?:${KYSELY}|${DRIZZLE}|${PRISMA})$`);
 
 /** Enough for a write with one column on each line. */
 const LINES_MAX = 60;
-/** Enough for the comments above a statement. */
+/** Enough for the end of the code above a statement and its comments. */
 const LINES_BEFORE = 8;
 
 /**
@@ -54,7 +54,8 @@ export function suspectLinesOf(sources: Sources): readonly SourceLine[] {
 }
 
 function isUnexecuted({ url, line }: SourceLine, sources: Sources): boolean {
-	const first = Math.max(1, line - LINES_BEFORE);
+	const [top] = sources.withCommentsAbove({ url, line });
+	const first = Math.max(1, (top?.line ?? line) - LINES_BEFORE);
 	const before = sources.textFrom({ url, line: first }, line - first);
 	const outline = outlineOf(`${sources.textFrom({ url, line }, LINES_MAX)}\n`, before);
 	return outline !== undefined && UNEXECUTED.test(outline);

@@ -31,7 +31,8 @@ export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sou
 	const callers = linesOf(query.transaction.site);
 	if (!ONE_CALL.test(String(work)) || callers.length === 0) return false;
 	// No stack shows a function that waits in this way, and an injected repository may be in any file.
-	if (callers.some(({ url }) => sources.find(THEN, url)) || sources.has(THEN_ON_QUERY))
+	const involved = [...callers, ...(query.transaction.bindings ?? []).flatMap(linesOf)];
+	if (involved.some(({ url }) => sources.find(THEN, url)) || sources.has(THEN_ON_QUERY))
 		return false;
 	const awaiting = ownLinesOf(query.site).filter(
 		(line) => !callers.some((caller) => isSameLine(caller, line)),

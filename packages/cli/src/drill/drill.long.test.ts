@@ -95,23 +95,28 @@ export default app('office', [
 const MIDDLEWARE =
 	"export default { middleware: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
 
-test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
+test('a full disk ends a process, a cut network fails its calls, and calls succeed afterwards', async () => {
 	await inDirectory({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
-		const drill = async (...args: readonly string[]): Promise<void> => {
+		const drill = async (...args: readonly string[]): Promise<Outcome> => {
 			const options = ['--rate', '10', '--before', '2s', '--for', '3s', '--json'];
 			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
 			assert.notEqual(stdout, '', stderr);
-			const [before, during, after] = (JSON.parse(stdout) as Outcome).phases;
+			const outcome = JSON.parse(stdout) as Outcome;
+			const [before, , after] = outcome.phases;
 			assert.equal(before?.failed, 0, stdout);
-			assert.ok(during && during.failed > 0, stdout);
 			assert.ok(after && after.failed < after.requests, stdout);
+			return outcome;
 		};
-		await Promise.all([
+		const [full, cut] = await Promise.all([
 			drill('full-disk', 'notes', 'notes.write'),
 			drill('cut', 'time', 'time.now'),
 		]);
+		await up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m);
+		// If the next process starts before the retries end, calls are only slow.
+		assert.ok(Number(full.phases[1]?.failed) + full.slow > 0, JSON.stringify(full));
+		assert.ok(Number(cut.phases[1]?.failed) > 0, JSON.stringify(cut));
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

@@ -30,6 +30,8 @@ const simulations = `
 import { simulation } from '@flotilla/simulator';
 import { Counter } from './app.ts';
 const add = (most) => async (world) => {
+	// The saved finding is slow, so that a seed in another thread could overtake it.
+	if (world.seed === 99 && most === 2) for (let turn = 0; turn < 1e9; turn++);
 	world.always('few are added', 'counter', (rows) => rows\`select id from added\`.length < most);
 	for (let count = 0; count < 3; count++) {
 		await world.retry(() => world.client(Counter).add({ id: String(count) }, { idempotencyKey: String(count) }));
@@ -43,7 +45,7 @@ export const broken = simulation('broken', import.meta.resolve('./app.ts'), opti
 const tests = `
 import { simTest, simTests } from '@flotilla/simulator';
 import { sound } from './counter.sim.ts';
-simTests(import.meta.resolve('./counter.sim.js'), { seeds: 2 });
+simTests(import.meta.resolve('./counter.sim.js'), { seeds: 2, jobs: 2 });
 simTest(sound, { seeds: [7], regressions: import.meta.resolve('./regressions/') });
 `;
 

@@ -180,14 +180,9 @@ export class Batch {
 	}
 
 	/** The seeds of one round. Its goals depend only on the earlier rounds, never on the order of the threads. */
-	*#tasks(
-		regressions: readonly Task[],
-		seeds: readonly number[],
-		earlierSeeds: number,
-	): Generator<Task> {
+	*#tasks(seeds: readonly number[], earlierSeeds: number): Generator<Task> {
 		const { options, saved } = this.#options;
 		const goals = this.#seeded.map((one) => (earlierSeeds > 0 ? this.#tally.goalsOf(one) : []));
-		yield* regressions;
 		for (const [place, simulation] of this.#seeded.entries()) {
 			const own = goals[place] ?? [];
 			for (const [index, seed] of seeds.entries()) {
@@ -205,10 +200,12 @@ export class Batch {
 	async #runAll(regressions: readonly Task[]): Promise<void> {
 		const { seeds, steer = false, on } = this.#options;
 		on?.planned?.(this.#seeded, regressions.length + this.#seeded.length * seeds.length);
+		// A seed that overtook a replay would take its finding, and save it as a new one.
+		await this.#runRound(regressions.values());
 		let end = steer ? limits.seedsBeforeSteering : seeds.length;
-		await this.#runRound(this.#tasks(regressions, seeds.slice(0, end), 0));
+		await this.#runRound(this.#tasks(seeds.slice(0, end), 0));
 		for (; end < seeds.length; end *= 2)
-			await this.#runRound(this.#tasks([], seeds.slice(end, 2 * end), end));
+			await this.#runRound(this.#tasks(seeds.slice(end, 2 * end), end));
 	}
 
 	/** Starts as many loops as jobs. Each begins a run when its previous one has ended. */

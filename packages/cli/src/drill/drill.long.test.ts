@@ -87,7 +87,11 @@ import { app, contract, service } from 'flotilla';
 const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /notes', auth: 'public' } } });
 const Time = contract('time', { version: 1, queries: { now: { http: 'GET /time', auth: 'public' } } });
 export default app('office', [
-	service(Notes, { migrations: [] }, ({ tx }) => ({ commands: { write: () => tx(() => {}) } })),
+	service(Notes, { migrations: [] }, ({ tx }) => ({
+		// A full disk ends the process. Calls fail only if the start of the next one outlasts their retries.
+		start: () => new Promise((resolve) => setTimeout(resolve, 2_000)),
+		commands: { write: () => tx(() => {}) },
+	})),
 	service(Time, () => ({ queries: { now: () => { throw new Error('middleware responds'); } } })),
 ]);
 `;
@@ -95,28 +99,24 @@ export default app('office', [
 const MIDDLEWARE =
 	"export default { middleware: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
 
-test('a full disk ends a process, a cut network fails its calls, and calls succeed afterwards', async () => {
+test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
 	await inDirectory({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
-		const drill = async (...args: readonly string[]): Promise<Outcome> => {
+		const drill = async (...args: readonly string[]): Promise<void> => {
 			const options = ['--rate', '10', '--before', '2s', '--for', '3s', '--json'];
 			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
 			assert.notEqual(stdout, '', stderr);
-			const outcome = JSON.parse(stdout) as Outcome;
-			const [before, , after] = outcome.phases;
+			const [before, during, after] = (JSON.parse(stdout) as Outcome).phases;
 			assert.equal(before?.failed, 0, stdout);
+			assert.ok(during && during.failed > 0, stdout);
 			assert.ok(after && after.failed < after.requests, stdout);
-			return outcome;
 		};
-		const [full, cut] = await Promise.all([
+		await Promise.all([
 			drill('full-disk', 'notes', 'notes.write'),
 			drill('cut', 'time', 'time.now'),
 		]);
 		await up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m);
-		// If the next process starts before the retries end, calls are only slow.
-		assert.ok(Number(full.phases[1]?.failed) + full.slow > 0, JSON.stringify(full));
-		assert.ok(Number(cut.phases[1]?.failed) > 0, JSON.stringify(cut));
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

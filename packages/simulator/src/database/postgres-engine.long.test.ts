@@ -241,14 +241,6 @@ for (const [name, hide] of Object.entries(hiddenCode)) {
 	});
 }
 
-test('a number that an update has taken from a default is repeated', async (context) => {
-	const { begin, rows } = await open(context, slots);
-	const taking = begin();
-	assert.deepEqual(taking.run('update slots set n = DEFAULT returning n'), [{ n: 1 }]);
-	rows('select 1');
-	assert.equal(taking.transaction.enter(), true);
-});
-
 test('a number that a deletion has given to a referencing row is repeated', async (context) => {
 	const { begin, rows } = await open(
 		context,

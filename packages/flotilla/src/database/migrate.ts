@@ -6,24 +6,21 @@ import { defaultLimits } from '../limits.ts';
 import { rowSource } from './batched-rows.ts';
 import { blockingMarks } from './blocking-marks.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
-import { withLocalSettings } from './local-settings.ts';
 import { withColumnsMerged } from './merged-columns.ts';
+import { scriptRunner } from './migration-scripts.ts';
 import {
 	examine,
 	isCompatibleStep,
 	type MigrationPlan,
 	type Owner,
 	type Step,
-	scriptOf,
 	stepsOfPlan,
 } from './migration-steps.ts';
 import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
 import { runNonTransactional } from './non-transactional.ts';
 import { withoutComments } from './portable-sql.ts';
-import { inSchema } from './service-schema.ts';
 import { separateReads } from './single-statement.ts';
 import { sql } from './sql.ts';
-import { runWithoutCascades } from './table-rebuild.ts';
 
 interface Target {
 	readonly database: Database;
@@ -202,9 +199,9 @@ async function applyPending(
 		pending: pending.filter((step) => !baselined.includes(step)),
 		isNew: pending.length === steps.length,
 	});
+	const runScript = await scriptRunner(session, database, waits);
 	const run = async (step: Step): Promise<void> => {
-		if (step.sql.trim() === '') return;
-		await rejecting(database, step, runScript(session, { database, step }, waits));
+		if (step.sql.trim() !== '') await rejecting(database, step, runScript(step));
 	};
 	const leading = database.dialect === 'sqlite' ? mergedSteps(now) : [];
 	// Each of these is one request, so they need not wait for each other.
@@ -251,44 +248,6 @@ function untilNewEnumValue({ now, next }: Schedule): Schedule {
 	const count = now.findIndex(adds) + 1;
 	if (count === 0 || count === now.length) return { now, next };
 	return { now: now.slice(0, count), next: ['commit'] };
-}
-
-/**
- * Checks deferred constraints as the COMMIT of a migration would: the next one cannot alter a table whose checks are pending.
- * It names them, because `all` would also change the constraints of later migrations.
- */
-const checkingDeferred = `do $$
-declare
-	name text;
-begin
-	for name in
-		with used as (select relation from pg_locks where pid = pg_backend_pid())
-		select format('%s.%I', connamespace::regnamespace, conname) from pg_constraint
-		group by connamespace, conname
-		having bool_and(condeferred) and bool_or(conrelid in (table used) or confrelid in (table used))
-			and has_schema_privilege(connamespace, 'usage')
-	loop
-		execute format('set constraints %1$s immediate; set constraints %1$s deferred', name);
-	end loop;
-end $$`;
-
-async function runScript(
-	session: ScriptSession,
-	{ database, step }: { readonly database: Database; readonly step: Step },
-	waits: MigrationWaits,
-): Promise<void> {
-	const script = scriptOf(step, database);
-	if (database.dialect === 'sqlite') return runWithoutCascades(session, script);
-	const run = () =>
-		session.script(
-			step.owner === 'flotilla' ? script : `${withLocalSettings(script)}\n;${checkingDeferred}`,
-		);
-	const { rows } = await session.query(
-		sql`select pg_backend_pid() as pid, set_config('lock_timeout', ${waits.briefTimeoutMs}, true)`,
-	);
-	const watched = () =>
-		waits.watch({ database, migration: step.name, pid: Number(rows[0]?.pid) }, run);
-	await (step.schema === undefined ? watched() : inSchema(session, step.schema, watched));
 }
 
 function applyOutside(outside: Outside, waits: MigrationWaits, clock: Clock): Promise<void> {

@@ -1,9 +1,8 @@
 // In exclusive work the platform's schema is first on the search path. The migrations of a service that declares PostgreSQL
 // run with its own schema first, so that their tables go there.
 
-import type { DatabaseDeclaration, ScriptSession } from '../host/database.ts';
+import type { DatabaseDeclaration } from '../host/database.ts';
 import { replaceInCode } from './portable-sql.ts';
-import { sql } from './sql.ts';
 
 /** The schema of a service's tables, if it declares PostgreSQL. */
 export function schemaOf({
@@ -22,17 +21,9 @@ export function enteringSchema(schema: string, scope: 'transaction' | 'session')
 	end $$`;
 }
 
-/** Runs a migration in a schema. Restores the role, and the search path, which the output of pg_dump empties. */
-export async function inSchema(
-	session: ScriptSession,
-	schema: string,
-	migrate: () => Promise<void>,
-): Promise<void> {
-	const { rows } = await session.query(sql`select current_setting('search_path') as path`);
-	await session.script(enteringSchema(schema, 'transaction'));
-	await migrate();
-	await session.script('reset role');
-	await session.query(sql`select set_config('search_path', ${String(rows[0]?.path)}, true)`);
+/** Returns statements that restore the role, and the search path of the transaction, which the output of pg_dump empties. */
+export function leavingSchema(searchPath: string): string {
+	return `reset role; select set_config('search_path', '${searchPath.replaceAll("'", "''")}', true)`;
 }
 
 /** drizzle-kit and pg_dump create the schema of the service, which exists by then. */

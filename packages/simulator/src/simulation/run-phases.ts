@@ -112,7 +112,7 @@ export class RunPhases {
 	}
 
 	async #conduct(): Promise<void> {
-		if (!(await this.#untilReady('the start'))) return;
+		if (!(await this.#hasStarted())) return this.#failToStart('the start');
 		this.#hasBegun = true;
 		this.#target.breakThings();
 		this.#after(this.#forMs, 'heal', () => this.heal());
@@ -127,7 +127,7 @@ export class RunPhases {
 		}
 		this.#played = true;
 		this.heal();
-		if (!(await this.#untilReady('healing'))) return;
+		if (!(await this.#becomesReady())) return this.#failToStart('healing');
 		await this.untilChecksPass(this.#target.livenessChecks, 'the scenario had ended');
 		for (const verify of this.#target.uncheckedInvariants) verify();
 		this.#done = true;
@@ -156,13 +156,22 @@ export class RunPhases {
 		for (const resolve of this.#whenHealed) resolve();
 	}
 
-	async #untilReady(what: string): Promise<boolean> {
+	/** A long start, such as one with many migrations, may never complete under faults. It must without them. */
+	async #hasStarted(): Promise<boolean> {
+		if (await this.#becomesReady()) return true;
+		const { faults } = this.#target.kernel;
+		if (faults.records.length === 0) return false;
+		faults.suspend(Infinity);
+		const isReady = await this.#becomesReady();
+		faults.suspend(0);
+		return isReady;
+	}
+
+	/** Waits for at most `settleMs`. */
+	async #becomesReady(): Promise<boolean> {
 		const limitMs = this.#target.kernel.nowMs + this.#settleMs;
 		while (!this.#target.ready()) {
-			if (this.#target.kernel.nowMs >= limitMs) {
-				this.#failToStart(what);
-				return false;
-			}
+			if (this.#target.kernel.nowMs >= limitMs) return false;
 			await this.sleep(POLL_INTERVAL_MS);
 		}
 		return true;

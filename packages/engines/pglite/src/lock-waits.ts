@@ -44,9 +44,12 @@ export class LockWaits {
 		this.#exports._emscripten_timeout(REAL_TIMER, nowMs);
 	}
 
-	/** Call it when the server's memory returns to a state without a timer. */
-	reset(): void {
-		this.#hasTimer = false;
+	/** Returns a function to call after the server's memory has returned to its current state. */
+	save(): () => void {
+		const hasTimer = this.#hasTimer;
+		return () => {
+			this.#hasTimer = hasTimer;
+		};
 	}
 
 	/** Does what the server's handler of SIGINT does. */

@@ -10,9 +10,9 @@ const START_MS = Date.UTC(2030, 0, 1);
 const statementOf = (text: string) => ({ strings: [text], values: [] });
 
 /** An engine whose clock advances by a second at each read. All tests borrow the same server. */
-async function open(context: TestContext, tables: string, seed = 1) {
+async function openEmpty(context: TestContext, seed = 1) {
 	const loans = new DisposableStack();
-	const loan = loans.use(await borrowPostgres(['uuid-ossp']));
+	const loan = loans.use(await borrowPostgres('shop', ['uuid-ossp']));
 	const release = (): void => loans.dispose();
 	let nowMs = START_MS;
 	const engine = new PostgresEngine(
@@ -38,11 +38,16 @@ async function open(context: TestContext, tables: string, seed = 1) {
 			commit: (preparedAs?: string) => enter().commit(preparedAs),
 		};
 	};
-	const migration = begin('exclusive');
-	migration.script(`set search_path = public; ${tables}`);
-	migration.commit();
 	const rows = (text: string) => engine.rows(statementOf(text));
 	return { engine, server: loan.server, begin, rows, release };
+}
+
+async function open(context: TestContext, tables: string, seed = 1) {
+	const opened = await openEmpty(context, seed);
+	const migration = opened.begin('exclusive');
+	migration.script(`set search_path = public; ${tables}`);
+	migration.commit();
+	return opened;
 }
 
 const things = `
@@ -95,6 +100,76 @@ test('a server that has served another seed gives the same results again', async
 	assert.notEqual(other[0]?.luck, first[0]?.luck);
 	assert.notEqual(other[0]?.v4, first[0]?.v4);
 	assert.equal(servers.size, 1);
+});
+
+test('first migrations that an earlier run has sent are copied, and nothing shows the difference', async (context) => {
+	const play = async (seed: number, notes: readonly string[]) => {
+		const { begin, rows, release, server } = await openEmpty(context, seed);
+		// The earlier reads of a run must not matter.
+		for (let read = 0; read < seed; read++) rows(`select ${read} from pg_class`);
+		// Only a server that runs the insert draws its random values.
+		let draws = 0;
+		const beginTemplate = server.beginTemplate.bind(server);
+		const { mock } = context.mock.method(
+			server,
+			'beginTemplate',
+			(ms: number, draw: () => number) =>
+				beginTemplate(ms, () => {
+					draws++;
+					return draw();
+				}),
+		);
+		const migration = begin('exclusive');
+		migration.run('select 1');
+		mock.restore();
+		draws = 0;
+		migration.script(`set search_path = public; ${things}; ${addThing}`);
+		for (const note of notes) migration.script(`create table ${note} (id serial)`);
+		const seen = migration.run('select *, xmin from things');
+		const isSkipped = draws === 0;
+		migration.run(addThing);
+		migration.commit();
+		const found = rows('select *, ctid, xmin, tableoid from things');
+		const tables = rows(`select oid, relname from pg_class where relname like 'note_'`);
+		release();
+		return { isSkipped, results: { seen, found, tables } };
+	};
+	const first = await play(1, ['note1', 'note2']);
+	const other = await play(2, ['note1', 'note2']);
+	const again = await play(1, ['note1', 'note2']);
+	assert.deepEqual(
+		[first, other, again].map(({ isSkipped }) => isSkipped),
+		[false, true, true],
+	);
+	assert.deepEqual(again.results, first.results);
+	assert.deepEqual(other.results.seen, first.results.seen);
+	assert.notEqual(other.results.found[1]?.v4, first.results.found[1]?.v4);
+	// Each of these begins like the template before it.
+	for (const notes of [['note1', 'note3'], ['note1'], ['note1', 'note2']]) {
+		const { results } = await play(1, notes);
+		assert.deepEqual(results.tables.map(({ relname }) => relname).sort(), notes);
+		if (notes[1] === 'note2') assert.deepEqual(results, first.results);
+	}
+});
+
+test('first migrations are invisible until they commit, and survive other transactions', async (context) => {
+	for (const round of ['without a template', 'with one']) {
+		const { begin, rows, release } = await openEmpty(context);
+		const isVisible = () => rows(`select from pg_class where relname = 'drafts'`).length > 0;
+		const table = 'create table public.drafts (id serial, v4 uuid default gen_random_uuid())';
+		const [abandoned, migration] = [begin('exclusive'), begin('exclusive')];
+		abandoned.script(table);
+		abandoned.transaction.leave();
+		migration.script(table);
+		assert.equal(isVisible(), false, round);
+		const added = migration.run('insert into drafts default values returning *');
+		assert.equal(isVisible(), false, round);
+		migration.commit();
+		assert.deepEqual(rows('select * from drafts'), added, round);
+		// A later migration does not start from an empty server.
+		assert.deepEqual(begin('exclusive').run('select * from drafts'), added, round);
+		release();
+	}
 });
 
 test('a transaction loses if a commit has changed what it read, and its numbers stay taken', async (context) => {

@@ -17,6 +17,7 @@ import {
 	type Executed,
 	lockedOut,
 } from './database-engine.ts';
+import { onlyReads } from './logged-connection.ts';
 import { Sequences, sequenceFunctions, type TakenNumbers } from './sequences.ts';
 import { type SideEffect, SideEffects } from './side-effects.ts';
 
@@ -25,18 +26,26 @@ const hasWritten = sql`select 1 where pg_current_xact_id_if_assigned() is not nu
 /** The locks of prepared transactions have no process. */
 const hasAdvisoryLock = sql`select 1 from pg_locks where locktype = 'advisory' and pid is not null limit 1`;
 
+/** The first migrations run at the last full hour, when the run began, so that their template also fits a delayed start. */
+const HOUR_MS = 3_600_000;
+
 /**
  * PGlite as the engine of a database machine. A transaction that runs again gets its times, its random values and its
  * numbers of sequences again. Prepared transactions are PostgreSQL's own, with their locks.
  */
 export class PostgresEngine implements DatabaseEngine {
 	readonly #server: DeterministicPostgres;
+	readonly #declaration: DatabaseDeclaration;
 	readonly #surroundings: EngineSurroundings;
 	readonly #sequences: Sequences;
 	readonly #sideEffects: SideEffects;
 	readonly #listeners: (() => void)[] = [];
 	/** The transaction that is open in the only session. */
 	#resident: Transaction | undefined;
+	/** Whether nothing has been committed, so that a reset of the server loses nothing. */
+	#isEmpty = true;
+	/** Whether the resident transaction runs the first migrations, which later runs can copy. */
+	#isInTemplate = false;
 
 	/** @param server Must be empty, and stays open after `close`. */
 	constructor(
@@ -45,12 +54,12 @@ export class PostgresEngine implements DatabaseEngine {
 		surroundings: EngineSurroundings,
 	) {
 		this.#server = server;
+		this.#declaration = declaration;
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
 		this.#sideEffects = new SideEffects(server);
 		this.#startAlone(0);
-		server.script(sequenceFunctions);
-		server.serve(surroundings.service, declaration);
+		this.#setUp();
 	}
 
 	begin(access: Access, isolation: Isolation): EngineTransaction {
@@ -93,6 +102,7 @@ export class PostgresEngine implements DatabaseEngine {
 		let path: unknown;
 		return (text) => {
 			this.#startAlone(this.#drawSeed());
+			this.#isEmpty = false;
 			const server = this.#server;
 			try {
 				if (path === undefined) server.prepareMigration('session');
@@ -138,6 +148,11 @@ export class PostgresEngine implements DatabaseEngine {
 
 	close(): void {}
 
+	#setUp(): void {
+		this.#server.script(sequenceFunctions);
+		this.#server.serve(this.#surroundings.service, this.#declaration);
+	}
+
 	#drawSeed(): number {
 		return this.#surroundings.random.next() * 2 ** 53;
 	}
@@ -146,7 +161,7 @@ export class PostgresEngine implements DatabaseEngine {
 	#startAlone(seed: number): void {
 		this.#leave();
 		this.#server.nowMs = this.#surroundings.wallMs();
-		this.#server.useRandom(new Chance(seed).stream('transaction').uint32);
+		this.#server.useRandom(randomOf(seed));
 	}
 
 	/** Repeats all statements, because any may have written, changed a setting or moved a cursor. */
@@ -154,6 +169,7 @@ export class PostgresEngine implements DatabaseEngine {
 		if (this.#resident === transaction) return true;
 		this.#startAlone(transaction.seed);
 		this.#resident = transaction;
+		if (transaction.access === 'exclusive' && this.#isEmpty) this.#beginTemplate(transaction);
 		this.#server.nowMs = transaction.beganAtMs;
 		this.#server.script(beginOf(transaction));
 		if (transaction.access === 'exclusive') this.#server.prepareMigration('transaction');
@@ -164,9 +180,39 @@ export class PostgresEngine implements DatabaseEngine {
 		}
 	}
 
+	#beginTemplate({ beganAtMs }: Transaction): void {
+		const nowMs = beganAtMs - (beganAtMs % HOUR_MS);
+		this.#isInTemplate = this.#server.beginTemplate(nowMs, randomOf(0));
+		if (this.#isInTemplate) this.#setUp();
+	}
+
+	/** The first write after the scripts records them with the time, so a template ends before it. */
+	#endTemplateBefore({ strings }: SqlStatement): void {
+		if (this.#isInTemplate && !onlyReads(strings.join('?'))) this.#endTemplate();
+	}
+
+	#endTemplate(): void {
+		if (!this.#isInTemplate) return;
+		this.#isInTemplate = false;
+		this.#server.endTemplate();
+		this.#server.useRandom(randomOf(this.#resident?.seed ?? 0));
+	}
+
+	/** A rollback would have to run the skipped scripts first. */
+	#abandonTemplate(): void {
+		if (!this.#server.reset()) {
+			this.#endTemplate();
+			return;
+		}
+		this.#isInTemplate = false;
+		this.#server.useRandom(randomOf(0));
+		this.#setUp();
+	}
+
 	#leave(): void {
 		const transaction = this.#resident;
 		if (transaction === undefined) return;
+		if (this.#isInTemplate) this.#abandonTemplate();
 		this.#resident = undefined;
 		if (this.#server.isInTransaction) this.#server.script('rollback');
 		this.#sequences.settle();
@@ -183,6 +229,7 @@ export class PostgresEngine implements DatabaseEngine {
 			this.#sequences.unwatched(() => this.#server.script(step.script));
 			return true;
 		}
+		this.#endTemplateBefore(step.statement);
 		const run = (): string => this.#server.execute(step.statement).text;
 		const { taken, sideEffect } = step;
 		if (sideEffect === 'none') return run() === step.text;
@@ -192,6 +239,7 @@ export class PostgresEngine implements DatabaseEngine {
 
 	#execute(transaction: Transaction, statement: SqlStatement): Executed {
 		const { access, steps } = transaction;
+		this.#endTemplateBefore(statement);
 		const sideEffect = this.#sideEffectOf(statement, access);
 		transaction.isOpaque ||= sideEffect === 'any';
 		const run = () => this.#server.execute(statement);
@@ -218,7 +266,9 @@ export class PostgresEngine implements DatabaseEngine {
 	}
 
 	#commit({ access }: Transaction, preparedAs: string | undefined): void {
+		this.#endTemplate();
 		const isChange = this.#finds(hasWritten);
+		if (isChange) this.#isEmpty = false;
 		const end = preparedAs === undefined ? 'commit' : `prepare transaction '${preparedAs}'`;
 		this.#now(() => this.#server.script(end));
 		this.#leave();
@@ -272,6 +322,10 @@ type Step = { readonly atMs: number } & (
 			readonly taken: TakenNumbers | undefined;
 	  }
 );
+
+function randomOf(seed: number): () => number {
+	return new Chance(seed).stream('transaction').uint32;
+}
 
 /** The level matters only beside prepared transactions. Numbers that the session has cached would escape `Sequences`. */
 function beginOf({ access, isolation }: Transaction): string {

@@ -23,7 +23,7 @@ export interface SimulateOptions {
 	 */
 	readonly replicated?: boolean | 'raft' | 'paxos';
 	/**
-	 * The database engine of services with portable SQL. `'postgres'` needs `@flotilla/pglite`, takes about four times as long, and
+	 * The database engine of services with portable SQL. `'postgres'` needs `@flotilla/pglite`, takes about three times as long, and
 	 * excludes `replicated`. A service that declares a dialect keeps its engine. Default: `'sqlite'`.
 	 */
 	readonly engine?: 'sqlite' | 'postgres';

@@ -43,7 +43,7 @@ export async function borrowServers(
 			isChosen ? "The engine is 'postgres'" : `'${name}' declares the dialect 'postgres'`,
 		);
 		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
-		const { server } = loans.use(await borrowPostgres(extensions));
+		const { server } = loans.use(await borrowPostgres(name, extensions));
 		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
 		const declaration: DatabaseDeclaration =
 			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };

@@ -22,8 +22,9 @@ import { type Backend, takeBackend } from './backend.ts';
 import { clusterInMemory } from './cluster-in-memory.ts';
 import { findGenerators } from './generators.ts';
 import { Sandbox } from './sandbox.ts';
-import { takeSnapshot } from './snapshot.ts';
+import { copyOnWrite, takeSnapshot } from './snapshot.ts';
 import { SynchronousSession } from './synchronous-session.ts';
+import { type Template, TemplateDraft } from './template.ts';
 
 const START_SETTINGS = {
 	// Each reset copies the shared memory, whose size follows from these.
@@ -59,6 +60,9 @@ export class DeterministicPostgres {
 	#settings = '';
 	#migrationSettings: ReturnType<typeof migrationSettingsOf> = {};
 	#crash: Error | undefined;
+	/** Only the last one, because it is as large as the server. */
+	#template: Template | undefined;
+	#draft: TemplateDraft | undefined;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
 	static async start(extensions: readonly string[]): Promise<DeterministicPostgres> {
@@ -81,15 +85,15 @@ export class DeterministicPostgres {
 		this.#backend = takeBackend(sandbox.runtime);
 		this.#sandbox = sandbox;
 		this.#lockWaits = lockWaits;
-		this.#session = new SynchronousSession(this.#backend);
+		this.#session = this.#newSession();
 		this.script(LOAD_LIBRARIES);
 		this.#seedGenerators = findGenerators(sandbox, (sql, nowMs) => {
 			this.nowMs = nowMs;
 			this.script(sql);
 		});
 		sandbox.reset();
-		lockWaits.reset();
-		this.#restore = takeSnapshot(sandbox.runtime, sandbox.exports);
+		copyOnWrite(sandbox.runtime);
+		this.#restore = this.#save();
 	}
 
 	get isInTransaction(): boolean {
@@ -163,17 +167,64 @@ export class DeterministicPostgres {
 		this.#restore();
 		this.#crash = undefined;
 		this.#sandbox.reset();
-		this.#lockWaits.reset();
-		this.#session = new SynchronousSession(this.#backend);
+		this.#draft = undefined;
+		this.#session = this.#newSession();
 		this.#texts = new StatementTexts();
 		return true;
 	}
 
+	/**
+	 * Resets the server, and runs all requests until `endTemplate` at one time. If they are the same as the last time, it
+	 * skips them and copies their result, like `create database … template`. Clients see no difference.
+	 *
+	 * @param uint32 Must draw the same numbers each time.
+	 * @returns `false` if the server cannot be reset. Nothing has changed then.
+	 */
+	beginTemplate(nowMs: number, uint32: () => number): boolean {
+		if (!this.reset()) return false;
+		this.useRandom(uint32);
+		this.#draft = new TemplateDraft((request) => this.#send(request, nowMs), nowMs, this.#template);
+		return true;
+	}
+
+	/** Gives the server the state after the requests since `beginTemplate`, and keeps it for the next time. */
+	endTemplate(): void {
+		const draft = this.#draft;
+		if (draft === undefined) return;
+		this.#draft = undefined;
+		if (draft.match !== undefined) {
+			draft.match.restore();
+			return;
+		}
+		draft.catchUp();
+		if (this.#sandbox.hasNewLibrary || this.#crash !== undefined) return;
+		this.#template = { nowMs: draft.nowMs, exchanges: draft.exchanges, restore: this.#save() };
+	}
+
+	#save(): () => void {
+		const sandbox = this.#sandbox;
+		const snapshot = takeSnapshot(sandbox.runtime, sandbox.exports);
+		const parts = [snapshot, sandbox.save(), this.#lockWaits.save()];
+		return () => {
+			for (const restore of parts) restore();
+		};
+	}
+
+	#newSession(): SynchronousSession {
+		return new SynchronousSession(
+			(request) => this.#draft?.exchange(request) ?? this.#send(request, this.nowMs),
+		);
+	}
+
+	#send(request: Uint8Array, nowMs: number): Buffer {
+		this.#sandbox.beginRequest(nowMs);
+		this.#lockWaits.beginRequest(nowMs);
+		return this.#backend(request);
+	}
+
 	#request<R>(text: string, exchange: () => R): R {
 		if (this.#crash !== undefined) throw this.#crash;
-		this.#sandbox.beginRequest(this.nowMs);
 		this.#lockWaits.cancelled = 0;
-		this.#lockWaits.beginRequest(this.nowMs);
 		try {
 			return exchange();
 		} catch (cause) {

@@ -20,6 +20,8 @@ export class Sandbox {
 	#monotonicReads = 0;
 	#runtime: Runtime | undefined;
 	#exports: Exports | undefined;
+	/** For each library that was opened since `reset`, a function that opens it again. */
+	#reopeners: readonly (() => void)[] = [];
 
 	get runtime(): Runtime {
 		return this.#runtime as Runtime;
@@ -44,6 +46,18 @@ export class Sandbox {
 	/** Forgets all that has happened since the state of the snapshot. */
 	reset(): void {
 		this.hasNewLibrary = false;
+		this.#reopeners = [];
+	}
+
+	/**
+	 * Returns a function to call after the memory has returned to its current state. The linker knows a library by the
+	 * address of its handle, which another one may have had in between.
+	 */
+	save(): () => void {
+		const reopeners = this.#reopeners;
+		return () => {
+			for (const reopen of reopeners) reopen();
+		};
 	}
 
 	#attach(runtime: Runtime, exports: Exports): void {
@@ -73,6 +87,7 @@ export class Sandbox {
 				const result = openLibrary(handle);
 				// The libraries of extensions were linked at the start, and get no memory now.
 				this.hasNewLibrary ||= this.runtime.HEAPU8[handle + HAS_MEMORY_OFFSET] === 1;
+				if (result) this.#reopeners = [...this.#reopeners, () => openLibrary(handle)];
 				return result;
 			},
 		};

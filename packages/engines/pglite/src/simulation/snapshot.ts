@@ -1,8 +1,11 @@
 import { type Exports, type FileNode, type Runtime, viewOf } from '../emscripten.ts';
 
+/** The bytes of files that a snapshot has. */
+const savedContents = new WeakSet<object>();
+
 /**
  * Saves the whole state of an idle PGlite: its memory and its files. No SQL could reset caches, object ids and the places
- * of rows, and they decide the order of results.
+ * of rows, and they decide the order of results. It needs `copyOnWrite`.
  *
  * @returns A function that restores the state, also after a statement was stopped halfway.
  */
@@ -35,7 +38,7 @@ function saveFiles(runtime: Runtime): () => void {
 	const openFiles = streams
 		.flatMap((stream) => (stream ? [stream, stream.shared] : []))
 		.map((part) => ({ part, saved: { ...part } }));
-	copyOnWrite(runtime, new Set(nodes.map(({ saved }) => saved.contents)));
+	for (const { saved } of nodes) if (saved.contents) savedContents.add(saved.contents);
 	return () => {
 		Object.assign(FS, { nextInode, nameTable: [...nameTable], streams: [...streams] });
 		for (const { node, saved } of nodes) Object.assign(node, copyOf(saved));
@@ -55,12 +58,13 @@ function copyOf(node: FileNode): FileNode {
 }
 
 /** Gives a file its own copy of saved bytes before it changes them. A run changes few files. */
-function copyOnWrite({ MEMFS }: Runtime, saved: ReadonlySet<unknown>): void {
+export function copyOnWrite({ MEMFS }: Runtime): void {
 	const operations = MEMFS.ops_table.file.stream;
 	const { write } = operations;
 	operations.write = (stream, ...rest) => {
 		const { node } = stream;
-		if (saved.has(node.contents)) node.contents = new Uint8Array(node.contents as Uint8Array);
+		const contents = node.contents as Uint8Array;
+		if (savedContents.has(contents)) node.contents = new Uint8Array(contents);
 		return write(stream, ...rest);
 	};
 }

@@ -97,6 +97,12 @@ test('an ignored error of a debit gets a warning under any name, unless it says 
 	assert.equal((await namesWith('noStockAvailable', '- 1')).length, 1);
 	const byKeyAlone: Edit = ["'locker-1'} and holder is null", "'locker-1'} and keys = 1"];
 	assert.deepEqual(await namesWith('sorry', `- ${amount}`, byKeyAlone), []);
+	assert.equal((await namesWith('cardLocked', `- ${amount}`, byKeyAlone)).length, 1);
+	const softDeletion: readonly Edit[] = [
+		['keys bigint default 1', 'keys bigint default 1, deleted_at bigint'],
+		[byKeyAlone[0], `${byKeyAlone[1]} and deleted_at is null`],
+	];
+	assert.deepEqual(await namesWith('sorry', `- ${amount}`, ...softDeletion), []);
 });
 
 test('an error of any name shows that rows have owners, if only the owner was compared', async () => {

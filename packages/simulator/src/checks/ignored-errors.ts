@@ -17,10 +17,13 @@ import type { Suspicion } from './suspicion.ts';
 
 /** `try` is also the way to ignore an error on purpose, usually one of these. */
 const NOTHING_TO_DO = /already|duplicate|exists/i;
-const OBSTACLE = /in_?use|unavailable|conflict|blocked|frozen|suspended|closed|occupied/i;
+const OBSTACLE =
+	/in_?use|unavailable|conflict|b?locked|inactive|disabled|frozen|suspended|closed|occupied/i;
 const SHORTAGE =
 	/insufficient|enough|declined|sold_?out|out_?of|exceed|^over|(?<!rate_?)limit|quota|full$|taken|too_?(?:few|low|little)|no_?(?:funds|money|credits?|stock)(?:_?(?:left|available|remaining))?$/i;
 const ABSENCE = /^(?:not|unknown|missing|no_?such)|not_?found|ended|expired/i;
+/** Another way to say that a row exists. */
+const NOT_DELETED = /deleted\w*"? is null/g;
 /** A condition with more than equalities. */
 const COMPARES = /[<>]|\b(?:is|between)\b/;
 
@@ -79,7 +82,10 @@ function hasFoundNothing({ effects }: Action): boolean {
 		.filter(({ shape }) => !shape.isPlatform)
 		.every(
 			({ shape, rows, changes, error }) =>
-				!rows?.length && !changes && error === undefined && !COMPARES.test(shape.condition),
+				!rows?.length &&
+				!changes &&
+				error === undefined &&
+				!COMPARES.test(shape.condition.replaceAll(NOT_DELETED, '')),
 		);
 }
 

@@ -134,6 +134,17 @@ test('the coverage names the delayed work that has never ended', async () => {
 	assert.deepEqual(await timersAfter([0, 1]), [{ ...item, count: 1 }]);
 });
 
+test('a timer that a failure has cut short is not reported as endless', async () => {
+	const report = await simulate(app, { seed: 2, faults: 'none', instances: 1 }, async (world) => {
+		const startMs = Date.now();
+		world.always('no time is skipped', 'chains', () => Date.now() < startMs + 3_600_000);
+		await world.client(Chains, { principal }).subscribe({ id: 'a', count: 1 });
+		await world.runWorkload({ calls: 1, exclude });
+	});
+	assert.deepEqual(namesOf(report), ['no time is skipped']);
+	assert.ok(!report.coverage.some(({ kind, count }) => kind === 'timer' && count === 0));
+});
+
 test('a focus follows the timers of its command, but not for decades', async () => {
 	const reminded = await run((client) => client.remind({ id: 'a' }), {
 		focus: 'chains@1/reminder',

@@ -89,6 +89,8 @@ export class Workload {
 		if (await this.#callers.checkTimeouts()) await this.#drain();
 		await checkRebuilds(this.#host, () => this.#drain());
 		this.#hintAtOthers();
+		// In a run that has failed earlier, they have lacked only time.
+		for (const command of this.#timers.keys()) this.#host.timersEnded(command, 0);
 	}
 
 	began(run: HandlerRun): void {
@@ -148,8 +150,10 @@ export class Workload {
 	/** Some work of a command has ended if it has fewer timers than after the last drain. */
 	#countEndedTimers({ timers }: Backlog): void {
 		const left = Map.groupBy(timers, ({ command }) => command);
-		for (const [command, { length }] of this.#timers)
-			this.#host.timersEnded(command, Math.max(0, length - (left.get(command)?.length ?? 0)));
+		for (const [command, { length }] of this.#timers) {
+			const ended = length - (left.get(command)?.length ?? 0);
+			if (ended > 0) this.#host.timersEnded(command, ended);
+		}
 		this.#timers = left;
 	}
 

@@ -35,6 +35,11 @@ const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
 	'two statements': [always('select 1 where false; select 2'), /one statement|multiple commands/],
 	'the bare name of a projected table': [always('select * from plots'), /"projection:wet:plots"/],
 	'a count': [always('select count(*) as n from claims'), /always returns a row/],
+	'a minimum': [always('select min(id) from claims where false'), /always returns a row/],
+	'an exists': [always('select exists (select 1 from claims)'), /always returns a row/],
+	'a named parameter': [always('select 1 from claims where id = :id'), /parameter :id has no/],
+	'a question mark': [always(`select ':a' from claims where id = ?`), /\? has no value|syntax/],
+	'an empty query': [always(' '), /query is empty/],
 	'a misspelt table': [(world) => world.eventually('x', () => misspelt(world)), /from clams/],
 	'an asynchronous query': [
 		(world) => world.eventually('x', async () => misspelt(world)),
@@ -65,7 +70,11 @@ test('only the last evaluation of an eventually counts, because its table may co
 });
 
 test('a count with a condition and an error from the data remain violations', async () => {
-	for (const query of ['select count(*) from claims having count(*) = 0', "select json('{')"]) {
+	for (const query of [
+		'select count(*) from claims having count(*) = 0',
+		"select json('{')",
+		'select exists (select 1 from claims) from (select 1 as n) as one where abs(n) = abs(1)',
+	]) {
 		assert.equal((await run(always(query))).failures[0]?.kind, 'always');
 	}
 });

@@ -6,8 +6,8 @@ import { quiet } from './quiet.ts';
 
 const app = import.meta.resolve('./digests/app.ts');
 
-test('in an app without tenants, all generated callers share a `jobKey`', async () => {
-	const { failures, warnings } = await simulate(app, quiet, async (world) => {
+function sendDigests(edits: readonly Edit[]) {
+	return simulate(app, { ...quiet, replacements: edited(app, edits) }, async (world) => {
 		world.always(
 			'no digest is sent twice within an hour',
 			'digests',
@@ -16,7 +16,19 @@ test('in an app without tenants, all generated callers share a `jobKey`', async 
 		);
 		await world.runWorkload();
 	});
+}
+
+test('in an app without tenants, all generated callers share a `jobKey`', async () => {
+	const { failures, warnings } = await sendDigests([]);
 	assert.deepEqual([...failures, ...warnings], []);
+});
+
+test('a failure that guessed tenants may have caused says how to do without them', async () => {
+	const messageWith = async (edit: Edit) =>
+		(await sendDigests([edit])).failures[0]?.message ?? assert.fail('It is clean.');
+	const remedy = /pass `principals` without one/;
+	assert.match(await messageWith(['const Topic', 'const tenant = 1;\nconst Topic']), remedy);
+	assert.doesNotMatch(await messageWith(['({ tx }) =>', '({ tx, currentTenant }) =>']), remedy);
 });
 
 async function tenantsWith(edits: readonly Edit[]): Promise<readonly unknown[]> {
@@ -50,7 +62,11 @@ for (const [way, edit] of Object.entries<Edit>({
 }
 
 test('a comment about tenants gives the callers none', async () => {
-	for (const comment of [`// There is one tenant.\n${handler}`, `${handler} // for one tenant`])
+	for (const comment of [
+		`// There is one tenant.\n${handler}`,
+		`${handler} // for one tenant`,
+		`${handler} /* for one tenant */`,
+	])
 		assert.deepEqual(await tenantsWith([[handler, comment]]), [undefined]);
 });
 

@@ -10,7 +10,7 @@ import {
 const FULL = 2;
 
 /** Strings, quoted names and comments, in which a semicolon ends no statement. */
-const NO_CODE = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
+export const NO_CODE: RegExp = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
 
 /**
  * An executed statement with everything that it got from its environment, so that it can be

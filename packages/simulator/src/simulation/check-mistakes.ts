@@ -1,6 +1,7 @@
 import type { Service } from 'flotilla';
-import type { SqlRow } from 'flotilla/engine';
+import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
 import type { Projection } from 'flotilla/projections';
+import { NO_CODE } from '../database/logged-connection.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';
 import { shapeOf } from '../recording/sql-shape.ts';
@@ -14,11 +15,18 @@ export interface CheckMistake {
 	readonly site?: CallSite;
 }
 
+/** The end of the name of such a check's failure. */
+export const COULD_NOT_RUN = 'could not run';
+
 /** SQLite and PostgreSQL use these words for mistakes in the text of a query. Other errors may come from the data. */
 const INVALID_SQL =
-	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|read-?only (?:database|transaction)/;
+	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|bind message supplies|read-?only (?:database|transaction)/;
 const MISSING_TABLE = /(?:no such table: |relation ")(?:\w+\.)?(\w+)/;
-const AGGREGATE = /^select (count|sum|avg) ?\(/;
+/** With several arguments, `min` and `max` of SQLite are no aggregates. */
+const AGGREGATE = /^select (count|sum|total|avg|(?:min|max)(?= ?\([^,()]*\))) ?\(/;
+const PLAIN_EXISTS = /^select ((?:not )?exists) ?(?: as \w+)?;?$/;
+const INNERMOST_PARENTHESES = /\([^()]*\)/g;
+const SQLITE_PARAMETER = /\?|(?<![\w:])[:@$]\w+/;
 const MAY_HAVE_NO_ROW = /\b(?:group by|having|over|except|intersect|offset)\b/;
 
 /** By error. The errors stay as they are, because a scenario may catch them. */
@@ -30,6 +38,16 @@ export function requireTemplate(template: unknown): void {
 	const problem = "'rows' was called as a function.";
 	const remedy = 'Use it as a tagged template, without parentheses: rows`select …`.';
 	reject(problem, remedy);
+}
+
+/** @throws {TypeError} The query is empty, or SQLite would silently bind `null` to one of its parameters. */
+export function requireComplete({ strings }: SqlStatement, dialect: Dialect): void {
+	const code = strings.join(' 0 ').replaceAll(NO_CODE, ' ');
+	if (code.trim() === '') reject('The query is empty.', 'Select the offending rows.');
+	const [parameter] = (dialect === 'sqlite' && SQLITE_PARAMETER.exec(code)) || [];
+	if (parameter === undefined) return;
+	const remedy = 'Write the value into the query, or into the placeholder of a template of `rows`.';
+	reject(`The parameter ${parameter} has no value.`, remedy);
 }
 
 /**
@@ -98,10 +116,18 @@ export function mistakeIn(result: unknown, reads: readonly CheckRead[]): CheckMi
 	const read = reads.find(({ rows }) => rows === result);
 	if (read?.rows.length !== 1) return undefined;
 	const { text } = shapeOf(read.statement.strings);
-	const [, aggregate] = AGGREGATE.exec(text) ?? [];
-	if (aggregate === undefined || MAY_HAVE_NO_ROW.test(text)) return undefined;
+	const [, aggregate] =
+		(MAY_HAVE_NO_ROW.test(text) ? null : AGGREGATE.exec(text)) ??
+		PLAIN_EXISTS.exec(withoutParentheses(text)) ??
+		[];
+	if (aggregate === undefined) return undefined;
 	return {
 		problem: `\`select ${aggregate}(…)\` always returns a row, and each row counts as a violation.`,
 		remedy: 'Select the offending rows themselves, or add a `having` condition.',
 	};
+}
+
+function withoutParentheses(text: string): string {
+	const outer = text.replaceAll(INNERMOST_PARENTHESES, '');
+	return outer === text ? text : withoutParentheses(outer);
 }

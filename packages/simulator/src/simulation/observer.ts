@@ -2,6 +2,7 @@ import type { App } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { isDismissed } from '../checks/dismissals.ts';
 import { LostUpdates } from '../checks/lost-updates.ts';
+import { withTenantRemedy } from '../checks/made-up-tenants.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
 import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
@@ -21,7 +22,7 @@ import { missingServicesRemedy } from '../workload/missing-services.ts';
 import type { CallLog } from '../workload/script/call-log.ts';
 import { isJson, type Script } from '../workload/script/script.ts';
 import { Slices } from '../workload/script/slices.ts';
-import { type CheckMistake, mistakeBehind, mistakeIn } from './check-mistakes.ts';
+import { type CheckMistake, COULD_NOT_RUN, mistakeBehind, mistakeIn } from './check-mistakes.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
 
@@ -130,7 +131,7 @@ export class Observer {
 		if (mistake === undefined || (kind !== 'always' && kind !== 'eventually'))
 			return this.#withRemedy(this.#withPendingStart(failure));
 		const { problem, remedy, site } = mistake;
-		const text = `the check '${name}' could not run`;
+		const text = `the check '${name}' ${COULD_NOT_RUN}`;
 		this.#clues = { brokenCheck: { atMs, text, site } };
 		return { kind: 'scenario', name: text, message: `${problem}\n${remedy}`, atMs };
 	}
@@ -270,6 +271,7 @@ export class Observer {
 		return {
 			failures: [
 				...given
+					.map((one) => withTenantRemedy(one, recording))
 					.map((one) =>
 						withSourceLine(one, { ...this.#clues, thrown: this.#thrown, appUrlOf }, sources),
 					)

@@ -2,7 +2,7 @@ import { sql } from 'flotilla';
 import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
 import { projectionsNamed, replacePlaceholders } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
-import { rejectingCamelCase, requireTemplate } from './check-mistakes.ts';
+import { rejectingCamelCase, requireComplete, requireTemplate } from './check-mistakes.ts';
 
 type Query = (statement: SqlStatement) => readonly SqlRow[];
 
@@ -36,6 +36,7 @@ export function readRows(
 	return (template, ...parameters) => {
 		requireTemplate(template);
 		const statement = sql(template, ...parameters);
+		requireComplete(statement, dialect);
 		return seen(statement, rejectingCamelCase(read(statement)));
 	};
 }

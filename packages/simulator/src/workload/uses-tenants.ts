@@ -1,13 +1,9 @@
 import type { App } from 'flotilla';
+import { inCode } from '../recording/in-code.ts';
+import { readsTenant } from '../recording/reads-tenant.ts';
 import type { Sources } from '../recording/sources.ts';
 import { importsFileLater } from './later-imports.ts';
 
-/** Matches a piece of code, unless a comment precedes it in its line. */
-function inCode(piece: string): RegExp {
-	return new RegExp(String.raw`^(?![\t ]*/?\*)(?:(?!(?<!:)//).)*?(?:${piece})`, 'm');
-}
-
-const CURRENT_TENANT = inCode(String.raw`\bcurrentTenant\b`);
 const NAMES_TENANT = inCode(String.raw`\btenant\b`);
 
 /** Such as in `{ errors, principal }`, which only declares the variable. */
@@ -25,7 +21,7 @@ const PASSES_PRINCIPAL = inCode(String.raw`(?!${SHORTHAND})[pP]rincipal\b(?!${OT
  */
 export function usesTenants(app: App, sources: Sources): boolean {
 	// A file that is imported later cannot be searched.
-	if (sources.has(CURRENT_TENANT) || importsFileLater(sources)) return true;
+	if (readsTenant(sources) || importsFileLater(sources)) return true;
 	return sources.has(NAMES_TENANT) && (!hasTenantField(app) || sources.has(PASSES_PRINCIPAL));
 }
 

@@ -34,7 +34,7 @@ export class JsonLines implements View {
 	}
 
 	found(finding: BatchFinding): void {
-		const saved = this.#request.saves ? saveFinding(finding, this.#request) : undefined;
+		const saved = saveFinding(finding, this.#request, (line) => this.output(line));
 		if (saved !== undefined) this.#saved.set(finding, saved);
 	}
 
@@ -47,7 +47,7 @@ export class JsonLines implements View {
 	}
 
 	ended(result: BatchResult): void {
-		const { simulations, findings, warnings, never, neverCounts, ...sums } = result;
+		const { simulations, findings, warnings, never, neverCounts, regressions: _, ...sums } = result;
 		const { seeds } = this.#request.batch;
 		print({
 			summary: {

@@ -15,6 +15,7 @@ import { type Configured, requestOf, type SimArguments, type SimRequest } from '
 import { EXAMPLE } from './simulation-files.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
+import { unclaimedRegressions } from './unclaimed-regressions.ts';
 import type { View } from './view.ts';
 
 /** @returns The exit code. */
@@ -37,6 +38,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
+		for (const line of unclaimedRegressions(path, request, result)) view.output?.(line);
 		if (typed.focus !== undefined) remarkOnFocus(typed.focus, result, view);
 		return interruption.exitCode ?? exitCodeOf(result, request, typed);
 	} catch (error) {

@@ -21,33 +21,58 @@ export interface SavedFinding {
 	readonly regression: string | undefined;
 	/** The file that replays the run of the story: the regression, or the calls of a warning. */
 	readonly replay: string | undefined;
-	readonly page: string;
+	readonly page: string | undefined;
 	readonly diagrams: readonly string[];
 }
 
 const DIRECTORY = '.flotilla/findings';
 
-/** Saves a finding; `undefined` if it is saved already, could not be shrunk, or needs no file. */
-export function saveFinding(finding: BatchFinding, request: SimRequest): SavedFinding | undefined {
-	const { simulation, investigated, regression } = finding;
-	if (investigated === undefined || regression !== undefined) return undefined;
+/**
+ * Saves a finding; `undefined` if it is saved already, could not be shrunk, or needs no file.
+ *
+ * @param warn Gets a line if a file cannot be written. That must not hide the finding.
+ */
+export function saveFinding(
+	finding: BatchFinding,
+	request: SimRequest,
+	warn: (line: string) => void,
+): SavedFinding | undefined {
+	const { simulation, investigated, regression, failure } = finding;
+	if (!request.saves || investigated === undefined || regression !== undefined) return undefined;
 	if (investigated.isBrokenStart) return undefined;
-	const isWarning = investigated.failure.kind === 'warning';
-	const sequence = sequenceOf(investigated);
+	const trying = <T>(save: () => T): T | undefined => {
+		try {
+			return save();
+		} catch (error) {
+			const { syscall, message } = error as NodeJS.ErrnoException;
+			if (syscall === undefined) throw error;
+			warn(`A file of the finding '${failure.name}' was not saved: ${message}\n`);
+			return undefined;
+		}
+	};
+	const isWarning = failure.kind === 'warning';
+	const hasFile = !isWarning || investigated.calls !== undefined;
+	const replay = hasFile
+		? trying(() => shownPath(keep(finding, investigated, request)))
+		: undefined;
+	const [page, ...diagrams] = trying(() => writePictures(simulation.name, investigated)) ?? [];
+	return { regression: isWarning ? undefined : replay, replay, page, diagrams };
+}
+
+/** Returns the path of the page, and then those of the diagrams. */
+function writePictures(simulation: string, finding: Finding): readonly string[] {
+	const sequence = sequenceOf(finding);
+	const texts = {
+		html: findingPage(simulation, finding),
+		svg: toSvg(sequence),
+		mmd: toMermaid(sequence),
+	};
 	mkdirSync(DIRECTORY, { recursive: true });
-	const write = (extension: string, text: string): string => {
-		const path = join(DIRECTORY, `${findingFileName(simulation.name, investigated)}.${extension}`);
+	return Object.entries(texts).map(([extension, text]) => {
+		const path = join(DIRECTORY, `${findingFileName(simulation, finding)}.${extension}`);
 		writeFileSync(path, text);
 		return path;
-	};
-	const hasFile = !isWarning || investigated.calls !== undefined;
-	const replay = hasFile ? shownPath(keep(finding, investigated, request)) : undefined;
-	return {
-		regression: isWarning ? undefined : replay,
-		replay,
-		page: write('html', findingPage(simulation.name, investigated)),
-		diagrams: [write('svg', toSvg(sequence)), write('mmd', toMermaid(sequence))],
-	};
+	});
 }
 
 /** Saves a regression beside its simulation, and a warning where later runs do not look. Returns its path. */

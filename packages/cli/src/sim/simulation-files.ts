@@ -31,7 +31,7 @@ export interface FoundSimulations {
 export function findSimulations(path: string, app?: string): FoundSimulations {
 	const whole = resolve(path);
 	if (isDirectory(whole, path)) {
-		const files = [...simulationsBelow(whole)];
+		const files = [...filesBelow(whole)].filter((file) => SIMULATION.test(file));
 		if (files.length > 0)
 			return { files: files.map(urlOf), ...(app?.startsWith(whole + sep) && { app: urlOf(app) }) };
 		if (app !== undefined) return { files: [urlOf(app)], isApp: true, impliedApp: urlOf(app) };
@@ -61,13 +61,14 @@ function isDirectory(whole: string, path: string): boolean {
 	}
 }
 
-function* simulationsBelow(directory: string): Generator<string> {
+/** Lists the files of a project, without those of packages, builds and hidden directories. */
+export function* filesBelow(directory: string): Generator<string> {
 	const entries = readdirSync(directory, { withFileTypes: true });
 	for (const entry of entries.sort((left, right) => (left.name < right.name ? -1 : 1))) {
 		if (entry.name.startsWith('.') || SKIPPED.has(entry.name)) continue;
 		const path = join(directory, entry.name);
-		if (entry.isDirectory()) yield* simulationsBelow(path);
-		else if (SIMULATION.test(entry.name)) yield path;
+		if (entry.isDirectory()) yield* filesBelow(path);
+		else yield path;
 	}
 }
 

@@ -87,7 +87,7 @@ export class TextView implements View {
 
 	found(finding: BatchFinding): void {
 		this.#shrinking = '';
-		const saved = this.#request.saves ? saveFinding(finding, this.#request) : undefined;
+		const saved = saveFinding(finding, this.#request, (line) => this.output(line));
 		this.#progress.around(() => print(`\n${this.#textOf(finding, saved)}`));
 	}
 
@@ -138,6 +138,10 @@ export class TextView implements View {
 		if (shown !== seed)
 			lines.push(`  Seed ${seed} found it. The story is of seed ${shown}, which needs no faults.`);
 		if (finding.hasComeBack) lines.push('  An earlier finding, which has come back.');
+		else if (finding.regression !== undefined && finding.failure.kind !== 'warning') {
+			const file = shownPath(finding.regression);
+			lines.push(`  This is the replay of ${file}, which was saved for another failure.`);
+		}
 		const line = replayLine(finding, this.#typed, saved);
 		// Without a file, no command repeats the calls of the story alone.
 		const label = finding.investigated?.calls && !finding.regression ? 'Seed:  ' : 'Replay:';
@@ -145,7 +149,7 @@ export class TextView implements View {
 		else lines.push(`  Replay:  ${regressionLine(saved.replay)}`, `  Seed:    ${line}`);
 		if (saved === undefined) return lines.join('\n');
 		const { page, diagrams } = saved;
-		lines.push(`  Page:    ${page}`);
+		if (page !== undefined) lines.push(`  Page:    ${page}`);
 		lines.push(...diagrams.map((diagram) => `  Diagram: ${diagram}`));
 		return lines.join('\n');
 	}
@@ -205,9 +209,12 @@ function summaryOf(result: BatchResult, planned: number, { batch }: SimRequest):
 	return lines.join('\n');
 }
 
-function lineOf({ simulation, seed, otherSeeds, failure }: BatchFinding): string {
+function lineOf(finding: BatchFinding): string {
+	const { simulation, seed, otherSeeds, failure, regression = [], otherRegressions = [] } = finding;
 	const where = `${shownPath(simulation.file)}, ${simulation.name}`;
-	return `  ${failure.kind}: ${failure.name}  (${where}; ${seedsText(seed, otherSeeds)})`;
+	const files = [regression, otherRegressions].flat().sort().map(shownPath).join(', ');
+	const parts = [where, seedsText(seed, otherSeeds), ...(files === '' ? [] : [files])];
+	return `  ${failure.kind}: ${failure.name}  (${parts.join('; ')})`;
 }
 
 function seedsText(seed: number, others: readonly number[]): string {

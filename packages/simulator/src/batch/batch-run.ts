@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { resolve } from 'node:path';
 import { dirname } from 'node:path/posix';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
@@ -66,10 +68,12 @@ export class Batch {
 		const stop = (): void => void this.#pool.close();
 		if (signal?.aborted) stop();
 		signal?.addEventListener('abort', stop, { once: true });
+		let replays: readonly Task[];
 		try {
 			await this.#list();
 			if (this.#options.options?.engine === 'postgres') await this.#skipSqliteOnly();
-			await this.#runAll(this.#regressions());
+			replays = this.#regressions();
+			await this.#runAll(replays);
 		} finally {
 			signal?.removeEventListener('abort', stop);
 			await this.#pool.close();
@@ -77,6 +81,7 @@ export class Batch {
 		if (this.#error !== undefined) throw this.#error;
 		return {
 			simulations: this.#simulations,
+			regressions: replays.flatMap(({ regression }) => regression?.path ?? []),
 			...this.#tally.sums,
 			findings: this.#findings.inOrderOf(this.#simulations),
 			never: this.#seeded.flatMap((simulation) => this.#tally.neverIn(simulation)),
@@ -250,7 +255,8 @@ export class Batch {
 			await this.#ended({ ...run, failures: [failureOf(result)] }, task);
 		} else if (result.kind === 'rejected') {
 			// A run that cannot start ends the batch and all loops.
-			this.#error ??= invalid(file, `'${name}' with seed ${seed}: ${result.message}`);
+			const what = regression ? `the saved finding ${regression.path}` : `seed ${seed}`;
+			this.#error ??= invalid(file, `'${name}' with ${what}: ${result.message}`);
 			await this.#pool.close();
 		}
 	}
@@ -366,15 +372,23 @@ function replaysOf(
 	const replacing = { ...(replacements && { replacements }), ...(settings && { settings }) };
 	const directory = fileURLToPath(new URL('regressions/', simulation.file));
 	try {
-		return readRegressions(directory, simulation.name).map((regression) => ({
-			simulation,
-			options: { ...replacing, ...replayOptionsOf(regression) },
-			regression,
-		}));
+		return readRegressions(directory, simulation.name)
+			.filter((regression) => !isOfAnotherModule(regression, fileURLToPath(simulation.file)))
+			.map((regression) => ({
+				simulation,
+				options: { ...replacing, ...replayOptionsOf(regression) },
+				regression,
+			}));
 	} catch (error) {
 		const problem = (error as Error).message.replace(/\.$/, '');
 		throw new FlotillaError('FLOTILLA_SIM_INVALID', `${problem}. Correct or delete the file.`);
 	}
+}
+
+/** A directory may have several apps. If the module of a finding is gone, it has probably been renamed. */
+function isOfAnotherModule({ module }: SavedRegression, file: string): boolean {
+	const own = module === undefined ? file : resolve(file, '..', module);
+	return own !== file && existsSync(own);
 }
 
 /** Later failures often follow from the first. Those of the checks that need no author name its cause instead. */

@@ -6,6 +6,7 @@ import type { BatchFinding, SeedRun, SimulationName } from './results.ts';
 /** A finding that is still being completed. */
 export interface OpenFinding extends BatchFinding {
 	readonly otherSeeds: number[];
+	otherRegressions?: readonly string[];
 	investigated?: Finding;
 	hasComeBack?: boolean;
 	remark?: string;
@@ -30,6 +31,8 @@ export class Findings {
 		if (known !== undefined) {
 			const isKept = seed === known.seed || known.otherSeeds.includes(seed);
 			if (!isKept && known.otherSeeds.length < limits.seedsOfFinding) known.otherSeeds.push(seed);
+			if (regression !== undefined && regression !== known.regression)
+				known.otherRegressions = [...(known.otherRegressions ?? []), regression].sort();
 			return { finding: known, isNew: false };
 		}
 		const earlier = {

@@ -45,6 +45,8 @@ export interface BatchFinding {
 	readonly focus?: string;
 	/** The path of the saved finding whose replay has failed. */
 	readonly regression?: string;
+	/** The paths of further saved findings whose replays have this failure, sorted. */
+	readonly otherRegressions?: readonly string[];
 	/** Whether that replay has failed in the same way as when it was saved. */
 	readonly hasComeBack?: boolean;
 	/** The shrunk finding, with the necessary faults. */
@@ -128,6 +130,8 @@ export interface BatchListener {
 /** The result of a batch. */
 export interface BatchResult {
 	readonly simulations: readonly SimulationName[];
+	/** The paths of the saved findings that belong to them, if the option `regressions` is set. */
+	readonly regressions: readonly string[];
 	/** The number of completed runs, without shrinking. */
 	readonly runs: number;
 	readonly findings: readonly BatchFinding[];

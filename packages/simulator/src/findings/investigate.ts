@@ -1,5 +1,6 @@
 import type { Failure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
+import { COULD_NOT_RUN } from '../simulation/check-mistakes.ts';
 import type { Report } from '../simulation/report.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';
@@ -25,7 +26,7 @@ export interface Finding {
 	/** Whether the limit of attempts ended the shrinking, so that a higher one may remove more. */
 	readonly isCutShort?: boolean;
 	/**
-	 * Whether the app fails to start in this way with other seeds too, and without faults. Any later run would find it again.
+	 * Whether the app fails to start, or the scenario has a mistake, with other seeds too and without faults. Any later run would find it again.
 	 * A failed start counts as such if the batch was stopped before other seeds were tried.
 	 */
 	readonly isBrokenStart?: boolean;
@@ -75,11 +76,17 @@ export async function investigate(
 
 /** A race between starting processes only shows with some seeds. */
 async function failsEveryStart(report: Report, failure: Failure, rerun: Rerun): Promise<boolean> {
-	if (!report.hasFailedToStart) return false;
+	if (!report.hasFailedToStart && !isMistakeOfScenario(report, failure)) return false;
 	for (const replay of quietReplays({ seed: report.seed + 1 }, 1)) {
 		if (sameIn(await rerun(replay), failure) === undefined) return false;
 	}
 	return true;
+}
+
+/** A check that cannot run, or an error before any handler has, says nothing about the app. */
+function isMistakeOfScenario({ operations }: Report, { kind, name }: Failure): boolean {
+	if (kind !== 'scenario') return false;
+	return name.endsWith(COULD_NOT_RUN) || Object.values(operations).every((count) => count === 0);
 }
 
 /** Describes a failure with all faults and calls of its run. @param report Has its story if it has any `entries`. */

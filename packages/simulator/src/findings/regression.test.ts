@@ -35,6 +35,20 @@ test('a saved finding is read again by its simulation, and by no other', () => {
 	});
 });
 
+test('a file with a mistyped module or principal is rejected', () => {
+	const call = { id: 1, operation: 'a.b', idempotencyKey: 'k', startMs: 0 };
+	inDirectory((directory) => {
+		const path = join(directory, 'edited.json');
+		const read = (changes: object) => {
+			writeFileSync(path, JSON.stringify({ version: 2, simulation: 's', seed: 1, ...changes }));
+			return readRegression(path);
+		};
+		assert.equal(read({ module: 'app.ts', calls: [call] }).seed, 1);
+		for (const changes of [{ module: 5 }, { calls: [{ ...call, principal: { subject: 'ada' } }] }])
+			assert.throws(() => read(changes), /is not a regression/);
+	});
+});
+
 test('findings of one run get different files, however similar their names are', () => {
 	const long = 'suspected missing compensation in parcel-deliveries@1/';
 	const failures = [

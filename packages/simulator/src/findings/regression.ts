@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
@@ -42,7 +43,7 @@ export interface SavedRegression extends Regression {
 }
 
 /**
- * Saves a finding.
+ * Saves a finding. It never replaces a file that replays another run.
  *
  * @param runOptions The options of its run that differ from those of the simulation.
  * @returns The path of the file.
@@ -77,10 +78,23 @@ export function saveRegression(
 		...(calls !== undefined && { calls }),
 	};
 	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;
-	const path = join(directory, `${findingFileName(simulation, finding)}.json`);
+	const stem = join(directory, findingFileName(simulation, finding));
+	let path = `${stem}.json`;
+	for (let number = 2; existsSync(path) && !hasSameRun(path, text); number++)
+		path = `${stem}-${number}.json`;
 	mkdirSync(directory, { recursive: true });
 	writeFileSync(path, text);
 	return path;
+}
+
+/** Two bugs that break one invariant may have the same seed and faults, and differ only in their calls. */
+function hasSameRun(path: string, text: string): boolean {
+	const runOf = (json: string): unknown => ({ ...JSON.parse(json), found: undefined });
+	try {
+		return isDeepStrictEqual(runOf(readFileSync(path, 'utf8')), runOf(text));
+	} catch {
+		return false;
+	}
 }
 
 /** Returns a name for the files of a finding, without an extension. */
@@ -157,14 +171,16 @@ export function readRegression(path: string): Regression {
 	if (value.version !== 1 && value.version !== 2 && value.version !== 3) {
 		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 to 3.`);
 	}
-	const { simulation, seed, only = [], calls = [], forMs = 0 } = value;
+	const { simulation, seed, only = [], calls = [], forMs = 0, module = '' } = value;
 	const isWhole =
 		typeof simulation === 'string' &&
+		typeof module === 'string' &&
 		Number.isSafeInteger(seed) &&
 		Number.isSafeInteger(forMs) &&
 		Array.isArray(only) &&
 		areScriptedCalls(calls);
-	if (!isWhole) throw new TypeError(`${path} is not a regression: something is missing.`);
+	if (!isWhole)
+		throw new TypeError(`${path} is not a regression: something is missing or has the wrong type.`);
 	return value as Regression;
 }
 

@@ -232,9 +232,13 @@ export function checkInstances({ name, services }: App, { instances }: SimulateO
 	}
 }
 
-/** @throws {TypeError} The focus is neither a state of the platform nor a part of an operation. */
-export function checkFocus({ services }: App, { focus }: SimulateOptions): void {
-	if (focus === undefined || Object.hasOwn(platformStates, focus)) return;
+/**
+ * Saved calls need no steering, so they outlive the operation of their focus.
+ *
+ * @throws {TypeError} The focus is neither a state of the platform nor a part of an operation.
+ */
+export function checkFocus({ services }: App, { focus, calls }: SimulateOptions): void {
+	if (focus === undefined || calls !== undefined || Object.hasOwn(platformStates, focus)) return;
 	const addresses = services.flatMap(({ contract }) =>
 		[...contract.operations.values()].map(({ address }) => address),
 	);

@@ -498,6 +498,10 @@ export class SimulatedWorld implements World {
 	/** Runs the scenario. Fails if it does not await its calls, because it would test nothing. */
 	async #runScenario(): Promise<void> {
 		await this.#parts.scenario(this);
+		if (this.#parts.options.calls !== undefined && this.#guesses === undefined)
+			throw new TypeError(
+				'The scenario no longer calls `runWorkload`, so the saved calls were not replayed. Call it, or delete the regression.',
+			);
 		if (this.#open === 0) return;
 		throw new TypeError(
 			`The scenario returned before its 'runWorkload', 'times' and 'retry' had ended (${this.#open} in progress): await them.`,

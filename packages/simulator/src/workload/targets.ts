@@ -3,6 +3,7 @@ import { rejectUnknownOptions } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Schema } from './literals.ts';
+import { isPrincipal } from './script/script.ts';
 
 /** An operation that a workload calls. */
 export interface Target {
@@ -66,7 +67,7 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 		throw new TypeError(`The examples of '${notListed}' are not a list.`);
 	for (const target of all) checkExamples(target);
 	if (principals?.length === 0) throw new TypeError("'principals' is empty.");
-	if (principals?.some((one) => !(one?.subject && one.issuer && Array.isArray(one.scopes))))
+	if (principals?.every(isPrincipal) === false)
 		throw new TypeError("Each of 'principals' needs a subject, an issuer and a list of scopes.");
 	if (Number.isInteger(calls) && calls >= 1 && calls <= CALLS_MAX) return;
 	throw new TypeError(`'calls' is ${calls}, not a whole number from 1 to ${CALLS_MAX}.`);
@@ -74,12 +75,11 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 
 /** An example with a misspelt or invalid field would have no effect. It may lack fields. */
 function checkExamples({ operation, examples }: Target): void {
-	const { properties, additionalProperties } = (operation.input?.json ?? {}) as Schema;
 	const name = shortNameOf(operation);
 	for (const example of examples) {
 		const fields = Object.keys(example);
-		const unknown = fields.find((field) => properties !== undefined && !(field in properties));
-		if (unknown !== undefined && !additionalProperties)
+		const [unknown] = unknownFieldsOf(operation.input?.json as Schema | undefined, example);
+		if (unknown !== undefined)
 			throw new TypeError(`The input of '${name}' has no field '${unknown}', but an example does.`);
 		const checked = operation.input?.check(example);
 		const issues = checked instanceof Promise ? [] : (checked?.issues ?? []);
@@ -89,6 +89,18 @@ function checkExamples({ operation, examples }: Target): void {
 				`An example of '${name}' is invalid: ${own.path || 'the value'}: ${own.message}.`,
 			);
 	}
+}
+
+/** The paths of the fields that a schema would drop, such as `lines.0.sku`. It follows plain objects and lists. */
+export function unknownFieldsOf(schema: Schema | undefined, value: unknown): readonly string[] {
+	if (schema === undefined || typeof value !== 'object' || value === null) return [];
+	const { properties, additionalProperties, items, prefixItems } = schema;
+	const isList = Array.isArray(value) && typeof items === 'object' && prefixItems === undefined;
+	return Object.entries(value).flatMap(([key, member]) => {
+		const own = isList ? items : properties?.[key];
+		if (own === undefined) return properties === undefined || additionalProperties ? [] : key;
+		return unknownFieldsOf(own, member).map((path) => `${key}.${path}`);
+	});
 }
 
 /** Says why an input is invalid. An asynchronous schema is left to the service. */

@@ -1,6 +1,6 @@
 import type { Operation } from 'flotilla/gateway';
 import type { Schema } from '../literals.ts';
-import { problemOf, type Target } from '../targets.ts';
+import { problemOf, type Target, unknownFieldsOf } from '../targets.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
 /**
@@ -22,7 +22,8 @@ export function mismatchOf(
 		if (!mayHave(source.output?.json as Schema | undefined, link.from))
 			return `${source.address} does not return '${link.from.join('.')}'`;
 	}
-	return problemOf(target, input);
+	const [unknown] = unknownFieldsOf(target.operation.input?.json as Schema | undefined, input);
+	return problemOf(target, input) ?? (unknown && `its input has no field '${unknown}'`);
 }
 
 /** Follows plain objects and lists. Any other schema may have the path. */

@@ -80,6 +80,7 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 	const {
 		id,
 		operation,
+		principal,
 		idempotencyKey,
 		startMs,
 		endMs = 0,
@@ -93,6 +94,7 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 	return (
 		[id, startMs, endMs, skippedMs, afterTimersMs].every(Number.isFinite) &&
 		[operation, idempotencyKey].every((text) => typeof text === 'string') &&
+		(principal === undefined || isPrincipal(principal)) &&
 		(rivalOf === undefined || typeof rivalOf?.handler === 'string') &&
 		Array.isArray(rivalOf?.tables ?? []) &&
 		(preempts === undefined || isPreemptionPoint(preempts)) &&
@@ -102,6 +104,11 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 		afterHandlers.length <= links.length &&
 		links.every((link) => Array.isArray(link?.to) && Array.isArray(link.from))
 	);
+}
+
+/** Whether a value has the required members of a `Principal`. */
+export function isPrincipal(principal: Partial<Principal> | null): boolean {
+	return Boolean(principal?.subject && principal.issuer) && Array.isArray(principal?.scopes);
 }
 
 function isPreemptionPoint(point: Partial<PreemptionPoint> | null): boolean {

@@ -19,6 +19,6 @@ export interface WorkloadOptions {
 	 * the app may read a tenant, and otherwise in none. Set them if only a package reads it.
 	 */
 	readonly principals?: readonly Principal[];
-	/** About how many calls a run makes, 1 to 10_000. Default: 30 for each command, but 90 to 240. */
+	/** About how many calls a run makes, 1 to 10_000. Default: 30 for each command, but 90 to 240; with more than 60 commands, 4 for each, up to 1,200. */
 	readonly calls?: number;
 }

@@ -10,6 +10,8 @@ import { READ_DELAY_MS, type Users, type UsersParts } from './users.ts';
 
 /** Time passes between two rounds of calls. */
 const ROUNDS = 3;
+/** A call about an entity mostly takes its id, but not always. */
+const QUERY_ATTEMPTS = 3;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
@@ -29,7 +31,7 @@ export class GeneratedUsers implements Users {
 		this.#traffic = new Traffic({ world: host.world, choices, planner, callers, log });
 		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
 		const commands = targets.filter(({ operation }) => operation.kind === 'command');
-		this.#calls = options.calls ?? Math.min(240, Math.max(90, 30 * commands.length));
+		this.#calls = options.calls ?? usualCallsFor(commands.length);
 	}
 
 	async run(): Promise<void> {
@@ -40,6 +42,7 @@ export class GeneratedUsers implements Users {
 			host.progressed();
 			if (round < ROUNDS) this.#passTime(await drain());
 		}
+		await this.#callOverdueQueries();
 		await this.#probeTenants();
 	}
 
@@ -69,6 +72,15 @@ export class GeneratedUsers implements Users {
 		await this.#traffic.callEach(queries);
 	}
 
+	/** Users prefer commands, so in a large app few queries meet an id that exists. */
+	async #callOverdueQueries(): Promise<void> {
+		for (let attempt = 0; attempt < QUERY_ATTEMPTS; attempt++) {
+			const plans = this.#planner.overdueQueries();
+			if (plans.length === 0) return;
+			await this.#traffic.sendAll(plans);
+		}
+	}
+
 	async #probeTenants(): Promise<void> {
 		const { host, targets, log } = this.#parts;
 		const probes = callsWithoutTenant(host.recording, targets).flatMap(
@@ -93,4 +105,10 @@ export class GeneratedUsers implements Users {
 		host.world.skipTime(Math.max(0, Math.round(ms)));
 		if (ms >= HOUR_MS) this.#planner.timePassed();
 	}
+}
+
+/** With less than a few calls for each command, a run does not get to those that need several others first. */
+function usualCallsFor(commands: number): number {
+	const forSmallApp = Math.min(240, Math.max(90, 30 * commands));
+	return Math.max(forSmallApp, Math.min(1_200, 4 * commands));
 }

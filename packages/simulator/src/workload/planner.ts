@@ -202,6 +202,17 @@ export class Planner {
 		return this.#choices.chance(EXPLORING_SHARE) ? this.#oneOf(this.#moves.open()) : undefined;
 	}
 
+	/** For each query that has never succeeded, a call about the newest entity that fits it. */
+	overdueQueries(): readonly Plan[] {
+		const { entities } = this.#memory;
+		return this.#targets
+			.filter((target) => target.operation.kind === 'query' && !this.#successes.has(target))
+			.flatMap((target) => {
+				const entity = entities.findLast((entity) => this.#moves.fits({ target, entity }));
+				return (entity && this.plan(target, entity)) ?? [];
+			});
+	}
+
 	/** The same input from each other subject of the tenant. Together they use up what is scarce. */
 	crowd(plan: Plan): readonly Plan[] {
 		return this.#principals

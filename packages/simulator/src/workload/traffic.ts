@@ -48,6 +48,11 @@ export class Traffic {
 		const plans = targets.flatMap(
 			(target) => this.#parts.planner.plan(target, undefined, true) ?? [],
 		);
+		await this.sendAll(plans);
+	}
+
+	/** Makes some calls at the same time. */
+	async sendAll(plans: readonly Plan[]): Promise<void> {
 		await Promise.all(plans.map((plan) => this.#send(plan, false)));
 	}
 

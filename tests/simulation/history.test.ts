@@ -38,3 +38,13 @@ test('a migration takes two round trips to PostgreSQL', async () => {
 	};
 	assert.equal((await requestsFor(11)) - (await requestsFor(1)), 20);
 });
+
+test('the error of an unclosed quote is about the migration, not the SQL around it', async () => {
+	const replacements = edited(app, [
+		['create table shelf_', 'create table "shelf_'],
+		['{ migrations }', `{ migrations, database: { dialect: 'postgres' } }`],
+	]);
+	const options = { seed: 1, instances: 1, faults: 'none', replacements } as const;
+	const { failures } = await simulate(app, options, async () => {});
+	assert.match(failures[0]?.message ?? '', /unterminated quoted identifier at or near ""shelf_0/);
+});

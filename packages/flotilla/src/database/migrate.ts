@@ -199,14 +199,15 @@ async function applyPending(
 		pending: pending.filter((step) => !baselined.includes(step)),
 		isNew: pending.length === steps.length,
 	});
-	const runScript = await scriptRunner(session, database, waits);
+	const scripts = await scriptRunner(session, database, waits);
 	const run = async (step: Step): Promise<void> => {
-		if (step.sql.trim() !== '') await rejecting(database, step, runScript(step));
+		if (step.sql.trim() !== '') await rejecting(database, step, scripts.run(step));
 	};
 	const leading = database.dialect === 'sqlite' ? mergedSteps(now) : [];
 	// Each of these is one request, so they need not wait for each other.
 	await Promise.all(leading.map(run));
 	for (const step of now.slice(leading.length)) await run(step);
+	await scripts.end();
 	await record(session, database, [...baselined, ...now], clock.wallMs());
 	return next;
 }

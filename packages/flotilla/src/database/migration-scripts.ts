@@ -25,30 +25,43 @@ begin
 	end loop;
 end $$`;
 
-/** Returns a function that runs a migration in the open transaction. On PostgreSQL, each takes two round trips. */
+/** Runs migrations in an open transaction. */
+export interface ScriptRunner {
+	run(step: Step): Promise<void>;
+	/** Restores the settings of the transaction after the last one. */
+	end(): Promise<void>;
+}
+
+/** On PostgreSQL, each migration takes two round trips. */
 export async function scriptRunner(
 	session: ScriptSession,
 	database: Database,
 	waits: MigrationWaits,
-): Promise<(step: Step) => Promise<void>> {
+): Promise<ScriptRunner> {
 	if (database.dialect === 'sqlite')
-		return (step) => runWithoutCascades(session, scriptOf(step, database));
+		return {
+			run: (step) => runWithoutCascades(session, scriptOf(step, database)),
+			end: async () => {},
+		};
 	const { rows } = await session.query(
 		sql`select pg_backend_pid() as pid, current_setting('search_path') as path`,
 	);
 	const pid = Number(rows[0]?.pid);
-	const path = String(rows[0]?.path);
-	return async (step) => {
-		const { name, owner, schema } = step;
-		const script = scriptOf(step, database);
-		const before = [`set local lock_timeout = ${waits.briefTimeoutMs}`];
-		const parts = owner === 'flotilla' ? [script] : [withLocalSettings(script), checkingDeferred];
-		if (schema !== undefined) {
-			before.push(enteringSchema(schema, 'transaction'));
-			parts.push(leavingSchema(path));
-		}
-		// Apart from the migration, so that `pg_stat_activity` shows the beginning of that.
-		await session.script(before.join('; '));
-		await waits.watch({ database, migration: name, pid }, () => session.script(parts.join('\n;')));
+	/** Undoes the settings of the previous migration. In its own script, it would garble the error of an unclosed quote. */
+	let leaving: readonly string[] = [];
+	return {
+		async run(step) {
+			const { name, owner, schema } = step;
+			const entering = schema === undefined ? [] : [enteringSchema(schema, 'transaction')];
+			const timeout = `set local lock_timeout = ${waits.briefTimeoutMs}`;
+			await session.script([...leaving, timeout, ...entering].join('; '));
+			leaving = schema === undefined ? [] : [leavingSchema(String(rows[0]?.path))];
+			const own = scriptOf(step, database);
+			const script = owner === 'flotilla' ? own : `${withLocalSettings(own)}\n;${checkingDeferred}`;
+			await waits.watch({ database, migration: name, pid }, () => session.script(script));
+		},
+		async end() {
+			for (const script of leaving) await session.script(script);
+		},
 	};
 }

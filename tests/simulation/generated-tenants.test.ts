@@ -28,7 +28,8 @@ test('a failure that guessed tenants may have caused says how to do without them
 		(await sendDigests([edit])).failures[0]?.message ?? assert.fail('It is clean.');
 	const remedy = /pass `principals` without one/;
 	assert.match(await messageWith(['const Topic', 'const tenant = 1;\nconst Topic']), remedy);
-	assert.doesNotMatch(await messageWith(['({ tx }) =>', '({ tx, currentTenant }) =>']), remedy);
+	const reading = '({ tx, currentTenant }, own = () => currentTenant()) =>';
+	assert.doesNotMatch(await messageWith(['({ tx }) =>', reading]), remedy);
 });
 
 async function tenantsWith(edits: readonly Edit[]): Promise<readonly unknown[]> {
@@ -54,6 +55,10 @@ for (const [way, edit] of Object.entries<Edit>({
 		handler,
 		"request: ({ topic }, _, load = () => import('@app/org.ts')) =>",
 	],
+	'the line on which a comment ends': [
+		handler,
+		'/*\n */ request: ({ topic }, call, own = call.principal?.tenant) =>',
+	],
 	'the principal': [handler, 'request: ({ topic }, { principal: { tenant } = {} }) =>'],
 })) {
 	test(`the callers are in two tenants if the app gets one from ${way}`, async () => {
@@ -66,6 +71,7 @@ test('a comment about tenants gives the callers none', async () => {
 		`// There is one tenant.\n${handler}`,
 		`${handler} // for one tenant`,
 		`${handler} /* for one tenant */`,
+		`/*\nThere is no principal.tenant.\n*/ ${handler}`,
 	])
 		assert.deepEqual(await tenantsWith([[handler, comment]]), [undefined]);
 });

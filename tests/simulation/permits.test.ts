@@ -94,6 +94,9 @@ describe('a job that expires a row', () => {
 		];
 		for (const attempt of [withKey, cancelling])
 			assert.deepEqual(namesOf(await run(extendingIn('other'), [...withoutTenants, attempt])), []);
+		// The app has tenants, although no column has their plain names.
+		const encoded = withoutTenants.with(1, [`\${currentTenant()}`, `\${currentTenant() && 'all'}`]);
+		assert.deepEqual(namesOf(await run(extendingIn('other'), [...encoded, withKey])), [warning]);
 		// Without an attempt to replace the job, the tenant makes no difference.
 		for (const tenant of ['acme', 'other'])
 			assert.deepEqual(namesOf(await run(extendingIn(tenant), withoutTenants)), [warning]);

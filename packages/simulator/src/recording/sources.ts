@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import jsTokens from 'js-tokens';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { resolvedImport } from '../modules/incarnation.ts';
@@ -36,12 +37,19 @@ function continuationOf(line: string, following: readonly string[]): string {
 	return following.slice(0, end < 0 ? undefined : end).join('');
 }
 
+function withoutComments(text: string): string {
+	return Array.from(jsTokens(text), ({ type, value }) =>
+		type.endsWith('Comment') ? ' ' : value,
+	).join('');
+}
+
 /** Reads the source files of an app from the real disk, also during a run. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
 	readonly #appUrls: readonly string[];
 	/** By the module and the pattern. */
 	readonly #matches = new Map<string, RegExpExecArray | null>();
+	readonly #matchesInCode = new Map<RegExp, boolean>();
 	readonly #files = new Map<string, readonly string[]>();
 
 	/** @param appUrls The modules of all versions of the app. */
@@ -83,9 +91,13 @@ export class Sources {
 		return getOrAdd(this.#matches, `${url} ${pattern}`, search) ?? undefined;
 	}
 
-	/** Whether any file of the app matches. */
-	has(pattern: RegExp): boolean {
-		return this.#appUrls.some((url) => this.find(pattern, url) !== undefined);
+	/** Whether any file of the app matches outside of its comments. */
+	hasInCode(pattern: RegExp): boolean {
+		return getOrAdd(this.#matchesInCode, pattern, () =>
+			this.#modulesFrom(this.#appUrls)
+				.map((url) => this.#textOf(url))
+				.some((text) => pattern.test(text) && pattern.test(withoutComments(text))),
+		);
 	}
 
 	/** Returns the matches of a global pattern in all files of the app, each with the line in which it begins. */

@@ -1,16 +1,17 @@
 import type { App } from 'flotilla';
-import { inCode } from '../recording/in-code.ts';
-import { readsTenant } from '../recording/reads-tenant.ts';
 import type { Sources } from '../recording/sources.ts';
 import { importsFileLater } from './later-imports.ts';
 
-const NAMES_TENANT = inCode(String.raw`\btenant\b`);
+const CURRENT_TENANT = /\bcurrentTenant\b/;
+const NAMES_TENANT = /\btenant\b/;
 
 /** Such as in `{ errors, principal }`, which only declares the variable. */
 const SHORTHAND = String.raw`principal\s*[,}](?<=\{(?:[\w\s:]+,)*\s*principal\s*[,}])`;
 const OTHER_PROPERTY = String.raw`[!?]?\.(?:subject|issuer|scopes|claims)\b`;
 /** From here on, the principal may have any name. */
-const PASSES_PRINCIPAL = inCode(String.raw`(?!${SHORTHAND})[pP]rincipal\b(?!${OTHER_PROPERTY})`);
+const PASSES_PRINCIPAL = new RegExp(
+	String.raw`(?!${SHORTHAND})[pP]rincipal\b(?!${OTHER_PROPERTY})`,
+);
 
 /**
  * Whether the callers of an app have tenants. The platform keeps a `jobKey` apart by tenant, so with tenants that the app
@@ -21,8 +22,10 @@ const PASSES_PRINCIPAL = inCode(String.raw`(?!${SHORTHAND})[pP]rincipal\b(?!${OT
  */
 export function usesTenants(app: App, sources: Sources): boolean {
 	// A file that is imported later cannot be searched.
-	if (readsTenant(sources) || importsFileLater(sources)) return true;
-	return sources.has(NAMES_TENANT) && (!hasTenantField(app) || sources.has(PASSES_PRINCIPAL));
+	if (sources.hasInCode(CURRENT_TENANT) || importsFileLater(sources)) return true;
+	return (
+		sources.hasInCode(NAMES_TENANT) && (!hasTenantField(app) || sources.hasInCode(PASSES_PRINCIPAL))
+	);
 }
 
 /** A client never chooses its tenant. So in an input the word may have another meaning, as it has for a landlord. */

@@ -55,7 +55,8 @@ test('a new bug does not replace the file of a fixed one that broke the same inv
 		const regressions = join(directory, 'regressions');
 		const saved = () =>
 			readdirSync(regressions).map((name) => readFileSync(join(regressions, name), 'utf8'));
-		await flotilla(directory, 'sim', ...oneSeed);
+		const { stderr } = await flotilla(directory, 'sim', ...oneSeed);
+		assert.doesNotMatch(stderr, /was not replayed/);
 		const [first] = saved();
 		writeFileSync(join(directory, 'app.ts'), app.replaceAll('take', 'fee'));
 		for (const round of [1, 2]) {
@@ -66,12 +67,29 @@ test('a new bug does not replace the file of a fixed one that broke the same inv
 	});
 });
 
+test('a finding keeps its calls although the example of a schema has an undeclared field', async () => {
+	const examples = '.meta({ examples: [{ amount: 1, note: "a" }] })';
+	const files = {
+		'app.ts': app.replace('max(9) })', `max(9) })${examples}`),
+		'rules.sim.ts': rules,
+	};
+	await inDirectory(files, async (directory) => {
+		const { stdout } = await flotilla(directory, 'sim', ...oneSeed);
+		assert.match(stdout, /reproduces? it:\n.*bank\.take \{"amount":1\}/);
+	});
+});
+
 test('a file that no simulation replays is named', async () => {
-	const saved = { 'old.json': regression({ simulation: 'former' }), 'own.json': regression() };
-	const { code, stderr } = await simWith({}, saved);
+	const saved = {
+		'old.json': regression({ simulation: 'former' }),
+		'own.json': regression(),
+		'tested.json': regression({ simulation: 'in a test' }),
+	};
+	const files = { 'app.test.ts': "simTest('in a test', app, { regressions }, scenario);" };
+	const { code, stderr } = await simWith(files, saved);
 	assert.equal(code, 0);
 	assert.match(stderr, /regressions\/old\.json was not replayed.*'former'/);
-	assert.doesNotMatch(stderr, /own\.json/);
+	assert.doesNotMatch(stderr, /own\.json|tested\.json/);
 });
 
 test('an app does not replay the findings of another one in its directory', async () => {

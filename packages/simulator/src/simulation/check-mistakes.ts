@@ -23,7 +23,7 @@ const INVALID_SQL =
 	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|bind message supplies|read-?only (?:database|transaction)/;
 const MISSING_TABLE = /(?:no such table: |relation ")(?:\w+\.)?(\w+)/;
 /** With several arguments, `min` and `max` of SQLite are no aggregates. */
-const AGGREGATE = /^select (count|sum|total|avg|(?:min|max)(?= ?\([^,()]*\))) ?\(/;
+const AGGREGATE = /^select (count|sum|avg|(?:min|max)(?= ?\([^,()]*\))) ?\(/;
 const PLAIN_EXISTS = /^select ((?:not )?exists) ?(?: as \w+)?;?$/;
 const INNERMOST_PARENTHESES = /\([^()]*\)/g;
 const SQLITE_PARAMETER = /\?|(?<![\w:])[:@$]\w+/;

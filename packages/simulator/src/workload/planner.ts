@@ -8,6 +8,7 @@ import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Aliases } from './aliases.ts';
 import { isRetryable, type Outcome, type PlannedCall } from './callers.ts';
 import type { Choices, Weighted } from './choices.ts';
+import { withoutDroppedFields } from './dropped-fields.ts';
 import type { Entity } from './entity.ts';
 import { type Generated, Inputs, type Material } from './inputs.ts';
 import { LeftAlone } from './left-alone.ts';
@@ -454,7 +455,8 @@ export class Planner {
 				examples.length > 0 && this.#choices.chance(0.7) && this.#choices.pick(examples);
 			const input = example ? { ...(made as object), ...example } : made;
 			problem = problemOf(target, input);
-			if (problem === undefined) return { input, anchor };
+			if (problem === undefined)
+				return { input: withoutDroppedFields(target.operation, input), anchor };
 			this.#choices.take()(false);
 		}
 		this.#streaks.set(target, (this.#streaks.get(target) ?? 0) + 1);

@@ -67,7 +67,7 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 		throw new TypeError(`The examples of '${notListed}' are not a list.`);
 	for (const target of all) checkExamples(target);
 	if (principals?.length === 0) throw new TypeError("'principals' is empty.");
-	if (principals?.every(isPrincipal) === false)
+	if (principals?.some((one) => !isPrincipal(one) || one.subject === ''))
 		throw new TypeError("Each of 'principals' needs a subject, an issuer and a list of scopes.");
 	if (Number.isInteger(calls) && calls >= 1 && calls <= CALLS_MAX) return;
 	throw new TypeError(`'calls' is ${calls}, not a whole number from 1 to ${CALLS_MAX}.`);
@@ -75,11 +75,12 @@ function checkOptions(options: WorkloadOptions, all: readonly Target[]): void {
 
 /** An example with a misspelt or invalid field would have no effect. It may lack fields. */
 function checkExamples({ operation, examples }: Target): void {
+	const { properties, additionalProperties } = (operation.input?.json ?? {}) as Schema;
 	const name = shortNameOf(operation);
 	for (const example of examples) {
 		const fields = Object.keys(example);
-		const [unknown] = unknownFieldsOf(operation.input?.json as Schema | undefined, example);
-		if (unknown !== undefined)
+		const unknown = fields.find((field) => properties !== undefined && !(field in properties));
+		if (unknown !== undefined && !additionalProperties)
 			throw new TypeError(`The input of '${name}' has no field '${unknown}', but an example does.`);
 		const checked = operation.input?.check(example);
 		const issues = checked instanceof Promise ? [] : (checked?.issues ?? []);
@@ -89,18 +90,6 @@ function checkExamples({ operation, examples }: Target): void {
 				`An example of '${name}' is invalid: ${own.path || 'the value'}: ${own.message}.`,
 			);
 	}
-}
-
-/** The paths of the fields that a schema would drop, such as `lines.0.sku`. It follows plain objects and lists. */
-export function unknownFieldsOf(schema: Schema | undefined, value: unknown): readonly string[] {
-	if (schema === undefined || typeof value !== 'object' || value === null) return [];
-	const { properties, additionalProperties, items, prefixItems } = schema;
-	const isList = Array.isArray(value) && typeof items === 'object' && prefixItems === undefined;
-	return Object.entries(value).flatMap(([key, member]) => {
-		const own = isList ? items : properties?.[key];
-		if (own === undefined) return properties === undefined || additionalProperties ? [] : key;
-		return unknownFieldsOf(own, member).map((path) => `${key}.${path}`);
-	});
 }
 
 /** Says why an input is invalid. An asynchronous schema is left to the service. */

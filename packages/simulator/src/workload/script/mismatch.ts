@@ -1,6 +1,7 @@
 import type { Operation } from 'flotilla/gateway';
+import { droppedFieldsOf } from '../dropped-fields.ts';
 import type { Schema } from '../literals.ts';
-import { problemOf, type Target, unknownFieldsOf } from '../targets.ts';
+import { problemOf, type Target } from '../targets.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
 /**
@@ -22,8 +23,10 @@ export function mismatchOf(
 		if (!mayHave(source.output?.json as Schema | undefined, link.from))
 			return `${source.address} does not return '${link.from.join('.')}'`;
 	}
-	const [unknown] = unknownFieldsOf(target.operation.input?.json as Schema | undefined, input);
-	return problemOf(target, input) ?? (unknown && `its input has no field '${unknown}'`);
+	const problem = problemOf(target, input);
+	if (problem !== undefined) return problem;
+	const [dropped] = droppedFieldsOf(target.operation, input);
+	return dropped && `its input has no field '${dropped.join('.')}'`;
 }
 
 /** Follows plain objects and lists. Any other schema may have the path. */

@@ -106,9 +106,10 @@ function isCall(call: Partial<ScriptedCall> | null): boolean {
 	);
 }
 
-/** Whether a value has the required members of a `Principal`. */
+/** Whether a value has the required members of a `Principal`. Its subject may be empty, for a link to fill. */
 export function isPrincipal(principal: Partial<Principal> | null): boolean {
-	return Boolean(principal?.subject && principal.issuer) && Array.isArray(principal?.scopes);
+	const { subject, issuer, scopes } = principal ?? {};
+	return typeof subject === 'string' && Boolean(issuer) && Array.isArray(scopes);
 }
 
 function isPreemptionPoint(point: Partial<PreemptionPoint> | null): boolean {

@@ -30,3 +30,15 @@ test('an operation that lacks its data is offered as a focus', () => {
 	assert.match(coverageLines([reached, rejected]).join('\n'), /--focus a@1\/two$/);
 	assert.doesNotMatch(coverageLines([reached, hinted]).join('\n'), /--focus/);
 });
+
+test('the hints of a large app do not fill the screen', () => {
+	const items = Array.from({ length: 200 }, (_, index) => ({
+		kind: 'operation' as const,
+		name: `shop@1/get${index}`,
+		count: 0,
+		hint: 'it failed',
+	}));
+	const lines = coverageLines(items);
+	assert.equal(lines.filter((line) => line.endsWith('it failed')).length, 12);
+	assert.match(lines.at(-1) ?? '', /get12, .* and 176 more \(see --json\)$/);
+});

@@ -13,6 +13,8 @@ const KINDS: readonly (readonly [kind: CoverageItem['kind'], plural: string, tit
 ];
 
 const NAMES_MAX = 12;
+/** Each takes a line. More would push the findings off the screen. */
+const HINTS_MAX = 12;
 
 /**
  * Says how much of the app and of the platform a batch has reached, and names the rest.
@@ -81,11 +83,12 @@ function operationsOf(coverage: readonly CoverageItem[]): readonly CoverageItem[
 }
 
 function namesOf(items: readonly CoverageItem[]): readonly string[] {
-	const plain = items.filter(({ hint }) => hint === undefined).map(({ name }) => name);
+	const hinted = items.filter(({ hint }) => hint !== undefined).slice(0, HINTS_MAX);
+	const plain = items.filter((item) => !hinted.includes(item)).map(({ name }) => name);
 	const others =
 		plain.length > NAMES_MAX ? ` and ${plain.length - NAMES_MAX} more (see --json)` : '';
 	return [
-		...items.flatMap(({ name, hint }) => (hint === undefined ? [] : `    ${name}: ${hint}`)),
+		...hinted.map(({ name, hint }) => `    ${name}: ${hint}`),
 		...(plain.length === 0 ? [] : [`    ${plain.slice(0, NAMES_MAX).join(', ')}${others}`]),
 	];
 }

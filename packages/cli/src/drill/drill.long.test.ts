@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { RunningCommand } from '../run/testing-running-command.ts';
@@ -82,14 +83,22 @@ test('a process continues when the drill that froze it is interrupted, and one t
 });
 
 const NOTES = `
+import { existsSync, watch } from 'node:fs';
 import { app, contract, service } from 'flotilla';
 
 const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /notes', auth: 'public' } } });
 const Time = contract('time', { version: 1, queries: { now: { http: 'GET /time', auth: 'public' } } });
+const hold = new URL('./hold', import.meta.url);
+function untilReleased() {
+	const { promise, resolve } = Promise.withResolvers();
+	const check = () => existsSync(hold) || resolve();
+	const watcher = watch(import.meta.dirname, check);
+	check();
+	return promise.finally(() => watcher.close());
+}
 export default app('office', [
 	service(Notes, { migrations: [] }, ({ tx }) => ({
-		// A full disk ends the process. Calls fail only if the start of the next one outlasts their retries.
-		start: () => new Promise((resolve) => setTimeout(resolve, 2_000)),
+		start: async () => void (await untilReleased()),
 		commands: { write: () => tx(() => {}) },
 	})),
 	service(Time, () => ({ queries: { now: () => { throw new Error('middleware responds'); } } })),
@@ -102,7 +111,19 @@ const MIDDLEWARE =
 test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
 	await inDirectory({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
-		await up.url();
+		const url = await up.url();
+		// A full disk ends the process. Calls fail only if the start of the next one outlasts their retries.
+		const hold = join(directory, 'hold');
+		writeFileSync(hold, '');
+		const holdRestart = async (): Promise<void> => {
+			await up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m);
+			// Backoffs vary, so the drill's calls may need longer to give up than one of these.
+			for (let call = 0; call < 3; call++) {
+				const response = await fetch(`${url}/v1/notes`, { method: 'POST' });
+				assert.ok(response.status >= 500, await response.text());
+			}
+			rmSync(hold);
+		};
 		const drill = async (...args: readonly string[]): Promise<void> => {
 			const options = ['--rate', '10', '--before', '2s', '--for', '3s', '--json'];
 			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
@@ -115,8 +136,8 @@ test('calls fail while a disk is full or the network is cut, and succeed afterwa
 		await Promise.all([
 			drill('full-disk', 'notes', 'notes.write'),
 			drill('cut', 'time', 'time.now'),
+			holdRestart(),
 		]);
-		await up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

@@ -11,9 +11,9 @@ const ONE_CALL =
 const RETURNS_RESULT =
 	/^(?:return await (?![^;]*\bawait\b)[^;{}]*;|const \[?(\w+)\]? = await (?![^;]*\bawait\b)[^;]*;\s*return \1(?:\[0\])?(?: \?\? null)?;)\s*\}/;
 
-/** Outside of comments, and except on promises that have no rows. */
+/** Except on promises that have no rows. */
 const THEN =
-	/\.then\((?<!(?:(?<!:)\/\/.*|^[\t ]*\/?\*.*|\b(?:(?:fetch|import|call\.[\w.]+)\((?:[^()]|\([^()]*\))*\)|Promise\.resolve\(\))\s*)\.then\()/m;
+	/\.then\((?<!\b(?:(?:fetch|import|call\.[\w.]+)\((?:[^()]|\([^()]*\))*\)|Promise\.resolve\(\))\s*\.then\()/;
 
 /** On a query of Kysely. */
 const THEN_ON_QUERY = /\.execute\w*\(\)\s*\.then\(/;
@@ -32,7 +32,7 @@ export function isPassedOn(query: RecordedStatement, work: unknown, sources: Sou
 	if (!ONE_CALL.test(String(work)) || callers.length === 0) return false;
 	// No stack shows a function that waits in this way, and an injected repository may be in any file.
 	const involved = [...callers, ...(query.transaction.bindings ?? []).flatMap(linesOf)];
-	if (involved.some(({ url }) => sources.find(THEN, url)) || sources.hasInCode(THEN_ON_QUERY))
+	if (involved.some(({ url }) => sources.find(THEN, url)) || sources.has(THEN_ON_QUERY))
 		return false;
 	const awaiting = ownLinesOf(query.site).filter(
 		(line) => !callers.some((caller) => isSameLine(caller, line)),

@@ -5,5 +5,5 @@ const TENANT_OF_PRINCIPAL = /\bprincipal[!?]?\.tenant\b/;
 
 /** Whether it is no guess that the app has tenants. */
 export function readsTenant(sources: Sources): boolean {
-	return sources.hasInCode(CALLS_CURRENT_TENANT) || sources.hasInCode(TENANT_OF_PRINCIPAL);
+	return sources.has(CALLS_CURRENT_TENANT) || sources.has(TENANT_OF_PRINCIPAL);
 }

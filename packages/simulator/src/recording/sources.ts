@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import jsTokens from 'js-tokens';
 import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { resolvedImport } from '../modules/incarnation.ts';
 import { type CallSite, isOfApp, lineAndCallerOf, linesOf, type SourceLine } from './call-site.ts';
 import { linesWith } from './compiled-lines.ts';
+import { withoutComments } from './without-comments.ts';
 
 /** A line of the app, for a reader. */
 export interface SourceLocation {
@@ -37,19 +37,14 @@ function continuationOf(line: string, following: readonly string[]): string {
 	return following.slice(0, end < 0 ? undefined : end).join('');
 }
 
-function withoutComments(text: string): string {
-	return Array.from(jsTokens(text), ({ type, value }) =>
-		type.endsWith('Comment') ? ' ' : value,
-	).join('');
-}
-
-/** Reads the source files of an app from the real disk, also during a run. */
+/** Reads the source files of an app from the real disk, also during a run. Its searches ignore comments. */
 export class Sources {
 	readonly #replacements: ReadonlyMap<string, string> | undefined;
 	readonly #appUrls: readonly string[];
 	/** By the module and the pattern. */
 	readonly #matches = new Map<string, RegExpExecArray | null>();
-	readonly #matchesInCode = new Map<RegExp, boolean>();
+	/** The files without their comments, by URL. */
+	readonly #code = new Map<string, string>();
 	readonly #files = new Map<string, readonly string[]>();
 
 	/** @param appUrls The modules of all versions of the app. */
@@ -91,20 +86,16 @@ export class Sources {
 		return getOrAdd(this.#matches, `${url} ${pattern}`, search) ?? undefined;
 	}
 
-	/** Whether any file of the app matches outside of its comments. */
-	hasInCode(pattern: RegExp): boolean {
-		return getOrAdd(this.#matchesInCode, pattern, () =>
-			this.#modulesFrom(this.#appUrls)
-				.map((url) => this.#textOf(url))
-				.some((text) => pattern.test(text) && pattern.test(withoutComments(text))),
-		);
+	/** Whether any file of the app matches. */
+	has(pattern: RegExp): boolean {
+		return this.#appUrls.some((url) => this.find(pattern, url) !== undefined);
 	}
 
 	/** Returns the matches of a global pattern in all files of the app, each with the line in which it begins. */
 	matchesInApp(pattern: RegExp): readonly (SourceLine & { readonly match: RegExpExecArray })[] {
 		return [...this.#modulesFrom(this.#appUrls)].flatMap((url) => {
 			let [line, counted] = [1, 0];
-			return [...this.#textOf(url).matchAll(pattern)].map((match) => {
+			return [...this.#codeFor(pattern, url).matchAll(pattern)].map((match) => {
 				line += match.input.slice(counted, match.index).split('\n').length - 1;
 				counted = match.index;
 				return { url, line, match };
@@ -158,7 +149,7 @@ export class Sources {
 		roots: readonly string[],
 	): Generator<{ readonly match: RegExpExecArray; readonly line: SourceLine }> {
 		for (const url of this.#modulesFrom(roots)) {
-			const match = pattern.exec(this.#textOf(url));
+			const match = pattern.exec(this.#codeFor(pattern, url));
 			if (match === null) continue;
 			const before = match.input.slice(0, match.index + match[0].length);
 			yield { match, line: { url, line: before.split('\n').length } };
@@ -190,6 +181,12 @@ export class Sources {
 		let first = line - 1;
 		while (/^\s*(?:\/\/|\/?\*)/.test(lines[first - 1] ?? '')) first--;
 		return lines.slice(first, line).map((text, index) => ({ url, line: first + index + 1, text }));
+	}
+
+	/** The text of a file without its comments; empty if the pattern is not in it. That spares most files the tokenizer. */
+	#codeFor(pattern: RegExp, url: string): string {
+		const text = this.#textOf(url);
+		return text.search(pattern) < 0 ? '' : getOrAdd(this.#code, url, () => withoutComments(text));
 	}
 
 	#textOf(url: string): string {

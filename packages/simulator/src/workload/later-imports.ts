@@ -6,9 +6,8 @@ import { runOutside } from '../kernel/kernel.ts';
 import { isOfApp } from '../recording/call-site.ts';
 import type { Sources } from '../recording/sources.ts';
 
-/** A dynamic import outside of comments and types, with its specifier if that is a literal. */
-const IMPORT =
-	/\bimport\((?<!(?:typeof |(?<!:)\/\/.*|^[\t ]*\/?\*.*)import\()(?![^()]*\)\.[A-Z])\s*(?:['"]([^'"]+)['"])?/gm;
+/** A dynamic import outside of types, with its specifier if that is a literal. */
+const IMPORT = /\bimport\((?<!typeof import\()(?![^()]*\)\.[A-Z])\s*(?:['"]([^'"]+)['"])?/g;
 
 const PACKAGE_NAME = /^(?:@[\w.-]+\/)?\w[\w.-]*/;
 

@@ -22,10 +22,8 @@ const PASSES_PRINCIPAL = new RegExp(
  */
 export function usesTenants(app: App, sources: Sources): boolean {
 	// A file that is imported later cannot be searched.
-	if (sources.hasInCode(CURRENT_TENANT) || importsFileLater(sources)) return true;
-	return (
-		sources.hasInCode(NAMES_TENANT) && (!hasTenantField(app) || sources.hasInCode(PASSES_PRINCIPAL))
-	);
+	if (sources.has(CURRENT_TENANT) || importsFileLater(sources)) return true;
+	return sources.has(NAMES_TENANT) && (!hasTenantField(app) || sources.has(PASSES_PRINCIPAL));
 }
 
 /** A client never chooses its tenant. So in an input the word may have another meaning, as it has for a landlord. */

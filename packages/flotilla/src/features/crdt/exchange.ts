@@ -1,6 +1,7 @@
 import { within } from '../../call/sleep.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { FeatureParts } from '../../service/feature.ts';
+import type { ClientConnection } from '../../transport/client-connection.ts';
 import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
 import { CrdtStore } from './crdt-store.ts';
@@ -12,15 +13,19 @@ export const digestsHandler = 'shared-digests';
 
 /**
  * Keeps the CRDTs of one service equal at its instances. Each write goes to all at once, and may get lost. At
- * intervals an instance shows its digests to each other one, and gets the shards that differ (anti-entropy).
+ * intervals an instance shows its digests to each other one, and gets the shards that differ (anti-entropy). When the
+ * registry lists a new instance, it does so at once, and also sends the shards that differ.
  */
 export class Exchange {
 	readonly store: CrdtStore;
 	readonly #parts: FeatureParts;
 	readonly #service: string;
-	/** The instances from which a repair is in progress. */
-	readonly #asked = new Set<string>();
+	/** The repairs in progress, by the name of the other instance. */
+	readonly #repairs = new Map<string, Promise<void>>();
+	/** The connections over which a repair in both directions has succeeded. */
+	readonly #compared = new WeakSet<ClientConnection>();
 	readonly #task: BackgroundTask;
+	#unfollow: (() => void) | undefined;
 
 	constructor(parts: FeatureParts, service: string) {
 		this.#parts = parts;
@@ -34,16 +39,19 @@ export class Exchange {
 			clock: parts.host.clock,
 			intervalMs: crdtLimits.syncIntervalMs,
 			// Does not wait, so that a slow instance does not delay the repairs from others.
-			run: () => void this.#repair(),
+			run: () => void this.#repair('all'),
 		});
 	}
 
 	/** Reads the journal. Waits a little for the others, so that a new instance does not begin empty. */
 	async start(): Promise<void> {
 		await this.store.open();
-		if (this.#parts.peers.instances === undefined) return;
+		const { instances } = this.#parts.peers;
+		if (instances === undefined) return;
 		this.#task.start(crdtLimits.syncIntervalMs);
-		await within(this.#parts.host.clock, crdtLimits.initialSyncTimeoutMs, this.#repair());
+		this.#unfollow = instances.onChange(() => void this.#repair('new'));
+		const repaired = instances.loaded(this.#service).then(() => this.#repair('new'));
+		await within(this.#parts.host.clock, crdtLimits.initialSyncTimeoutMs, repaired);
 	}
 
 	/** Merges the states of a message or a response. */
@@ -56,44 +64,73 @@ export class Exchange {
 	/** Responds to the digests of another instance. */
 	async compare(request: Fields): Promise<string> {
 		if (!isObject(request.digests)) throw malformed("'digests' is not an object");
-		return JSON.stringify(await this.store.differing(request.digests, whole(request, 'from')));
+		const batch = await this.store.differing(request.digests, whole(request, 'from'));
+		const hasDigests = request.wantsDigests === true && batch.next >= SHARDS;
+		return JSON.stringify(hasDigests ? { ...batch, digests: this.store.digests } : batch);
 	}
 
 	close(): Promise<void> {
+		this.#unfollow?.();
 		this.#task.stop();
 		return this.store.close();
 	}
 
-	async #repair(): Promise<void> {
+	async #repair(which: 'all' | 'new'): Promise<void> {
 		const { peers } = this.#parts;
 		if (peers.instances === undefined) return;
 		const repairs = peers.instances.all(this.#service, true).map(async (opening) => {
-			const instance = (await opening)?.peer ?? peers.instance;
-			if (instance !== peers.instance && !this.#asked.has(instance)) await this.#pull(instance);
+			const connection = await opening;
+			if (connection === undefined || connection.peer === peers.instance) return;
+			if (which === 'new' && this.#compared.has(connection)) return;
+			const { peer } = connection;
+			const repair =
+				this.#repairs.get(peer) ??
+				this.#repairWith(connection).finally(() => this.#repairs.delete(peer));
+			this.#repairs.set(peer, repair);
+			await repair;
 		});
 		// The next round tries again.
 		await Promise.allSettled(repairs);
 	}
 
-	async #pull(instance: string): Promise<void> {
-		const { peers, telemetry } = this.#parts;
-		const service = this.#service;
-		this.#asked.add(instance);
+	async #repairWith(connection: ClientConnection): Promise<void> {
+		const { peer } = connection;
 		try {
-			for (let from = 0; from < SHARDS; ) {
-				const body = JSON.stringify({ service, from, digests: this.store.digests });
-				const result = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
-				await this.take(result);
-				from = Math.max(from + 1, whole(result, 'next'));
-			}
+			// It has missed the writes from before this connection.
+			const { digests } = await this.#pull(peer, !this.#compared.has(connection));
+			if (isObject(digests)) await this.#push(peer, digests);
+			this.#compared.add(connection);
 		} catch (error) {
-			telemetry.log('info', 'CRDTs could not be compared', {
-				service,
-				peer: instance,
+			this.#parts.telemetry.log('info', 'CRDTs could not be compared', {
+				service: this.#service,
+				peer,
 				error: String(error),
 			});
-		} finally {
-			this.#asked.delete(instance);
+		}
+	}
+
+	/** Merges the shards in which another instance differs, and returns its last response. */
+	async #pull(instance: string, wantsDigests: boolean): Promise<Fields> {
+		const { peers } = this.#parts;
+		const service = this.#service;
+		for (let from = 0; ; ) {
+			const body = JSON.stringify({ service, from, digests: this.store.digests, wantsDigests });
+			const response = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
+			await this.take(response);
+			from = Math.max(from + 1, whole(response, 'next'));
+			if (from >= SHARDS) return response;
+		}
+	}
+
+	/** Sends the shards that differ from its digests to another instance. */
+	async #push(instance: string, digests: Fields): Promise<void> {
+		const service = this.#service;
+		for (let from = 0; from < SHARDS; ) {
+			const { states, next } = await this.store.differing(digests, from);
+			if (states.length === 0) return;
+			const body = JSON.stringify({ service, states });
+			await this.#parts.peers.request({ service, instance }, differenceHandler, body);
+			from = next;
 		}
 	}
 }

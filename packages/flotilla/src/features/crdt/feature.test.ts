@@ -8,7 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { counter, mapOf, register } from '@flotilla/protocols/crdt';
 import { contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Endpoint } from '../../host/registry.ts';
+import type { Endpoint, Registry } from '../../host/registry.ts';
+import { RegistryListeners } from '../../host/registry-listeners.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
@@ -35,7 +36,8 @@ async function boards() {
 	const opened = new AsyncDisposableStack();
 	const { path } = opened.use(await mkdtempDisposable(join(tmpdir(), 'shared-')));
 	let addresses: readonly Endpoint[] = [];
-	const start = async (instance: string, name = 'clicks') => {
+	const everyone: Registry = { instancesOf: () => addresses };
+	const start = async (instance: string, { name = 'clicks', registry = everyone } = {}) => {
 		const declared = Promise.withResolvers<ReturnType<typeof valuesOf>>();
 		const board = service(Board, { migrations: [], uses: [crdts] }, ({ crdt, tx }) => {
 			const values = valuesOf(crdt, name);
@@ -53,7 +55,7 @@ async function boards() {
 				},
 			};
 		});
-		const [registry, listen] = [{ instancesOf: () => addresses }, { host: '127.0.0.1', port: 0 }];
+		const listen = { host: '127.0.0.1', port: 0 };
 		const fleet = await run(app('tested', [board]), {
 			dataDir: join(path, instance),
 			logLevel: 'error',
@@ -70,6 +72,20 @@ async function boards() {
 	return Object.assign(opened, { start });
 }
 
+/** A registry that lists nobody until `list` is called. */
+function laggingRegistry() {
+	const listeners = new RegistryListeners();
+	let endpoints: readonly Endpoint[] = [];
+	return {
+		instancesOf: () => endpoints,
+		onChange: listeners.onChange,
+		list({ address }: { readonly address: Endpoint | undefined }) {
+			endpoints = [address as Endpoint];
+			listeners.changed();
+		},
+	};
+}
+
 test('a new instance fetches all values, in several batches, and its writes reach the others', {
 	timeout: 60_000,
 }, async (t) => {
@@ -82,6 +98,33 @@ test('a new instance fetches all values, in several batches, and its writes reac
 	await b.clicks.add(3);
 	const agree = () => b.notes.keys().length === 25 && a.clicks.get() === 5 && b.clicks.get() === 5;
 	while (!agree()) await sleep(10, undefined, t);
+});
+
+test('instances exchange their writes as soon as one of them learns of the other', {
+	timeout: 60_000,
+}, async (t) => {
+	t.mock.property(crdtLimits as { syncIntervalMs: number }, 'syncIntervalMs', Infinity);
+	await using all = await boards();
+	const registry = laggingRegistry();
+	const a = await all.start('a', { registry });
+	const b = await all.start('b', { registry: laggingRegistry() });
+	const keys = Array.from({ length: 25 }, (_, key) => `${key}`);
+	await Promise.all(keys.map((key) => a.notes.at(key).set('x'.repeat(60_000))));
+	await Promise.all([a.clicks.add(2), b.clicks.add(3)]);
+	registry.list(b.fleet);
+	const agree = () => b.notes.keys().length === 25 && a.clicks.get() === 5 && b.clicks.get() === 5;
+	while (!agree()) await sleep(10, undefined, t);
+});
+
+test('a new instance waits for a registry that looks the others up on demand', async (t) => {
+	t.mock.property(crdtLimits as { initialSyncTimeoutMs: number }, 'initialSyncTimeoutMs', 60_000);
+	await using all = await boards();
+	const a = await all.start('a');
+	await a.clicks.add(2);
+	const registry = laggingRegistry();
+	const loaded = async () => registry.list(await Promise.resolve(a.fleet));
+	const b = await all.start('b', { registry: { ...registry, loaded } });
+	assert.equal(b.clicks.get(), 2);
 });
 
 test('values outlast a restart, in a file that does not grow with the writes', async () => {
@@ -148,8 +191,8 @@ test('a command that fails after a write does not claim to have had no effect', 
 test('a long name, a late declaration and a write inside a transaction are rejected', async () => {
 	await using all = await boards();
 	const invalid = { code: 'FLOTILLA_SERVICE_INVALID' };
-	await assert.rejects(all.start('a', 'n'.repeat(256)), invalid);
-	const { crdt, clicks, fleet } = await all.start('a', 'n'.repeat(255));
+	await assert.rejects(all.start('a', { name: 'n'.repeat(256) }), invalid);
+	const { crdt, clicks, fleet } = await all.start('a', { name: 'n'.repeat(255) });
 	assert.throws(() => crdt('late', counter), invalid);
 	await fleet.client(Board).countInTx();
 	assert.equal(clicks.get(), 0);

@@ -99,10 +99,20 @@ export class Instances {
 		});
 	}
 
+	/** Resolves when the registry has tried to look up the instances of a service. Until then, some may be missing. */
+	async loaded(service: string): Promise<void> {
+		await this.#parts.registry.loaded?.(service);
+	}
+
+	/** Calls `listener` after each change of the registry, until the function that it returns is called. */
+	onChange(listener: () => void): () => void {
+		return this.#parts.registry.onChange?.(listener) ?? (() => {});
+	}
+
 	/** Lists each instance of these services once, for operators. The services do not count as called by this process. */
 	async listed(services: readonly string[]): Promise<readonly ListedInstance[]> {
 		const { registry } = this.#parts;
-		await Promise.all(services.map((service) => registry.loaded?.(service)));
+		await Promise.all(services.map((service) => this.loaded(service)));
 		const entries = services.flatMap((service) =>
 			registry
 				.instancesOf(service)

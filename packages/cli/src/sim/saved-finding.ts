@@ -39,7 +39,7 @@ export function saveFinding(
 ): SavedFinding | undefined {
 	const { simulation, investigated, regression, failure } = finding;
 	if (!request.saves || investigated === undefined || regression !== undefined) return undefined;
-	if (investigated.isBrokenStart) return undefined;
+	if (investigated.failsEverySeed) return undefined;
 	const trying = <T>(save: () => T): T | undefined => {
 		try {
 			return save();

@@ -87,7 +87,7 @@ test('faults that do not bring it about when they are named are not said to', as
 test('a start is broken only if other seeds fail alike', async () => {
 	const isBroken = async (fails: (seed: number) => boolean) => {
 		const run = (seed: number) => ({ ...reportOf([], fails(seed)), hasFailedToStart: fails(seed) });
-		return (await investigate(run(3), async ({ seed = 3 }) => run(seed))).isBrokenStart;
+		return (await investigate(run(3), async ({ seed = 3 }) => run(seed))).failsEverySeed;
 	};
 	assert.equal(await isBroken(() => true), true);
 	assert.equal(await isBroken((seed) => seed < 5), undefined);
@@ -95,6 +95,6 @@ test('a start is broken only if other seeds fail alike', async () => {
 
 test('a failed start counts as broken until other seeds have been tried', () => {
 	const report = reportOf([], true);
-	assert.equal(unshrunk({ ...report, hasFailedToStart: true }, failure).isBrokenStart, true);
-	assert.equal(unshrunk(report, failure).isBrokenStart, undefined);
+	assert.equal(unshrunk({ ...report, hasFailedToStart: true }, failure).failsEverySeed, true);
+	assert.equal(unshrunk(report, failure).failsEverySeed, undefined);
 });

@@ -29,7 +29,7 @@ export interface Finding {
 	 * Whether the app fails to start, or the scenario has a mistake, with other seeds too and without faults. Any later run would find it again.
 	 * A failed start counts as such if the batch was stopped before other seeds were tried.
 	 */
-	readonly isBrokenStart?: boolean;
+	readonly failsEverySeed?: boolean;
 	/** The report of the shrunk run, with a description of its last events. */
 	readonly report: Report;
 }
@@ -69,13 +69,17 @@ export async function investigate(
 		faults,
 		faultsBefore,
 		...(attempts.hasRunOut && { isCutShort: true }),
-		...((await failsEveryStart(report, failure, rerun)) && { isBrokenStart: true }),
+		...((await failsWithOtherSeeds(report, failure, rerun)) && { failsEverySeed: true }),
 		report,
 	};
 }
 
 /** A race between starting processes only shows with some seeds. */
-async function failsEveryStart(report: Report, failure: Failure, rerun: Rerun): Promise<boolean> {
+async function failsWithOtherSeeds(
+	report: Report,
+	failure: Failure,
+	rerun: Rerun,
+): Promise<boolean> {
 	if (!report.hasFailedToStart && !isMistakeOfScenario(report, failure)) return false;
 	for (const replay of quietReplays({ seed: report.seed + 1 }, 1)) {
 		if (sameIn(await rerun(replay), failure) === undefined) return false;
@@ -97,7 +101,7 @@ export function unshrunk(report: Report, failure: Failure): Finding {
 		failure: sameIn(report, failure) ?? failure,
 		faults,
 		faultsBefore: faults.length,
-		...(report.hasFailedToStart && { isBrokenStart: true }),
+		...(report.hasFailedToStart && { failsEverySeed: true }),
 		report,
 	};
 }

@@ -181,3 +181,24 @@ test('a simulation that cannot run on the engine never counts as a passed test',
 	assert.match(stderr, /Skipped 'lite'.* dialect 'sqlite'/);
 	assert.match(stdout, /No simulation can run on PostgreSQL/);
 });
+
+test('a saved finding that has lost its simulation is a warning, and fails with `strict`', async () => {
+	const named = (name: string): string => `import { simulation } from '@flotilla/simulator';
+		export default simulation('${name}', import.meta.resolve('./app.ts'), { instances: 1, faults: 'none' }, () => {});`;
+	const { stdout, stderr } = await runTests({
+		'app.ts': app,
+		'counter.sim.ts': named('renamed'),
+		'sibling.sim.ts': named('sibling'),
+		'regressions/former.json': regressionOf('former'),
+		'regressions/own.json': regressionOf('renamed'),
+		'regressions/sibling.json': regressionOf('sibling'),
+		'counter.test.ts': `import { simTests } from '@flotilla/simulator';
+			for (const strict of [false, true])
+				simTests(import.meta.resolve('./counter.sim.ts'), { seeds: 1, jobs: 1, strict });`,
+	});
+	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'not ok'], stdout);
+	for (const output of [stdout, stderr]) {
+		assert.match(output, /former\.json was not replayed/);
+		assert.doesNotMatch(output, /own\.json|sibling\.json/);
+	}
+});

@@ -13,6 +13,7 @@ export type { CoverageItem } from './coverage/coverage.ts';
 export type { InvestigateOptions, Replay } from './findings/attempts.ts';
 export { type Interleavings, type Replayed, replayRegression } from './findings/interleavings.ts';
 export { type Finding, investigate } from './findings/investigate.ts';
+export { orphanText } from './findings/orphans.ts';
 export { findingPage } from './findings/page.ts';
 export {
 	findingFileName,

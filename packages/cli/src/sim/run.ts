@@ -15,7 +15,7 @@ import { type Configured, requestOf, type SimArguments, type SimRequest } from '
 import { EXAMPLE } from './simulation-files.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
-import { savedFindingsOf, unclaimedRegressions } from './unclaimed-regressions.ts';
+import { savedFindingsOf, type Unclaimed, unclaimedRegressions } from './unclaimed-regressions.ts';
 import type { View } from './view.ts';
 
 /** @returns The exit code. */
@@ -39,9 +39,10 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
-		for (const line of unclaimedRegressions(saved, result)) view.output?.(line);
+		const unclaimed = unclaimedRegressions(saved, result);
+		for (const { text } of unclaimed) view.output?.(`${text}\n`);
 		if (typed.focus !== undefined) remarkOnFocus(typed.focus, result, view);
-		return interruption.exitCode ?? exitCodeOf(result, request, typed);
+		return interruption.exitCode ?? exitCodeOf(result, unclaimed, request, typed);
 	} catch (error) {
 		view.abandoned?.();
 		throw withExample(error);
@@ -109,9 +110,11 @@ function remarkOnFocus(focus: string, { coverage }: BatchResult, view: View): vo
 
 function exitCodeOf(
 	{ findings, warnings, never, neverCounts, coverage }: BatchResult,
+	unclaimed: readonly Unclaimed[],
 	{ batch }: SimRequest,
 	{ strict }: SimArguments,
 ): number {
+	if (strict && unclaimed.some(({ isOrphan }) => isOrphan)) return exitCodes.found;
 	// A fix may reject all calls of a saved finding.
 	if (strict && batch.saved === undefined && hasNoSuccess(coverage)) return exitCodes.found;
 	const found = findings.length + (neverCounts ? never.length : 0) + (strict ? warnings.length : 0);

@@ -37,13 +37,17 @@ const regression = (changes: object = {}): string =>
 	});
 
 /** Runs one seed in a project with the fixed app, and saved findings by their file names. */
-async function simWith(files: Record<string, string>, saved: Record<string, string>, path = '.') {
+async function simWith(
+	files: Record<string, string>,
+	saved: Record<string, string>,
+	...words: readonly string[]
+) {
 	let result!: Awaited<ReturnType<typeof flotilla>>;
 	await inDirectory({ 'app.ts': fixed, 'rules.sim.ts': rules, ...files }, async (directory) => {
 		mkdirSync(join(directory, 'regressions'));
 		for (const [name, text] of Object.entries(saved))
 			writeFileSync(join(directory, 'regressions', name), text);
-		result = await flotilla(directory, 'sim', path, ...oneSeed);
+		result = await flotilla(directory, 'sim', ...words, ...oneSeed);
 	});
 	return result;
 }
@@ -90,6 +94,15 @@ test('a file that no simulation replays is named', async () => {
 	assert.equal(code, 0);
 	assert.match(stderr, /regressions\/old\.json was not replayed.*'former'/);
 	assert.doesNotMatch(stderr, /own\.json|tested\.json/);
+});
+
+test('with --strict, a file that has lost its simulation fails the run, unlike that of another app', async () => {
+	const former = { 'old.json': regression({ simulation: 'former' }) };
+	assert.equal((await simWith({}, former, '--strict')).code, 1);
+	const other = { 'a.json': regression({ simulation: 'generated workload', module: 'other.ts' }) };
+	const { code, stdout, stderr } = await simWith({ 'other.ts': fixed }, other, '--strict');
+	assert.equal(code, 0, stdout);
+	assert.match(stderr, /a\.json was not replayed: it belongs to other\.ts/);
 });
 
 test('an app does not replay the findings of another one in its directory', async () => {

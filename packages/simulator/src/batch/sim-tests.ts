@@ -13,6 +13,7 @@ import {
 } from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
+import { orphansBeside } from './orphans-beside.ts';
 import { progressLines } from './progress-lines.ts';
 import type { BatchFinding, BatchOptions, BatchResult } from './results.ts';
 
@@ -35,6 +36,8 @@ export interface SimTestsOptions {
 
 interface Registration {
 	readonly title: string;
+	/** The file with the simulations. */
+	readonly path: string;
 	readonly batch: BatchOptions;
 	readonly strict: boolean;
 }
@@ -42,11 +45,14 @@ interface Registration {
 /** The maximum number of runs for shrinking, so that a failing test still ends. */
 const SHRINK_ATTEMPTS = 60;
 
+/** The name of the test that exists only if a saved finding has lost its simulation. */
+const ORPHANS = 'saved findings have a simulation';
+
 /**
  * Registers a test (node:test or Vitest) for each simulation that a file exports. The test replays the
  * findings saved in `regressions/` beside the file, then runs some seeds. It fails on any finding,
  * and prints it shrunk, with the command to replay it. From 20 seeds on, it also fails if a
- * `sometimes` never happened.
+ * `sometimes` never happened. A saved finding that has lost its simulation is a warning.
  *
  * @param file The URL of the file, such as `import.meta.resolve('./shop.sim.ts')`.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an option is unknown.
@@ -79,12 +85,12 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		},
 	};
 	const vitest = runningVitest();
-	if (vitest === undefined) registerInNode({ title, batch, strict });
-	else registerInVitest({ title, batch, strict }, vitest);
+	if (vitest === undefined) registerInNode({ title, path, batch, strict });
+	else registerInVitest({ title, path, batch, strict }, vitest);
 }
 
 function registerInNode(registration: Registration): void {
-	const { title, batch } = registration;
+	const { title, path, batch } = registration;
 	test(title, async (context) => {
 		const result = await runBatch(batch);
 		for (const { name } of result.simulations) {
@@ -92,12 +98,14 @@ function registerInNode(registration: Registration): void {
 				for (const remark of checkResult(result, name, registration)) own.diagnostic(remark);
 			});
 		}
+		const orphans = await orphansBeside(path, result.simulations);
+		if (orphans.length > 0) await context.test(ORPHANS, () => report([], orphans, registration));
 	});
 }
 
 /** Vitest needs the names of all tests before it runs one. */
 function registerInVitest(registration: Registration, vitest: Vitest): void {
-	const { title, batch } = registration;
+	const { title, path, batch } = registration;
 	vitest.describe(title, async () => {
 		const { simulations } = await runBatch({ ...batch, seeds: [], regressions: false });
 		for (const { name } of simulations) {
@@ -107,6 +115,9 @@ function registerInVitest(registration: Registration, vitest: Vitest): void {
 			};
 			vitest.test(name, body, NO_TIMEOUT);
 		}
+		const orphans = await orphansBeside(path, simulations);
+		if (orphans.length > 0)
+			vitest.test(ORPHANS, async () => report([], orphans, registration), NO_TIMEOUT);
 	});
 }
 
@@ -114,13 +125,22 @@ function registerInVitest(registration: Registration, vitest: Vitest): void {
 function checkResult(
 	result: BatchResult,
 	name: string,
-	{ batch, strict }: Registration,
+	registration: Registration,
 ): readonly string[] {
-	const warnings = textsOf(result.warnings, name, batch);
-	if (!strict) for (const warning of warnings) printWarning(warning);
-	const problems = [...problemsOf(result, name, batch), ...(strict ? warnings : [])];
-	if (problems.length > 0) throw new Error(printableLines(problems.join('\n\n')));
+	const { batch } = registration;
+	report(problemsOf(result, name, batch), textsOf(result.warnings, name, batch), registration);
 	return neverIn(result, name).map((never) => printableLines(`never happened: ${never}`));
+}
+
+/** Throws the problems and prints the warnings. With `strict`, it throws both. */
+function report(
+	problems: readonly string[],
+	warnings: readonly string[],
+	{ strict }: Registration,
+): void {
+	if (!strict) for (const warning of warnings) printWarning(warning);
+	const failures = strict ? [...problems, ...warnings] : problems;
+	if (failures.length > 0) throw new Error(printableLines(failures.join('\n\n')));
 }
 
 function problemsOf(result: BatchResult, name: string, batch: BatchOptions): readonly string[] {

@@ -1,4 +1,5 @@
 export { runBatch } from './batch/batch.ts';
+export { orphanText } from './batch/orphans.ts';
 export type {
 	BatchFinding,
 	BatchListener,
@@ -13,7 +14,6 @@ export type { CoverageItem } from './coverage/coverage.ts';
 export type { InvestigateOptions, Replay } from './findings/attempts.ts';
 export { type Interleavings, type Replayed, replayRegression } from './findings/interleavings.ts';
 export { type Finding, investigate } from './findings/investigate.ts';
-export { orphanText } from './findings/orphans.ts';
 export { findingPage } from './findings/page.ts';
 export {
 	findingFileName,

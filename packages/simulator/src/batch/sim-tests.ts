@@ -13,7 +13,7 @@ import {
 } from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
-import { orphansBeside } from './orphans-beside.ts';
+import { orphansBeside } from './orphans.ts';
 import { progressLines } from './progress-lines.ts';
 import type { BatchFinding, BatchOptions, BatchResult } from './results.ts';
 

@@ -1,7 +1,10 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type Regression, readRegression } from '../findings/regression.ts';
 import { generatedName } from '../simulation/simulation.ts';
-import { type Regression, readRegression } from './regression.ts';
+import { runBatch } from './batch.ts';
+import type { SimulationName } from './results.ts';
 
 const TESTS = '**/*.{test,spec}.{js,cjs,mjs,ts,cts,mts}';
 const SKIPPED = new Set(['node_modules', 'dist']);
@@ -37,4 +40,35 @@ function hasSimTest(directory: string, simulation: string): boolean {
 	return globSync(TESTS, { cwd: directory, exclude: (path) => SKIPPED.has(basename(path)) })
 		.map((file) => readFileSync(join(directory, file), 'utf8'))
 		.some((text) => text.includes('simTest(') && text.includes(simulation));
+}
+
+/**
+ * Describes the saved findings beside a file that no simulation replays. All files of a directory share its `regressions`.
+ *
+ * @param own The simulations of that file.
+ */
+export async function orphansBeside(
+	path: string,
+	own: readonly SimulationName[],
+): Promise<readonly string[]> {
+	const directory = dirname(path);
+	const find = (pattern: string): readonly string[] =>
+		globSync(pattern, { cwd: directory })
+			.sort()
+			.map((name) => join(directory, name));
+	const saved = find('regressions/*.json');
+	const orphansWith = (simulations: readonly SimulationName[]): readonly string[] => {
+		const names = simulations.map(({ name }) => name);
+		return saved.flatMap((file) => orphanText(file, names) ?? []);
+	};
+	const orphans = orphansWith(own);
+	const files = find('*.sim.{js,mjs,ts,mts}')
+		.filter((file) => file !== path)
+		.map((file) => pathToFileURL(file).href);
+	if (orphans.length === 0 || files.length === 0) return orphans;
+	return runBatch({ files, seeds: [], jobs: 1 }).then(
+		({ simulations }) => orphansWith([...own, ...simulations]),
+		// A file that cannot be loaded fails its own test, and may have these simulations.
+		() => [],
+	);
 }

@@ -8,4 +8,6 @@ export const exitCodes = {
 	unusable: 2,
 	/** Stopped by Ctrl-C. */
 	interrupted: 130,
+	/** The reader of standard output has gone, so the result is unknown. A shell reports SIGPIPE so. */
+	brokenPipe: 141,
 } as const;

@@ -286,7 +286,7 @@ test('Ctrl-C ends a batch with what it found so far; a reader that goes away end
 			interrupted.stdout,
 			/Stopped after \d+ of 100,000 runs[\s\S]*Nothing found so far/,
 		);
-		assert.equal(quiet.code, 0);
+		assert.equal(quiet.code, 141);
 		assert.equal(quiet.stderr, '');
 	});
 });

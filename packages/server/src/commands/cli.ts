@@ -49,7 +49,7 @@ export async function runCommand(
 	// A reader such as `head` may close the pipe early.
 	process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 		if (error.code !== 'EPIPE') throw error;
-		process.exit(exitCodes.ok);
+		process.exit(exitCodes.brokenPipe);
 	});
 	process.on('exit', reportUnfinished);
 	try {

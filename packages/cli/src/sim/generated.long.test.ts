@@ -137,7 +137,7 @@ test('a batch names a saved finding whose search was cut short', async () => {
 		const few = ['sim', '--seeds', '1', '--jobs', '1', '--faults', 'none'];
 		const { code, stderr } = await flotilla(directory, ...few);
 		assert.equal(code, 0, stderr);
-		assert.match(stderr, /regressions\/many\.json passed, but the limit .* \(2\)/);
+		assert.match(stderr, /regressions\/many\.json passed, also in 2 other .* the limit/);
 		const [first = ''] = (await flotilla(directory, ...few, '--json')).stdout.split('\n');
 		assert.deepEqual(JSON.parse(first).interleavings, { tried: 2, isCutShort: true });
 	});

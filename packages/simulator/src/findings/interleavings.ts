@@ -47,7 +47,7 @@ export function cutShortText(
 ): string | undefined {
 	if (!isCutShort) return undefined;
 	const file = relative(process.cwd(), path);
-	return `${file} passed, but the limit on its other interleavings (${tried}) left some untried, so its bug may still be there. Remove the \`calls\` that its race does not need.`;
+	return `${file} passed, also in ${tried} other interleavings of its calls. That is the limit, and more exist. If its bug was a race, fewer overlapping \`calls\` in the file let the search finish.`;
 }
 
 /**

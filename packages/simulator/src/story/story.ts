@@ -299,7 +299,7 @@ class StepWriter {
 			const text = cut(original.isRaw ? abridged(recorded) : statementInWords(original, Infinity));
 			const result =
 				recorded === dropped
-					? 'only in an earlier run, rolled back'
+					? 'rolled back, not repeated'
 					: resultOf(recorded, this.#parts.updated);
 			const source = this.#source(site, transaction.site);
 			return {

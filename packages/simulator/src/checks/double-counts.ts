@@ -17,6 +17,7 @@ import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import { addsRow, amountsOf, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
+import { movesCounter } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Such as `set n = n + ?`. With two amounts or a function, a repetition may change nothing. */
@@ -158,7 +159,7 @@ function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
 	return counts.filter(
 		(count) =>
 			amount.test(count.shape.text) &&
-			!count.statement.values.includes(0) &&
+			movesCounter(count) &&
 			!counts.some((other) => mayCancel(count, other)),
 	);
 }

@@ -42,8 +42,9 @@ export class Endings {
 		return [...this.#byTrace.keys()];
 	}
 
-	of(row: RowHistory): Ending | undefined {
-		const index = row.changes.findIndex(({ state }) => isCalledOff(state));
+	/** @param isEnd Whether a state ends a row. */
+	of(row: RowHistory, isEnd: (state: string) => boolean = isCalledOff): Ending | undefined {
+		const index = row.changes.findIndex(({ state }) => isEnd(state));
 		const change = row.changes[index];
 		if (change === undefined) return undefined;
 		const earlier = row.changes.slice(0, index);

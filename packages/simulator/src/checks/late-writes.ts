@@ -1,4 +1,9 @@
-import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
+import {
+	assignedValue,
+	assignSameValue,
+	conditionHas,
+	returnedValue,
+} from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -17,12 +22,19 @@ export function lateWrites({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((ofTable) =>
 		ofTable.flatMap((write, index) => {
 			if (!isLateUpdate(write)) return [];
-			const earlier = ofTable.slice(0, index).filter((other) => concernSameRows(write, other));
+			const earlier = ofTable
+				.slice(0, index)
+				.filter(
+					(other) => other.transaction !== write.transaction && concernSameRows(write, other),
+				);
 			const own = earlier.findLastIndex((other) => traceOf(other) === traceOf(write));
 			const change = earlier.slice(own + 1).findLast((other) => isOverwritten(other, write));
 			const first = earlier[own];
 			if (first === undefined || change === undefined) return [];
-			const isChecked = comparesToken(write, first) || mayHaveChecked(write, change);
+			const isChecked =
+				mayHaveChecked(write, change) ||
+				comparesToken(write, first) ||
+				updatesBefore(write).some((one) => comparesToken(one, first) || looksAt(one, change));
 			return isChecked ? [] : suspicionOf(first, change, write);
 		}),
 	);
@@ -32,6 +44,22 @@ function isLateUpdate(write: RecordedStatement): boolean {
 	const { run } = write.transaction;
 	const isLater = run?.kind === 'step' || run?.cause?.kind === 'enqueue';
 	return isLater && write.shape.verb === 'update' && namesRows(write);
+}
+
+/** A repository may update one column at a time. */
+function updatesBefore(write: RecordedStatement): readonly RecordedStatement[] {
+	return write.transaction.statements.filter(
+		(one) => one.order < write.order && one.shape.verb !== 'select' && concernSameRows(write, one),
+	);
+}
+
+/** Whether an update has a condition on what has changed, or returns it to the handler. */
+function looksAt(update: RecordedStatement, { shape }: RecordedStatement): boolean {
+	const isReturned = (column: string): boolean =>
+		returnedValue(update, column) !== undefined && (update.used?.has(column) ?? true);
+	return shape.assigned.some(
+		(column) => mentions(update.shape.condition, column) || isReturned(column),
+	);
 }
 
 /** Whether a write requires the token that its trace has left in the row, such as the id of a reservation. */

@@ -21,6 +21,7 @@ import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import {
 	addsToOldNumber,
+	computesExtreme,
 	missesStaleAmount,
 	overwritesNumber,
 	repeatsNextNumber,
@@ -209,7 +210,11 @@ function isGuarded(
 				(changeVerb === 'insert' && mayHaveConflicted(statement, change));
 			const isBypassed =
 				overwritesNumber(statement, read, change) || missesStaleAmount(statement, read, stale);
-			return checksRows || (isChecked(condition) && !isBypassed);
+			const keepsChange =
+				own.length === 1 &&
+				assigned.length > 0 &&
+				assigned.every((one) => computesExtreme(statement, one));
+			return checksRows || keepsChange || (isChecked(condition) && !isBypassed);
 		}
 		if (firstWrite >= 0 && index > firstWrite) return false;
 		// If the first query has not seen this statement either, another one of its commit has changed the result.

@@ -3,7 +3,7 @@ import { SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
 import { timeOf } from '../recording/stored-times.ts';
 import { isStateColumn } from '../recording/values.ts';
-import { computedChangeOf } from './counters.ts';
+import { computedChangeOf, countersOf } from './counters.ts';
 
 /** A change that another write can reverse. */
 export interface Movement {
@@ -75,6 +75,12 @@ export function certainChangeOf(write: RecordedStatement, column: string): numbe
 	const isCertain =
 		!write.shape.incremented.includes(column) || new RegExp(sum, 'i').test(numberedText(write));
 	return isCertain ? differenceOf(write, column) : 0;
+}
+
+/** Whether a write changes one of its counters. A helper may pass 0 for some of them, or for all. */
+export function movesCounter(write: RecordedStatement): boolean {
+	const hasZero = write.statement.values.includes(0);
+	return countersOf(write).some((column) => !hasZero || certainChangeOf(write, column) !== 0);
 }
 
 function numberedText({ statement }: RecordedStatement): string {

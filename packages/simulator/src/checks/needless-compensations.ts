@@ -15,6 +15,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { countersOf } from './counters.ts';
+import { movesCounter } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds compensations that give back what their step has never taken, because it returned an error instead of throwing it. */
@@ -58,9 +59,8 @@ function suspicionsIn(
 		const parts = before.filter((run) => stepOf(run)?.target === step?.target);
 		if (!rejected || !step || parts.some(({ transactions }) => transactions.some(hasEffect)))
 			return [];
-		const isCounted = countersOf(undo).length > 0 && !undo.statement.values.includes(0);
 		const winner = winnerOf(undo, rejected, writes);
-		return isCounted || winner
+		return movesCounter(undo) || winner
 			? suspicionOf(step, [rejected, ...(winner ? [winner] : [])], undo)
 			: [];
 	});

@@ -17,6 +17,8 @@ import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 import { undoneByHand } from './undone-by-hand.ts';
 
+const AUDIT = /(?:^|_)(?:audits?|attempts)(?:_|$)/;
+
 /**
  * Finds commands and sagas that fail with a declared error, which has the effect `none`, although their steps or the
  * commands that they have called have written to a table that nothing of their trace touches again.
@@ -71,6 +73,7 @@ function leftBehind(
 			run.transactions.some((transaction) => writesOf(transaction).length > 0) &&
 			!isReaction(run) &&
 			!undone.has(run) &&
+			!(isSaga && onlyAudits(run)) &&
 			!callersOf(run).some(
 				({ cause }) => cause?.kind === 'step' && cause.options === COMPENSATED,
 			) &&
@@ -102,6 +105,11 @@ function onlyAdds({ transactions }: HandlerRun): boolean {
 	return transactions
 		.flatMap(writesOf)
 		.every(({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0);
+}
+
+/** An audit log also records the attempts that fail. */
+function onlyAudits(run: HandlerRun): boolean {
+	return onlyAdds(run) && tablesOf(run).every((table) => AUDIT.test(table));
 }
 
 function readsAny({ transactions }: HandlerRun, tables: readonly string[]): boolean {

@@ -163,3 +163,16 @@ export function keepsExtreme(statement: SqlStatement, column: string): boolean {
 	const beyond = Number(assigned) - Number((direct ?? reversed)?.bound);
 	return isMaximum ? beyond > 0 : beyond < 0;
 }
+
+/** Whether a statement keeps the larger or the smaller of a column and one value, as in `set best = greatest(best, ?)`. */
+export function computesExtreme(
+	{ shape }: Pick<RecordedStatement, 'shape'>,
+	column: string,
+): boolean {
+	const pair = (between: string) => `(?:${column}${between}\\?|\\?${between}${column})`;
+	const call = `(?:max|min|greatest|least)\\(${pair(', ?')}\\)`;
+	const choice = `case when ${pair(' ?[<>]=? ?')} then ${pair(' else ')} end`;
+	return new RegExp(`\\b${column} ?= ?(?:${call}|${choice})(?:,| where | returning |$)`).test(
+		shape.text,
+	);
+}

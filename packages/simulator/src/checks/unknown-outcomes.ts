@@ -6,7 +6,9 @@ import type { Suspicion } from './suspicion.ts';
 /** Finds handlers that catch the error of a command and carry on, although that command has taken effect. */
 export function unknownOutcomes({ runs }: Recording): Suspicion[] {
 	return runs.filter(hasResponded).flatMap((run) => {
-		const calls = run.actions.filter(({ kind }) => kind === 'call');
+		// A timer may call after the response.
+		const endMs = run.end?.atMs as number;
+		const calls = run.actions.filter(({ kind, atMs }) => kind === 'call' && atMs <= endMs);
 		const lastOfEach = [...new Map(calls.map((call) => [call.target, call])).values()];
 		return lastOfEach.filter(isMistaken).map((call) => ({
 			check: 'unknown-outcome',
@@ -16,7 +18,7 @@ export function unknownOutcomes({ runs }: Recording): Suspicion[] {
 			remedy:
 				'Catch only declared errors, as `call.NEED.try` does. After any other one the platform retries with the same key.',
 			runs: [run, ...call.effects],
-			atMs: run.end?.atMs as number,
+			atMs: endMs,
 		}));
 	});
 }

@@ -4,6 +4,7 @@ import { type HandlerRun, outermostOf } from '../recording/records.ts';
 import type { StateWrite } from '../recording/row-histories.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
+import { isCalledOff, isCancelled } from '../recording/values.ts';
 import type { Ending, Endings } from './endings.ts';
 import { type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -13,20 +14,35 @@ const GOING_AHEAD =
 	/^(?:accepted|approved|confirmed|active|started|paid|captured|settled|shipped|dispatched|delivered|completed|fulfilled|redeemed|used|in.?progress|(?:checked|picked).?(?:in|out|up))$/i;
 
 /**
- * Finds commands that go ahead with a row after it was called off and has released what it held: a revoked invitation is
+ * Finds commands that go ahead with a row after it has ended and has released what it held: a revoked invitation is
  * accepted without a seat. `cancelledRows` has the events and jobs that do so.
  */
 export function usesAfterRelease(endings: Endings): Suspicion[] {
 	return endings.rows.flat().flatMap((row) => {
-		const ending = endings.of(row);
+		const ending = endings.of(row, (state) => isCalledOff(state) || isCancelled(state));
 		const use = ending && row.changes[row.changes.indexOf(ending.change) + 1];
 		if (ending === undefined || use === undefined || ending.released.length === 0) return [];
-		if (!GOING_AHEAD.test(use.state) || outermostOf(use.run).cause !== undefined) return [];
+		if (outermostOf(use.run).cause !== undefined) return [];
+		if (!GOING_AHEAD.test(use.state) && !hasAcquiredIn(use.state, ending, endings)) return [];
 		const acquiresAgain = endings
 			.beside([use.write])
 			.some((one) => ending.released.some((release) => reverses(one, release)));
 		return acquiresAgain || !overlooks(use, ending.change.state) ? [] : suspicionOf(ending, use);
 	});
+}
+
+/** Whether a row has entered a state before by acquiring what its ending has released. */
+function hasAcquiredIn(
+	state: string,
+	{ row, change, released }: Ending,
+	endings: Endings,
+): boolean {
+	const entries = row.changes
+		.slice(0, row.changes.indexOf(change))
+		.filter((one) => one.state === state);
+	return endings
+		.beside(entries.map(({ write }) => write))
+		.some((one) => released.some((release) => reverses(one, release)));
 }
 
 /** Whether a write has met a state that its code does not name. An update by another key may have replaced that state. */

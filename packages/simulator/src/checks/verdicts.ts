@@ -33,6 +33,7 @@ import { randomSagas } from './random-sagas.ts';
 import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
 import { sharedJobKeys } from './shared-job-keys.ts';
+import { staleAllocations } from './stale-allocations.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleSteps } from './stale-steps.ts';
 import { staleTimers } from './stale-timers.ts';
@@ -85,6 +86,7 @@ export function suspicionsOf(
 		...doubleCounts(recording),
 		...recountedRows(recording),
 		...staleCaches(recording),
+		...staleAllocations(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
 		...staleSteps(recording),

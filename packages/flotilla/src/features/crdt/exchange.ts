@@ -22,7 +22,7 @@ export class Exchange {
 	readonly #service: string;
 	/** The repairs in progress, by the name of the other instance. */
 	readonly #repairs = new Map<string, Promise<void>>();
-	/** The connections over which a repair in both directions has succeeded. */
+	/** The connections over which a repair in both directions has begun. */
 	readonly #compared = new WeakSet<ClientConnection>();
 	readonly #task: BackgroundTask;
 	#unfollow: (() => void) | undefined;
@@ -50,7 +50,9 @@ export class Exchange {
 		if (instances === undefined) return;
 		this.#task.start(crdtLimits.syncIntervalMs);
 		this.#unfollow = instances.onChange(() => void this.#repair('new'));
-		const repaired = instances.loaded(this.#service).then(() => this.#repair('new'));
+		// A slow lookup must not delay the instances that are listed already.
+		const loaded = instances.loaded(this.#service).then(() => this.#repair('new'));
+		const repaired = Promise.allSettled([this.#repair('new'), loaded]);
 		await within(this.#parts.host.clock, crdtLimits.initialSyncTimeoutMs, repaired);
 	}
 
@@ -81,25 +83,24 @@ export class Exchange {
 		const repairs = peers.instances.all(this.#service, true).map(async (opening) => {
 			const connection = await opening;
 			if (connection === undefined || connection.peer === peers.instance) return;
-			if (which === 'new' && this.#compared.has(connection)) return;
 			const { peer } = connection;
-			const repair =
-				this.#repairs.get(peer) ??
-				this.#repairWith(connection).finally(() => this.#repairs.delete(peer));
-			this.#repairs.set(peer, repair);
-			await repair;
+			const isNew = !this.#compared.has(connection);
+			if (!this.#repairs.has(peer) && (isNew || which === 'all')) {
+				this.#compared.add(connection);
+				const repair = this.#repairWith(peer, isNew).finally(() => this.#repairs.delete(peer));
+				this.#repairs.set(peer, repair);
+			}
+			await this.#repairs.get(peer);
 		});
 		// The next round tries again.
 		await Promise.allSettled(repairs);
 	}
 
-	async #repairWith(connection: ClientConnection): Promise<void> {
-		const { peer } = connection;
+	/** @param isNew Whether the connection is new, so that the other instance has missed the earlier writes. */
+	async #repairWith(peer: string, isNew: boolean): Promise<void> {
 		try {
-			// It has missed the writes from before this connection.
-			const { digests } = await this.#pull(peer, !this.#compared.has(connection));
+			const { digests } = await this.#pull(peer, isNew);
 			if (isObject(digests)) await this.#push(peer, digests);
-			this.#compared.add(connection);
 		} catch (error) {
 			this.#parts.telemetry.log('info', 'CRDTs could not be compared', {
 				service: this.#service,

@@ -127,6 +127,16 @@ test('a new instance waits for a registry that looks the others up on demand', a
 	assert.equal(b.clicks.get(), 2);
 });
 
+test('a failed lookup does not keep a new instance from those that are listed', async (t) => {
+	t.mock.property(crdtLimits as { initialSyncTimeoutMs: number }, 'initialSyncTimeoutMs', 60_000);
+	await using all = await boards();
+	const a = await all.start('a');
+	await a.clicks.add(2);
+	const registry = { ...laggingRegistry(), loaded: () => Promise.reject(new Error('No lookup.')) };
+	registry.list(a.fleet);
+	assert.equal((await all.start('b', { registry })).clicks.get(), 2);
+});
+
 test('values outlast a restart, in a file that does not grow with the writes', async () => {
 	await using all = await boards();
 	const { notes, clicks, fleet, file } = await all.start('a');

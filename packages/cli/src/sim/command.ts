@@ -53,7 +53,7 @@ export function addSim(cli: Command): void {
 		.option('--focus <NAME>', 'steer every run towards an operation, an error, a step or a state')
 		.option(
 			'--strict',
-			'look for warnings in your own scenarios too, and exit with 1 after one, or if no operation succeeds',
+			'look for warnings in your own scenarios too, and exit with 1 after one, if no operation succeeds, or if a saved finding has lost its simulation',
 		)
 		.option('--no-save', 'do not save findings')
 		.option('--trace', 'print all events of one run')

@@ -15,7 +15,7 @@ import { type Configured, requestOf, type SimArguments, type SimRequest } from '
 import { EXAMPLE } from './simulation-files.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
-import { savedFindingsOf, type Unclaimed, unclaimedRegressions } from './unclaimed-regressions.ts';
+import { savedFindingsOf, unclaimedRegressions } from './unclaimed-regressions.ts';
 import type { View } from './view.ts';
 
 /** @returns The exit code. */
@@ -41,8 +41,12 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		view.ended(result);
 		const unclaimed = unclaimedRegressions(saved, result);
 		for (const { text } of unclaimed) view.output?.(`${text}\n`);
+		const hasLostOne = typed.strict === true && unclaimed.some(({ isCertain }) => isCertain);
+		if (hasLostOne) view.output?.('With --strict, that fails the run.\n');
 		if (typed.focus !== undefined) remarkOnFocus(typed.focus, result, view);
-		return interruption.exitCode ?? exitCodeOf(result, unclaimed, request, typed);
+		return (
+			interruption.exitCode ?? (hasLostOne ? exitCodes.found : exitCodeOf(result, request, typed))
+		);
 	} catch (error) {
 		view.abandoned?.();
 		throw withExample(error);
@@ -110,11 +114,9 @@ function remarkOnFocus(focus: string, { coverage }: BatchResult, view: View): vo
 
 function exitCodeOf(
 	{ findings, warnings, never, neverCounts, coverage }: BatchResult,
-	unclaimed: readonly Unclaimed[],
 	{ batch }: SimRequest,
 	{ strict }: SimArguments,
 ): number {
-	if (strict && unclaimed.some(({ isOrphan }) => isOrphan)) return exitCodes.found;
 	// A fix may reject all calls of a saved finding.
 	if (strict && batch.saved === undefined && hasNoSuccess(coverage)) return exitCodes.found;
 	const found = findings.length + (neverCounts ? never.length : 0) + (strict ? warnings.length : 0);

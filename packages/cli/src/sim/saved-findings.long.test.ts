@@ -83,13 +83,16 @@ test('a finding keeps its calls although the example of a schema has an undeclar
 	});
 });
 
+const definedInTest = (name: string): string =>
+	`import { simTest } from '@flotilla/simulator'; simTest(${name}, app, { regressions }, scenario);`;
+
 test('a file that no simulation replays is named', async () => {
 	const saved = {
 		'old.json': regression({ simulation: 'former' }),
 		'own.json': regression(),
 		'tested.json': regression({ simulation: 'in a test' }),
 	};
-	const files = { 'app.test.ts': "simTest('in a test', app, { regressions }, scenario);" };
+	const files = { 'app.test.ts': definedInTest("'in a test'") };
 	const { code, stderr } = await simWith(files, saved);
 	assert.equal(code, 0);
 	assert.match(stderr, /regressions\/old\.json was not replayed.*'former'/);
@@ -103,6 +106,22 @@ test('with --strict, a file that has lost its simulation fails the run, unlike t
 	const { code, stdout, stderr } = await simWith({ 'other.ts': fixed }, other, '--strict');
 	assert.equal(code, 0, stdout);
 	assert.match(stderr, /a\.json was not replayed: it belongs to other\.ts/);
+});
+
+test('--strict does not fail for a file that a test may replay', async () => {
+	const files = { 'test/rush.test.ts': definedInTest('name'), 'pictures/a.test.ts/a.png': '' };
+	const { code, stderr } = await simWith(
+		files,
+		{ 'a.json': regression({ simulation: 'rush' }) },
+		'--strict',
+	);
+	assert.equal(code, 0, stderr);
+	assert.match(stderr, /a\.json was not replayed/);
+});
+
+test('a finding follows its simulation to another file', async () => {
+	const moved = { 'a.json': regression({ module: 'app.ts' }) };
+	assert.doesNotMatch((await simWith({}, moved)).stderr, /was not replayed/);
 });
 
 test('an app does not replay the findings of another one in its directory', async () => {

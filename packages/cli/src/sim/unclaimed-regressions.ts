@@ -1,10 +1,11 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { shownPath } from '@flotilla/server/cli';
 import {
 	type BatchResult,
 	generatedName,
-	orphanText,
+	type Orphan,
+	orphansAmong,
 	type Regression,
 	readRegression,
 } from '@flotilla/simulator';
@@ -20,35 +21,29 @@ export function savedFindingsOf(path: string, { batch }: SimRequest): readonly s
 	);
 }
 
-/** A saved finding that a batch has not replayed. */
-export interface Unclaimed {
-	readonly text: string;
-	/** Whether no other batch would replay it either. */
-	readonly isOrphan: boolean;
-}
-
 /** Describes those that the batch has not replayed. A rename or a move would otherwise disable them unnoticed. */
 export function unclaimedRegressions(
 	saved: readonly string[],
 	{ regressions, isStopped }: BatchResult,
-): readonly Unclaimed[] {
+): readonly Orphan[] {
 	const unclaimed = isStopped ? [] : saved.filter((file) => !regressions.includes(file));
-	return unclaimed.flatMap((file) => {
-		const orphan = orphanText(file, []);
-		const text = orphan ?? otherAppText(file);
-		return text === undefined ? [] : { text, isOrphan: orphan !== undefined };
-	});
+	return [...orphansAmong(unclaimed), ...unclaimed.flatMap((file) => ofOtherApp(file) ?? [])];
 }
 
-function otherAppText(file: string): string | undefined {
+function ofOtherApp(file: string): Orphan | undefined {
 	let regression: Regression;
 	try {
 		regression = readRegression(file);
 	} catch {
+		// Other tools have such directories too.
 		return undefined;
 	}
 	const { simulation, module = 'app.ts' } = regression;
 	if (simulation !== generatedName) return undefined;
-	const app = shownPath(resolve(file, '../..', module));
-	return `${shownPath(file)} was not replayed: it belongs to ${app}. Name that module to replay it.`;
+	const app = resolve(file, '../..', module);
+	const isCertain = !existsSync(app);
+	const reason = isCertain
+		? `${shownPath(app)} does not exist. Move it to \`regressions/\` beside the app, or delete it.`
+		: `it belongs to ${shownPath(app)}. Name that module to replay it.`;
+	return { text: `${shownPath(file)} was not replayed: ${reason}`, isCertain };
 }

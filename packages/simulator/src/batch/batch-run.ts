@@ -386,7 +386,9 @@ function replaysOf(
 }
 
 /** A directory may have several apps. If the module of a finding is gone, it has probably been renamed. */
-function isOfAnotherModule({ module }: SavedRegression, file: string): boolean {
+function isOfAnotherModule({ simulation, module }: SavedRegression, file: string): boolean {
+	// Other names are unique in their directory.
+	if (simulation !== generatedName) return false;
 	const own = module === undefined ? file : resolve(file, '..', module);
 	return own !== file && existsSync(own);
 }

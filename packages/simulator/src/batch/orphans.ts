@@ -1,74 +1,91 @@
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type Regression, readRegression } from '../findings/regression.ts';
+import { readRegression } from '../findings/regression.ts';
 import { generatedName } from '../simulation/simulation.ts';
 import { runBatch } from './batch.ts';
 import type { SimulationName } from './results.ts';
 
-const TESTS = '**/*.{test,spec}.{js,cjs,mjs,ts,cts,mts}';
-const SKIPPED = new Set(['node_modules', 'dist']);
+/** A saved finding that has lost its simulation, as after a rename or a move. */
+export interface Orphan {
+	/** Names the file, and says what to do. */
+	readonly text: string;
+	/** `false` if the project also defines simulations outside of `*.sim.ts`, whose names may be computed. */
+	readonly isCertain: boolean;
+}
+
+const SKIPPED = /^(?:node_modules|dist)$|\.sim\.m?[jt]s$/;
+const DEFINITION = /\b(?:simTest|simulation)\(\s*(?:(['"`])(.*?)\1)?/g;
 
 /**
- * Explains why nothing can replay a saved finding, as after a rename or a move, and what to do. Returns `undefined` if
- * something can, or if the file is not a regression.
+ * Returns the saved findings of scenarios that nothing replays. Ignores files that are no regressions.
  *
- * @param file The path of a file in a directory `regressions`.
- * @param simulations The names of the simulations in the files beside that directory.
+ * @param files The paths of files in directories named `regressions`, which no `*.sim.ts` beside these has claimed.
  */
-export function orphanText(file: string, simulations: readonly string[]): string | undefined {
-	let regression: Regression;
-	try {
-		regression = readRegression(file);
-	} catch {
-		// Other tools have such directories too.
-		return undefined;
-	}
-	const { simulation, module = 'app.ts' } = regression;
-	const directory = resolve(file, '../..');
-	if (simulations.includes(simulation) || hasSimTest(directory, simulation)) return undefined;
-	const start = `${relative('.', file)} was not replayed:`;
-	if (simulation !== generatedName)
-		return `${start} no simulation beside its directory is named '${simulation}'. Correct its \`simulation\`, move it, or delete it.`;
-	const app = resolve(directory, module);
-	if (existsSync(app)) return undefined;
-	return `${start} ${relative('.', app)} does not exist. Move it to \`regressions/\` beside the app, or delete it.`;
-}
-
-/** A `simTest` may define its simulation in the file of the test. */
-function hasSimTest(directory: string, simulation: string): boolean {
-	return globSync(TESTS, { cwd: directory, exclude: (path) => SKIPPED.has(basename(path)) })
-		.map((file) => readFileSync(join(directory, file), 'utf8'))
-		.some((text) => text.includes('simTest(') && text.includes(simulation));
+export function orphansAmong(files: readonly string[]): readonly Orphan[] {
+	return files.flatMap((file) => {
+		const name = simulationOf(file);
+		if (name === undefined || name === generatedName) return [];
+		const others = otherNamesAround(resolve(file, '../..'));
+		if (others.includes(name)) return [];
+		const text = `${relative('.', file)} was not replayed: no simulation beside its directory is named '${name}'. Unless a test replays it, correct its \`simulation\`, move it, or delete it.`;
+		return { text, isCertain: others.length === 0 };
+	});
 }
 
 /**
- * Describes the saved findings beside a file that no simulation replays. All files of a directory share its `regressions`.
+ * Returns the orphans beside one file. All files of a directory share its `regressions`.
  *
  * @param own The simulations of that file.
  */
 export async function orphansBeside(
 	path: string,
 	own: readonly SimulationName[],
-): Promise<readonly string[]> {
+): Promise<readonly Orphan[]> {
 	const directory = dirname(path);
 	const find = (pattern: string): readonly string[] =>
 		globSync(pattern, { cwd: directory })
 			.sort()
 			.map((name) => join(directory, name));
-	const saved = find('regressions/*.json');
-	const orphansWith = (simulations: readonly SimulationName[]): readonly string[] => {
-		const names = simulations.map(({ name }) => name);
-		return saved.flatMap((file) => orphanText(file, names) ?? []);
-	};
-	const orphans = orphansWith(own);
+	const saved = notClaimedBy(own, find('regressions/*.json'));
 	const files = find('*.sim.{js,mjs,ts,mts}')
 		.filter((file) => file !== path)
 		.map((file) => pathToFileURL(file).href);
-	if (orphans.length === 0 || files.length === 0) return orphans;
+	if (saved.length === 0 || files.length === 0) return orphansAmong(saved);
 	return runBatch({ files, seeds: [], jobs: 1 }).then(
-		({ simulations }) => orphansWith([...own, ...simulations]),
+		({ simulations }) => orphansAmong(notClaimedBy(simulations, saved)),
 		// A file that cannot be loaded fails its own test, and may have these simulations.
 		() => [],
 	);
+}
+
+function notClaimedBy(
+	simulations: readonly SimulationName[],
+	files: readonly string[],
+): readonly string[] {
+	const names = [generatedName, ...simulations.map(({ name }) => name)];
+	return files.filter((file) => !names.includes(simulationOf(file) ?? generatedName));
+}
+
+function simulationOf(file: string): string | undefined {
+	try {
+		return readRegression(file).simulation;
+	} catch {
+		// Other tools have such directories too.
+		return undefined;
+	}
+}
+
+/** The names of the simulations that tests and other modules of the project define; `undefined` for one that is no literal. */
+function otherNamesAround(directory: string): readonly (string | undefined)[] {
+	const cwd = directory.startsWith(process.cwd() + sep) ? process.cwd() : directory;
+	return globSync('**/*.{js,cjs,mjs,ts,cts,mts}', {
+		cwd,
+		withFileTypes: true,
+		exclude: ({ name }) => SKIPPED.test(name),
+	})
+		.filter((entry) => entry.isFile() && !SKIPPED.test(entry.name))
+		.map(({ parentPath, name }) => readFileSync(resolve(cwd, parentPath, name), 'utf8'))
+		.filter((text) => text.includes('@flotilla/simulator'))
+		.flatMap((text) => [...text.matchAll(DEFINITION)].map(([, , name]) => name));
 }

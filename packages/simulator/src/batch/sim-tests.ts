@@ -13,7 +13,7 @@ import {
 } from '../findings/test-runner.ts';
 import { findingText } from '../findings/text.ts';
 import { runBatch } from './batch.ts';
-import { orphansBeside } from './orphans.ts';
+import { type Orphan, orphansBeside } from './orphans.ts';
 import { progressLines } from './progress-lines.ts';
 import type { BatchFinding, BatchOptions, BatchResult } from './results.ts';
 
@@ -99,7 +99,7 @@ function registerInNode(registration: Registration): void {
 			});
 		}
 		const orphans = await orphansBeside(path, result.simulations);
-		if (orphans.length > 0) await context.test(ORPHANS, () => report([], orphans, registration));
+		if (orphans.length > 0) await context.test(ORPHANS, () => reportOrphans(orphans, registration));
 	});
 }
 
@@ -117,7 +117,7 @@ function registerInVitest(registration: Registration, vitest: Vitest): void {
 		}
 		const orphans = await orphansBeside(path, simulations);
 		if (orphans.length > 0)
-			vitest.test(ORPHANS, async () => report([], orphans, registration), NO_TIMEOUT);
+			vitest.test(ORPHANS, async () => reportOrphans(orphans, registration), NO_TIMEOUT);
 	});
 }
 
@@ -125,19 +125,19 @@ function registerInVitest(registration: Registration, vitest: Vitest): void {
 function checkResult(
 	result: BatchResult,
 	name: string,
-	registration: Registration,
+	{ batch, strict }: Registration,
 ): readonly string[] {
-	const { batch } = registration;
-	report(problemsOf(result, name, batch), textsOf(result.warnings, name, batch), registration);
+	report(problemsOf(result, name, batch), textsOf(result.warnings, name, batch), strict);
 	return neverIn(result, name).map((never) => printableLines(`never happened: ${never}`));
 }
 
+function reportOrphans(orphans: readonly Orphan[], { strict }: Registration): void {
+	const texts = orphans.map(({ text }) => text);
+	report([], texts, strict && orphans.some(({ isCertain }) => isCertain));
+}
+
 /** Throws the problems and prints the warnings. With `strict`, it throws both. */
-function report(
-	problems: readonly string[],
-	warnings: readonly string[],
-	{ strict }: Registration,
-): void {
+function report(problems: readonly string[], warnings: readonly string[], strict: boolean): void {
 	if (!strict) for (const warning of warnings) printWarning(warning);
 	const failures = strict ? [...problems, ...warnings] : problems;
 	if (failures.length > 0) throw new Error(printableLines(failures.join('\n\n')));

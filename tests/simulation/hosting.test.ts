@@ -12,6 +12,11 @@ const id = 'vm-1';
 const clientOf = (world: World) => world.client(Hosting).try;
 type Calls = (hosting: ReturnType<typeof clientOf>, world: World) => Promise<unknown>;
 
+const withKysely: Edit = [
+	"import { z } from 'zod';",
+	"import { z } from 'zod'; import { bindKysely } from '@flotilla/orm/kysely'; const db = bindKysely();",
+];
+
 async function namesAfter(calls: Calls, edits: readonly Edit[], instances = 1): Promise<string[]> {
 	const options = { ...quiet, instances, warnings: true, replacements: edited(app, edits) };
 	return namesOf(
@@ -45,7 +50,8 @@ describe('a deleted row', () => {
 	const then =
 		(last: 'start' | 'remove'): Calls =>
 		async (hosting) => {
-			for (const name of ['create', 'remove', last] as const) await hosting[name]({ id });
+			for (const name of ['create', 'stop', 'start', 'remove', last] as const)
+				await hosting[name]({ id });
 		};
 	const unguarded: Edit = ["state !== 'halted'", "state === 'up'"];
 
@@ -62,6 +68,25 @@ describe('a deleted row', () => {
 			"'up') return; await use(t, 1, 0);",
 		];
 		assert.deepEqual(await namesAfter(then('start'), [unguarded, acquiring]), []);
+	});
+
+	test('may be restored by a command that applies to no other row', async () => {
+		const restoring: readonly Edit[] = [
+			["!== 'halted'", '!== ENDED'],
+			['const options', "const ENDED = 'deleted'; const options"],
+		];
+		assert.deepEqual(await namesAfter(then('start'), restoring), []);
+	});
+
+	test('is no reason to overlook a later cancellation', async () => {
+		const renamed: readonly Edit[] = [
+			["'deleted'", "'cancelled'"],
+			["'halted'", "'archived'"],
+			["'up'", "'active'"],
+		];
+		assert.deepEqual(await namesAfter(then('start'), [unguarded, ...renamed]), [
+			'hosting@1/start continues with a row that has ended',
+		]);
 	});
 
 	test('is counted twice although another amount of that statement is 0', async () => {
@@ -93,6 +118,29 @@ describe('numbers that two instances hand out', () => {
 		assert.deepEqual(await namesAfter(assigning, [withVariable, fromMemory, unnamed], 2), found);
 	});
 
+	test('are also recognised through a query library', async () => {
+		const inserting: Edit = [
+			`await t.run\`insert into ports (machine_id, port) values (\${id}, \${port})\`;`,
+			"await db(t).insertInto('ports').values({ machine_id: id, port }).execute();",
+		];
+		assert.deepEqual(
+			await namesAfter(assigning, [withKysely, withVariable, fromMemory, inserting], 2),
+			found,
+		);
+	});
+
+	test('may repeat if each instance has its own name in its rows', async () => {
+		const named: readonly Edit[] = [
+			['port bigint not null', 'port bigint not null, node text'],
+			[
+				'(machine_id, port) values (',
+				`(node, machine_id, port) values (\${(node ??= crypto.randomUUID())}, `,
+			],
+			['const options', 'let node; const options'],
+		];
+		assert.deepEqual(await namesAfter(assigning, [withVariable, fromMemory, ...named], 2), []);
+	});
+
 	const harmless = {
 		'a constant': 'known ??= await lastPort(t); const port = 8080;',
 		'a number from the input': 'known ??= await lastPort(t); const port = Number(id.at(-1));',
@@ -113,6 +161,13 @@ test('a write that computes a maximum needs no current read', async () => {
 	assert.deepEqual(await namesAfter(measuring, []), []);
 	const plain: Edit = [`case when peak > \${load} then peak else \${load} end`, `\${load}`];
 	assert.deepEqual(await namesAfter(measuring, [plain]), ['suspected race in hosting@1/measure']);
+	const adding: readonly Edit[] = [
+		[
+			'if ((await read((t) => find(t, id))).peak >= load) return;',
+			'load += 10 + (await read((t) => find(t, id))).peak;',
+		],
+	];
+	assert.deepEqual(await namesAfter(measuring, adding), ['suspected race in hosting@1/measure']);
 });
 
 test('a step that only adds to an audit log needs no compensation', async () => {
@@ -125,7 +180,7 @@ test('a step that only adds to an audit log needs no compensation', async () => 
 	];
 	const creating: Calls = (hosting) => hosting.create({ id });
 	assert.deepEqual(await namesAfter(creating, failing('audit_log')), []);
-	assert.deepEqual(await namesAfter(creating, failing('licences')), [
+	assert.deepEqual(await namesAfter(creating, failing('audits')), [
 		'suspected missing compensation in hosting@1/create',
 	]);
 });

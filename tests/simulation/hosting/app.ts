@@ -48,6 +48,10 @@ const hosting = service(Hosting, options, ({ tx, read, saga }) => ({
 				if ((await find(t, id)).state !== 'halted') throw errors.wrongState({});
 				await setState(t, id, 'up');
 			}),
+		stop: ({ id }) =>
+			tx(async (t) => {
+				if ((await find(t, id)).state === 'up') await setState(t, id, 'halted');
+			}),
 		remove: ({ id }, { errors }) =>
 			tx(async (t) => {
 				if ((await find(t, id)).state === 'deleted') throw errors.wrongState({});

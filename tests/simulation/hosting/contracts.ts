@@ -9,6 +9,7 @@ export const Hosting = contract('hosting', {
 	commands: {
 		create: { input: Id, errors },
 		start: { input: Id, errors },
+		stop: { input: Id },
 		remove: { input: Id, errors },
 		assign: { input: Id },
 		measure: { input: z.object({ id: z.string(), load: z.int() }) },

@@ -17,7 +17,7 @@ import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 import { undoneByHand } from './undone-by-hand.ts';
 
-const AUDIT = /(?:^|_)(?:audits?|attempts)(?:_|$)/;
+const AUDIT = /(?:^|_)audit_?(?:log|trail|entr|event|record)/;
 
 /**
  * Finds commands and sagas that fail with a declared error, which has the effect `none`, although their steps or the

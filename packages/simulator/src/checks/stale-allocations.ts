@@ -10,9 +10,9 @@ import {
 import { scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A query for the values of one column that are taken, or for the largest one. */
-const TAKEN =
-	/^select (?:distinct |coalesce\()?(max\()?(?:\w+\.)?(\w+)(?:\)[^()]*\)?[^,()]*)? from /;
+/** Queries for the largest value of a column, and for all that are taken. */
+const MAXIMUM = /^select [^,]*?\bmax\((?:\w+\.)?(\w+)\)/;
+const COLUMN = /^select (?:\w+\.)?(\w+)(?: as \w+)? from /;
 
 interface Load {
 	readonly query: RecordedStatement;
@@ -22,7 +22,10 @@ interface Load {
 
 /** Finds processes that choose a free value, such as the next number, from a copy in memory, so that two choose the same. */
 export function staleAllocations({ transactions }: Recording): Suspicion[] {
-	const loads = transactions.flatMap(({ statements }) => statements.flatMap(loadsOf));
+	// A variable outlives a transaction that runs again.
+	const loads = transactions.flatMap(({ before = [], statements }) =>
+		[...before, ...statements].flatMap(loadsOf),
+	);
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((insert, index) => {
 			if (insert.shape.verb !== 'insert' || insert.transaction.run === undefined) return [];
@@ -38,7 +41,8 @@ export function staleAllocations({ transactions }: Recording): Suspicion[] {
 
 function loadsOf(query: RecordedStatement): readonly Load[] {
 	if (query.shape.isPlatform || query.shape.tables.length !== 1) return [];
-	const [, maximum, column] = TAKEN.exec(query.shape.text) ?? [];
+	const maximum = MAXIMUM.exec(query.shape.text)?.[1];
+	const column = maximum ?? COLUMN.exec(query.shape.text)?.[1];
 	if (column === undefined) return [];
 	// A query for one row by its key says nothing about the others.
 	if (maximum === undefined && parametersOf(query).length > 0) return [];
@@ -71,24 +75,30 @@ function duplicateOf(
 	load: Load,
 	since: readonly RecordedStatement[],
 ): RecordedStatement | undefined {
-	const alike = since.filter((one) => one.shape === insert.shape && isInScope(one, load.query));
+	const alike = since.filter(
+		(one) => one.shape.text === insert.shape.text && isInScope(one, load.query),
+	);
 	const { own = [], others = [] } = Object.groupBy(alike, ({ transaction }) =>
 		transaction.machine === insert.transaction.machine ? 'own' : 'others',
 	);
 	// Otherwise the query may have nothing to do with choosing a value.
 	if (!own.some((one) => isInSameCall(load.query, one))) return undefined;
-	const isGone = (row: RecordedStatement): boolean =>
-		since.some(
-			(one) => one.order > row.order && one.shape.verb !== 'insert' && concernSameRows(one, row),
-		);
-	const place = insertedValues(insert, load.column).findIndex((value, index) => {
-		const hasIt = (one: RecordedStatement) => insertedValues(one, load.column)[index] === value;
-		if (own.some(hasIt) || !others.some(hasIt) || isKnownTo(insert, value)) return false;
-		return !load.isMaximum || countsUp(load, value, own.length);
-	});
-	if (place === -1) return undefined;
-	const valueIn = (one: RecordedStatement) => insertedValues(one, load.column)[place];
-	return others.find((one) => valueIn(one) === valueIn(insert) && !isGone(one));
+	if (hasOwnMark(insert, own, others)) return undefined;
+	const valuesOf = (one: RecordedStatement) => insertedValues(one, load.column);
+	// An insert that does not name its columns may have the value at any place.
+	for (const [place, value] of valuesOf(insert).entries()) {
+		const earlier = own.map((one) => valuesOf(one)[place]);
+		if (earlier.includes(value) || (load.isMaximum && !countsUp(value, earlier))) continue;
+		const other = others.find((one) => valuesOf(one)[place] === value && !isChangedBy(since, one));
+		if (other !== undefined && !isKnownTo(insert, value)) return other;
+	}
+	return undefined;
+}
+
+function isChangedBy(writes: readonly RecordedStatement[], row: RecordedStatement): boolean {
+	return writes.some(
+		(one) => one.order > row.order && one.shape.verb !== 'insert' && concernSameRows(one, row),
+	);
 }
 
 /** Whether a handler has got a value from its caller, from a query or from a call. */
@@ -104,10 +114,27 @@ function isKnownTo({ transaction }: RecordedStatement, value: unknown): boolean 
 	return value === undefined || sources.some((one) => scalarsIn(one).includes(value));
 }
 
-/** Whether a value continues the loaded maximum. A transaction that runs again skips a number. */
-function countsUp({ query }: Load, value: unknown, taken: number): boolean {
-	const step = Number(value) - Number(Object.values(query.rows?.[0] ?? {})[0] ?? 0);
-	return step > taken && step <= 2 * (taken + 1);
+/** Whether a number continues earlier ones. A transaction that runs again skips a number. */
+function countsUp(value: unknown, earlier: readonly unknown[]): boolean {
+	const step = Number(value) - Math.min(...earlier.map(Number));
+	return step >= earlier.length && step <= 2 * earlier.length + 1;
+}
+
+/** Whether a process marks its rows with its own value, so that its numbers need only be unique among those. */
+function hasOwnMark(
+	insert: RecordedStatement,
+	own: readonly RecordedStatement[],
+	others: readonly RecordedStatement[],
+): boolean {
+	return insert.statement.values.some((value, index) => {
+		const hasIt = ({ statement }: RecordedStatement) => statement.values[index] === value;
+		return (
+			typeof value === 'string' &&
+			own.every(hasIt) &&
+			!others.some(hasIt) &&
+			!isKnownTo(insert, value)
+		);
+	});
 }
 
 function suspicionOf(

@@ -164,15 +164,20 @@ export function keepsExtreme(statement: SqlStatement, column: string): boolean {
 	return isMaximum ? beyond > 0 : beyond < 0;
 }
 
-/** Whether a statement keeps the larger or the smaller of a column and one value, as in `set best = greatest(best, ?)`. */
+/**
+ * Whether a statement keeps the larger or the smaller of a column and a number from the input, as in `set best = greatest(best, ?)`.
+ * Any other number may have been computed from an old read.
+ */
 export function computesExtreme(
-	{ shape }: Pick<RecordedStatement, 'shape'>,
+	{ shape, statement, transaction: { run } }: RecordedStatement,
 	column: string,
 ): boolean {
-	const pair = (between: string) => `(?:${column}${between}\\?|\\?${between}${column})`;
+	const given = scalarsIn(run && outermostOf(run).input).map(String);
+	if (!statement.values.every((value) => given.includes(String(value)))) return false;
+	const [old, value] = [`(?:\\w+\\.)?${column}`, '(?:\\?|\\$\\d+)(?:::\\w+)?'];
+	const pair = (between: string) => `(?:${old}${between}${value}|${value}${between}${old})`;
 	const call = `(?:max|min|greatest|least)\\(${pair(', ?')}\\)`;
 	const choice = `case when ${pair(' ?[<>]=? ?')} then ${pair(' else ')} end`;
-	return new RegExp(`\\b${column} ?= ?(?:${call}|${choice})(?:,| where | returning |$)`).test(
-		shape.text,
-	);
+	const assignment = `\\b${column} ?= ?(?:${call}|${choice})(?:,| where | returning |$)`;
+	return new RegExp(assignment).test(shape.text);
 }

@@ -1,7 +1,7 @@
 import { conditionHas, returnedValue } from '../recording/assignments.ts';
 import { readBefore } from '../recording/identifiers.ts';
 import { type HandlerRun, outermostOf } from '../recording/records.ts';
-import type { StateWrite } from '../recording/row-histories.ts';
+import type { RowHistory, StateWrite } from '../recording/row-histories.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isCalledOff, isCancelled } from '../recording/values.ts';
@@ -13,36 +13,68 @@ import type { Suspicion } from './suspicion.ts';
 const GOING_AHEAD =
 	/^(?:accepted|approved|confirmed|active|started|paid|captured|settled|shipped|dispatched|delivered|completed|fulfilled|redeemed|used|in.?progress|(?:checked|picked).?(?:in|out|up))$/i;
 
+interface LateUse {
+	readonly ending: Ending;
+	readonly use: StateWrite;
+}
+
 /**
  * Finds commands that go ahead with a row after it has ended and has released what it held: a revoked invitation is
  * accepted without a seat. `cancelledRows` has the events and jobs that do so.
  */
 export function usesAfterRelease(endings: Endings): Suspicion[] {
-	return endings.rows.flat().flatMap((row) => {
-		const ending = endings.of(row, (state) => isCalledOff(state) || isCancelled(state));
-		const use = ending && row.changes[row.changes.indexOf(ending.change) + 1];
-		if (ending === undefined || use === undefined || ending.released.length === 0) return [];
-		if (outermostOf(use.run).cause !== undefined) return [];
-		if (!GOING_AHEAD.test(use.state) && !hasAcquiredIn(use.state, ending, endings)) return [];
-		const acquiresAgain = endings
-			.beside([use.write])
-			.some((one) => ending.released.some((release) => reverses(one, release)));
-		return acquiresAgain || !overlooks(use, ending.change.state) ? [] : suspicionOf(ending, use);
-	});
+	return endings.rows.flatMap((rows) =>
+		rows.flatMap((row) => {
+			const calledOff = useAfter(endings.of(row), endings);
+			if (calledOff !== undefined && GOING_AHEAD.test(calledOff.use.state))
+				return suspicionOf(calledOff);
+			// Many apps have a command that restores a deleted row or reopens a closed one.
+			const other = calledOff ?? useAfter(endings.of(row, isCancelled), endings);
+			if (other === undefined || !appliesToLiveRows(other.use, rows)) return [];
+			return GOING_AHEAD.test(other.use.state) || hasAcquiredIn(other, endings)
+				? suspicionOf(other)
+				: [];
+		}),
+	);
 }
 
-/** Whether a row has entered a state before by acquiring what its ending has released. */
-function hasAcquiredIn(
-	state: string,
-	{ row, change, released }: Ending,
-	endings: Endings,
-): boolean {
-	const entries = row.changes
-		.slice(0, row.changes.indexOf(change))
-		.filter((one) => one.state === state);
+/** Returns the change of state with which a command has followed an ending, if it seems unaware of that. */
+function useAfter(ending: Ending | undefined, endings: Endings): LateUse | undefined {
+	const use = ending?.row.changes[ending.row.changes.indexOf(ending.change) + 1];
+	if (ending === undefined || use === undefined || ending.released.length === 0) return undefined;
+	if (outermostOf(use.run).cause !== undefined) return undefined;
+	const isUnaware = !acquires([use], ending, endings) && overlooks(use, ending.change.state);
+	return isUnaware ? { ending, use } : undefined;
+}
+
+/** Whether the traces of some changes have acquired what an ending has released. */
+function acquires(changes: readonly StateWrite[], { released }: Ending, endings: Endings): boolean {
 	return endings
-		.beside(entries.map(({ write }) => write))
+		.beside(changes.map(({ write }) => write))
 		.some((one) => released.some((release) => reverses(one, release)));
+}
+
+/** Whether a row has acquired something when it first entered the state that it has again. */
+function hasAcquiredIn({ ending, use }: LateUse, endings: Endings): boolean {
+	const { changes } = ending.row;
+	const entries = changes
+		.slice(0, changes.indexOf(ending.change))
+		.filter(({ state }) => state === use.state);
+	return acquires(entries, ending, endings);
+}
+
+/** Whether a handler also gives that state to rows that have not ended. */
+function appliesToLiveRows({ run, state }: StateWrite, rows: readonly RowHistory[]): boolean {
+	const isLive = (other: string): boolean =>
+		other !== state && !isCalledOff(other) && !isCancelled(other);
+	return rows.some(({ changes }) =>
+		changes.some(
+			(one, index) =>
+				one.run.name === run.name &&
+				one.state === state &&
+				isLive(changes[index - 1]?.state ?? state),
+		),
+	);
 }
 
 /** Whether a write has met a state that its code does not name. An update by another key may have replaced that state. */
@@ -54,7 +86,10 @@ function overlooks({ write, run, column }: StateWrite, state: string): boolean {
 	return ((read && returnedValue(read, column)) ?? state) === state;
 }
 
-function suspicionOf({ change, released }: Ending, { run, write, state }: StateWrite): Suspicion {
+function suspicionOf({
+	ending: { change, released },
+	use: { run, write, state },
+}: LateUse): Suspicion {
 	const { write: release } = released[0] as Movement;
 	return {
 		check: 'ignored-condition',

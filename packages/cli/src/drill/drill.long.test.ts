@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { RunningCommand } from '../run/testing-running-command.ts';
 import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from '../up/testing-processes.ts';
 import type { Outcome } from './outcome.ts';
+import { HELD_START, holdStarts } from './testing-held-start.ts';
 
 test('a drill breaks one process of a real fleet, and measures what its callers notice', async () => {
-	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
+	const app = HELD_START + PROCESSES.replace('queries: { ask: ()', 'start, $&');
+	await inDirectory({ 'app.ts': app }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
-		await up.url();
+		const url = await up.url();
 		const drill = async (...args: readonly string[]): Promise<Outcome> => {
 			const options = ['--rate', '20', '--before', '2s', '--for', '3s', '--json'];
 			const { code, stdout, stderr } = await flotilla(directory, 'drill', ...options, ...args);
@@ -24,8 +25,12 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		};
 
 		// Each of these hits the only process of a service.
-		const killed = await drill('kill', 'asker', 'asker.ask');
-		await up.says('stderr', /^asker-1 +ended by SIGKILL/m);
+		const [killed] = await Promise.all([
+			drill('kill', 'asker', 'asker.ask'),
+			holdStarts(directory, up.says('stderr', /^asker-1 +ended by SIGKILL/m), () =>
+				fetch(`${url}/v1/ask`),
+			),
+		]);
 		assert.ok(Number(killed.phases[1]?.failed) > 0, JSON.stringify(killed));
 
 		const frozen = await drill('freeze', 'asker', 'asker.ask', '--after', '6s');
@@ -82,23 +87,14 @@ test('a process continues when the drill that froze it is interrupted, and one t
 	});
 });
 
-const NOTES = `
-import { existsSync, watch } from 'node:fs';
+const NOTES = `${HELD_START}
 import { app, contract, service } from 'flotilla';
 
 const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /notes', auth: 'public' } } });
 const Time = contract('time', { version: 1, queries: { now: { http: 'GET /time', auth: 'public' } } });
-const hold = new URL('./hold', import.meta.url);
-function untilReleased() {
-	const { promise, resolve } = Promise.withResolvers();
-	const check = () => existsSync(hold) || resolve();
-	const watcher = watch(import.meta.dirname, check);
-	check();
-	return promise.finally(() => watcher.close());
-}
 export default app('office', [
 	service(Notes, { migrations: [] }, ({ tx }) => ({
-		start: async () => void (await untilReleased()),
+		start,
 		commands: { write: () => tx(() => {}) },
 	})),
 	service(Time, () => ({ queries: { now: () => { throw new Error('middleware responds'); } } })),
@@ -112,18 +108,6 @@ test('calls fail while a disk is full or the network is cut, and succeed afterwa
 	await inDirectory({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		const url = await up.url();
-		// A full disk ends the process. Calls fail only if the start of the next one outlasts their retries.
-		const hold = join(directory, 'hold');
-		writeFileSync(hold, '');
-		const holdRestart = async (): Promise<void> => {
-			await up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m);
-			// Backoffs vary, so the drill's calls may need longer to give up than one of these.
-			for (let call = 0; call < 3; call++) {
-				const response = await fetch(`${url}/v1/notes`, { method: 'POST' });
-				assert.ok(response.status >= 500, await response.text());
-			}
-			rmSync(hold);
-		};
 		const drill = async (...args: readonly string[]): Promise<void> => {
 			const options = ['--rate', '10', '--before', '2s', '--for', '3s', '--json'];
 			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
@@ -136,7 +120,11 @@ test('calls fail while a disk is full or the network is cut, and succeed afterwa
 		await Promise.all([
 			drill('full-disk', 'notes', 'notes.write'),
 			drill('cut', 'time', 'time.now'),
-			holdRestart(),
+			holdStarts(
+				directory,
+				up.says('stderr', /^notes-1 .* the process ends, because its disk failed/m),
+				() => fetch(`${url}/v1/notes`, { method: 'POST' }),
+			),
 		]);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});

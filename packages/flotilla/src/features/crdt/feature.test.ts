@@ -3,8 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempDisposable, readFile, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { type TestContext, test } from 'node:test';
 import { counter, mapOf, register } from '@flotilla/protocols/crdt';
 import { contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -15,6 +14,7 @@ import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
 import { service } from '../../service/service.ts';
 import { rawToken } from '../../transport/testing-raw-peer.ts';
+import { CrdtStore } from './crdt-store.ts';
 import { crdts } from './feature.ts';
 import { crdtLimits } from './limits.ts';
 import { shardOf } from './shard.ts';
@@ -72,6 +72,25 @@ async function boards() {
 	return Object.assign(opened, { start });
 }
 
+/** Resolves when a condition holds, now or after an instance has merged the states of another. */
+function untilMerged(t: TestContext, holds: () => boolean): Promise<void> {
+	const { promise, resolve, reject } = Promise.withResolvers<void>();
+	// A test that times out must still close its instances.
+	t.signal.addEventListener('abort', () => reject(t.signal.reason));
+	const { merge } = CrdtStore.prototype;
+	t.mock.method(
+		CrdtStore.prototype,
+		'merge',
+		function (this: CrdtStore, ...states: Parameters<typeof merge>) {
+			const stored = merge.apply(this, states);
+			if (holds()) resolve();
+			return stored;
+		},
+	);
+	if (holds()) resolve();
+	return promise;
+}
+
 /** A registry that lists nobody until `list` is called. */
 function laggingRegistry() {
 	const listeners = new RegistryListeners();
@@ -97,7 +116,7 @@ test('a new instance fetches all values, in several batches, and its writes reac
 	const b = await all.start('b');
 	await b.clicks.add(3);
 	const agree = () => b.notes.keys().length === 25 && a.clicks.get() === 5 && b.clicks.get() === 5;
-	while (!agree()) await sleep(10, undefined, t);
+	await untilMerged(t, agree);
 });
 
 test('instances exchange their writes as soon as one of them learns of the other', {
@@ -113,7 +132,7 @@ test('instances exchange their writes as soon as one of them learns of the other
 	await Promise.all([a.clicks.add(2), b.clicks.add(3)]);
 	registry.list(b.fleet);
 	const agree = () => b.notes.keys().length === 25 && a.clicks.get() === 5 && b.clicks.get() === 5;
-	while (!agree()) await sleep(10, undefined, t);
+	await untilMerged(t, agree);
 });
 
 test('a new instance waits for a registry that looks the others up on demand', async (t) => {

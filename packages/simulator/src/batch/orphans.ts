@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { readRegression } from '../findings/regression.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import { generatedName } from '../simulation/simulation.ts';
 import { runBatch } from './batch.ts';
 import type { SimulationName } from './results.ts';
@@ -23,10 +24,12 @@ const DEFINITION = /\b(?:simTest|simulation)\(\s*(?:(['"`])(.*?)\1)?/g;
  * @param files The paths of files in directories named `regressions`, which no `*.sim.ts` beside these has claimed.
  */
 export function orphansAmong(files: readonly string[]): readonly Orphan[] {
+	const namesByRoot = new Map<string, readonly (string | undefined)[]>();
 	return files.flatMap((file) => {
 		const name = simulationOf(file);
 		if (name === undefined || name === generatedName) return [];
-		const others = otherNamesAround(resolve(file, '../..'));
+		const root = projectOf(file);
+		const others = getOrAdd(namesByRoot, root, () => otherNamesIn(root));
 		if (others.includes(name)) return [];
 		const text = `${relative('.', file)} was not replayed: no simulation beside its directory is named '${name}'. Unless a test replays it, correct its \`simulation\`, move it, or delete it.`;
 		return { text, isCertain: others.length === 0 };
@@ -76,9 +79,14 @@ function simulationOf(file: string): string | undefined {
 	}
 }
 
+/** A test that replays a finding may be anywhere in the project, in which commands and test runners usually start. */
+function projectOf(file: string): string {
+	const directory = resolve(file, '../..');
+	return directory.startsWith(process.cwd() + sep) ? process.cwd() : directory;
+}
+
 /** The names of the simulations that tests and other modules of the project define; `undefined` for one that is no literal. */
-function otherNamesAround(directory: string): readonly (string | undefined)[] {
-	const cwd = directory.startsWith(process.cwd() + sep) ? process.cwd() : directory;
+function otherNamesIn(cwd: string): readonly (string | undefined)[] {
 	return globSync('**/*.{js,cjs,mjs,ts,cts,mts}', {
 		cwd,
 		withFileTypes: true,

@@ -1,5 +1,5 @@
 export { runBatch } from './batch/batch.ts';
-export { type Orphan, orphansAmong } from './batch/orphans.ts';
+export { type Orphan, orphansAmong, orphansBeside } from './batch/orphans.ts';
 export type {
 	BatchFinding,
 	BatchListener,

@@ -15,7 +15,7 @@ import { type Configured, requestOf, type SimArguments, type SimRequest } from '
 import { EXAMPLE } from './simulation-files.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
-import { savedFindingsOf, unclaimedRegressions } from './unclaimed-regressions.ts';
+import { searchForOrphans } from './unclaimed-regressions.ts';
 import type { View } from './view.ts';
 
 /** @returns The exit code. */
@@ -33,13 +33,13 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');
 	const request = requestOf(path, typed, await configuredFor(path));
 	const view = viewOf(request, typed);
-	const saved = savedFindingsOf(path, request);
+	const orphansOf = searchForOrphans(path, request);
 	using interruption = new Interruption();
 	try {
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
-		const unclaimed = unclaimedRegressions(saved, result);
+		const unclaimed = result.isStopped ? [] : await orphansOf(result);
 		for (const { text } of unclaimed) view.output?.(`${text}\n`);
 		const hasLostOne = typed.strict === true && unclaimed.some(({ isCertain }) => isCertain);
 		if (hasLostOne) view.output?.('With --strict, that fails the run.\n');

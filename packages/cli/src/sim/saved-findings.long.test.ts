@@ -108,6 +108,18 @@ test('with --strict, a file that has lost its simulation fails the run, unlike t
 	assert.match(stderr, /a\.json was not replayed: it belongs to other\.ts/);
 });
 
+test('a run of one file names the lost findings beside it, but not those of other files', async () => {
+	const files = { 'other.sim.ts': rules.replace("'rules'", "'other'") };
+	const saved = {
+		'old.json': regression({ simulation: 'former' }),
+		'other.json': regression({ simulation: 'other' }),
+	};
+	const { code, stderr } = await simWith(files, saved, 'rules.sim.ts', '--strict');
+	assert.equal(code, 1);
+	assert.match(stderr, /regressions\/old\.json was not replayed.*'former'/);
+	assert.doesNotMatch(stderr, /other\.json/);
+});
+
 test('--strict does not fail for a file that a test may replay', async () => {
 	const files = { 'test/rush.test.ts': definedInTest('name'), 'pictures/a.test.ts/a.png': '' };
 	const { code, stderr } = await simWith(

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { shownPath, UsageError } from '@flotilla/server/cli';
 import { generatedName, type Regression, readRegression } from '@flotilla/simulator';
 
-const SIMULATION = /\.sim\.(ts|mts|js|mjs)$/;
+export const SIMULATION: RegExp = /\.sim\.(ts|mts|js|mjs)$/;
 const SKIPPED = new Set(['node_modules', 'dist']);
 
 /** The simulations that a path names. */

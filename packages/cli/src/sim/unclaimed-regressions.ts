@@ -6,28 +6,33 @@ import {
 	generatedName,
 	type Orphan,
 	orphansAmong,
+	orphansBeside,
 	type Regression,
 	readRegression,
 } from '@flotilla/simulator';
 import type { SimRequest } from './request.ts';
-import { filesBelow } from './simulation-files.ts';
+import { filesBelow, SIMULATION } from './simulation-files.ts';
 
-/** The files that may be saved findings, if a batch runs a whole directory. Call it before the batch adds its own. */
-export function savedFindingsOf(path: string, { batch }: SimRequest): readonly string[] {
-	const isWhole = batch.regressions && batch.simulations === undefined;
-	if (!isWhole || !statSync(path).isDirectory()) return [];
-	return [...filesBelow(resolve(path))].filter(
+/**
+ * Prepares the search for saved findings that a batch does not replay. A rename or a move would otherwise disable them
+ * unnoticed. Call it before the batch saves its findings.
+ */
+export function searchForOrphans(
+	path: string,
+	{ batch }: SimRequest,
+): (result: BatchResult) => Promise<readonly Orphan[]> {
+	if (!batch.regressions || batch.simulations !== undefined) return async () => [];
+	const whole = resolve(path);
+	if (!statSync(whole).isDirectory())
+		return async ({ simulations }) =>
+			SIMULATION.test(whole) ? orphansBeside(whole, simulations) : [];
+	const saved = [...filesBelow(whole)].filter(
 		(file) => basename(dirname(file)) === 'regressions' && file.endsWith('.json'),
 	);
-}
-
-/** Describes those that the batch has not replayed. A rename or a move would otherwise disable them unnoticed. */
-export function unclaimedRegressions(
-	saved: readonly string[],
-	{ regressions, isStopped }: BatchResult,
-): readonly Orphan[] {
-	const unclaimed = isStopped ? [] : saved.filter((file) => !regressions.includes(file));
-	return [...orphansAmong(unclaimed), ...unclaimed.flatMap((file) => ofOtherApp(file) ?? [])];
+	return async ({ regressions }) => {
+		const unclaimed = saved.filter((file) => !regressions.includes(file));
+		return [...orphansAmong(unclaimed), ...unclaimed.flatMap((file) => ofOtherApp(file) ?? [])];
+	};
 }
 
 function ofOtherApp(file: string): Orphan | undefined {

@@ -39,6 +39,7 @@ export function orphansAmong(files: readonly string[]): readonly Orphan[] {
 /**
  * Returns the orphans beside one file. All files of a directory share its `regressions`.
  *
+ * @param path The absolute path of a `*.sim.ts`.
  * @param own The simulations of that file.
  */
 export async function orphansBeside(

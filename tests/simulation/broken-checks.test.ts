@@ -78,3 +78,18 @@ test('a count with a condition and an error from the data remain violations', as
 		assert.equal((await run(always(query))).failures[0]?.kind, 'always');
 	}
 });
+
+for (const [first, second] of [
+	['eventually', 'eventually'],
+	['eventually', 'whenIdle'],
+	['whenIdle', 'eventually'],
+] as const) {
+	test(`${second} does not replace an earlier ${first} of the same name`, async () => {
+		const { failures } = await run((world) => {
+			world[first]('x', () => false);
+			world[second]('x', () => true);
+		});
+		assert.equal(failures[0]?.kind, 'scenario');
+		assert.match(failures[0].message, /already has a check named 'x'.*world\[second\]/s);
+	});
+}

@@ -102,6 +102,8 @@ export interface World extends AdminConnection {
 	/**
 	 * Checks a condition after all faults and the scenario have ended. Retries until `check` neither
 	 * throws nor returns `false` or offending rows. If that takes too long, the run fails.
+	 *
+	 * @throws {TypeError} Another `eventually` or `whenIdle` of the run has this name.
 	 */
 	eventually(name: string, check: () => CheckResult | Promise<CheckResult>): void;
 

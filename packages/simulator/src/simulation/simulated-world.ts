@@ -537,9 +537,12 @@ export class SimulatedWorld implements World {
 	eventually(name: string, check: () => unknown): void {
 		if (typeof check !== 'function')
 			throw new TypeError(`The check of '${name}' is not a function. Run a query with world.rows.`);
+		if (this.#livenessChecks.has(name))
+			throw new TypeError(
+				`The run already has a check named '${name}'. Give this one another name.`,
+			);
 		const site = captureCallSite();
 		this.#livenessChecks.set(name, () => this.#observer.evaluate(name, check, { site }));
-		this.#idleChecks.delete(name);
 	}
 
 	whenIdle(name: string, check: () => unknown): void {

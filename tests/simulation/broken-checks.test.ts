@@ -90,6 +90,6 @@ for (const [first, second] of [
 			world[second]('x', () => true);
 		});
 		assert.equal(failures[0]?.kind, 'scenario');
-		assert.match(failures[0].message, /already has a check named 'x'.*world\[second\]/s);
+		assert.match(failures[0].message, /^The run already has a check named 'x'.*world\[second\]/s);
 	});
 }

@@ -96,6 +96,13 @@ export class FleetOfMachines {
 		if (!this.#options.network.knows(name)) this.machine(name);
 	}
 
+	/** @throws {TypeError} Like `check`. */
+	kindOf(name: string): 'app' | 'database server' | 'double' {
+		this.check(name);
+		if (this.#servers.has(name)) return 'database server';
+		return this.#machines.has(name) ? 'app' : 'double';
+	}
+
 	running(name: string): boolean {
 		return this.#processOf(name) !== undefined;
 	}

@@ -103,7 +103,7 @@ export interface World extends AdminConnection {
 	 * Checks a condition after all faults and the scenario have ended. Retries until `check` neither
 	 * throws nor returns `false` or offending rows. If that takes too long, the run fails.
 	 *
-	 * @throws {TypeError} Another `eventually` or `whenIdle` of the run has this name.
+	 * @throws {TypeError} Another `eventually` or `whenIdle` of the run has this name, or the scenario has ended.
 	 */
 	eventually(name: string, check: () => CheckResult | Promise<CheckResult>): void;
 
@@ -125,7 +125,7 @@ export interface World extends AdminConnection {
 	 * Records a condition that should occur in at least some runs. If it never occurs in a batch of
 	 * seeds, the batch reports that the condition was not tested.
 	 *
-	 * @param happened Whether the condition holds now. Default: `true`.
+	 * @param happened Whether the condition holds now. Without this argument it does; `undefined` counts as `false`.
 	 */
 	sometimes(name: string, happened?: boolean): void;
 
@@ -143,7 +143,11 @@ export interface World extends AdminConnection {
 	/** Resolves when all faults have ended: partitions are repaired, and machines run again. */
 	healed(): Promise<void>;
 
-	/** Returns the machines that run instances of a service: `orders-1`, `orders-2`. */
+	/**
+	 * Returns the machines that run instances of a service: `orders-1`, `orders-2`.
+	 *
+	 * @throws {TypeError} The app has no such service.
+	 */
 	instances(service: string): readonly string[];
 
 	/**
@@ -183,7 +187,8 @@ export interface ClientOptions {
  * Injects faults on machines by name: `orders-1`, `db-orders`, `client-1`. They strike even if the
  * faults of the run are disabled, appear in the trace, and end with all other faults.
  *
- * All methods throw `TypeError` for an unknown machine.
+ * All methods throw `TypeError` for an unknown machine, and for one that the fault cannot strike: a double has only the
+ * faults of the network, and a database server lacks `stop`, `twin` and `jumpClock`.
  */
 export interface FaultsByHand {
 	/** Kills the process on a machine. Its disk stays, and its peers see their connections closed. */

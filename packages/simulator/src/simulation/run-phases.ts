@@ -75,6 +75,10 @@ export class RunPhases {
 		return this.#healed;
 	}
 
+	get hasScenarioEnded(): boolean {
+		return this.#played;
+	}
+
 	/** See `Report.hasFailedToStart`. */
 	get hasFailedToStart(): boolean {
 		return this.failures.some(({ name }) => !this.#hasBegun || name === 'the start');

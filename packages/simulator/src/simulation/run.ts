@@ -1,3 +1,4 @@
+import type { App } from 'flotilla';
 import { type DriveEnd, type DriveFailure, type DriveOptions, drive } from '../drive/drive.ts';
 import { nameOf } from '../kernel/assertions.ts';
 import { Chance } from '../kernel/chance.ts';
@@ -40,6 +41,7 @@ export async function runOnce(
 	const world = new SimulatedWorld({
 		kernel,
 		app: inspected,
+		services: serviceNamesOf(versions),
 		urls,
 		load,
 		options,
@@ -70,6 +72,11 @@ export async function runOnce(
 		realMs: performance.now() - startedMs,
 		entries: trace.entries,
 	};
+}
+
+function serviceNamesOf(versions: readonly App[]): readonly string[] {
+	const all = versions.flatMap(({ services }) => services.map(({ contract }) => contract.name));
+	return [...new Set(all)];
 }
 
 function check(end: DriveEnd, world: SimulatedWorld): void {

@@ -48,11 +48,14 @@ import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
 import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
+import { requireArgument, requireMachineLists } from './scenario-arguments.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
 
 export interface WorldParts {
 	readonly kernel: Kernel;
 	readonly app: App;
+	/** The names of the services in all versions of the app. */
+	readonly services: readonly string[];
 	/** The URLs of the module with the app. Both are the same unless the run includes an upgrade. */
 	readonly urls: { readonly old: string; readonly new: string };
 	readonly load: LoadOptions;
@@ -343,6 +346,7 @@ export class SimulatedWorld implements World {
 
 	double(server: string | Contract, handlers: object): { readonly machine: string } {
 		if (typeof server === 'string') {
+			requireArgument('double', 'a function', handlers, typeof handlers === 'function');
 			this.#doubles.add(server, handlers as WebHandler);
 			return { machine: server };
 		}
@@ -360,6 +364,7 @@ export class SimulatedWorld implements World {
 	}
 
 	sleep(ms: number): Promise<void> {
+		requireArgument('sleep', 'milliseconds', ms, typeof ms === 'number' && !Number.isNaN(ms));
 		return this.#phases.sleep(ms);
 	}
 
@@ -417,7 +422,7 @@ export class SimulatedWorld implements World {
 		const aimed = new AimedFaults({
 			kernel: this.#kernel,
 			machines: this.#machines,
-			instancesOf: (service) => this.instances(service),
+			instancesOf: (service) => this.#instancesOf(service),
 			log: running.log,
 			isReplay: options.calls !== undefined,
 			focus: options.focus,
@@ -465,12 +470,14 @@ export class SimulatedWorld implements World {
 	}
 
 	async times(count: number, work: (index: number) => Promise<void>): Promise<void> {
+		requireArgument('times', 'a whole number from 0', count, Number.isInteger(count) && count >= 0);
 		await this.#inFlight(() =>
 			Promise.all(Array.from({ length: count }, (_, index) => work(index))),
 		);
 	}
 
 	retry<T>(work: () => Promise<T>): Promise<T> {
+		requireArgument('retry', 'a function that makes the call', work, typeof work === 'function');
 		return this.#inFlight(() => this.#untilItWorks(work));
 	}
 
@@ -514,6 +521,8 @@ export class SimulatedWorld implements World {
 				`The invariant '${name}' lacks its service or its check. Write world.always(name, service, check).`,
 			);
 		}
+		const isCheck = typeof check === 'string' || typeof check === 'function';
+		requireArgument('always', 'a query or a function', check, isCheck);
 		const rows = this.rows(service);
 		const query = typeof check === 'string' ? Object.assign([check], { raw: [check] }) : undefined;
 		const evaluate = () =>
@@ -537,6 +546,10 @@ export class SimulatedWorld implements World {
 	eventually(name: string, check: () => unknown): void {
 		if (typeof check !== 'function')
 			throw new TypeError(`The check of '${name}' is not a function. Run a query with world.rows.`);
+		if (this.#phases.hasScenarioEnded)
+			throw new TypeError(
+				`The check '${name}' was declared after the scenario had ended, so it would never run. Declare it before the scenario returns.`,
+			);
 		if (this.#livenessChecks.has(name))
 			throw new TypeError(
 				`The run already has a check named '${name}'. Give this one another name.`,
@@ -550,7 +563,10 @@ export class SimulatedWorld implements World {
 		this.#idleChecks.set(name, this.#livenessChecks.get(name) as () => unknown);
 	}
 
-	sometimes(name: string, happened = true): void {
+	sometimes(name: string, ...condition: [happened?: boolean | undefined]): void {
+		// A default parameter would take `order?.isPaid` of a missing order for `true`.
+		const happened = condition.length === 0 || (condition[0] ?? false);
+		requireArgument('sometimes', 'a boolean', happened, typeof happened === 'boolean');
 		this.#sometimes.set(name, (this.#sometimes.get(name) ?? 0) + (happened ? 1 : 0));
 	}
 
@@ -573,6 +589,7 @@ export class SimulatedWorld implements World {
 	}
 
 	setDistance(left: readonly string[], right: readonly string[], delayMs: number): void {
+		requireMachineLists('setDistance', left, right);
 		if (!(delayMs > 0 && delayMs <= 10_000))
 			throw new TypeError(`A distance is more than 0 and at most 10000 ms, unlike ${delayMs}.`);
 		for (const machine of [...left, ...right]) this.#machines.check(machine);
@@ -582,6 +599,12 @@ export class SimulatedWorld implements World {
 	}
 
 	instances(service: string): readonly string[] {
+		const { services } = this.#parts;
+		if (services.includes(service)) return this.#instancesOf(service);
+		throw new TypeError(`There is no service '${service}'. There are: ${services.join(', ')}.`);
+	}
+
+	#instancesOf(service: string): readonly string[] {
 		return this.#places()
 			.filter(([, serve]) => serve === undefined || serve.includes(service))
 			.map(([name]) => name);
@@ -611,7 +634,7 @@ export class SimulatedWorld implements World {
 		const endpoints = this.#parts.app.services.map(
 			({ contract: { name } }): readonly [string, readonly Endpoint[]] => [
 				name,
-				this.instances(name).map((host) => ({ host, port: transportPort })),
+				this.#instancesOf(name).map((host) => ({ host, port: transportPort })),
 			],
 		);
 		return staticRegistry(Object.fromEntries(endpoints));

@@ -1,7 +1,8 @@
 // The simulator does not check types. A wrong argument must not make a scenario pass without doing what it says.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { simulate, type World } from '@flotilla/simulator';
+import { simulate, simulation, type World } from '@flotilla/simulator';
+import { Garden } from './garden/app.ts';
 import { quiet } from './quiet.ts';
 
 const PROVIDER = 'https://pay.example';
@@ -40,6 +41,10 @@ const mistakes: Readonly<Record<string, readonly [(world: World) => unknown, Reg
 	'the instances of an unknown service': [
 		(world) => world.instances('gardn'),
 		/no service 'gardn'\. There are: garden/,
+	],
+	'a client with a bare principal': [
+		(world) => world.client(Garden, { subject: 'ada' } as never),
+		/'client' has no option 'subject'/,
 	],
 	'a partition of names': [
 		({ faults }) => faults.partition('garden-1' as never, ['db-garden']),
@@ -92,4 +97,12 @@ test('a condition that is undefined has not happened', async () => {
 		world.sometimes('of a missing row', undefined);
 	});
 	assert.deepEqual(sometimes, { 'by default': 1, 'of a missing row': 0 });
+});
+
+test('a simulation without its options, and an app with a relative path, say what to write', async () => {
+	assert.throws(
+		() => simulation('x', 'file:///app.ts', work as never, missing),
+		/'x' has no scenario.*with \{\} for no options/,
+	);
+	await assert.rejects(simulate('./garden/app.ts', quiet, work), /import\.meta\.resolve/);
 });

@@ -216,8 +216,12 @@ function checkReplicated({
 /** @throws {TypeError} The value is neither a URL nor a pair of URLs. */
 export function urlsOf(app: AppUrl): { readonly old: string; readonly new: string } {
 	const urls = typeof app === 'string' ? { old: app, new: app } : app;
-	if (typeof urls?.old === 'string' && typeof urls.new === 'string') return urls;
-	throw new TypeError('The app is the URL of a module, or `{ old, new }` with two of them.');
+	// A relative path would be resolved from a module of the simulator.
+	const isUrl = (url: unknown) => typeof url === 'string' && !url.startsWith('.');
+	if (isUrl(urls?.old) && isUrl(urls.new)) return urls;
+	throw new TypeError(
+		"The app is the URL of a module, such as import.meta.resolve('./app.ts'), or `{ old, new }` with two of them.",
+	);
 }
 
 /** @throws {TypeError} The options name a service that the app does not have. */

@@ -1,6 +1,6 @@
 import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
 import type { AdminPage, AdminRequest } from 'flotilla/admin';
-import { describeFrames, type SqlStatement } from 'flotilla/engine';
+import { describeFrames, rejectUnknownOptions, type SqlStatement } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
 import {
@@ -448,7 +448,10 @@ export class SimulatedWorld implements World {
 		return this.#phases.healed();
 	}
 
-	client<C extends Contract>(contract: C, { principal, on }: ClientOptions = {}): Client<C> {
+	client<C extends Contract>(contract: C, options: ClientOptions = {}): Client<C> {
+		// A client without its principal would be allowed everything.
+		rejectUnknownOptions('client', options, { principal: true, on: true });
+		const { principal, on } = options;
 		const name = on ?? (this.#clients[this.#nextClient++ % this.#clients.length] as string);
 		const { process, fleet } = this.#clientMachine(name);
 		const client = clientOn(process, fleet.client(contract, principal && { principal }));

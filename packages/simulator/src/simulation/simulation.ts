@@ -23,6 +23,7 @@ const brand: unique symbol = Symbol.for('flotilla.simulation');
  * Names a scenario, so that `flotilla sim` and `simTest` can run it. Export it from a file `*.sim.ts`.
  *
  * @param app See `simulate`.
+ * @throws {TypeError} The scenario is not a function.
  * @example
  * export default simulation('greetings', import.meta.resolve('./app.ts'), { instances: 3 }, async (world) => {
  *   await world.client(Greeter).greet({ name: 'Ada' });
@@ -34,6 +35,10 @@ export function simulation(
 	options: SimulationOptions,
 	scenario: Scenario,
 ): Simulation {
+	if (typeof scenario !== 'function')
+		throw new TypeError(
+			`The simulation '${name}' has no scenario. Write simulation(name, app, options, scenario), with {} for no options.`,
+		);
 	return Object.freeze({ [brand]: true, name, app, options, scenario } as const);
 }
 

@@ -41,9 +41,43 @@ export const styles: Readonly<Record<string, Style>> = {
 		'tsconfig.json': '{ "files": [], "references": [{ "path": "./tsconfig.app.json" }] }',
 		'tsconfig.app.json': '{ "compilerOptions": { "paths": { "~/*": ["${configDir}/*"] } } }',
 	},
+	'reference-that-includes-the-file': {
+		'index.ts': from('./src/a'),
+		'src/a.ts': from('~/b'),
+		'src/b.ts': ok,
+		'tsconfig.json': `{ "compilerOptions": { "strict": true }, "files": [],
+			"references": [{ "path": "tsconfig.node.json" }, { "path": "tsconfig.test.json" }, { "path": "tsconfig.app.json" }] }`,
+		'tsconfig.node.json': '{ "include": ["*.ts", "src/**/*.config.ts"] }',
+		'tsconfig.test.json': '{ "exclude": ["src/?.ts"] }',
+		'tsconfig.app.json':
+			'{ "extends": "./tsconfig.json", "include": ["src"], "compilerOptions": { "paths": { "~/*": ["./src/*"] } } }',
+	},
 	enum: {
 		'index.ts': `import { A, B } from './a';${check("A[A.Two] === 'Two' && B.X === 'x'")}`,
 		'a.ts': "export enum A { One = 1, Two }\nexport const enum B { X = 'x' }",
+	},
+	'enum-of-imported-values': {
+		'index.ts': `import { Base, Status, word } from './a';
+			enum Payable { Open = Status.Open, Same = Status.Same, 'Über' = \`\${word}!\` }
+			export enum Code { A = Base.First, B, 'C-1', D = B + 10, E, F = [1, 2].reduce((a, b) => {
+				return a + b;
+			}) }
+			const text = \`
+			A[A["B"] = void 0] = "B";\`;
+			const all = [Object.values(Payable), Code.B, Code['C-1'], Code.E, Code[101], Code[3], text.trim().length];${check("all.join() === 'open,Same,a!,101,102,112,B,F,25'")}`,
+		'a.ts': `export enum Status { Open = 'open', Same = 'Same' }
+			export enum Base { First = 100 }
+			export const word = 'a';`,
+	},
+	'fields-before-es2022': {
+		'index.ts': `class Patch { name?: string; continue?: string; 'a-b'?: 1; static last?: 1; #own?: 1; price = 6
+				own() { for (const _ of [1]) { continue; } return this.#own; } }
+			const Inner = class extends (class { a = 1; }) { a!: number; b?: { class: 1 }; };
+			const all = [{ name: 'n', ...new Patch() }, Object.keys(new Patch()), Object.keys(Patch), new Inner()];${check(`JSON.stringify(all) === '[{"name":"n","price":6},["price"],[],{"a":1}]'`)}`,
+	},
+	'fields-since-es2022': {
+		'index.ts': `enum Transformed {}\nclass A { b?: 1; }${check("'b' in new A()")}`,
+		'tsconfig.json': '{ "compilerOptions": { "target": "ES2022" } }',
 	},
 	namespace: {
 		'index.ts': `namespace A.B { export const c = 1; }\nimport c = A.B.c;${check('c === 1')}`,
@@ -114,6 +148,27 @@ export const styles: Readonly<Record<string, Style>> = {
 		'deep.ts': 'export type Deep = 1;',
 		'types.ts': `export type Only = 1;\nexport default interface Shape {}\n${mustNotRun}`,
 	},
+	'value-named-like-a-type': {
+		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'Last,Late,Nested,Second'")}`,
+		'barrel.ts': "export { Second, Nested, Late, Last, Key, Local } from './a';",
+		'a.ts': `export const first = Math.max(1, 2), Second = \`\${first}\`,
+				{ early = 1, Key: [Nested], Late } = { Key: [1], Late: 1 } as any
+			export let unset, Last
+			const hidden = 1, Local = 2
+			${['Second', 'Nested', 'Late', 'Last', 'Key'].map((name) => `export type ${name} = 1;`).join('')}
+			export type { Shape as Local }; interface Shape {}`,
+	},
+	'type-export-from-a-package': {
+		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'a,b'")}`,
+		'barrel.ts': `export { A, a } from '@acme/conditional';
+			export { B, b } from '#type-export-from-a-package/b.js';`,
+		'b.ts': 'export interface B {}\nexport const b = 1;',
+	},
+	'entry-of-a-workspace': {
+		'index.ts': `import a from '@acme/no-main';
+			import b from '@acme/no-extension';
+			import c from '@acme/js-extension';${check("a + b + c === 'okokok'")}`,
+	},
 	'only-types': { 'index.ts': `import './a';\n${ok}`, 'a.ts': 'interface A {}' },
 	'verbatim-imports': {
 		'index.ts': `import { unused } from './a.ts';\nimport { log } from './log.ts';${check('log.length === 1')}`,
@@ -160,6 +215,14 @@ export const surroundings: Readonly<Record<string, string>> = {
 	'node_modules/exporting/index.js': mustNotRun,
 	'node_modules/transpiled/index.js': 'exports.__esModule = true; exports.default = 1;',
 	'node_modules/stale/index.js': mustNotRun,
+	'node_modules/@acme/conditional/package.json': '{ "exports": { "import": "./a.ts" } }',
+	'node_modules/@acme/conditional/a.ts': 'export interface A {}\nexport const a = 1;',
+	'node_modules/@acme/no-main/package.json': '{}',
+	'node_modules/@acme/no-main/index.ts': ok,
+	'node_modules/@acme/no-extension/package.json': '{ "main": "src/index" }',
+	'node_modules/@acme/no-extension/src/index.ts': ok,
+	'node_modules/@acme/js-extension/package.json': '{ "main": "src/index.js" }',
+	'node_modules/@acme/js-extension/src/index.ts': ok,
 	...workspace('packages/linked', '@acme/linked'),
 	...workspace('node_modules/@acme/copied', '@acme/copied'),
 };

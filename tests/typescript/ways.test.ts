@@ -121,6 +121,19 @@ test('flotilla dev serves every style, and follows tsconfig.json and the files t
 	}
 });
 
+test('the files that decide what is loaded are published, so that flotilla dev watches them', async () => {
+	const script = `import '@flotilla/loader/register';
+		import { consultedPaths } from '@flotilla/loader';
+		const paths = [];
+		consultedPaths.subscribe((path) => paths.push(path));
+		await import('./src/package-imports');
+		await import('./src/type-export');
+		console.log(JSON.stringify(paths));`;
+	const paths: readonly string[] = await resultOf(script);
+	for (const name of ['package.json', 'src/type-export/types.ts'])
+		assert.ok(paths.includes(join(cwd, name)), name);
+});
+
 test('flotilla sim loads every style in its worker threads', async () => {
 	const { code, stdout, stderr } = await flotilla(
 		cwd,

@@ -1,3 +1,4 @@
+import { exportedVariables } from './exported-variables.ts';
 import { mask } from './mask.ts';
 
 /** Offsets in the JavaScript of a module: the first character, and the one after the last. */
@@ -15,7 +16,7 @@ export interface Reexport {
 
 /** The exports of a module, and what else the loader must know about it. */
 export interface Outline {
-	/** The names of the values that it declares and exports. `export const a = 1, b = 2` yields only `a`. */
+	/** The names of the values that it declares and exports. */
 	readonly values: readonly string[];
 	/** The names of its types. */
 	readonly types: readonly string[];
@@ -50,9 +51,13 @@ const IMPORT = pattern(String.raw`\bimport\b([\p{ID_Continue}$\s{},*]+?)\bfrom\s
 const EXPORT_LIST = pattern(String.raw`\bexport\s*(\{[^}]*\})(?:\s*from\s*"( *)")?`);
 const EXPORT_STAR = pattern(String.raw`\bexport\s*\*\s*from\s*"( *)"`);
 const ENTRY = pattern(String.raw`(NAME|\*)(?:\s*\bas\s+(NAME))?\s*,?`);
-const DECLARATION = String.raw`(?:async\s+)?(?:function\b(?:\s*\*)?|(?:class|const|let|var)\b)\s*(NAME|[{\[][^=]*)`;
-const DECLARED = pattern(String.raw`\b${DECLARATION}`);
-const EXPORTED = pattern(String.raw`\bexport\s*(?:(default)\b|\*\s*as\s+(NAME)|${DECLARATION})`);
+const FUNCTION_OR_CLASS = String.raw`(?:async\s+)?(?:function\b(?:\s*\*)?|class\b)`;
+const DECLARED = pattern(
+	String.raw`\b(?:${FUNCTION_OR_CLASS}|(?:const|let|var)\b)\s*(NAME|[{\[][^=]*)`,
+);
+const EXPORTED = pattern(
+	String.raw`\bexport\s*(?:(default)\b|\*\s*as\s+(NAME)|${FUNCTION_OR_CLASS}\s*(NAME))`,
+);
 const EXPORTED_BY_DEFAULT = pattern(String.raw`\bexport\s+default\s+(NAME)(?=[^\S\n]*(?:[;\n]|$))`);
 const TYPE = pattern(
 	String.raw`\b(?:(default)\s+interface|(?:interface|type|namespace)\s+(NAME)(?:\s+as\s+(NAME))?|export\s+type\s*(\{[^}]*))`,
@@ -82,7 +87,11 @@ export function outlineOf(code: string, source: string): Outline {
 	const clauses = [...masked.matchAll(IMPORT)].map(([, clause = '']) => clause);
 	const importsType = imports.some(mayBeType) || clauses.some((clause) => !/\w/.test(clause));
 	const exportsType = own.some(({ original }) => types.includes(original));
-	const exported = new Set([...namesIn(masked, EXPORTED), ...own.map(({ name }) => name)]);
+	const exported = new Set([
+		...namesIn(masked, EXPORTED),
+		...exportedVariables(masked),
+		...own.map(({ name }) => name),
+	]);
 	const values = [...exported].filter((name) => !reexports.some((one) => one.name === name));
 	const isFree = (name: string): boolean =>
 		used.has(name) &&

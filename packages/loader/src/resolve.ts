@@ -1,4 +1,4 @@
-import type { ResolveFnOutput, ResolveHookSync } from 'node:module';
+import { type ResolveFnOutput, type ResolveHookSync, registerHooks } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { readText } from './files.ts';
 import {
@@ -9,6 +9,7 @@ import {
 	matchOf,
 	spellingsOf,
 } from './find-file.ts';
+import { entriesOfPackage, publishPackageJson } from './packages.ts';
 import { lineAt, placed } from './placed-error.ts';
 import { consultedPaths, isSource } from './sources.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
@@ -33,12 +34,14 @@ export const resolveImport: ResolveHookSync = (specifier, context, next) => {
 	const aliases = isOfUser ? aliasesOf(specifier, importer) : [];
 	const aliased = findFile(aliases);
 	if (aliased !== undefined) return take(aliased);
+	if (specifier.startsWith('#')) publishPackageJson(importer);
 	try {
 		return next(specifier, context);
 	} catch (error) {
 		const missed = missedBy(error, specifier, importer);
 		const paths = missed === undefined ? [] : [fileURLToPath(missed)];
-		const file = findFile(paths);
+		const isOfPackage = missed === undefined && NOT_FOUND.includes(codeOf(error));
+		const file = findFile(isOfPackage ? entriesOfPackage(specifier, importer) : paths);
 		const meansDirectory = specifier.endsWith('/') && !isImported(specifier, importer);
 		if (file !== undefined && !meansDirectory) return take(file, missed?.search);
 		if (!isOfUser) throw error;
@@ -49,6 +52,25 @@ export const resolveImport: ResolveHookSync = (specifier, context, next) => {
 		throw line === undefined ? failure : placed(failure, importer, line);
 	}
 };
+
+/** Returns the URL that an import of another module leads to; `undefined` if the import will fail, and say why. */
+export function resolveFrom(specifier: string, importer: string): string | undefined {
+	// Only a hook can name the importer: `import.meta.resolve` takes one only behind a flag.
+	const request = `flotilla-import:${importer} ${specifier}`;
+	const hooks = registerHooks({
+		resolve: (one, context, next) =>
+			one === request
+				? resolveImport(specifier, { ...context, parentURL: importer }, next)
+				: next(one, context),
+	});
+	try {
+		return import.meta.resolve(request);
+	} catch {
+		return undefined;
+	} finally {
+		hooks.deregister();
+	}
+}
 
 /** Says why none of the paths has a module, if the loader knows more than Node. */
 function reasonOfMiss(
@@ -71,15 +93,19 @@ function withReason(
 	specifier: string,
 	reason: string | undefined,
 ): Error {
-	const { code = '' } = error;
+	const code = codeOf(error);
 	if (reason === undefined || ![...NOT_FOUND, ...NO_PACKAGE].includes(code)) return error;
 	return Object.assign(new Error(`Cannot find module '${specifier}': ${reason}`), { code });
 }
 
+function codeOf(error: unknown): string {
+	return (error as NodeJS.ErrnoException).code ?? '';
+}
+
 /** Returns the URL that Node did not find. It may be in a package, or come from `imports` of package.json. */
 function missedBy(error: unknown, specifier: string, importer: string): URL | undefined {
-	const { code = '', url } = error as { readonly code?: string; readonly url?: string };
-	if (!NOT_FOUND.includes(code)) return undefined;
+	const { url } = error as { readonly url?: string };
+	if (!NOT_FOUND.includes(codeOf(error))) return undefined;
 	if (isPath(specifier)) return new URL(specifier, importer || undefined);
 	return url === undefined ? undefined : new URL(url);
 }

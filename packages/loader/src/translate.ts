@@ -1,5 +1,7 @@
 import { createRequire, stripTypeScriptTypes } from 'node:module';
 import { cached } from './cache.ts';
+import { withoutEmptyFields } from './empty-fields.ts';
+import { withImportedEnumValues } from './enums.ts';
 import { type Outline, outlineOf } from './outline.ts';
 import { placed } from './placed-error.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
@@ -24,7 +26,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 2;
+const VERSION = 3;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -46,9 +48,11 @@ export function translate(url: string, source: string): Translation {
 function translated(url: string, source: string, options: TransformOptions): Translation {
 	const plain = stripped(source);
 	if (plain === undefined) return transformed(url, source, options);
-	if (options.verbatimModuleSyntax || !plain.outline.mayLinkTypes) return plain;
+	const mayLoseLinks = !options.verbatimModuleSyntax && plain.outline.mayLinkTypes;
+	const mayLoseFields = !options.nativeClassProperties && /\bclass\b/.test(plain.code);
+	if (!mayLoseLinks && !mayLoseFields) return plain;
 	const full = transformed(url, source, options);
-	return full.outline.linkCount === plain.outline.linkCount ? plain : full;
+	return full.hasLostFields || full.outline.linkCount !== plain.outline.linkCount ? full : plain;
 }
 
 function stripped(source: string): Translation | undefined {
@@ -73,13 +77,23 @@ export function stripTypes(source: string): string {
 	}
 }
 
-function transformed(url: string, source: string, transform: TransformOptions): Translation {
+function transformed(
+	url: string,
+	source: string,
+	options: TransformOptions,
+): Translation & { readonly hasLostFields: boolean } {
+	const { code: raw, map = '' } = transformByAmaro(url, source, options);
+	const withFields = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
+	const code = options.nativeClassProperties ? withFields : withoutEmptyFields(withFields);
+	return { code, map, outline: outlineOf(code, source), hasLostFields: code !== withFields };
+}
+
+function transformByAmaro(url: string, source: string, transform: TransformOptions) {
 	// Node's own parser as a package: Node 26 no longer offers its transform. It takes 60 ms to load.
 	const amaro: typeof import('amaro') = createRequire(import.meta.url)('amaro');
 	try {
 		const options = { mode: 'transform', filename: url, sourceMap: true, transform } as const;
-		const { code, map = '' } = amaro.transformSync(source, options);
-		return { code, map, outline: outlineOf(code, source) };
+		return amaro.transformSync(source, options);
 	} catch (error) {
 		const { message, startLine } = error as Diagnostic;
 		throw startLine === undefined ? error : placed(new SyntaxError(message), url, startLine);

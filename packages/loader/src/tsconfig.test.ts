@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -24,6 +24,7 @@ test('an option of the wrong type is rejected with its name and its line', () =>
 		[{ compilerOptions: { paths: { '@/*': [1] } } }, /tsconfig\.json:3.*'paths' must/s],
 		[{ compilerOptions: { baseUrl: ['.'] } }, /tsconfig\.json:3.*'baseUrl' must/s],
 		[{ extends: 1 }, /tsconfig\.json:2.*'extends' must/s],
+		[{ include: 'src' }, /tsconfig\.json:2.*'include' must/s],
 		[{ references: ['./app'] }, /tsconfig\.json:2.*'references' must/s],
 	];
 	for (const [tsconfig, expected] of cases) assert.match(problemOf(tsconfig), expected);
@@ -32,4 +33,18 @@ test('an option of the wrong type is rejected with its name and its line', () =>
 test('null resets an option, as it does for the compiler', () => {
 	assert.equal(problemOf({ compilerOptions: { paths: null, baseUrl: null } }), 'none');
 	assert.equal(problemOf({ extends: null, references: null, compilerOptions: null }), 'none');
+});
+
+test('a file of another user counts unless it is in a shared directory', {
+	skip: process.getuid?.() !== 0 && 'only root can give a file away',
+}, () => {
+	const targetWith = (mode: number): string | undefined => {
+		using directory = mkdtempDisposableSync(join(tmpdir(), 'tsconfig-'));
+		const file = join(directory.path, 'tsconfig.json');
+		writeFileSync(file, '{ "compilerOptions": { "target": "ES2021" } }');
+		chownSync(file, 1000, 1000);
+		chmodSync(directory.path, mode);
+		return compilerOptionsOf(pathToFileURL(join(directory.path, 'app.ts')).href).target;
+	};
+	assert.deepEqual([0o755, 0o775, 0o1777].map(targetWith), ['ES2021', undefined, undefined]);
 });

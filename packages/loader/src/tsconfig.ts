@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isFile } from './files.ts';
+import { type IncludedFiles, includes } from './included-files.ts';
 import { lineAt, placed } from './placed-error.ts';
 import { consultedPaths, isInstalled } from './sources.ts';
 
@@ -18,65 +19,94 @@ export interface CompilerOptions {
 	readonly verbatimModuleSyntax?: boolean;
 }
 
-interface Tsconfig {
+interface Tsconfig extends IncludedFiles {
 	readonly extends?: string | readonly string[];
 	readonly compilerOptions?: CompilerOptions;
 	readonly references?: readonly { readonly path: string }[];
 }
 
-const byDirectory = new Map<string, CompilerOptions>();
+/** A tsconfig.json with all that it inherits. */
+interface Project {
+	readonly options: CompilerOptions;
+	readonly included: IncludedFiles;
+}
+
+const FILE_LISTS = ['files', 'include', 'exclude'] as const;
+
+/** The permission bits that let others than its owner create files in a directory. */
+const WRITABLE_BY_OTHERS = 0o022;
+
+const byDirectory = new Map<string, readonly Project[]>();
 
 /**
- * Returns the options of the nearest tsconfig.json above a module, with those that it extends. Installed packages have none.
+ * Returns the options of the nearest tsconfig.json above a module, with those that it extends. If that refers to others
+ * beside it, such as tsconfig.app.json, the first that includes the module counts. Installed packages have none.
  *
  * @throws {SyntaxError} One of the files is not valid.
  */
 export function compilerOptionsOf(url: string): CompilerOptions {
-	return isInstalled(url) ? {} : optionsIn(dirname(fileURLToPath(url)));
+	if (isInstalled(url)) return {};
+	const file = fileURLToPath(url);
+	const projects = projectsIn(dirname(file));
+	const including =
+		projects.length > 1 && projects.find(({ included }) => includes(included, file));
+	return (including || projects[0])?.options ?? {};
 }
 
-function optionsIn(directory: string): CompilerOptions {
+function projectsIn(directory: string): readonly Project[] {
 	const known = byDirectory.get(directory);
 	if (known !== undefined) return known;
 	const [file, parent] = [join(directory, 'tsconfig.json'), dirname(directory)];
-	let options: CompilerOptions = {};
-	if (isTrusted(file)) options = optionsOfProject(file);
-	else if (parent !== directory) options = optionsIn(parent);
-	byDirectory.set(directory, options);
-	return options;
+	let projects: readonly Project[] = [];
+	if (isTrusted(file)) projects = projectsOf(file);
+	else if (parent !== directory) projects = projectsIn(parent);
+	byDirectory.set(directory, projects);
+	return projects;
 }
 
 /** `paths` choose the code that runs, so a file that another user has left in a shared directory does not count. */
 function isTrusted(file: string): boolean {
 	const stats = statSync(file, { throwIfNoEntry: false });
-	return (
-		stats !== undefined && [process.getuid?.(), statSync(dirname(file)).uid].includes(stats.uid)
-	);
+	if (stats === undefined) return false;
+	const { uid, mode } = statSync(dirname(file));
+	return (mode & WRITABLE_BY_OTHERS) === 0 || [0, process.getuid?.(), uid].includes(stats.uid);
 }
 
-/** A tsconfig.json without options may only refer to files beside it, such as tsconfig.app.json. The first one counts. */
-function optionsOfProject(file: string): CompilerOptions {
+/** A tsconfig.json without options only stands for those that it refers to. */
+function projectsOf(file: string): readonly Project[] {
 	const directory = dirname(file);
 	const own = inherited(file, directory, []);
-	if (Object.keys(own).length > 0) return own;
 	const referenced = (read(file).references ?? [])
 		.map(({ path }) => resolve(directory, path))
-		.find((path) => dirname(path) === directory && isFile(path));
-	return referenced === undefined ? own : inherited(referenced, directory, []);
+		.filter((path) => dirname(path) === directory && isFile(path))
+		.map((path) => inherited(path, directory, []));
+	return Object.keys(own.options).length > 0 ? [own, ...referenced] : referenced;
 }
 
-function inherited(file: string, project: string, heirs: readonly string[]): CompilerOptions {
+function inherited(file: string, project: string, heirs: readonly string[]): Project {
 	if (heirs.includes(file)) throw invalid(file, 'it extends itself', 1);
-	const { extends: names, compilerOptions } = read(file, project);
+	const tsconfig = read(file, project);
+	const { extends: names, compilerOptions } = tsconfig;
 	const { baseUrl, paths } = compilerOptions ?? {};
-	const bases = [names ?? []].flat().flatMap((name) => findBase(name, file) ?? []);
-	return Object.assign(
-		{},
-		...bases.map((base) => inherited(base, project, [...heirs, file])),
-		compilerOptions,
-		typeof baseUrl === 'string' && { baseUrl: resolve(dirname(file), baseUrl) },
-		paths && { pathsDirectory: dirname(file) },
-	);
+	const bases = [names ?? []]
+		.flat()
+		.flatMap((name) => findBase(name, file) ?? [])
+		.map((base) => inherited(base, project, [...heirs, file]));
+	const absolute = (path: string): string => resolve(dirname(file), path);
+	return {
+		options: Object.assign(
+			{},
+			...bases.map(({ options }) => options),
+			compilerOptions,
+			typeof baseUrl === 'string' && { baseUrl: absolute(baseUrl) },
+			paths && { pathsDirectory: dirname(file) },
+		),
+		included: Object.assign(
+			{},
+			...bases.map(({ included }) => included),
+			...FILE_LISTS.map((name) => tsconfig[name] && { [name]: tsconfig[name].map(absolute) }),
+		),
+	};
 }
 
 /** A missing base is no error: production does not install development dependencies such as @tsconfig/node24. */
@@ -122,6 +152,8 @@ function mistypedOption(tsconfig: Tsconfig): readonly [string, string] | undefin
 	if (typeof (baseUrl ?? '') !== 'string') return ['baseUrl', 'a path'];
 	if (!Object.values(paths ?? {}).every(areTexts))
 		return ['paths', 'an object of lists, such as { "@/*": ["./src/*"] }'];
+	const list = FILE_LISTS.find((name) => !areTexts(tsconfig[name] ?? []));
+	if (list !== undefined) return [list, 'a list of paths'];
 	if (!Array.isArray(references) || !areTexts(references.map((one) => one?.path)))
 		return ['references', 'a list such as [{ "path": "./tsconfig.app.json" }]'];
 	return undefined;

@@ -1,10 +1,9 @@
-import { createRequire } from 'node:module';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { readText } from './files.ts';
-import { aliasesOf, findFile, isPath } from './find-file.ts';
 import { blank } from './mask.ts';
 import type { Outline } from './outline.ts';
-import { isSource, isTypeScript } from './sources.ts';
+import { resolveFrom } from './resolve.ts';
+import { consultedPaths, isInstalled, isSource, isTypeScript } from './sources.ts';
 import { type Translation, translate } from './translate.ts';
 
 const EMPTY_LIST = /(?<=^|;)[ \t]*(?:import|export)\s*(?:\{\s*\}\s*)?from\s*(['"]).*?\1/gm;
@@ -67,18 +66,9 @@ class Exports {
 
 /** Returns the URL of an imported module, if it is TypeScript of the user. */
 function typeScriptOf(specifier: string, importer: string): string | undefined {
-	const file = isPath(specifier)
-		? findFile([fileURLToPath(new URL(specifier, importer))])
-		: (findFile(aliasesOf(specifier, importer)) ?? fileOfPackage(specifier, importer));
-	const url = file === undefined ? '' : pathToFileURL(file).href;
-	return isTypeScript(url) && isSource(url) ? url : undefined;
-}
-
-function fileOfPackage(specifier: string, importer: string): string | undefined {
-	try {
-		return createRequire(importer).resolve(specifier);
-	} catch {
-		// The import itself reports a missing package.
-		return undefined;
-	}
+	const url = resolveFrom(specifier, importer)?.replace(/[?#].*/, '') ?? '';
+	if (!isTypeScript(url) || !isSource(url)) return undefined;
+	// A module of which only types are used is never loaded, but one of them may become a value.
+	if (!isInstalled(url)) consultedPaths.publish(fileURLToPath(url));
+	return url;
 }

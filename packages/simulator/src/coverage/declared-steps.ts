@@ -1,4 +1,4 @@
-import { withoutComments } from '../recording/without-comments.ts';
+import jsTokens from 'js-tokens';
 
 /** A step that the code of a saga names, whether or not a run reaches it. */
 export interface DeclaredStep {
@@ -6,15 +6,46 @@ export interface DeclaredStep {
 	readonly isCompensable: boolean;
 }
 
-const STEP_CALL = /\.(?:step|tx)\(/;
-const LITERAL_NAME = /^\s*(['"])((?:(?!\1).)+)\1\s*,/;
-const COMPENSATION = /[{,]\s*(?:async\s+)?compensate(?:With)?\s*[:(,}]/;
+type Tokens = readonly string[];
+
+const MAY_HAVE_STEPS = /\.\s*(?:step|tx)\b/;
+const SPACE = /WhiteSpace|LineTerminator|Comment/;
+/** A name with an escape is left to the run, which knows its value. */
+const LITERAL = /^(['"`])([^\\]+)\1$/;
+const OPENS = /^[([{]$|^`.*\$\{$/s;
+const CLOSES = /^[)\]}]$|^\}.*`$/s;
+const COMPENSATION = /^['"]?compensate(?:With)?['"]?$/;
 
 /** Finds the steps with literal names in the source of a function. It does not see those of the functions that it calls. */
 export function declaredSteps(source: string): readonly DeclaredStep[] {
-	const [, ...calls] = withoutComments(source).split(STEP_CALL);
-	return calls.flatMap((call) => {
-		const name = LITERAL_NAME.exec(call)?.[2];
-		return name === undefined ? [] : { name, isCompensable: COMPENSATION.test(call) };
+	if (!MAY_HAVE_STEPS.test(source)) return [];
+	const tokens = [...jsTokens(source)].flatMap(({ type, value }) =>
+		SPACE.test(type) ? [] : value,
+	);
+	return tokens.flatMap((token, index) => {
+		const isMethod = tokens[index - 1]?.endsWith('.') && tokens[index + 1] === '(';
+		if (!isMethod || (token !== 'step' && token !== 'tx')) return [];
+		const [[first = '', ...more] = [], , options = []] = itemsOf(tokens, index + 1);
+		const name = more.length === 0 ? LITERAL.exec(first)?.[2] : undefined;
+		return name === undefined ? [] : { name, isCompensable: hasCompensation(options) };
 	});
+}
+
+function hasCompensation(options: Tokens): boolean {
+	if (options[0] !== '{') return false;
+	const keys = itemsOf(options, 0).map(([first, second]) => (first === 'async' ? second : first));
+	return keys.some((key = '') => COMPENSATION.test(key));
+}
+
+/** Splits the list that opens at `start` at its own commas. */
+function itemsOf(tokens: Tokens, start: number): readonly Tokens[] {
+	const items: string[][] = [[]];
+	let depth = 0;
+	for (const token of tokens.slice(start + 1)) {
+		if (OPENS.test(token)) depth++;
+		else if (CLOSES.test(token) && depth-- === 0) break;
+		if (depth === 0 && token === ',') items.push([]);
+		else items.at(-1)?.push(token);
+	}
+	return items;
 }

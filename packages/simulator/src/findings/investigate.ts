@@ -1,6 +1,5 @@
-import type { Failure } from '../kernel/assertions.ts';
+import { COULD_NOT_RUN, type Failure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
-import { COULD_NOT_RUN } from '../simulation/check-mistakes.ts';
 import type { Report } from '../simulation/report.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';

@@ -38,6 +38,9 @@ export type FailureKind =
 	/** A pattern that is usually a bug. It fails nothing. */
 	| 'warning';
 
+/** The end of the name of a failure whose check has a mistake, and so says nothing about the app. */
+export const COULD_NOT_RUN = 'could not run';
+
 /** Equal for failures that are the same, although the numbers in their messages may differ. */
 export function keyOfFailure({ kind, name }: Failure): string {
 	return `${kind}: ${name}`;

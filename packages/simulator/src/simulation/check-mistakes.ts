@@ -15,9 +15,6 @@ export interface CheckMistake {
 	readonly site?: CallSite;
 }
 
-/** The end of the name of such a check's failure. */
-export const COULD_NOT_RUN = 'could not run';
-
 /** SQLite and PostgreSQL use these words for mistakes in the text of a query. Other errors may come from the data. */
 const INVALID_SQL =
 	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|bind message supplies|read-?only (?:database|transaction)/;

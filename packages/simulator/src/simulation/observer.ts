@@ -6,7 +6,7 @@ import { withTenantRemedy } from '../checks/made-up-tenants.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
 import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
-import { type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
+import { COULD_NOT_RUN, type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import { type RecordedProcess, recordedApp, startNameOf } from '../recording/recorded-service.ts';
@@ -22,7 +22,7 @@ import { missingServicesRemedy } from '../workload/missing-services.ts';
 import type { CallLog } from '../workload/script/call-log.ts';
 import { isJson, type Script } from '../workload/script/script.ts';
 import { Slices } from '../workload/script/slices.ts';
-import { type CheckMistake, COULD_NOT_RUN, mistakeBehind, mistakeIn } from './check-mistakes.ts';
+import { type CheckMistake, mistakeBehind, mistakeIn } from './check-mistakes.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
 

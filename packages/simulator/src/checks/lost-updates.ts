@@ -3,7 +3,12 @@ import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import { returnedValue } from '../recording/assignments.ts';
-import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
+import {
+	concernOtherRows,
+	concernSameRows,
+	identifiersIn,
+	parametersOf,
+} from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -106,7 +111,8 @@ export class LostUpdates implements RecordingListener {
 		watch.hasWritten = true;
 		const change = relevantChangeOf(watch, comparedAndWritten(read, own));
 		if (change === undefined) return !command.isSaga || watch.changes.length === 0;
-		if (reliesOn(own.run as HandlerRun, watch) && !isGuarded(own, watch, change)) {
+		const isHarmless = isGuarded(own, watch, change) || waitsForNextSweep(own, watch, change);
+		if (reliesOn(own.run as HandlerRun, watch) && !isHarmless) {
 			this.#races.push({ suspicion: suspicionOf(watch, change, own), own });
 		}
 		return true;
@@ -114,16 +120,19 @@ export class LostUpdates implements RecordingListener {
 
 	/** @param isShared Whether the command is part of the commit, so that its own write may have made the difference. */
 	#noteChange(watch: Watch, others: readonly RecordedStatement[], isShared: boolean): void {
-		const { read, changes } = watch;
+		const { read, changes, isRepeated } = watch;
 		const result = this.#resultOf(read);
 		if (result === undefined) return;
-		// With its old result again, the query could as well have run now.
-		if (!isShared && textOf(result) === textOf(watch.result)) changes.length = 0;
+		if (isShared ? mayBeRestored(watch, others) : isRestored(watch, result)) {
+			changes.length = 0;
+			return;
+		}
 		if (relevantChangeOf(watch) !== undefined) return;
 		if (textOf(result) === textOf((changes.at(-1) ?? watch).result)) return;
 		// The command's own write may be visible before its commit is reported.
 		const possible = isShared ? [] : others.filter((other) => !concernOtherRows(read, other));
-		const by = others.find((other) => concernSameRows(read, other)) ?? possible[0];
+		const visible = others.filter((other) => !isShared || isRepeated || mayHaveSeen(read, other));
+		const by = visible.find((other) => concernSameRows(read, other)) ?? possible[0];
 		if (by !== undefined) changes.push({ by, result });
 	}
 
@@ -145,6 +154,43 @@ export class LostUpdates implements RecordingListener {
 			return undefined;
 		}
 	}
+}
+
+/** With its old result again, a query could as well have run now. The watch began only when that result had arrived. */
+function isRestored({ read, result: old }: Watch, result: readonly SqlRow[]): boolean {
+	return textOf(result) === textOf(old) || (result.length === 0 && read.rows?.length === 0);
+}
+
+/** The same for a commit with the command's own write, where no result shows it. */
+function mayBeRestored({ read, changes }: Watch, writes: readonly RecordedStatement[]): boolean {
+	const isUndone = (change: RecordedStatement): boolean =>
+		writes.some((write) => mayUndoInsert(write, change, read));
+	return changes.length > 0 && changes.every(({ by }) => isUndone(by));
+}
+
+/** Whether a write may take an inserted row out of the result of a query again. */
+function mayUndoInsert(
+	write: RecordedStatement,
+	insert: RecordedStatement,
+	read: RecordedStatement,
+): boolean {
+	const { verb, assigned } = write.shape;
+	const removes = verb === 'delete' || assigned.some((one) => mentions(read.shape.condition, one));
+	return insert.shape.verb === 'insert' && removes && concernSameRows(write, insert);
+}
+
+/** Whether a command without a subject works through the rows that have become due. It never promises to reach a new one. */
+function waitsForNextSweep(
+	own: RecordedTransaction,
+	{ read, command, result }: Watch,
+	{ shape: change }: RecordedStatement,
+): boolean {
+	if (change.verb !== 'insert' || identifiersIn(command.input).length > 0) return false;
+	const writes = writesOf(own).filter(({ shape }) => shape.target === change.target);
+	const found = identifiersIn(result);
+	const isOfFoundRow = (write: RecordedStatement): boolean =>
+		write.shape.verb !== 'insert' && parametersOf(write).some((one) => found.includes(one));
+	return /<=? ?\?/.test(read.shape.condition) && writes.length > 0 && writes.every(isOfFoundRow);
 }
 
 /** Whether a transaction is the last step before its saga throws, and writes no number that could be stale. */

@@ -5,6 +5,7 @@ import 'node:process';
 import { patchCollected } from './collected.ts';
 import { patchDate } from './date.ts';
 import { patchElapsed, patchProcessClock } from './elapsed.ts';
+import { patchExit } from './exit.ts';
 import { patchFetch } from './fetch.ts';
 import { forbid } from './forbidden.ts';
 import { patchGlobalObject } from './global-object.ts';
@@ -58,6 +59,7 @@ function patchAll(): () => void {
 		patchElapsed(patches, builtin('node:perf_hooks'));
 		patchProcessClock(patches);
 		patchRandomness(patches, builtin('node:crypto'));
+		patchExit(patches);
 		patchProcessInfo(patches, builtin('node:os'));
 		patchConsole(patches);
 		patchCollected(patches);

@@ -11,6 +11,13 @@ after(() => rmSync(directory, { recursive: true }));
 const cases: readonly (readonly [what: string, module: string, message: RegExp])[] = [
 	['whose top never ends', 'for (;;);', /cannot be imported: .* ran on for 300 ms/],
 	['whose top throws nothing that is an error', "throw 'away';", /cannot be imported: away/],
+	// With 0, a real exit would pass for the end of these tests.
+	['that exits', 'process.exit(3);', /It called process\.exit\(3\)/],
+	[
+		'that exits by an import',
+		"import { exit } from 'node:process'; exit(4);",
+		/It called process\.exit\(4\)/,
+	],
 	['that exports no app', 'export default 7;', /has no app as its default export/],
 ];
 

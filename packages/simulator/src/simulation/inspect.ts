@@ -2,6 +2,7 @@ import { explainLoadFailure, unlessStalled } from '@flotilla/loader';
 import type { App } from 'flotilla';
 import { type DriveOptions, drive } from '../drive/drive.ts';
 import { uninterrupted } from '../drive/interruption.ts';
+import { withoutExit } from '../globals/exit.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { inspectApp } from '../machine/machine-app.ts';
@@ -60,7 +61,7 @@ async function attempt(
 		isSettled = true;
 	};
 	kernel.after(0, undefined, 'inspect', '', () => {
-		loading = inspectApp(appUrl, load);
+		loading = withoutExit(() => inspectApp(appUrl, load));
 		loading.then(settle, settle);
 	});
 	const end = await drive(kernel, () => isSettled, options);

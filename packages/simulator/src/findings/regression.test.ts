@@ -89,3 +89,11 @@ test('no directory means no regressions; a broken or newer file is rejected by n
 		assert.throws(() => readRegressions(directory, 'the shop'), /something is missing/);
 	});
 });
+
+test('a file has only the beginning of a huge message', () => {
+	inDirectory((directory) => {
+		const failure = { ...finding.failure, message: 'x'.repeat(1e6) };
+		const path = saveRegression(directory, 'the shop', { ...finding, failure });
+		assert.match(readRegression(path).found.message, /^x{9999}…$/);
+	});
+});

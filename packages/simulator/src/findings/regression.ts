@@ -2,10 +2,14 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { truncated } from '../kernel/truncated.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
 import type { Finding } from './investigate.ts';
+
+/** The length of the message in a file, which users commit. */
+const MESSAGE_MAX = 10_000;
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
 export interface Regression {
@@ -62,7 +66,7 @@ export function saveRegression(
 	}: Pick<Regression, 'forMs' | 'faults' | 'engine' | 'limits' | 'focus' | 'module'> = {},
 ): string {
 	const { seed, only, calls, failure } = finding;
-	const { kind, name, message } = failure;
+	const { kind, name } = failure;
 	const regression: Regression = {
 		version: engine !== undefined ? 3 : calls !== undefined ? 2 : 1,
 		simulation,
@@ -74,7 +78,7 @@ export function saveRegression(
 		...(focus !== undefined && { focus }),
 		...(engine !== undefined && { engine }),
 		...(module !== undefined && { module }),
-		found: { kind, name, message },
+		found: { kind, name, message: truncated(failure.message, MESSAGE_MAX) },
 		...(calls !== undefined && { calls }),
 	};
 	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;

@@ -59,3 +59,8 @@ test('the picture has no character that XML forbids', () => {
 	const svg = toSvg({ ...sequence, title: 'a coloured \x1b[31mlog\0' });
 	assert.ok(!svg.includes('\x1b') && !svg.includes('\0'), svg);
 });
+
+test('the diagram for Mermaid has no control characters of the app', () => {
+	const steps = [{ kind: 'note', atMs: 1, over: [], text: 'a\x1b[2Jb', tone: 'failure' }] as const;
+	assert.match(toMermaid({ ...sequence, steps }), /a\ufffd\[2Jb/);
+});

@@ -55,7 +55,7 @@ export function toMermaid({ machines, steps }: Sequence): string {
 
 /** Removes characters that end a line or statement of Mermaid, or begin an entity. */
 function mermaidText(text: string): string {
-	const line = shorten(text.replaceAll('\n', ' '));
+	const line = shorten(text).replaceAll(/\p{Cc}/gu, '\ufffd');
 	return line.replaceAll(/[;#<>]/g, (mark) => `#${mark.charCodeAt(0)};`);
 }
 

@@ -168,3 +168,8 @@ test('a value of any length, or one that would reverse the text, does not spoil 
 		assert.match(text, /first.{900,1000} last\n *second line/);
 	assert.match(findingPage('shop', hostile), /first\ufffd{3} /);
 });
+
+test('a page cuts a step of any length', () => {
+	const huge = story.map((step) => ({ ...step, text: 'x '.repeat(1e6), result: 'y '.repeat(1e6) }));
+	assert.ok(findingPage('shop', findingOf(huge)).length < 100_000);
+});

@@ -2,6 +2,7 @@ import { faults } from 'flotilla/engine';
 import { keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';
+import { truncated } from '../kernel/truncated.ts';
 import { callerText } from '../story/caller-text.ts';
 import type { StoryStep } from '../story/story.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
@@ -15,6 +16,8 @@ export interface Moment extends Omit<StoryStep, 'kind'> {
 const FAULTS_MAX = 12;
 const CALLS_MAX = 16;
 const OUTPUT_MAX = 6;
+/** The length of a step. A value, an error or a line of output may have megabytes. */
+const TEXT_MAX = 10_000;
 /** The lines of output where no handler has run. */
 const OUTPUT_ALONE_MAX = 30;
 
@@ -30,10 +33,14 @@ export function timelineOf(finding: Finding): readonly Moment[] {
 	return moments
 		.map((moment) => ({
 			...moment,
-			text: withShortIds(moment.text),
-			...(moment.result !== undefined && { result: withShortIds(moment.result) }),
+			text: shown(moment.text),
+			...(moment.result !== undefined && { result: shown(moment.result) }),
 		}))
 		.sort((left, right) => left.atMs - right.atMs);
+}
+
+function shown(text: string): string {
+	return truncated(withShortIds(text), TEXT_MAX);
 }
 
 function faultsOf(finding: Finding, steps: readonly StoryStep[]): readonly Moment[] {

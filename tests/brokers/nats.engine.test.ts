@@ -12,7 +12,12 @@ import { brokerTests } from './testing-suite.ts';
 const open = () => new NatsServer().start();
 
 describe('NATS JetStream', { skip, concurrency: 3 }, () => {
-	brokerTests(open);
+	brokerTests(async () => {
+		const server = await open();
+		// Creates the carrier's stream before an app does. If two clients do so at once, NATS 2.9 may reject one, or confirm it too early.
+		await server.publish([]);
+		return server;
+	});
 
 	test('a delivery that is lost on its way is read again', async () => {
 		await using server = await open();

@@ -52,6 +52,17 @@ export const styles: Readonly<Record<string, Style>> = {
 		'tsconfig.app.json':
 			'{ "extends": "./tsconfig.json", "include": ["src"], "compilerOptions": { "paths": { "~/*": ["./src/*"] } } }',
 	},
+	'reference-that-imports-the-file': {
+		'index.ts': from('./a'),
+		'a.ts': from('~/b'),
+		'b.ts': ok,
+		'mocks/b.ts': mustNotRun,
+		'tsconfig.json':
+			'{ "references": [{ "path": "tsconfig.app.json" }, { "path": "tsconfig.test.json" }] }',
+		'tsconfig.app.json':
+			'{ "include": ["index.ts"], "compilerOptions": { "paths": { "~/*": ["./*"] } } }',
+		'tsconfig.test.json': '{ "compilerOptions": { "paths": { "~/*": ["./mocks/*"] } } }',
+	},
 	enum: {
 		'index.ts': `import { A, B } from './a';${check("A[A.Two] === 'Two' && B.X === 'x'")}`,
 		'a.ts': "export enum A { One = 1, Two }\nexport const enum B { X = 'x' }",
@@ -74,6 +85,32 @@ export const styles: Readonly<Record<string, Style>> = {
 				own() { for (const _ of [1]) { continue; } return this.#own; } }
 			const Inner = class extends (class { a = 1; }) { a!: number; b?: { class: 1 }; };
 			const all = [{ name: 'n', ...new Patch() }, Object.keys(new Patch()), Object.keys(Patch), new Inner()];${check(`JSON.stringify(all) === '[{"name":"n","price":6},["price"],[],{"a":1}]'`)}`,
+	},
+	'comments-among-members': {
+		'index.ts': `import { Base } from './a';
+			enum Status { Open, Paid // last
+			}
+			enum Kind { A = Base.A /* a */, B, C = (
+				// c
+				Base.Word
+			) // d
+			}
+			const FIVE = 5;
+			class Account {
+				/**
+				 * Empty.
+				 */
+				owner?: string;
+				['computed']?: 1;
+				retries =
+					// why
+					FIVE;
+				/** Not empty. */
+				limit = 100;
+			}
+			function first(classes: number[]) { const all = classes; for (const one of all) { if (one) { break; } return 0; } return 1; }
+			const all = [Status.Paid, Object.values(Kind), Object.entries(new Account()), first([1, 0])];${check("all.join() === '1,A,B,7,8,w,retries,5,limit,100,1'")}`,
+		'a.ts': "export enum Base { A = 7, Word = 'w' }",
 	},
 	'fields-since-es2022': {
 		'index.ts': `enum Transformed {}\nclass A { b?: 1; }${check("'b' in new A()")}`,
@@ -151,7 +188,7 @@ export const styles: Readonly<Record<string, Style>> = {
 	'value-named-like-a-type': {
 		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'Last,Late,Nested,Second'")}`,
 		'barrel.ts': "export { Second, Nested, Late, Last, Key, Local } from './a';",
-		'a.ts': `export const first = Math.max(1, 2), Second = \`\${first}\`,
+		'a.ts': `export const first = Math.max(1, 2), url = import.meta.url, Second = \`\${first}\`,
 				{ early = 1, Key: [Nested], Late } = { Key: [1], Late: 1 } as any
 			export let unset, Last
 			const hidden = 1, Local = 2

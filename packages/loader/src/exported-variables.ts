@@ -18,7 +18,8 @@ export function exportedVariables(masked: string): readonly string[] {
 		else if (isBinding && NAME.test(token) && tokens[index + 1] !== ':') names.push(token);
 		if (depth > 0) continue;
 		// Without semicolons, only the next statement ends a declaration.
-		if (token === ';' || token === 'import') isExported = false;
+		const isImport = token === 'import' && !'.('.includes(tokens[index + 1] ?? '');
+		if (token === ';' || isImport) isExported = false;
 		else if (DECLARES.has(token) && tokens[index - 1] !== '.')
 			isExported = tokens[index - 1] === 'export';
 		isBinding = isExported && (token === ',' || DECLARES.has(token));

@@ -1,7 +1,6 @@
 import { createRequire, stripTypeScriptTypes } from 'node:module';
 import { cached } from './cache.ts';
-import { withoutEmptyFields } from './empty-fields.ts';
-import { withImportedEnumValues } from './enums.ts';
+import { withImportedEnumValues, withoutEmptyFields } from './corrections.ts';
 import { type Outline, outlineOf } from './outline.ts';
 import { placed } from './placed-error.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
@@ -26,7 +25,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 3;
+const VERSION = 4;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -49,10 +48,13 @@ function translated(url: string, source: string, options: TransformOptions): Tra
 	const plain = stripped(source);
 	if (plain === undefined) return transformed(url, source, options);
 	const mayLoseLinks = !options.verbatimModuleSyntax && plain.outline.mayLinkTypes;
-	const mayLoseFields = !options.nativeClassProperties && /\bclass\b/.test(plain.code);
-	if (!mayLoseLinks && !mayLoseFields) return plain;
+	if (!mayLoseLinks && !mayLoseFields(plain.code, options)) return plain;
 	const full = transformed(url, source, options);
 	return full.hasLostFields || full.outline.linkCount !== plain.outline.linkCount ? full : plain;
+}
+
+function mayLoseFields(code: string, { nativeClassProperties }: TransformOptions): boolean {
+	return !nativeClassProperties && /\bclass\b/.test(code);
 }
 
 function stripped(source: string): Translation | undefined {
@@ -84,7 +86,7 @@ function transformed(
 ): Translation & { readonly hasLostFields: boolean } {
 	const { code: raw, map = '' } = transformByAmaro(url, source, options);
 	const withFields = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
-	const code = options.nativeClassProperties ? withFields : withoutEmptyFields(withFields);
+	const code = mayLoseFields(withFields, options) ? withoutEmptyFields(withFields) : withFields;
 	return { code, map, outline: outlineOf(code, source), hasLostFields: code !== withFields };
 }
 

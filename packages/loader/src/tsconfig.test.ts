@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
-import { chmodSync, chownSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import {
+	chmodSync,
+	chownSync,
+	lchownSync,
+	mkdtempDisposableSync,
+	symlinkSync,
+	writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -47,4 +54,16 @@ test('a file of another user counts unless it is in a shared directory', {
 		return compilerOptionsOf(pathToFileURL(join(directory.path, 'app.ts')).href).target;
 	};
 	assert.deepEqual([0o755, 0o775, 0o1777].map(targetWith), ['ES2021', undefined, undefined]);
+});
+
+test("another user's link to a trusted file does not count in a shared directory", {
+	skip: process.getuid?.() !== 0 && 'only root can give a file away',
+}, () => {
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'tsconfig-'));
+	const link = join(directory.path, 'tsconfig.json');
+	writeFileSync(join(directory.path, 'own.json'), '{ "compilerOptions": { "baseUrl": "." } }');
+	symlinkSync('own.json', link);
+	lchownSync(link, 1000, 1000);
+	chmodSync(directory.path, 0o1777);
+	assert.deepEqual(compilerOptionsOf(pathToFileURL(join(directory.path, 'app.ts')).href), {});
 });

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { lstatSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -40,7 +40,7 @@ const byDirectory = new Map<string, readonly Project[]>();
 
 /**
  * Returns the options of the nearest tsconfig.json above a module, with those that it extends. If that refers to others
- * beside it, such as tsconfig.app.json, the first that includes the module counts. Installed packages have none.
+ * beside it, such as tsconfig.app.json, the first that may have the module counts. Installed packages have none.
  *
  * @throws {SyntaxError} One of the files is not valid.
  */
@@ -48,9 +48,14 @@ export function compilerOptionsOf(url: string): CompilerOptions {
 	if (isInstalled(url)) return {};
 	const file = fileURLToPath(url);
 	const projects = projectsIn(dirname(file));
-	const including =
-		projects.length > 1 && projects.find(({ included }) => includes(included, file));
-	return (including || projects[0])?.options ?? {};
+	const own = projects.length > 1 && projects.find((project) => mayHave(project, file));
+	return (own || projects[0])?.options ?? {};
+}
+
+/** A project also has the modules that its files import. They must not get the aliases of a later one, which may lead to mocks. */
+function mayHave({ options, included }: Project, file: string): boolean {
+	const hasAliases = Boolean(options.paths ?? options.baseUrl);
+	return hasAliases || (included.files ?? []).length > 0 || includes(included, file);
 }
 
 function projectsIn(directory: string): readonly Project[] {
@@ -66,9 +71,10 @@ function projectsIn(directory: string): readonly Project[] {
 
 /** `paths` choose the code that runs, so a file that another user has left in a shared directory does not count. */
 function isTrusted(file: string): boolean {
-	const stats = statSync(file, { throwIfNoEntry: false });
-	if (stats === undefined) return false;
+	if (!isFile(file)) return false;
 	const { uid, mode } = statSync(dirname(file));
+	// Anybody can link to a file of root.
+	const stats = lstatSync(file);
 	return (mode & WRITABLE_BY_OTHERS) === 0 || [0, process.getuid?.(), uid].includes(stats.uid);
 }
 

@@ -1,0 +1,105 @@
+// Two results of the transform differ from those of tsc, without an error. No correction moves a line.
+import { createRequire } from 'node:module';
+import type { AnyNode, AssignmentExpression, Node } from 'acorn';
+import { blank } from './mask.ts';
+
+/** Replaces a range of the code. */
+interface Edit {
+	readonly start: number;
+	readonly end: number;
+	readonly text: string;
+}
+
+/**
+ * Corrects the enum members that depend on another module, whose values a transform of one file does not know. It takes
+ * `A = Other.A` for a number, so a string would get a reverse mapping, and it makes the next member `undefined`.
+ */
+export function withImportedEnumValues(code: string): string {
+	const textOf = ({ start, end }: Node): string => code.slice(start, end);
+	return corrected(code, (node) => {
+		if (node.type !== 'BlockStatement') return [];
+		const members = node.body.flatMap((statement) => enumMemberOf(statement) ?? []);
+		return members.flatMap(({ whole, inner, owner, key }, index): readonly Edit[] => {
+			const { left, right } = inner;
+			const previous = members[index - 1]?.inner.left;
+			if (right.type === 'Literal') return [];
+			if (previous !== undefined && textOf(right) === 'void 0')
+				return [{ start: right.start, end: right.end, text: `${textOf(previous)} + 1` }];
+			const member = textOf(left);
+			const reverse = `, typeof ${member} === "string" || (${owner}[${member}] = ${JSON.stringify(key)})`;
+			const rest = blanked(code, { start: inner.end, end: whole.end });
+			return [
+				blanked(code, { start: whole.start, end: inner.start }),
+				{ ...rest, text: reverse + rest.text },
+			];
+		});
+	});
+}
+
+/** Recognises how the transform assigns a member that it does not know to be a string: `E[E["A"] = 1] = "A"`. */
+function enumMemberOf(statement: AnyNode) {
+	const whole = statement.type === 'ExpressionStatement' ? statement.expression : undefined;
+	if (whole?.type !== 'AssignmentExpression' || whole.right.type !== 'Literal') return undefined;
+	const outer = targetOf(whole);
+	const inner = outer?.property;
+	if (outer === undefined || inner?.type !== 'AssignmentExpression') return undefined;
+	const { owner, property } = targetOf(inner) ?? {};
+	const key = whole.right.value;
+	const isMember = owner === outer.owner && property?.type === 'Literal' && property.value === key;
+	return isMember ? { whole, inner, owner: outer.owner, key } : undefined;
+}
+
+/** The parts of `owner[property] = …`. */
+function targetOf({ left }: AssignmentExpression) {
+	if (left.type !== 'MemberExpression' || left.object.type !== 'Identifier') return undefined;
+	return { owner: left.object.name, property: left.property };
+}
+
+/**
+ * Removes the fields without a value. Without `useDefineForClassFields`, `name?: string` is only a type, but the transform
+ * defines it as `undefined`, which `{ ...row, ...patch }` would copy.
+ */
+export function withoutEmptyFields(code: string): string {
+	return corrected(code, (node) =>
+		node.type === 'PropertyDefinition' && !node.value && node.key.type !== 'PrivateIdentifier'
+			? [blanked(code, node)]
+			: [],
+	);
+}
+
+function blanked(code: string, { start, end }: Pick<Node, 'start' | 'end'>): Edit {
+	return { start, end, text: blank(code.slice(start, end)) };
+}
+
+function corrected(code: string, editsOf: (node: AnyNode) => readonly Edit[]): string {
+	const edits = nodesOf(parsed(code)).flatMap(editsOf);
+	let [result, copied] = ['', 0];
+	for (const { start, end, text } of edits.sort((left, right) => left.start - right.start)) {
+		result += code.slice(copied, start) + text;
+		copied = end;
+	}
+	return result + code.slice(copied);
+}
+
+function parsed(code: string): AnyNode | undefined {
+	// On demand, because translations are cached.
+	const { parse }: typeof import('acorn') = createRequire(import.meta.url)('acorn');
+	for (const sourceType of ['module', 'commonjs'] as const) {
+		try {
+			return parse(code, { ecmaVersion: 'latest', sourceType });
+		} catch {
+			// Node rejects what is neither, such as a decorator, and the error then gets its explanation.
+		}
+	}
+	return undefined;
+}
+
+function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
+	const nodes: AnyNode[] = tree === undefined ? [] : [tree];
+	for (const node of nodes) {
+		for (const child of Object.values(node).flat()) {
+			if (typeof child?.type === 'string') nodes.push(child);
+		}
+	}
+	return nodes;
+}

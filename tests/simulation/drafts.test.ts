@@ -96,9 +96,19 @@ describe('a new row', () => {
 		assert.deepEqual(await namesAfter(expire, create), []);
 	});
 
-	test('is missed by a command that should reach all rows', async () => {
-		assert.deepEqual(await namesAfter(expire, create, [' and updated_at < ${Date.now()}', '']), [
-			'suspected race in drafts@1/expire',
-		]);
-	});
+	const bugs: Readonly<Record<string, Edit>> = {
+		'should reach all rows': [' and updated_at < ${Date.now()}', ''],
+		'compares something else than a time': ['${Date.now()}', '${5}'],
+		'also records that none is left': [
+			'for (const { id } of old)',
+			"await t.run`insert into drafts values ('none', 'None', 'closed', 0)`; for (const { id } of old)",
+		],
+	};
+	for (const [name, bug] of Object.entries(bugs)) {
+		test(`is missed by a command that ${name}`, async () => {
+			assert.deepEqual(await namesAfter(expire, create, bug), [
+				'suspected race in drafts@1/expire',
+			]);
+		});
+	}
 });

@@ -22,7 +22,8 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isQuantity } from '../recording/values.ts';
+import { timeOf } from '../recording/stored-times.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import {
 	addsToOldNumber,
@@ -179,18 +180,20 @@ function mayUndoInsert(
 	return insert.shape.verb === 'insert' && removes && concernSameRows(write, insert);
 }
 
-/** Whether a command without a subject works through the rows that have become due. It never promises to reach a new one. */
+/** Whether a command without an input only works through the rows that have become due. It never promises to reach a new one. */
 function waitsForNextSweep(
 	own: RecordedTransaction,
 	{ read, command, result }: Watch,
-	{ shape: change }: RecordedStatement,
+	change: RecordedStatement,
 ): boolean {
-	if (change.verb !== 'insert' || identifiersIn(command.input).length > 0) return false;
-	const writes = writesOf(own).filter(({ shape }) => shape.target === change.target);
+	if (change.shape.verb !== 'insert' || scalarsIn(command.input).length > 0) return false;
+	const hasDeadline =
+		/<=? ?\?/.test(read.shape.condition) && read.statement.values.some((one) => timeOf(one) > 0);
+	const writes = writesOf(own);
 	const found = identifiersIn(result);
 	const isOfFoundRow = (write: RecordedStatement): boolean =>
-		write.shape.verb !== 'insert' && parametersOf(write).some((one) => found.includes(one));
-	return /<=? ?\?/.test(read.shape.condition) && writes.length > 0 && writes.every(isOfFoundRow);
+		parametersOf(write).some((one) => found.includes(one));
+	return hasDeadline && writes.length > 0 && writes.every(isOfFoundRow);
 }
 
 /** Whether a transaction is the last step before its saga throws, and writes no number that could be stale. */

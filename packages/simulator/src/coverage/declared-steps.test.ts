@@ -43,3 +43,13 @@ test('leaves out what only a run can name, and calls in strings', () => {
 	const source = String.raw`s.step('pr\u00fcfen', a); log("s.step('b', c)");`;
 	assert.deepEqual(declaredSteps(source), []);
 });
+
+test('finds a compensation in options that are computed', () => {
+	for (const options of [
+		'withRetry({ compensate })',
+		'isPaid ? {} : { compensate }',
+		'{ ...(isPaid && { async compensate() {} }) }',
+	]) {
+		assert.equal(declaredSteps(`s.step('a', run, ${options})`)[0]?.isCompensable, true, options);
+	}
+});

@@ -31,10 +31,20 @@ export function declaredSteps(source: string): readonly DeclaredStep[] {
 	});
 }
 
+/** Looks at the outermost objects of an expression, and at those that they spread. */
 function hasCompensation(options: Tokens): boolean {
-	if (options[0] !== '{') return false;
-	const keys = itemsOf(options, 0).map(([first, second]) => (first === 'async' ? second : first));
-	return keys.some((key = '') => COMPENSATION.test(key));
+	let depth = 0;
+	for (const [index, token] of options.entries()) {
+		if (token === '}') depth--;
+		else if (token === '{' && depth++ === 0 && itemsOf(options, index).some(isCompensation))
+			return true;
+	}
+	return false;
+}
+
+function isCompensation([first = '', ...rest]: Tokens): boolean {
+	if (first === '...') return hasCompensation(rest);
+	return COMPENSATION.test(first === 'async' ? (rest[0] ?? '') : first);
 }
 
 /** Splits the list that opens at `start` at its own commas. */

@@ -203,6 +203,13 @@ for (const args of ['run waits.ts', 'sim waits.ts', 'sim waits.sim.ts --jobs 1']
 	});
 }
 
+test('flotilla sim names the line of an app that exits while it loads', async () => {
+	writeFiles(cwd, { 'exits.ts': "import { exit } from 'node:process';\nexit(0);" });
+	const { code, stderr } = await flotilla(cwd, 'sim', 'exits.ts');
+	assert.equal(code, 2);
+	assert.match(stderr, /exits\.ts:2: Error: It called process\.exit\(0\)/);
+});
+
 test('a module that throws null gets its explanation and no excerpt of Node', async () => {
 	writeFiles(cwd, { 'null.ts': 'throw null;\nexport {};' });
 	const { stderr } = await flotilla(cwd, 'run', 'null.ts');

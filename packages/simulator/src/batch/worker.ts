@@ -1,9 +1,12 @@
 // The main function of a worker thread: imports files with simulations and runs the requested
 // seeds.
+import { syncBuiltinESMExports } from 'node:module';
 import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
 import { explainLoadFailure, importEntry, installLoader } from '@flotilla/loader';
 import { runSeed } from '../findings/seeds.ts';
+import { patchExit, withoutExit } from '../globals/exit.ts';
+import { Patches } from '../globals/patch.ts';
 import { withUnreferencedPort } from '../modules/parent-port.ts';
 import {
 	generatedName,
@@ -14,6 +17,9 @@ import {
 import type { Outcome, Request } from './messages.ts';
 
 installLoader();
+// The other patches come with the first run, after the file has been imported.
+patchExit(new Patches());
+syncBuiltinESMExports();
 parentPort?.on('message', (request: Request) => void reply(request));
 
 async function reply(request: Request): Promise<void> {
@@ -48,7 +54,7 @@ async function responseTo(request: Request): Promise<Outcome> {
 }
 
 async function simulationsOf(file: string): Promise<readonly Simulation[]> {
-	const module = await withUnreferencedPort(importEntry(file)).catch((cause) => {
+	const module = await withUnreferencedPort(withoutExit(() => importEntry(file))).catch((cause) => {
 		throw new TypeError(explainLoadFailure(cause), { cause });
 	});
 	// A module may export simulations in arrays, and one under two names.

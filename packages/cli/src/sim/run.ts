@@ -39,7 +39,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
 		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
-		const unclaimed = result.isStopped ? [] : await orphansOf(result);
+		const unclaimed = result.isStopped ? [] : await orphansOf(result, interruption.signal);
 		for (const { text } of unclaimed) view.output?.(`${text}\n`);
 		const hasLostOne = typed.strict === true && unclaimed.some(({ isCertain }) => isCertain);
 		if (hasLostOne) view.output?.('With --strict, that fails the run.\n');

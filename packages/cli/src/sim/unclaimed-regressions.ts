@@ -20,12 +20,12 @@ import { filesBelow, SIMULATION } from './simulation-files.ts';
 export function searchForOrphans(
 	path: string,
 	{ batch }: SimRequest,
-): (result: BatchResult) => Promise<readonly Orphan[]> {
+): (result: BatchResult, signal: AbortSignal) => Promise<readonly Orphan[]> {
 	if (!batch.regressions || batch.simulations !== undefined) return async () => [];
 	const whole = resolve(path);
 	if (!statSync(whole).isDirectory())
-		return async ({ simulations }) =>
-			SIMULATION.test(whole) ? orphansBeside(whole, simulations) : [];
+		return async ({ simulations }, signal) =>
+			SIMULATION.test(whole) ? orphansBeside(whole, simulations, signal) : [];
 	const saved = [...filesBelow(whole)].filter(
 		(file) => basename(dirname(file)) === 'regressions' && file.endsWith('.json'),
 	);

@@ -41,10 +41,12 @@ export function orphansAmong(files: readonly string[]): readonly Orphan[] {
  *
  * @param path The absolute path of a `*.sim.ts`.
  * @param own The simulations of that file.
+ * @param signal Ends the import of the other files, and the search without a result.
  */
 export async function orphansBeside(
 	path: string,
 	own: readonly SimulationName[],
+	signal?: AbortSignal,
 ): Promise<readonly Orphan[]> {
 	const directory = dirname(path);
 	const find = (pattern: string): readonly string[] =>
@@ -56,8 +58,9 @@ export async function orphansBeside(
 		.filter((file) => file !== path)
 		.map((file) => pathToFileURL(file).href);
 	if (saved.length === 0 || files.length === 0) return orphansAmong(saved);
-	return runBatch({ files, seeds: [], jobs: 1 }).then(
-		({ simulations }) => orphansAmong(notClaimedBy(simulations, saved)),
+	return runBatch({ files, seeds: [], jobs: 1, ...(signal && { signal }) }).then(
+		({ simulations, isStopped }) =>
+			isStopped ? [] : orphansAmong(notClaimedBy(simulations, saved)),
 		// A file that cannot be loaded fails its own test, and may have these simulations.
 		() => [],
 	);

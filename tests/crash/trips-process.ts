@@ -6,7 +6,7 @@ import app from '../simulation/trips/app.ts';
 import { Purses, Seats, Trips } from '../simulation/trips/contracts.ts';
 import type { TripsOptions, TripsReport } from './trips-test.ts';
 
-const { dataDir, trips, database } = JSON.parse(process.argv[2] ?? '') as TripsOptions;
+const { dataDir, trips, resultsMax, database } = JSON.parse(process.argv[2] ?? '') as TripsOptions;
 const fleet = await run(app, {
 	dataDir,
 	logLevel: 'error',
@@ -30,6 +30,7 @@ await Promise.all(
 			break;
 		}
 		process.send?.(++responded);
+		if (responded === resultsMax) process.kill(process.pid, 'SIGKILL');
 	}),
 );
 const idsOf = (rows: readonly { readonly trip: string }[]) => rows.map(({ trip }) => trip);

@@ -10,6 +10,8 @@ export interface TripsOptions {
 	readonly dataDir: string;
 	/** The number of trips. Each traveller wants five, and can pay for three. */
 	readonly trips: number;
+	/** The number of results at which the process kills itself, if the signal of the test has not arrived by then. */
+	readonly resultsMax?: number;
 	/** The database server; absent for embedded databases. */
 	readonly database?: { readonly url: string; readonly prefix: string };
 }
@@ -37,7 +39,9 @@ export async function tripsTest(options: Omit<TripsOptions, 'dataDir'>): Promise
 		const surviving =
 			options.database && bookUntil({ ...all, dataDir: join(directory, 'surviving') }, Infinity);
 		for (const share of [0.01, 0.2, 0.4, 0.6, 0.8]) {
-			const report = await bookUntil(all, Math.ceil(trips * share));
+			const results = Math.ceil(trips * share);
+			// A signal from outside strikes at any moment, but on a busy machine it may come after the last result.
+			const report = await bookUntil({ ...all, resultsMax: trips - 1 }, results);
 			assert.equal(report, undefined, 'the process ended before it was killed');
 		}
 		agree(await bookUntil(all, Infinity), trips);

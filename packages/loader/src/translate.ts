@@ -85,9 +85,9 @@ function transformed(
 	options: TransformOptions,
 ): Translation & { readonly hasLostFields: boolean } {
 	const { code: raw, map = '' } = transformByAmaro(url, source, options);
-	const withFields = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
-	const code = mayLoseFields(withFields, options) ? withoutEmptyFields(withFields) : withFields;
-	return { code, map, outline: outlineOf(code, source), hasLostFields: code !== withFields };
+	const withEnums = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
+	const code = mayLoseFields(withEnums, options) ? withoutEmptyFields(withEnums) : withEnums;
+	return { code, map, outline: outlineOf(code, source), hasLostFields: code !== withEnums };
 }
 
 function transformByAmaro(url: string, source: string, transform: TransformOptions) {

@@ -189,7 +189,7 @@ export const styles: Readonly<Record<string, Style>> = {
 		'index.ts': `import * as all from './barrel';${check("Object.keys(all).join() === 'Last,Late,Nested,Second'")}`,
 		'barrel.ts': "export { Second, Nested, Late, Last, Key, Local } from './a';",
 		'a.ts': `export const first = Math.max(1, 2), url = import.meta.url, Second = \`\${first}\`,
-				{ early = 1, Key: [Nested], Late } = { Key: [1], Late: 1 } as any
+				{ early = 1, Key: [Nested], Late } = { early: 1, Key: [1], Late: 1 }
 			export let unset, Last
 			const hidden = 1, Local = 2
 			${['Second', 'Nested', 'Late', 'Last', 'Key'].map((name) => `export type ${name} = 1;`).join('')}

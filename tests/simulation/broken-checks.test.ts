@@ -37,7 +37,11 @@ const mistakes: Readonly<Record<string, readonly [Declare, RegExp]>> = {
 	'a count': [always('select count(*) as n from claims'), /always returns a row/],
 	'a minimum': [always('select min(id) from claims where false'), /always returns a row/],
 	'an exists': [always('select exists (select 1 from claims)'), /always returns a row/],
-	'a named parameter': [always('select 1 from claims where id = :id'), /parameter :id has no/],
+	'a named parameter': [
+		always('select 1 from claims where id = :id'),
+		// Only SQLite would run the query, with `null` for the parameter.
+		quiet.engine === 'postgres' ? /syntax error at or near ":"/ : /parameter :id has no/,
+	],
 	'a question mark': [always(`select ':a' from claims where id = ?`), /\? has no value|syntax/],
 	'an empty query': [always(' '), /query is empty/],
 	'a misspelt table': [(world) => world.eventually('x', () => misspelt(world)), /from clams/],

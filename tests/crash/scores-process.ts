@@ -10,7 +10,9 @@ import { scores } from '../simulation/scores/services.ts';
 import type { ScoresOptions } from './scores-test.ts';
 
 const [WRITERS, TIMES] = [16, 4];
-const { dataDir, rounds, version, database } = JSON.parse(process.argv[2] ?? '') as ScoresOptions;
+const { dataDir, rounds, version, mustBeKilled, database } = JSON.parse(
+	process.argv[2] ?? '',
+) as ScoresOptions;
 const databases = database && {
 	databases: postgres({ ...database, layout: 'schema' }),
 	limits: { databaseConnections: 12 },
@@ -85,3 +87,4 @@ while (
 );
 for (const client of [games, league])
 	assert.deepEqual(await client.totals({ after: ['games:latest'] }), replay(made));
+if (mustBeKilled) await new Promise(() => {});

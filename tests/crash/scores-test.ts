@@ -11,6 +11,8 @@ export interface ScoresOptions {
 	readonly rounds: number;
 	/** The version of the projections. */
 	readonly version: number;
+	/** Whether the process waits for the signal of the test instead of ending. On a busy machine, that may come late. */
+	readonly mustBeKilled?: boolean;
 	/** Absent for embedded databases. */
 	readonly database?: { readonly url: string; readonly prefix: string } | undefined;
 }
@@ -25,7 +27,8 @@ export async function scoresTest(
 ): Promise<void> {
 	await using directory = await mkdtempDisposable(join(tmpdir(), 'scores-kill-'));
 	const options = { dataDir: join(directory.path, 'data'), rounds: 12, version: 1, database };
-	for (const share of shares) assert.equal(await scoreUntil(options, share), 'SIGKILL');
+	for (const share of shares)
+		assert.equal(await scoreUntil({ ...options, mustBeKilled: true }, share), 'SIGKILL');
 	const last = [scoreUntil({ ...options, version: 2 }, Infinity)];
 	// On a server, the old version runs beside the new one.
 	if (database)

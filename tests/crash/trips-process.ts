@@ -6,7 +6,9 @@ import app from '../simulation/trips/app.ts';
 import { Purses, Seats, Trips } from '../simulation/trips/contracts.ts';
 import type { TripsOptions, TripsReport } from './trips-test.ts';
 
-const { dataDir, trips, resultsMax, database } = JSON.parse(process.argv[2] ?? '') as TripsOptions;
+const { dataDir, trips, mustBeKilled, database } = JSON.parse(
+	process.argv[2] ?? '',
+) as TripsOptions;
 const fleet = await run(app, {
 	dataDir,
 	logLevel: 'error',
@@ -30,9 +32,9 @@ await Promise.all(
 			break;
 		}
 		process.send?.(++responded);
-		if (responded === resultsMax) process.kill(process.pid, 'SIGKILL');
 	}),
 );
+if (mustBeKilled) await new Promise(() => {});
 const idsOf = (rows: readonly { readonly trip: string }[]) => rows.map(({ trip }) => trip);
 const report: TripsReport = {
 	booked: booked.toSorted(),

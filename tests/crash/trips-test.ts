@@ -10,8 +10,8 @@ export interface TripsOptions {
 	readonly dataDir: string;
 	/** The number of trips. Each traveller wants five, and can pay for three. */
 	readonly trips: number;
-	/** The number of results at which the process kills itself, if the signal of the test has not arrived by then. */
-	readonly resultsMax?: number;
+	/** Whether the process waits for the signal of the test instead of ending. On a busy machine, that may come late. */
+	readonly mustBeKilled?: boolean;
 	/** The database server; absent for embedded databases. */
 	readonly database?: { readonly url: string; readonly prefix: string };
 }
@@ -39,9 +39,7 @@ export async function tripsTest(options: Omit<TripsOptions, 'dataDir'>): Promise
 		const surviving =
 			options.database && bookUntil({ ...all, dataDir: join(directory, 'surviving') }, Infinity);
 		for (const share of [0.01, 0.2, 0.4, 0.6, 0.8]) {
-			const results = Math.ceil(trips * share);
-			// A signal from outside strikes at any moment, but on a busy machine it may come after the last result.
-			const report = await bookUntil({ ...all, resultsMax: trips - 1 }, results);
+			const report = await bookUntil({ ...all, mustBeKilled: true }, Math.ceil(trips * share));
 			assert.equal(report, undefined, 'the process ended before it was killed');
 		}
 		agree(await bookUntil(all, Infinity), trips);

@@ -1,8 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
+import { testServers } from '../../packages/engines/postgres/src/testing-server.ts';
 
-/** Defines a test with its own schemas for these services, and drops them afterwards. Skips it without a server. */
+/**
+ * Defines a test with its own schemas for these services, and drops them afterwards. Skips it without a server.
+ *
+ * @param options.isAlone Starts a separate server, if the binaries are on this machine.
+ */
 export function testOnPostgres(
 	name: string,
 	services: readonly string[],
@@ -10,9 +15,12 @@ export function testOnPostgres(
 		database: { readonly url: string; readonly prefix: string },
 		t: TestContext,
 	) => Promise<void>,
+	{ isAlone = false } = {},
 ): void {
-	const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
-	test(name, { skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set' }, async (t) => {
+	const shared = process.env.FLOTILLA_POSTGRES_URL ?? '';
+	test(name, { skip: shared === '' && 'FLOTILLA_POSTGRES_URL is not set' }, async (t) => {
+		await using servers = isAlone ? await testServers(shared) : undefined;
+		const url = servers === undefined ? shared : (await servers.start()).url;
 		const prefix = `test_${randomBytes(4).toString('hex')}_`;
 		try {
 			await work({ url, prefix }, t);

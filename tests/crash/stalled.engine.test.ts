@@ -101,4 +101,6 @@ testOnPostgres(
 			each,
 		);
 	},
+	// While a frozen transaction is open, PostgreSQL keeps the predicate locks of all others, and ran out of them for other tests.
+	{ isAlone: true },
 );

@@ -63,6 +63,14 @@ export const styles: Readonly<Record<string, Style>> = {
 			'{ "include": ["index.ts"], "compilerOptions": { "paths": { "~/*": ["./*"] } } }',
 		'tsconfig.test.json': '{ "compilerOptions": { "paths": { "~/*": ["./mocks/*"] } } }',
 	},
+	'reference-of-an-empty-project': {
+		'index.ts': from('~/a'),
+		'a.ts': ok,
+		'mocks/a.ts': mustNotRun,
+		'tsconfig.json': `{ "compilerOptions": { "paths": { "~/*": ["./mocks/*"] } }, "files": [], "include": [],
+			"references": [{ "path": "tsconfig.app.json" }] }`,
+		'tsconfig.app.json': '{ "compilerOptions": { "paths": { "~/*": ["./*"] } } }',
+	},
 	enum: {
 		'index.ts': `import { A, B } from './a';${check("A[A.Two] === 'Two' && B.X === 'x'")}`,
 		'a.ts': "export enum A { One = 1, Two }\nexport const enum B { X = 'x' }",
@@ -85,6 +93,22 @@ export const styles: Readonly<Record<string, Style>> = {
 				own() { for (const _ of [1]) { continue; } return this.#own; } }
 			const Inner = class extends (class { a = 1; }) { a!: number; b?: { class: 1 }; };
 			const all = [{ name: 'n', ...new Patch() }, Object.keys(new Patch()), Object.keys(Patch), new Inner()];${check(`JSON.stringify(all) === '[{"name":"n","price":6},["price"],[],{"a":1}]'`)}`,
+	},
+	'computed-fields-before-es2022': {
+		'index.ts': `const [A, B] = ['a', 'b'] as const;
+			class Row { static first = new Row(0); [A] = 1; [B]?: 1; constructor(readonly c: number) {} }
+			class Plain { [A] = 1; [B]?: 1 }
+			const all = [Row.first, new Row(2), new Plain(), Object.keys(Row)];${check(`JSON.stringify(all) === '[{"c":0,"a":1},{"c":2,"a":1},{"a":1},["first"]]'`)}`,
+	},
+	'assigned-fields-before-es2022': {
+		'index.ts': `const [log, D] = [[] as unknown[], 'd' as const];
+			class Model { set a(v: 1) { log.push(v); } set 'b-c'(v: 2) { log.push(v); } set d(v: 3) { log.push(v); } static set e(v: 0) { log.push(v); } }
+			class Order extends Model { // comment
+				a = 1; /** comment */ 'b-c' = 2; f?: 1; [D] = 3; static /* comment */ e = 0; #g = 4; 5 = this.#g; h = class { i = () => this; }
+			}
+			class Missing extends Error { message = 'Missing'; constructor() { super('id'); } }
+			const [order, inner] = [new Order(), new (new Order().h)()];
+			const all = [log.slice(0, 4), order, inner.i() === inner, new Missing()];${check(`JSON.stringify(all) === '[[0,1,2,3],{"5":4},true,{}]'`)}`,
 	},
 	'comments-among-members': {
 		'index.ts': `import { Base } from './a';
@@ -224,9 +248,14 @@ export const styles: Readonly<Record<string, Style>> = {
 			import path = require('node:path');${check("path.join(__dirname, 'index.ts') === __filename")}`,
 		'package.json': '{ "type": "commonjs" }',
 	},
+	'commonjs-name-before-a-colon': {
+		'index.ts': `const file = Date.now() > 0 ? __filename: '';${check("file.endsWith('index.ts')")}`,
+	},
 	'commonjs-default': { 'index.ts': `import all from 'transpiled';${check('all.default === 1')}` },
 	'linked-workspace': { 'index.ts': from('@acme/linked') },
 	'installed-sources': { 'index.ts': from('@acme/copied') },
+	'installed-tsconfig': { 'index.ts': from('@acme/configured') },
+	'installed-without-tsconfig': { 'index.ts': from('@acme/unconfigured') },
 };
 
 const workspace = (directory: string, name: string): Record<string, string> => ({
@@ -260,6 +289,13 @@ export const surroundings: Readonly<Record<string, string>> = {
 	'node_modules/@acme/no-extension/src/index.ts': ok,
 	'node_modules/@acme/js-extension/package.json': '{ "main": "src/index.js" }',
 	'node_modules/@acme/js-extension/src/index.ts': ok,
+	'node_modules/@acme/configured/package.json': '{ "main": "src/index.ts" }',
+	'node_modules/@acme/configured/tsconfig.json':
+		'{ "compilerOptions": { "target": "ES2021", "paths": { "~/*": ["./src/*"] } } }',
+	'node_modules/@acme/configured/src/index.ts': `import { A } from '~/a';${check("!('b' in new A())")}`,
+	'node_modules/@acme/configured/src/a.ts': 'export class A { b?: 1 }',
+	'node_modules/@acme/unconfigured/package.json': '{ "main": "index.ts" }',
+	'node_modules/@acme/unconfigured/index.ts': `class A { b?: 1 }${check("'b' in new A()")}`,
 	...workspace('packages/linked', '@acme/linked'),
 	...workspace('node_modules/@acme/copied', '@acme/copied'),
 };
@@ -315,6 +351,12 @@ export const failures: Readonly<Record<string, Failure>> = {
 	'missing-export': [
 		{ 'index.ts': `${ENUM}import { b } from './a';\nb();`, 'a.ts': 'export {};' },
 		/index\.ts:4: SyntaxError: .* export named 'b'\.\n.*\nCorrect the name/,
+	],
+	'throw-in-a-field': [
+		{
+			'index.ts': `${ENUM}class E {\n\ta = String(\n\t\t'b'.repeat(-1),\n\t\t1,\n\t);\n}\nnew E();`,
+		},
+		/index\.ts:6\b.*RangeError/,
 	],
 	throw: [
 		{

@@ -1,7 +1,7 @@
 // Two results of the transform differ from those of tsc, without an error. No correction moves a line.
 import { createRequire } from 'node:module';
-import type { AnyNode, AssignmentExpression, Node } from 'acorn';
-import { blank } from './mask.ts';
+import type { AnyNode, AssignmentExpression, Node, PropertyDefinition } from 'acorn';
+import { blank, mask } from './mask.ts';
 
 /** Replaces a range of the code. */
 interface Edit {
@@ -27,10 +27,9 @@ export function withImportedEnumValues(code: string): string {
 				return [{ start: right.start, end: right.end, text: `${textOf(previous)} + 1` }];
 			const member = textOf(left);
 			const reverse = `, typeof ${member} === "string" || (${owner}[${member}] = ${JSON.stringify(key)})`;
-			const rest = blanked(code, { start: inner.end, end: whole.end });
 			return [
-				blanked(code, { start: whole.start, end: inner.start }),
-				{ ...rest, text: reverse + rest.text },
+				replaced(code, { start: whole.start, end: inner.start }),
+				replaced(code, { start: inner.end, end: whole.end }, reverse),
 			];
 		});
 	});
@@ -56,19 +55,62 @@ function targetOf({ left }: AssignmentExpression) {
 }
 
 /**
- * Removes the fields without a value. Without `useDefineForClassFields`, `name?: string` is only a type, but the transform
- * defines it as `undefined`, which `{ ...row, ...patch }` would copy.
+ * Assigns fields instead of defining them, as tsc does without `useDefineForClassFields`. There, `name?: string` is only a
+ * type, and `status = 'open'` calls a setter. The transform gets this right only in a class with parameter properties.
  */
-export function withoutEmptyFields(code: string): string {
-	return corrected(code, (node) =>
-		node.type === 'PropertyDefinition' && !node.value && node.key.type !== 'PrivateIdentifier'
-			? [blanked(code, node)]
-			: [],
-	);
+export function withAssignedFields(code: string): string {
+	return corrected(code, (node) => {
+		if (node.type !== 'ClassBody') return [];
+		return node.body.flatMap((member, index) => {
+			if (member.type !== 'PropertyDefinition' || member.key.type === 'PrivateIdentifier')
+				return [];
+			if (!member.value) return removalOf(code, member);
+			const previousEnd = node.body[index - 1]?.end ?? node.start + 1;
+			return assignmentOf(code, member, previousEnd);
+		});
+	});
 }
 
-function blanked(code: string, { start, end }: Pick<Node, 'start' | 'end'>): Edit {
-	return { start, end, text: blank(code.slice(start, end)) };
+/** A field that is `undefined` would be copied by `{ ...row, ...patch }`. */
+function removalOf(code: string, field: PropertyDefinition): readonly Edit[] {
+	const { key, start, end } = field;
+	if (key.type !== 'AssignmentExpression') return [replaced(code, field)];
+	// The transform saves a computed key for the constructor, in `[_a = a];`. A hidden method still evaluates it there.
+	return [
+		replaced(code, { start, end: key.start }, 'static [('),
+		replaced(code, { start: key.end, end }, ', Symbol())]() {}'),
+	];
+}
+
+/**
+ * Turns `a = 1` into `#__0 = void (this.a = 1)`, which runs at the same time. The new code follows the previous member,
+ * so that the columns of the value stay where the source map has them.
+ */
+function assignmentOf(
+	code: string,
+	field: PropertyDefinition,
+	previousEnd: number,
+): readonly Edit[] {
+	const { key, start, end, computed } = field;
+	// Such a key must be evaluated once, not for each instance.
+	if (computed && !['Identifier', 'MemberExpression', 'Literal'].includes(key.type)) return [];
+	const isName = key.type === 'Identifier' && !computed;
+	const target = `;${field.static ? 'static ' : ''}#__${start} = void (this${isName ? '.' : '['}`;
+	const { start: valueStart } = field.value as Node;
+	const equals = {
+		start: key.end,
+		end: key.end + mask(code.slice(key.end, valueStart)).indexOf('='),
+	};
+	return [
+		replaced(code, { start: previousEnd, end: key.start }, target),
+		...(isName ? [] : [replaced(code, equals, ']')]),
+		{ start: code[end - 1] === ';' ? end - 1 : end, end, text: ');' },
+	];
+}
+
+/** Keeps the line breaks of the range, after the new code. */
+function replaced(code: string, { start, end }: Pick<Node, 'start' | 'end'>, text = ''): Edit {
+	return { start, end, text: text + blank(code.slice(start, end)) };
 }
 
 function corrected(code: string, editsOf: (node: AnyNode) => readonly Edit[]): string {

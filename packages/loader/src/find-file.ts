@@ -1,5 +1,6 @@
 import { isBuiltin } from 'node:module';
-import { join, resolve, sep } from 'node:path';
+import { join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { isFile } from './files.ts';
 import { type CompilerOptions, compilerOptionsOf } from './tsconfig.ts';
 
@@ -40,7 +41,9 @@ export function aliasesOf(specifier: string, importer: string): readonly string[
 	const { baseUrl } = options;
 	const paths = matchOf(specifier, options)?.paths ?? (baseUrl ? [join(baseUrl, specifier)] : []);
 	// As in `"*": ["node_modules/*"]`. Only Node knows which file of a package to run.
-	return paths.filter((path) => !path.split(sep).includes('node_modules'));
+	return paths.filter(
+		(path) => !relative(fileURLToPath(importer), path).split(sep).includes('node_modules'),
+	);
 }
 
 /** A key of `paths`, and the paths that it gives to a specifier. */

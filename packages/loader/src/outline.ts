@@ -158,8 +158,11 @@ function variablesIn(masked: string, source: string): ReadonlySet<string> {
 	const body = masked.replaceAll(IMPORT, (statement) => ' '.repeat(statement.length));
 	// Without its type, a field looks like a variable. Stripping keeps positions, so the source shows the difference.
 	const text = source.length === masked.length ? source : masked;
-	const isKey = (end: number): boolean => /^[?!]?:/.test(text.slice(end, end + 2));
-	const found = body.matchAll(VARIABLE).filter(({ 0: name, index }) => !isKey(index + name.length));
+	const isKey = (start: number, end: number): boolean =>
+		/^[?!]?:/.test(text.slice(end, end + 2)) && !/\? ?$/.test(body.slice(start - 2, start));
+	const found = body
+		.matchAll(VARIABLE)
+		.filter(({ 0: name, index }) => !isKey(index, index + name.length));
 	return new Set(found.map(([name]) => name));
 }
 

@@ -1,6 +1,6 @@
 import { createRequire, stripTypeScriptTypes } from 'node:module';
 import { cached } from './cache.ts';
-import { withImportedEnumValues, withoutEmptyFields } from './corrections.ts';
+import { withAssignedFields, withImportedEnumValues } from './corrections.ts';
 import { type Outline, outlineOf } from './outline.ts';
 import { placed } from './placed-error.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
@@ -25,7 +25,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 4;
+const VERSION = 5;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -48,12 +48,14 @@ function translated(url: string, source: string, options: TransformOptions): Tra
 	const plain = stripped(source);
 	if (plain === undefined) return transformed(url, source, options);
 	const mayLoseLinks = !options.verbatimModuleSyntax && plain.outline.mayLinkTypes;
-	if (!mayLoseLinks && !mayLoseFields(plain.code, options)) return plain;
+	if (!mayLoseLinks && !mayAssignFields(plain.code, options)) return plain;
 	const full = transformed(url, source, options);
-	return full.hasLostFields || full.outline.linkCount !== plain.outline.linkCount ? full : plain;
+	return full.hasAssignedFields || full.outline.linkCount !== plain.outline.linkCount
+		? full
+		: plain;
 }
 
-function mayLoseFields(code: string, { nativeClassProperties }: TransformOptions): boolean {
+function mayAssignFields(code: string, { nativeClassProperties }: TransformOptions): boolean {
 	return !nativeClassProperties && /\bclass\b/.test(code);
 }
 
@@ -83,11 +85,11 @@ function transformed(
 	url: string,
 	source: string,
 	options: TransformOptions,
-): Translation & { readonly hasLostFields: boolean } {
+): Translation & { readonly hasAssignedFields: boolean } {
 	const { code: raw, map = '' } = transformByAmaro(url, source, options);
 	const withEnums = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
-	const code = mayLoseFields(withEnums, options) ? withoutEmptyFields(withEnums) : withEnums;
-	return { code, map, outline: outlineOf(code, source), hasLostFields: code !== withEnums };
+	const code = mayAssignFields(withEnums, options) ? withAssignedFields(withEnums) : withEnums;
+	return { code, map, outline: outlineOf(code, source), hasAssignedFields: code !== withEnums };
 }
 
 function transformByAmaro(url: string, source: string, transform: TransformOptions) {

@@ -1,11 +1,11 @@
 import { lstatSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isFile } from './files.ts';
 import { type IncludedFiles, includes } from './included-files.ts';
 import { lineAt, placed } from './placed-error.ts';
-import { consultedPaths, isInstalled } from './sources.ts';
+import { consultedPaths, isInstalled, isTypeScript } from './sources.ts';
 
 /** The options of the compiler that decide what runs. */
 export interface CompilerOptions {
@@ -40,12 +40,13 @@ const byDirectory = new Map<string, readonly Project[]>();
 
 /**
  * Returns the options of the nearest tsconfig.json above a module, with those that it extends. If that refers to others
- * beside it, such as tsconfig.app.json, the first that may have the module counts. Installed packages have none.
+ * beside it, such as tsconfig.app.json, the first that may have the module counts. The search of an installed
+ * package ends with it.
  *
  * @throws {SyntaxError} One of the files is not valid.
  */
 export function compilerOptionsOf(url: string): CompilerOptions {
-	if (isInstalled(url)) return {};
+	if (isInstalled(url) && !isTypeScript(url)) return {};
 	const file = fileURLToPath(url);
 	const projects = projectsIn(dirname(file));
 	const own = projects.length > 1 && projects.find((project) => mayHave(project, file));
@@ -54,6 +55,7 @@ export function compilerOptionsOf(url: string): CompilerOptions {
 
 /** A project also has the modules that its files import. They must not get the aliases of a later one, which may lead to mocks. */
 function mayHave({ options, included }: Project, file: string): boolean {
+	if (included.files?.length === 0 && !included.include?.length) return false;
 	const hasAliases = Boolean(options.paths ?? options.baseUrl);
 	return hasAliases || (included.files ?? []).length > 0 || includes(included, file);
 }
@@ -64,7 +66,8 @@ function projectsIn(directory: string): readonly Project[] {
 	const [file, parent] = [join(directory, 'tsconfig.json'), dirname(directory)];
 	let projects: readonly Project[] = [];
 	if (isTrusted(file)) projects = projectsOf(file);
-	else if (parent !== directory) projects = projectsIn(parent);
+	else if (parent !== directory && basename(parent) !== 'node_modules')
+		projects = projectsIn(parent);
 	byDirectory.set(directory, projects);
 	return projects;
 }

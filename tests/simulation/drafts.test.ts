@@ -86,7 +86,7 @@ describe('a row that has taken a unique value', () => {
 });
 
 describe('a new row', () => {
-	const expire: Calls = (drafts) => drafts.expire();
+	const expire: Calls = (drafts) => drafts.expire({});
 	const create: Calls = async (drafts) => {
 		await drafts.create(second);
 		await drafts.resume();
@@ -96,7 +96,33 @@ describe('a new row', () => {
 		assert.deepEqual(await namesAfter(expire, create), []);
 	});
 
+	test('can wait for a sweep that has its deadline on the left', async () => {
+		const flipped: Edit = ['updated_at < ${Date.now()}', '${Date.now()} > updated_at'];
+		assert.deepEqual(await namesAfter(expire, create, flipped), []);
+	});
+
+	test('can wait for a sweep whose input is the size of its batch, and nothing else', async () => {
+		const expireTen: Calls = (drafts) => drafts.expire({ size: 10 });
+		const namesWith = (clause: string) =>
+			namesAfter(
+				expireTen,
+				create,
+				['expire: async ()', 'expire: async ({ size })'],
+				['${Date.now()}`', `\${Date.now()} ${clause} \${size}\``],
+			);
+		assert.deepEqual(await namesWith('limit'), []);
+		assert.deepEqual(await namesWith('and length(title) <'), ['suspected race in drafts@1/expire']);
+	});
+
 	const bugs: Readonly<Record<string, Edit>> = {
+		'relies on its absence': [
+			'${Date.now()}`',
+			"${Date.now()} and not exists (select 1 from drafts where title = 'Second')`",
+		],
+		'has counted without it': [
+			'(Id)`select id from',
+			'(Id.extend({ n: z.int() }))`select id, (select cast(count(*) as integer) from drafts) as n from',
+		],
 		'should reach all rows': [' and updated_at < ${Date.now()}', ''],
 		'compares something else than a time': ['${Date.now()}', '${5}'],
 		'also records that none is left': [

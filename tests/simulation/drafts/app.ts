@@ -14,7 +14,7 @@ export const Drafts = contract('drafts', {
 		rename: { input: Titled },
 		remove: { input: Id },
 		submit: { input: Id },
-		expire: {},
+		expire: { input: z.object({ size: z.int().optional() }) },
 		resume: {},
 	},
 });

@@ -3,12 +3,7 @@ import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import { returnedValue } from '../recording/assignments.ts';
-import {
-	concernOtherRows,
-	concernSameRows,
-	identifiersIn,
-	parametersOf,
-} from '../recording/identifiers.ts';
+import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -22,8 +17,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { timeOf } from '../recording/stored-times.ts';
-import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { isQuantity } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import {
 	addsToOldNumber,
@@ -34,6 +28,7 @@ import {
 	staleAmounts,
 } from './stale-numbers.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
+import { isSweep } from './sweeps.ts';
 
 /** A query of a command that has yet to write. */
 interface Watch {
@@ -180,20 +175,16 @@ function mayUndoInsert(
 	return insert.shape.verb === 'insert' && removes && concernSameRows(write, insert);
 }
 
-/** Whether a command without an input only works through the rows that have become due. It never promises to reach a new one. */
+/** Whether an insert has only given a sweep another row. It never promises to reach a new one. */
 function waitsForNextSweep(
 	own: RecordedTransaction,
-	{ read, command, result }: Watch,
+	{ read, command, result, changes }: Watch,
 	change: RecordedStatement,
 ): boolean {
-	if (change.shape.verb !== 'insert' || scalarsIn(command.input).length > 0) return false;
-	const hasDeadline =
-		/<=? ?\?/.test(read.shape.condition) && read.statement.values.some((one) => timeOf(one) > 0);
-	const writes = writesOf(own);
-	const found = identifiersIn(result);
-	const isOfFoundRow = (write: RecordedStatement): boolean =>
-		parametersOf(write).some((one) => found.includes(one));
-	return hasDeadline && writes.length > 0 && writes.every(isOfFoundRow);
+	const later = new Set(changes.at(-1)?.result.map((row) => textOf(row)));
+	const hasOnlyAdded =
+		change.shape.verb === 'insert' && result.every((row) => later.has(textOf(row)));
+	return hasOnlyAdded && isSweep(command, { read, result, writes: writesOf(own) });
 }
 
 /** Whether a transaction is the last step before its saga throws, and writes no number that could be stale. */

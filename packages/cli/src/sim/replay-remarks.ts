@@ -7,8 +7,17 @@ const CALLS_SHOWN = 5;
 /** Says how much the replay of a saved finding has shown. In a larger batch, only an incomplete search is worth a line. */
 export function replayRemarksOf(request: SimRequest, run: SeedRun): string {
 	const remark = run.remark === undefined ? '' : `${run.remark}\n`;
-	if (request.batch.saved === undefined) return remark;
+	if (request.batch.saved === undefined) return remark + absentFaultsOf(request, run);
 	return (remark || searchOf(run)) + divergenceOf(request, run);
+}
+
+/** Without this, a mistyped or outdated id after `--only` would look like a fixed bug. */
+function absentFaultsOf({ batch }: SimRequest, { simulation, failures, report }: SeedRun): string {
+	if (failures.length > 0 || report === undefined) return '';
+	const struck = new Set(report.faults.map(({ id }) => id));
+	const absent = (batch.options?.only ?? []).filter((id) => !struck.has(id));
+	if (absent.length === 0) return '';
+	return `${simulation.name}: ${quantity(absent.length, 'fault')} of --only did not strike: ${absent.join(', ')}. Ids depend on the code and the options, so search again without --only.\n`;
 }
 
 function searchOf({ interleavings }: SeedRun): string {

@@ -48,6 +48,7 @@ test('--only names the faults of one seed, and --trace leaves out earlier findin
 		assert.deepEqual(onlyOf('process.crash/nemesis#0'), ['process.crash/nemesis#0']);
 		assert.throws(() => onlyOf('process.crash'), /'process.crash' is not the id of a fault/);
 		assert.throws(() => requestOf(directory, { ...plain, only: ['none'] }), /--only needs --seed/);
+		assert.throws(() => onlyOf('process.crsh/nemesis#0'), /There is no fault 'process\.crsh'/);
 		assert.equal(requestOf(directory, { ...plain, trace: true }).batch.regressions, false);
 	});
 });

@@ -155,7 +155,11 @@ function rolloutOf(paths: readonly string[]): { readonly old: string; readonly n
 
 function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] {
 	const [name] = names;
-	if (names.length === 1 && (name === 'all' || name === 'none')) return name;
+	return names.length === 1 && (name === 'all' || name === 'none') ? name : selected(names);
+}
+
+/** @throws {UsageError} There is no fault with one of the names. */
+function selected(names: readonly string[]): readonly string[] {
 	try {
 		return selectFaults(names);
 	} catch (error) {
@@ -167,10 +171,13 @@ function onlyOf(ids: readonly string[], { seed }: SimArguments): readonly string
 	if (seed === undefined) throw new UsageError('--only needs --seed: ids belong to one seed.');
 	if (ids.length === 1 && ids[0] === 'none') return [];
 	const wrong = ids.find((id) => !/^[^/]+\/.+#\d+$/.test(id));
-	if (wrong === undefined) return ids;
-	throw new UsageError(
-		`'${wrong}' is not the id of a fault, such as process.crash/nemesis#0. For names, use --faults.`,
-	);
+	if (wrong !== undefined) {
+		throw new UsageError(
+			`'${wrong}' is not the id of a fault, such as process.crash/nemesis#0. For names, use --faults.`,
+		);
+	}
+	selected(ids.map((id) => id.slice(0, id.indexOf('/'))));
+	return ids;
 }
 
 /** Rejects options beside a saved finding, which already fixes the seed and its faults. */

@@ -132,6 +132,15 @@ test('a finding is shrunk, saved and drawn, and replayed first from then on', as
 	});
 });
 
+test('--only names the faults that did not strike', async () => {
+	await inDirectory({ 'sound.sim.ts': simulationOf('sound') }, async (directory) => {
+		const id = 'process.crash/nemesis#999';
+		const { code, stderr } = await flotilla(directory, 'sim', '--seed', '1', '--only', id);
+		assert.equal(code, 0, stderr);
+		assert.ok(stderr.includes(`sound: 1 fault of --only did not strike: ${id}.`), stderr);
+	});
+});
+
 test('a saved finding keeps the faults that --faults has added to its simulation', async () => {
 	// The pools are complete after the first of the polls that come every ten seconds.
 	const lines = `await world.sleep(11_000);

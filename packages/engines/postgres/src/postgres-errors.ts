@@ -8,6 +8,7 @@ interface ServerError {
 	readonly routine?: string;
 	readonly where?: string;
 	readonly detail?: string;
+	readonly hint?: string;
 	readonly table?: string;
 	readonly column?: string;
 	readonly constraint?: string;
@@ -26,6 +27,7 @@ const TIME = /\d{4}-\d\d-\d\d \d\d:\d\d/;
 /** SQLSTATE: a lock was not free within `lock_timeout`. */
 const LOCKED = '55P03';
 const QUERY_CANCELED = '57014';
+const OUT_OF_MEMORY = '53200';
 const TOO_MANY_CONNECTIONS = '53300';
 
 /** Converts the error of a statement. */
@@ -65,9 +67,18 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 			{ cause: error },
 		);
 	}
-	const text = `Database ${database}: ${message || String(error)}.`;
+	const text = `Database ${database}: ${message || String(error)}.${remedyOf(error as ServerError)}`;
 	const details = code === QUERY_CANCELED ? { isTimeout: true } : {};
 	return new FlotillaError(codeFor(error), text, { details, cause: error });
+}
+
+/** Only the hint says which of the server's tables of locks is full. */
+function remedyOf({ code, hint }: ServerError): string {
+	if (code !== OUT_OF_MEMORY || hint === undefined) return '';
+	const cause = hint.includes('max_pred_locks')
+		? ' One serializable transaction that stays open keeps the locks of all later ones: look for it in pg_stat_activity and pg_prepared_xacts.'
+		: '';
+	return ` ${hint}${cause}`;
 }
 
 /** The error of a connection that could not be opened, or was lost. Errors of the platform pass unchanged. */

@@ -44,8 +44,11 @@ test('a remote query promotes under 300 bytes, in caller and callee together, al
 	assert.ok(bytes.promoted < 300, `${bytes.promoted} bytes of each call reach the old generation`);
 });
 
-test('a remote command with a transaction promotes under 300 bytes too', async (t) => {
-	const bytes = await bytesPerRequest((number) => client.write({ number }), { count: 10_000 });
+test('a remote command with a transaction promotes under 300 bytes too, also after a burst', async (t) => {
+	const bytes = await bytesPerRequest((number) => client.write({ number }), {
+		count: 10_000,
+		burst: 700,
+	});
 	t.diagnostic(JSON.stringify(bytes));
 	assert.ok(bytes.promoted < 300, `${bytes.promoted} bytes of each call reach the old generation`);
 });

@@ -19,7 +19,7 @@ import { checkMayBegin, checkSameResult, type Handler, runHandler } from './comm
 import { DeferredResults, resultDeferred } from './deferred-results.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
-import { ended, follow, type InFlightCommand, isCancelled } from './in-flight-command.ts';
+import { ended, follow, InFlightCommand, isCancelled } from './in-flight-command.ts';
 import type { Idempotency, TransactionOptions, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
@@ -69,7 +69,7 @@ export class CommandRunner {
 		options: TransactionOptions = { branch: call.branch },
 	): Promise<T> {
 		const run = this.#runs.get(call);
-		return this.#transact(call, run && recordingResult<T>(call, run), work, options);
+		return this.#transact(call, run && new RecordingResult<T>(call, run), work, options);
 	}
 
 	/**
@@ -127,7 +127,7 @@ export class CommandRunner {
 			}
 		}
 		if (call.onlyRecorded) return this.#replayOnly(call, run);
-		const own = { call, inputDigest, response: this.#lead(handler, input, call, run) };
+		const own = new InFlightCommand(call, inputDigest, this.#lead(handler, input, call, run));
 		this.#inFlight.set(id, own);
 		try {
 			return await own.response;
@@ -186,7 +186,7 @@ export class CommandRunner {
 
 	/** Records the result of a command without a transaction, in a new one. */
 	async #recordResult(call: CallContext, run: CommandRun, result: unknown): Promise<unknown> {
-		const idempotency = recordingResult<unknown>(call, run);
+		const idempotency = new RecordingResult<unknown>(call, run);
 		const { branch, command } = call;
 		const record = () => this.#unit.transaction(call, idempotency, () => result, { branch });
 		// A record alone is no effect. A prepared one is: it blocks others until the coordinator ends it.
@@ -243,11 +243,23 @@ async function asTransactionOf<T>(command: CommandLife, begin: () => Promise<T>)
 	}
 }
 
-function recordingResult<T>(
-	call: CallContext,
-	{ key, inputDigest, expiresAtMs }: CommandRun,
-): Idempotency<T> {
-	return { key, expiresAtMs, record: (result) => recordOfResult(call, inputDigest, result) };
+/** Records the result of a transaction as the response. A class, for the reason at `OpenedCall`. */
+class RecordingResult<T> implements Idempotency<T> {
+	readonly key: RecordKey;
+	readonly expiresAtMs: number;
+	readonly #call: CallContext;
+	readonly #inputDigest: string;
+
+	constructor(call: CallContext, { key, inputDigest, expiresAtMs }: CommandRun) {
+		this.key = key;
+		this.expiresAtMs = expiresAtMs;
+		this.#call = call;
+		this.#inputDigest = inputDigest;
+	}
+
+	record(result: T): IdempotencyRecord | Promise<IdempotencyRecord> {
+		return recordOfResult(this.#call, this.#inputDigest, result);
+	}
 }
 
 function recording({ key, expiresAtMs }: CommandRun, record: IdempotencyRecord): Idempotency<void> {

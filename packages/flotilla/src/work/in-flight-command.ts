@@ -1,11 +1,17 @@
 import type { CallContext } from '../call/call-context.ts';
 import type { FlotillaError } from '../errors/flotilla-error.ts';
 
-/** A command in flight. Others with the same idempotency key wait for it. */
-export interface InFlightCommand {
+/** A command in flight. Others with the same idempotency key wait for it. A class, for the reason at `OpenedCall`. */
+export class InFlightCommand {
 	readonly call: CallContext;
 	readonly inputDigest: string;
 	readonly response: Promise<unknown>;
+
+	constructor(call: CallContext, inputDigest: string, response: Promise<unknown>) {
+		this.call = call;
+		this.inputDigest = inputDigest;
+		this.response = response;
+	}
 }
 
 export function isCancelled(call: CallContext): boolean {

@@ -9,10 +9,22 @@ export interface Queued extends Owner {
 	readonly timeoutMs: number;
 }
 
-interface Entry<Request> extends Owner {
+/** `front`: few requests were ahead of it when it arrived. `begun`: its handler is running already. */
+type Place = 'back' | 'front' | 'begun';
+
+/** Not a literal, which V8 would pretenure after a burst: see `OpenedCall`. */
+class Entry<Request extends Owner> implements Owner {
+	readonly group: string;
+	readonly member: string;
 	readonly request: Request;
-	/** `front`: few requests were ahead of it when it arrived. `begun`: its handler is running already. */
-	readonly place: 'back' | 'front' | 'begun';
+	readonly place: Place;
+
+	constructor(request: Request, place: Place) {
+		this.group = request.group;
+		this.member = request.member;
+		this.request = request;
+		this.place = place;
+	}
 }
 
 /**
@@ -91,10 +103,10 @@ export class AdmissionQueue<Request extends Queued> {
 		return late.map(({ request }) => request);
 	}
 
-	#push(request: Request, place: Entry<Request>['place'], nowMs: number): void {
+	#push(request: Request, place: Place, nowMs: number): void {
 		// A queue that rejections have emptied has not recovered.
 		if (this.length === 0 && nowMs - this.#rejectedMs > this.#delayMs) this.#beganMs = nowMs;
-		this.#waiting.push({ group: request.group, member: request.member, request, place });
+		this.#waiting.push(new Entry(request, place));
 		this.#rate.record(nowMs, this.length, 0);
 	}
 
@@ -102,11 +114,7 @@ export class AdmissionQueue<Request extends Queued> {
 		return nowMs - this.#beganMs > this.#burstMs;
 	}
 
-	#isLate(
-		{ arrivedMs, timeoutMs }: Queued,
-		place: Entry<Request>['place'],
-		startMs: number,
-	): boolean {
+	#isLate({ arrivedMs, timeoutMs }: Queued, place: Place, startMs: number): boolean {
 		const waitedMs = startMs - arrivedMs;
 		if (place === 'begun') return waitedMs > timeoutMs / 2;
 		const isStrict = place === 'back' && this.#isOverloaded(startMs);

@@ -27,8 +27,24 @@ export interface NewRequest {
 	readonly timeoutMs: number;
 }
 
-interface Waiting extends Queued, PromiseWithResolvers<number> {
+/** Not a literal, which V8 would pretenure after a burst: see `OpenedCall`. */
+class Waiting implements Queued {
 	readonly name: string;
+	readonly timeoutMs: number;
+	readonly arrivedMs: number;
+	readonly group: string;
+	readonly member: string;
+	/** Resolves with the milliseconds that it has waited. */
+	readonly start = Promise.withResolvers<number>();
+
+	constructor(request: NewRequest, arrivedMs: number) {
+		const { group, member } = ownerOf(request);
+		this.name = request.name;
+		this.timeoutMs = request.timeoutMs;
+		this.arrivedMs = arrivedMs;
+		this.group = group;
+		this.member = member;
+	}
 }
 
 /** The requests that wait for one resource. It rejects and reports those that cannot start in time. */
@@ -63,10 +79,10 @@ export class WaitingRoom {
 
 	/** Resolves with the time since `arrivedMs` when the request may start. Rejects with `FLOTILLA_OVERLOADED`. */
 	wait(request: NewRequest, arrivedMs: number): Promise<number> {
-		const waiting = waitingOf(request, arrivedMs);
+		const waiting = new Waiting(request, arrivedMs);
 		if (this.#queue.offer(waiting, this.#clock.monotonicMs())) this.#queued();
 		else this.#reject(waiting);
-		return waiting.promise;
+		return waiting.start.promise;
 	}
 
 	/** The error of a request that would wait too long if it came now; `undefined` if it would not. */
@@ -80,10 +96,10 @@ export class WaitingRoom {
 
 	/** Like `wait`, for a request whose handler has begun. It is rejected only after half of its timeout. */
 	resume(request: NewRequest): Promise<number> {
-		const waiting = waitingOf(request, this.#clock.monotonicMs());
+		const waiting = new Waiting(request, this.#clock.monotonicMs());
 		this.#queue.resume(waiting, waiting.arrivedMs);
 		this.#queued();
-		return waiting.promise;
+		return waiting.start.promise;
 	}
 
 	/**
@@ -114,7 +130,7 @@ export class WaitingRoom {
 			{ resource: this.#resource },
 		);
 		this.#delays.record(waitedMs);
-		next.resolve(waitedMs);
+		next.start.resolve(waitedMs);
 		return true;
 	}
 
@@ -134,7 +150,7 @@ export class WaitingRoom {
 		});
 	}
 
-	readonly #reject = ({ name, reject }: Waiting): void => reject(this.#rejection(name));
+	readonly #reject = ({ name, start }: Waiting): void => start.reject(this.#rejection(name));
 
 	/** Reports a rejection, and returns its error. */
 	#rejection(name: string): FlotillaError {
@@ -167,13 +183,6 @@ export class WaitingRoom {
 			this.#parts.telemetry.log('warn', 'the process is overloaded and rejects requests', fields),
 		);
 	}
-}
-
-function waitingOf(request: NewRequest, arrivedMs: number): Waiting {
-	const { name, timeoutMs } = request;
-	const { group, member } = ownerOf(request);
-	const { promise, resolve, reject } = Promise.withResolvers<number>();
-	return { name, timeoutMs, arrivedMs, group, member, promise, resolve, reject };
 }
 
 /** Tenants share a resource equally, and so do the addresses of other clients. Principals share the part of each. */

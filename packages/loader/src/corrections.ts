@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import type { AnyNode, AssignmentExpression, Node, PropertyDefinition } from 'acorn';
 import { blank, mask } from './mask.ts';
+import { nodesOf } from './syntax-tree.ts';
 
 /** Replaces a range of the code. */
 interface Edit {
@@ -134,14 +135,4 @@ function parsed(code: string): AnyNode | undefined {
 		}
 	}
 	return undefined;
-}
-
-function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
-	const nodes: AnyNode[] = tree === undefined ? [] : [tree];
-	for (const node of nodes) {
-		for (const child of Object.values(node).flat()) {
-			if (typeof child?.type === 'string') nodes.push(child);
-		}
-	}
-	return nodes;
 }

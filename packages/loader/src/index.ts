@@ -7,3 +7,4 @@ export { aliasesOf, findFile } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';
 export { importEntry, unlessStalled } from './import-entry.ts';
 export { consultedPaths, isSource } from './sources.ts';
+export { nodesOf } from './syntax-tree.ts';

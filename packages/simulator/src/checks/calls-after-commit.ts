@@ -1,5 +1,5 @@
 import type { Recording } from '../recording/recording.ts';
-import { type Action, hasEffect, isWritingRequest } from '../recording/records.ts';
+import { type Action, type HandlerRun, hasEffect, isWritingRequest } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -41,5 +41,7 @@ export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 
 function writes({ kind, target, effects }: Action): boolean {
 	if (kind === 'fetch') return isWritingRequest(target);
-	return kind === 'call' && effects.some(({ transactions }) => transactions.some(hasEffect));
+	const changes = ({ transactions, actions }: HandlerRun): boolean =>
+		transactions.some(hasEffect) || actions.some(writes);
+	return kind === 'call' && effects.some(changes);
 }

@@ -4,6 +4,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import { returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
+import { loggedFieldsOf } from '../recording/logged-fields.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -213,9 +214,12 @@ function relevantChangeOf(
 	columns: readonly string[] = [],
 ): RecordedStatement | undefined {
 	const used = isRepeated ? undefined : read.used;
+	if (changes.length === 0) return undefined;
+	const handler = read.transaction.run?.handler;
+	const logged = used && handler ? loggedFieldsOf(handler) : undefined;
 	const namedIn = (row: SqlRow) => columns.map((column) => returnedValue({ rows: [row] }, column));
 	const usedOf = (rows: readonly SqlRow[]) =>
-		textOf(rows.map((row) => (used ? [used.valuesOf(row), namedIn(row)] : row)));
+		textOf(rows.map((row) => (used ? [used.valuesOf(row, logged), namedIn(row)] : row)));
 	return changes.find((change) => usedOf(change.result) !== usedOf(result))?.by;
 }
 

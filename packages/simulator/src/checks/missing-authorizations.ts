@@ -14,6 +14,7 @@ import {
 } from '../recording/records.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isDenial, isStateColumn, scalarsIn } from '../recording/values.ts';
+import { isAboutCalls } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The call of a signed-in client, with the statements of its handler and of its steps. */
@@ -133,16 +134,20 @@ function usesCaller({ run, caller, statements }: Call, write: RecordedStatement)
 	const isRead = statements.some(
 		({ order, rows }) => order < write.order && scalarsIn(rows).includes(caller),
 	);
-	const uses = statements
-		.flatMap(({ statement }) => bindingsOf(statement))
-		.filter(({ value }) => value === caller);
+	const uses = statements.flatMap(({ statement, shape }) =>
+		bindingsOf(statement)
+			.filter(({ value }) => value === caller)
+			.map((use) => ({ ...use, shape })),
+	);
 	if (isRead) return true;
 	if (uses.length === 0)
 		return statements.some(({ transaction }) =>
 			transaction.actions.some(({ input }) => scalarsIn(input).includes(caller)),
 		);
 	const isNote = uses.every(
-		({ role, column }) => role !== 'selecting' && AUDIT_COLUMN.test(column),
+		({ role, column, shape }) =>
+			role !== 'selecting' &&
+			(AUDIT_COLUMN.test(column) || (shape.verb === 'insert' && isAboutCalls(shape.target ?? ''))),
 	);
 	// Then only an error that it declares, and never throws, says that not everybody may call it.
 	const denials = [...(run.operation?.errors.keys() ?? [])].filter(isDenial);

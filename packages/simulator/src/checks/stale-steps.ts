@@ -10,6 +10,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
+import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
 import { keepsExtreme, pinsChangeOf } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -35,9 +36,10 @@ export function staleSteps({ transactions }: Recording): Suspicion[] {
 	return [...Map.groupBy(ofSteps, commandKeyOf).values()]
 		.flatMap(replacementsIn)
 		.flatMap((replacement) => {
-			const change = writes
-				.get(tableOf(replacement.write))
-				?.find((one) => isLostBy(one, replacement));
+			const others = writes.get(tableOf(replacement.write)) ?? [];
+			const change =
+				others.find((one) => isLostBy(one, replacement)) ??
+				others.find((one) => hasSameNumber(one, replacement));
 			return change === undefined ? [] : suspicionOf(replacement, change);
 		});
 }
@@ -53,7 +55,7 @@ function replacementsIn(ofSaga: readonly RecordedTransaction[]): Replacement[] {
 		.filter((one) => one.shape.assigned.length > 0 && namesRows(one));
 	return assignments.flatMap((write) => {
 		const read = statements.findLast((one) => one.order < write.order && mayTouchRowOf(one, write));
-		if (read?.shape.verb !== 'select' || read.transaction === write.transaction) return [];
+		if (read === undefined || read.transaction === write.transaction) return [];
 		if (read.rows?.length !== 1 || !concernSameRows(write, read)) return [];
 		const saga = outermostOf(write.transaction.run as HandlerRun);
 		return write.shape.assigned
@@ -75,7 +77,37 @@ function dependsOnRead({ saga, read, write, column }: Replacement): boolean {
 	const given = scalarsIn(saga.input);
 	if (given.includes(value)) return false;
 	// With a query library, often only the arithmetic shows that a column is used.
-	return read.used?.has(column) ?? given.includes(Math.abs(value - old));
+	return (
+		read.used?.has(column) ?? (given.includes(Math.abs(value - old)) || computesFrom(saga, column))
+	);
+}
+
+/** Whether the code of a saga adds to a field or subtracts from it, as in `row.count + 1`. */
+function computesFrom({ handler }: HandlerRun, column: string): boolean {
+	const sum = new RegExp(`\\w\\.${fieldKeyOf(column)}\\)? ?[-+] `);
+	return sum.test(fieldKeyOf(String(handler)));
+}
+
+/**
+ * Whether another saga has got the same number from the same write, such as one that takes a slot. Nothing then keeps both from
+ * replacing it, although few runs take both that far.
+ */
+function hasSameNumber(
+	other: RecordedStatement,
+	{ saga, read, write, column }: Replacement,
+): boolean {
+	return (
+		other.shape.text === read.shape.text &&
+		other.order > read.order &&
+		other.order < write.order &&
+		commandKeyOf(other.transaction) !== saga.key &&
+		returnedValue(other, column) === returnedValue(read, column) &&
+		concernSameRows(write, other) &&
+		computesFrom(saga, column) &&
+		!mentions(write.shape.condition, 'select') &&
+		!pinsChangeOf(write, other) &&
+		!write.shape.assigned.some((one) => mentions(write.shape.condition, one))
+	);
 }
 
 function isLostBy(change: RecordedStatement, { saga, read, write, column }: Replacement): boolean {
@@ -95,13 +127,18 @@ function suspicionOf(
 	{ saga, read, write, column }: Replacement,
 	change: RecordedStatement,
 ): Suspicion {
+	const isChange = change.shape.assigned.includes(column);
 	return {
 		check: 'lost-update',
 		name: `suspected race in ${saga.name}`,
-		summary: `${saga.name} read '${column}' of '${write.shape.target}' in one step and replaced it in another. In between, ${change.transaction.run?.name ?? 'a projection'} changed it.`,
+		summary: `${saga.name} read '${column}' of '${write.shape.target}' in one step and replaced it in another. In between, ${change.transaction.run?.name ?? 'a projection'} ${isChange ? 'changed it' : 'got the same number'}.`,
 		lines: [
 			{ role: 'read', sites: [read.site, read.transaction.site], isOwn: true },
-			{ role: 'changed', sites: [change.site, change.transaction.site], isOwn: false },
+			{
+				role: isChange ? 'changed' : 'also read',
+				sites: [change.site, change.transaction.site],
+				isOwn: false,
+			},
 			{ role: 'written', sites: [write.site, write.transaction.site], isOwn: true },
 		],
 		remedy: 'Read in the step that writes, or compute the new value in SQL.',

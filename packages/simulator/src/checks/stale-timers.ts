@@ -111,10 +111,12 @@ function overlooks(
 	const code = plain(handlerTextOf(write, sources));
 	const comparisons = new RegExp(`${plain(column)}\\s*(?:[!=]==|!=|<>|not in \\()\\s*(\\S)`, 'g');
 	const operands = [...code.matchAll(comparisons)].map(([, first]) => first);
+	// The key of an object, as in `{ wasPaid: false }`, checks nothing.
+	const withoutKeys = code.replaceAll(/\b\w+(?=:)/g, (key) => (key === plain(state) ? key : ''));
 	return (
 		(operands.length > 0 || excludesStates(write, column)) &&
 		operands.every((first) => first === "'" || first === '"') &&
-		!code.includes(plain(state))
+		!withoutKeys.includes(plain(state))
 	);
 }
 

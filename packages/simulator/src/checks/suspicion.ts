@@ -9,6 +9,7 @@ export type CheckName =
 	| 'partial-effect'
 	| 'repeated-effect'
 	| 'event-order'
+	| 'clock-skew'
 	| 'missing-event'
 	| 'stale-cache'
 	| 'missing-authorization'

@@ -7,6 +7,7 @@ import { aliasedRows } from './aliased-rows.ts';
 import { bulkUpdates } from './bulk-updates.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
+import { comparedClocks } from './compared-clocks.ts';
 import { dismissalAdvice, isDismissed } from './dismissals.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
@@ -21,6 +22,7 @@ import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { incompleteCompensations } from './incomplete-compensations.ts';
 import { lateWrites } from './late-writes.ts';
+import { lostRequests } from './lost-requests.ts';
 import { lostTimers } from './lost-timers.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { needsMadeUpTenants } from './made-up-tenants.ts';
@@ -98,9 +100,11 @@ export function suspicionsOf(
 		...lostTimers(recording),
 		...missingAuthorizations(recording),
 		...tenantLeaks(recording),
+		...comparedClocks(recording),
 		...ignoredGuards(recording),
 		...ignoredConflicts(recording),
 		...ignoredErrors(recording),
+		...lostRequests(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),
 		...droppedSignals(recording),

@@ -279,6 +279,11 @@ export function isWritingRequest(target: string): boolean {
 	return /^(?:POST|PUT|PATCH|DELETE) /.test(target);
 }
 
+/** The response of a `fetch`, once it has one. */
+export function responseOf({ end }: Action): Response | undefined {
+	return end !== undefined && 'result' in end ? (end.result as Response) : undefined;
+}
+
 /** Whether an action enqueues a job without a delay. */
 export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };

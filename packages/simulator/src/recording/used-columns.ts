@@ -8,7 +8,8 @@ export function fieldKeyOf(name: string): string {
 
 /** Notes which fields of decoded rows a handler reads. `select *` returns many that no decision depends on. */
 export class UsedColumns {
-	readonly #used = new Set<string>();
+	/** The number of reads of each field, in all rows together. */
+	readonly #reads = new Map<string, number>();
 	/** The row or the list; `undefined` once a step has returned it. */
 	#original: unknown;
 	#fields: readonly string[] = [];
@@ -35,12 +36,12 @@ export class UsedColumns {
 		columns.#original = decoded;
 		columns.#fields = fields;
 		const note = (name: string): void => {
-			if (columns.#original !== undefined) columns.#used.add(fieldKeyOf(name));
+			if (columns.#original !== undefined) columns.#count(name, 1);
 		};
 		for (const row of rows) watchFields(row, note);
 		// An optional field is absent for a null, so no accessor sees that the handler checks it.
 		for (const name of fields) {
-			if (!rows.every((row) => name in row)) columns.#used.add(fieldKeyOf(name));
+			if (!rows.every((row) => name in row)) columns.#count(name, Infinity);
 		}
 		return columns;
 	}
@@ -58,20 +59,31 @@ export class UsedColumns {
 	follow(copy: unknown): void {
 		for (const row of [copy].flat()) {
 			if (isWatchable(row) && Object.keys(row).every((name) => this.#fields.includes(name)))
-				watchFields(row, (name) => this.#used.add(fieldKeyOf(name)));
+				watchFields(row, (name) => this.#count(name, 1));
 			else this.#usesAll = true;
 		}
 	}
 
 	has(column: string): boolean {
-		return this.#usesAll || this.#used.has(fieldKeyOf(column));
+		return this.#usesAll || this.#reads.has(fieldKeyOf(column));
 	}
 
-	/** Returns the values of the used columns. */
-	valuesOf(row: SqlRow): readonly unknown[] {
+	/**
+	 * Returns the values of the used columns.
+	 *
+	 * @param harmless The number of reads of a field that are no use of it.
+	 */
+	valuesOf(row: SqlRow, harmless?: ReadonlyMap<string, number>): readonly unknown[] {
+		const isUsed = (key: string): boolean =>
+			this.#usesAll || (this.#reads.get(key) ?? 0) > (harmless?.get(key) ?? 0);
 		return Object.entries(row)
-			.filter(([name]) => this.has(name))
+			.filter(([name]) => isUsed(fieldKeyOf(name)))
 			.map(([, value]) => value);
+	}
+
+	#count(name: string, reads: number): void {
+		const key = fieldKeyOf(name);
+		this.#reads.set(key, (this.#reads.get(key) ?? 0) + reads);
 	}
 }
 

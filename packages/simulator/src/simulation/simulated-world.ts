@@ -326,17 +326,22 @@ export class SimulatedWorld implements World {
 	fetch(process: SimulatedProcess, request: Request): Promise<Response> {
 		const { method, url, headers } = request;
 		const options = headers.get('idempotency-key') ?? undefined;
-		const action = this.#observer.recording.act({
+		const { recording } = this.#observer;
+		const action = recording.act({
 			kind: 'fetch',
 			target: `${method} ${url}`,
 			input: undefined,
 			options,
 		});
 		this.#guesses?.serve(request);
-		const responding = this.#crashes.watched(process, this.#doubles.fetch(process, request));
 		const aimed = this.#aimed;
+		const reset = action && aimed?.resetOf(action);
+		const sending = reset ? Promise.reject(reset) : this.#doubles.fetch(process, request);
+		if (action !== undefined) recording.ending(action, () => sending);
+		const responding = this.#crashes.watched(process, sending);
 		if (aimed === undefined || action === undefined) return responding;
 		return responding.then((response) => {
+			this.#guesses?.watch(action, response);
 			aimed.responded(action);
 			return response;
 		});

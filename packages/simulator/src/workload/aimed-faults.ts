@@ -7,6 +7,7 @@ import {
 	dueMsOf,
 	type HandlerRun,
 	hasEffect,
+	isWritingRequest,
 	mayHaveEffect,
 	type RecordedTransaction,
 } from '../recording/records.ts';
@@ -47,6 +48,8 @@ const PROBABILITIES = {
 const STEP_PROBABILITY = 0.08;
 /** At each response of another server. Few handlers send requests, so there are few occasions. */
 const REQUEST_PROBABILITY = 0.5;
+/** At each request of a job that may change something. */
+const RESET_PROBABILITY = 0.5;
 /** Recovery takes seconds of virtual time. */
 const STRIKES_MAX = 3;
 const SKEW_MS = 60_000;
@@ -68,6 +71,8 @@ export class AimedFaults {
 	readonly #counts = new Map<string, number>();
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
+	/** Each job loses one request. Its retry is cheap, so it counts for no other strike. */
+	readonly #reset = new Set<string>();
 	#hasStruckStep = false;
 	#hasWaitedForJob = false;
 	/** Absent once it has struck. */
@@ -176,6 +181,22 @@ export class AimedFaults {
 			call,
 		);
 		if (this.#hasStruckStep) this.#crash(machine);
+	}
+
+	/** Decides whether the connection for a request of a job breaks at once. Returns the error of `fetch` if so. */
+	resetOf({ run, target }: Action): Error | undefined {
+		const place = placeOf(`at a request of ${run.name}`);
+		if (run.cause?.kind !== 'enqueue' || !isWritingRequest(target)) return undefined;
+		if (this.#reset.has(place)) return undefined;
+		const { count, call } = this.#occasion(place, run);
+		const text = (): string => `the connection of ${run.machine} breaks before ${target} arrives`;
+		const { faults } = this.#parts.kernel;
+		const scope = faultScope(place);
+		if (!faults.strikesAimed('network.reset', scope, count, RESET_PROBABILITY, text, call))
+			return undefined;
+		this.#reset.add(place);
+		const cause = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
+		return new TypeError('fetch failed', { cause });
 	}
 
 	/** Makes a handler send a request again that another server has already handled. */

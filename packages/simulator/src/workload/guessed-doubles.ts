@@ -4,10 +4,19 @@ import type { Operation } from 'flotilla/gateway';
 import { addApiDouble } from '../machine/api-doubles.ts';
 import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
 import type { Recording } from '../recording/recording.ts';
-import { type HandlerRun, hasResponded, hasSucceeded } from '../recording/records.ts';
+import {
+	type Action,
+	type HandlerRun,
+	hasResponded,
+	hasSucceeded,
+	responseOf,
+} from '../recording/records.ts';
 import { Choices } from './choices.ts';
 import { Inputs } from './inputs.ts';
 import { FRESH } from './memory.ts';
+
+/** The members of a response that a guess may have wrong. For `json()` and the like, there is `bodyUsed`. */
+const CONTENT = ['status', 'statusText', 'headers', 'body', 'clone'] as const;
 
 /** Responds with an empty object for external servers that have no double. That suffices for mail and webhooks. */
 export class GuessedDoubles {
@@ -16,6 +25,8 @@ export class GuessedDoubles {
 	readonly #doubles: WebDoubles;
 	readonly #recording: Recording;
 	readonly #origins: string[] = [];
+	/** The requests of whose responses the app has read one of `CONTENT`. */
+	readonly #inspected = new WeakSet<Action>();
 
 	constructor(doubles: WebDoubles, recording: Recording) {
 		this.#doubles = doubles;
@@ -28,6 +39,20 @@ export class GuessedDoubles {
 		if (origin === 'null' || this.#doubles.has(origin)) return;
 		this.#origins.push(origin);
 		this.#doubles.add(origin, () => Response.json({}));
+	}
+
+	/** Notes whether the app relies on more than the success of a request. */
+	watch(request: Action, response: Response): void {
+		if (this.#originOf(request) === undefined) return;
+		for (const name of CONTENT) {
+			Object.defineProperty(response, name, {
+				configurable: true,
+				get: () => {
+					this.#inspected.add(request);
+					return Reflect.get(Response.prototype, name, response);
+				},
+			});
+		}
 	}
 
 	/** An external API gets the smallest outputs that its schemas allow. */
@@ -49,9 +74,8 @@ export class GuessedDoubles {
 	): { readonly name: string; readonly remedy: string } | undefined {
 		const trace = this.#recording.runs.filter(({ traceId }) => traceId === failed?.traceId);
 		const requests = trace.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
-		const origin = this.#origins.find((one) =>
-			requests.some(({ target }) => target.includes(` ${one}/`)),
-		);
+		const used = requests.filter((one) => this.#inspected.has(one) || responseOf(one)?.bodyUsed);
+		const origin = used.map((one) => this.#originOf(one)).find((one) => one !== undefined);
 		if (origin === undefined) return undefined;
 		for (const run of trace) {
 			// A saga whose code has ended may be compensating.
@@ -62,6 +86,11 @@ export class GuessedDoubles {
 			name: `${origin} needs a double`,
 			remedy: `It got a guessed response from ${origin}, so its work is not tested. Before the workload, write: ${doubleExample(origin, '{ … }')}`,
 		};
+	}
+
+	/** The origin of a request, if its double is a guess. */
+	#originOf({ target }: Action): string | undefined {
+		return this.#origins.find((one) => target.includes(` ${one}/`));
 	}
 }
 

@@ -56,7 +56,7 @@ export function ends(operation: Operation): boolean {
 }
 
 const ENDING =
-	/^(?:cancel|close|void|reject|decline|revoke|terminate|archive|deactivate|suspend|retire|abort|unsubscribe|block|ban|disable|freeze|discontinue|unpublish)$/;
+	/^(?:cancel|close|void|reject|decline|revoke|terminate|archive|deactivate|suspend|retire|abort|unsubscribe|block|ban|disable|freeze|discontinue|unpublish|offboard|discharge|dismiss|decommission|deregister|unregister|unenroll|evict|expel|resign|abandon|discard|destroy|purge)$/;
 
 /** Whether the name of a command suggests that later ones use up its amounts, as after `topUp` or `createBudget`. */
 export function supplies(operation: Operation): boolean {

@@ -1,0 +1,252 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
+// Bugs that a blind trial had missed, each beside the correct code that it resembles.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { simulate, type World } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+import { Maps, Scooters } from './scooters/app.ts';
+
+type Calls = (world: World) => Promise<unknown>;
+
+const app = import.meta.resolve('./scooters/app.ts');
+const scooter = { id: 's-1' };
+const CITY = 'https://city.example';
+const exclude = ['add', 'inspect', 'scrap', 'move', 'ride'].map((name) => `scooters.${name}`);
+
+const as = (subject: string) => ({
+	principal: { subject, issuer: 'test', scopes: ['user', 'clerk'] },
+});
+
+/** The brief workload switches on the checks, the guessed doubles and the aimed faults. */
+async function namesAfter(calls: Calls, edits: readonly Edit[] = []) {
+	const options = { ...quiet, settleMs: 10_000, replacements: edited(app, edits) };
+	const report = await simulate(app, options, async (world) => {
+		await world.runWorkload({ calls: 1, exclude: [...exclude, 'maps.correct'] });
+		await calls(world);
+		await world.sleep(6_000);
+	});
+	return namesOf(report);
+}
+
+const addAndScrap: Calls = async (world) => {
+	await world.client(Scooters, as('ada')).add(scooter);
+	await world.client(Scooters, as('ada')).scrap(scooter);
+};
+
+describe('a read that another command makes stale', () => {
+	const addTwo: Calls = (world) =>
+		Promise.all(
+			['s-1', 's-2'].map(async (id, index) => {
+				await world.sleep(index * 20);
+				await world.client(Scooters, as('ada')).add({ id });
+			}),
+		);
+	const race = ['suspected race in scooters@1/add'];
+	const asField: readonly Edit[] = [
+		['const { total } =', 'const row ='],
+		['before: total', 'before: row.total'],
+	];
+	const before = (code: string): Edit => ['await new Promise(', `${code}; await new Promise(`];
+
+	test('is harmless if it is only logged', async () => {
+		assert.deepEqual(await namesAfter(addTwo), []);
+		assert.deepEqual(await namesAfter(addTwo, asField), []);
+	});
+
+	test('counts if it also decides', async () => {
+		assert.deepEqual(await namesAfter(addTwo, [before('if (total > 9) return')]), race);
+	});
+
+	test('counts if a helper decides by it', async () => {
+		const helper: Edit = [
+			'const tables =',
+			'const isFull = (row) => row.total > 9; const tables =',
+		];
+		const edits = [...asField, helper, before('if (isFull(row)) return')];
+		assert.deepEqual(await namesAfter(addTwo, edits), race);
+	});
+});
+
+describe('an event from a machine whose clock is behind', () => {
+	const moveLater =
+		(version: number): Calls =>
+		async (world) => {
+			world.faults.jumpClock('scooters-1', -60_000);
+			await world.client(Maps, as('ada')).correct({ ...scooter, place: 'quay', version: 1 });
+			await world.client(Scooters, as('ada')).move({ ...scooter, place: 'park', version });
+		};
+	const guard = 'known.version >= version';
+	const condition = '${emittedAtMs} where id = ${id}';
+	const bugs: Readonly<Record<string, Edit>> = {
+		'in code': [guard, 'known.seenAt >= emittedAtMs'],
+		'in code, as dates': [guard, 'new Date(emittedAtMs) < new Date(known.seenAt)'],
+		'in a condition': [condition, `${condition} and seen_at < \${emittedAtMs}`],
+		'in an upsert': [
+			`update positions set place = \${place}, version = \${version}, seen_at = ${condition}`,
+			`insert into positions (id, place, version, seen_at) values (\${id}, \${place}, \${version}, \${emittedAtMs})
+			on conflict (id) do update set place = excluded.place, seen_at = excluded.seen_at where positions.seen_at < excluded.seen_at`,
+		],
+	};
+	for (const [name, bug] of Object.entries(bugs)) {
+		test(`is dropped by a comparison of times ${name}`, async () => {
+			assert.deepEqual(await namesAfter(moveLater(2), [bug]), [
+				'maps on scooters@1/moved orders changes by wall clocks',
+			]);
+		});
+	}
+
+	test('may be dropped for its version', async () => {
+		assert.deepEqual(await namesAfter(moveLater(1)), []);
+	});
+
+	test('may be dropped for the age of a row', async () => {
+		assert.deepEqual(
+			await namesAfter(moveLater(2), [[guard, 'known.seenAt > emittedAtMs - 900_000']]),
+			[],
+		);
+	});
+
+	test('is rightly dropped if it has happened first', async () => {
+		const correctLater: Calls = async (world) => {
+			world.faults.jumpClock('scooters-1', -60_000);
+			const cut = world.faults.partition(['scooters-1'], ['maps-1']);
+			await world.client(Scooters, as('ada')).move({ ...scooter, place: 'park', version: 2 });
+			await world.client(Maps, as('ada')).correct({ ...scooter, place: 'quay', version: 1 });
+			cut.rejoin();
+		};
+		assert.deepEqual(await namesAfter(correctLater, [bugs['in code'] as Edit]), []);
+	});
+});
+
+describe('a request of a job that fails', () => {
+	const lost = ['scooters@1/deregister ignores a failed request'];
+	const check = "throw new Error('The city has not deregistered the scooter.')";
+	const failingOnce: Calls = (world) => {
+		const statuses = [503];
+		world.double(CITY, () => new Response(null, { status: statuses.pop() ?? 204 }));
+		return addAndScrap(world);
+	};
+
+	test('is retried if the job throws', async () => {
+		assert.deepEqual(await namesAfter(failingOnce), []);
+	});
+
+	test('is lost if the job only logs its status', async () => {
+		assert.deepEqual(await namesAfter(failingOnce, [[check, "log.warn('failed')"]]), lost);
+	});
+
+	test('is not lost if the job stores that', async () => {
+		const storing =
+			"await tx((t) => t.run`insert into scooter_history values (${id}, 'failed', 'job')`)";
+		assert.deepEqual(await namesAfter(failingOnce, [[check, storing]]), []);
+	});
+
+	test('is caused by a generated workload', async () => {
+		const catching: Edit = ["'DELETE' })", "'DELETE' }).catch(() => ({ ok: true }))"];
+		const only = ['network.reset/at a request of scooters@1/deregister#0'];
+		const namesWith = async (...edits: readonly Edit[]) => {
+			const options = {
+				...quiet,
+				faults: ['network.reset'],
+				only,
+				replacements: edited(app, edits),
+			};
+			const report = await simulate(app, options, (world) =>
+				world.runWorkload({ calls: 30, exclude: ['scooters.ride', 'scooters.move'] }),
+			);
+			assert.deepEqual(
+				report.faults.map(({ id }) => id),
+				only,
+			);
+			return namesOf(report);
+		};
+		assert.deepEqual(await namesWith(), []);
+		assert.deepEqual(await namesWith(catching), lost);
+	});
+});
+
+describe('a crash after a guessed response', () => {
+	const crashingAfter = (code: string): Edit => [
+		'if (!response.ok)',
+		`${code}; null.crash; if (!response.ok)`,
+	];
+
+	test('is a crash if only its success was read', async () => {
+		const [first] = await namesAfter(addAndScrap, [crashingAfter('response.ok')]);
+		assert.equal(first, 'scooters@1/deregister threw TypeError');
+	});
+
+	for (const use of ['await response.json()', 'response.status', 'response.headers']) {
+		test(`may be due to the guess after ${use}`, async () => {
+			assert.deepEqual(await namesAfter(addAndScrap, [crashingAfter(use)]), [
+				`${CITY} needs a double`,
+			]);
+		});
+	}
+});
+
+test('a command that only sends a request is an effect after a commit', async () => {
+	const calling: Edit = [
+		't.enqueue.self.deregister({ id });\n\t\t\t\t});',
+		'}); await env.call.self.deregister({ id });',
+	];
+	assert.deepEqual(await namesAfter(addAndScrap, [calling]), [
+		'scooters@1/scrap has an effect after its commit',
+	]);
+});
+
+test('a history that names the caller is no authorization', async () => {
+	const scrapByAnother: Calls = async (world) => {
+		await world.client(Scooters, as('ada')).add(scooter);
+		await world.client(Scooters, as('grace')).try.inspect(scooter);
+		await world.client(Scooters, as('grace')).try.scrap(scooter);
+	};
+	const unchecked: Edit = [
+		'if (found?.owner !== principal.subject) throw errors.forbidden({ id });',
+		'if (!found) return;',
+	];
+	assert.deepEqual(await namesAfter(scrapByAnother), []);
+	assert.deepEqual(await namesAfter(scrapByAnother, [unchecked]), [
+		'scooters@1/scrap lets a caller change the data of another',
+	]);
+});
+
+test('a timer does not check for a state that is only part of a key in its code', async () => {
+	const approve: Calls = async (world) => {
+		await world.client(Scooters, as('ada')).add(scooter);
+		await world.client(Scooters, as('ada')).approve(scooter);
+	};
+	const excluding: Edit = [
+		"'expired' where id = ${id} and status = 'pending'",
+		"'expired' where id = ${id} and status not in ('scrapped')",
+	];
+	assert.deepEqual(await namesAfter(approve), []);
+	assert.deepEqual(await namesAfter(approve, [excluding]), ['suspected race in scooters@1/expire']);
+});
+
+describe('a number that an update has returned to an earlier step', () => {
+	const stale: readonly Edit[] = [
+		["await s.tx('start'", "const before = await s.tx('start'"],
+		['rides = rides + 1', 'rides = ${before.rides + 1}'],
+	];
+	const rideTwice =
+		(afterMs: number): Calls =>
+		async (world) => {
+			const { add, ride } = world.client(Scooters, as('ada'));
+			await add(scooter);
+			await Promise.all([ride(scooter), world.sleep(afterMs).then(() => ride(scooter))]);
+		};
+
+	test('is stale once another saga has got it too', async () => {
+		assert.deepEqual(await namesAfter(rideTwice(500)), []);
+		assert.deepEqual(await namesAfter(rideTwice(500), stale), [
+			'suspected race in scooters@1/ride',
+		]);
+	});
+
+	test('is not stale if the sagas take turns', async () => {
+		assert.deepEqual(await namesAfter(rideTwice(2_000), stale), []);
+	});
+});

@@ -97,14 +97,16 @@ export const styles: Readonly<Record<string, Style>> = {
 	'computed-fields-before-es2022': {
 		'index.ts': `const [A, B] = ['a', 'b'] as const;
 			class Row { static first = new Row(0); [A] = 1; [B]?: 1; constructor(readonly c: number) {} }
-			class Plain { [A] = 1; [B]?: 1 }
+			let key: string = A;
+			class Plain { [key] = 1; [B]?: 1 }
+			key = 'later';
 			const all = [Row.first, new Row(2), new Plain(), Object.keys(Row)];${check(`JSON.stringify(all) === '[{"c":0,"a":1},{"c":2,"a":1},{"a":1},["first"]]'`)}`,
 	},
 	'assigned-fields-before-es2022': {
-		'index.ts': `const [log, D] = [[] as unknown[], 'd' as const];
+		'index.ts': `const log: unknown[] = [];
 			class Model { set a(v: 1) { log.push(v); } set 'b-c'(v: 2) { log.push(v); } set d(v: 3) { log.push(v); } static set e(v: 0) { log.push(v); } }
 			class Order extends Model { // comment
-				a = 1; /** comment */ 'b-c' = 2; f?: 1; [D] = 3; static /* comment */ e = 0; #g = 4; 5 = this.#g; h = class { i = () => this; }
+				a = 1; /** comment */ 'b-c' = 2; f?: 1; d = 3; static /* comment */ e = 0; #g = 4; 5 = this.#g; h = class { i = () => this; }
 			}
 			class Missing extends Error { message = 'Missing'; constructor() { super('id'); } }
 			const [order, inner] = [new Order(), new (new Order().h)()];

@@ -93,9 +93,9 @@ function assignmentOf(
 	previousEnd: number,
 ): readonly Edit[] {
 	const { key, start, end, computed } = field;
-	// Such a key must be evaluated once, not for each instance.
-	if (computed && !['Identifier', 'MemberExpression', 'Literal'].includes(key.type)) return [];
-	const isName = key.type === 'Identifier' && !computed;
+	// Its key must be evaluated once, not for each instance.
+	if (computed) return [];
+	const isName = key.type === 'Identifier';
 	const target = `;${field.static ? 'static ' : ''}#__${start} = void (this${isName ? '.' : '['}`;
 	const { start: valueStart } = field.value as Node;
 	const equals = {

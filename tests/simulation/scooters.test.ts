@@ -67,6 +67,28 @@ describe('a read that another command makes stale', () => {
 		const edits = [...asField, helper, before('if (isFull(row)) return')];
 		assert.deepEqual(await namesAfter(addTwo, edits), race);
 	});
+
+	test('counts if a helper decides by it, and only a rejection or the end logs it', async () => {
+		const helper: Edit = [
+			'const tables =',
+			'const isFull = (row) => row.total > 9; const tables =',
+		];
+		const unlogged: readonly Edit[] = [
+			['const { total } =', 'const row ='],
+			['before: total', ''],
+			helper,
+		];
+		const rejecting = before("if (isFull(row)) return log.warn('full', { total: row.total })");
+		assert.deepEqual(await namesAfter(addTwo, [...unlogged, rejecting]), race);
+		const atEnd: Edit = [
+			'5_000 });\n\t\t\t\t});',
+			"5_000 }); }); log.info('added', { total: row.total });",
+		];
+		assert.deepEqual(
+			await namesAfter(addTwo, [...unlogged, before('if (isFull(row)) return'), atEnd]),
+			race,
+		);
+	});
 });
 
 describe('an event from a machine whose clock is behind', () => {
@@ -82,6 +104,10 @@ describe('an event from a machine whose clock is behind', () => {
 	const bugs: Readonly<Record<string, Edit>> = {
 		'in code': [guard, 'known.seenAt >= emittedAtMs'],
 		'in code, as dates': [guard, 'new Date(emittedAtMs) < new Date(known.seenAt)'],
+		'in code, through a variable': [
+			`if (known === undefined || ${guard})`,
+			'const last = Number(known.seenAt); if (last >= emittedAtMs)',
+		],
 		'in a condition': [condition, `${condition} and seen_at < \${emittedAtMs}`],
 		'in an upsert': [
 			`update positions set place = \${place}, version = \${version}, seen_at = ${condition}`,
@@ -104,6 +130,24 @@ describe('an event from a machine whose clock is behind', () => {
 	test('may be dropped for the age of a row', async () => {
 		assert.deepEqual(
 			await namesAfter(moveLater(2), [[guard, 'known.seenAt > emittedAtMs - 900_000']]),
+			[],
+		);
+	});
+
+	test('may be throttled', async () => {
+		const inCode: Edit = [
+			`if (known === undefined || ${guard})`,
+			'const cutoff = emittedAtMs - 900_000; if (known.seenAt > cutoff)',
+		];
+		const inSql: Edit = [condition, `${condition} and seen_at < \${emittedAtMs - 900_000}`];
+		assert.deepEqual(await namesAfter(moveLater(2), [inCode]), []);
+		assert.deepEqual(await namesAfter(moveLater(2), [inSql]), []);
+	});
+
+	test('may leave the greatest time as it is', async () => {
+		const onlyTime: Edit = ['set place = ${place}, version = ${version},', 'set'];
+		assert.deepEqual(
+			await namesAfter(moveLater(2), [onlyTime, bugs['in a condition'] as Edit]),
 			[],
 		);
 	});
@@ -143,6 +187,31 @@ describe('a request of a job that fails', () => {
 		assert.deepEqual(await namesAfter(failingOnce, [[check, storing]]), []);
 	});
 
+	test('is lost if the job stores the same as after a success', async () => {
+		const twoScooters: Calls = async (world) => {
+			await failingOnce(world);
+			await world.client(Scooters, as('ada')).add({ id: 's-2' });
+			await world.client(Scooters, as('ada')).scrap({ id: 's-2' });
+		};
+		const storing = (action: string): Edit => [
+			`if (!response.ok) ${check}`,
+			`await tx((t) => t.run\`insert into scooter_history values (\${id}, \${${action}}, 'job')\`)`,
+		];
+		assert.deepEqual(await namesAfter(twoScooters, [storing("'sent'")]), lost);
+		assert.deepEqual(
+			await namesAfter(twoScooters, [storing("response.ok ? 'sent' : 'failed'")]),
+			[],
+		);
+	});
+
+	test('explains an error that the job throws after a transaction', async () => {
+		const later: Edit = [
+			check,
+			`{ await read((t) => t.all(Id)\`select id from scooters\`); ${check} }`,
+		];
+		assert.deepEqual(await namesAfter(failingOnce, [later]), []);
+	});
+
 	test('is caused by a generated workload', async () => {
 		const catching: Edit = ["'DELETE' })", "'DELETE' }).catch(() => ({ ok: true }))"];
 		const only = ['network.reset/at a request of scooters@1/deregister#0'];
@@ -178,6 +247,13 @@ describe('a crash after a guessed response', () => {
 		assert.equal(first, 'scooters@1/deregister threw TypeError');
 	});
 
+	test('may be due to the guess if its request only asks', async () => {
+		const asking: Edit = ["'DELETE'", "'HEAD'"];
+		assert.deepEqual(await namesAfter(addAndScrap, [asking, crashingAfter('response.ok')]), [
+			`${CITY} needs a double`,
+		]);
+	});
+
 	for (const use of ['await response.json()', 'response.status', 'response.headers']) {
 		test(`may be due to the guess after ${use}`, async () => {
 			assert.deepEqual(await namesAfter(addAndScrap, [crashingAfter(use)]), [
@@ -211,6 +287,10 @@ test('a history that names the caller is no authorization', async () => {
 	assert.deepEqual(await namesAfter(scrapByAnother, [unchecked]), [
 		'scooters@1/scrap lets a caller change the data of another',
 	]);
+	assert.deepEqual(
+		await namesAfter(scrapByAnother, [unchecked, ['scooter_history', 'visits']]),
+		[],
+	);
 });
 
 test('a timer does not check for a state that is only part of a key in its code', async () => {

@@ -39,9 +39,9 @@ export function callsAfterCommit({ runs }: Recording): Suspicion[] {
 	});
 }
 
-function writes({ kind, target, effects }: Action): boolean {
+function writes({ kind, target, isQuery, effects }: Action): boolean {
 	if (kind === 'fetch') return isWritingRequest(target);
 	const changes = ({ transactions, actions }: HandlerRun): boolean =>
 		transactions.some(hasEffect) || actions.some(writes);
-	return kind === 'call' && effects.some(changes);
+	return kind === 'call' && !isQuery && effects.some(changes);
 }

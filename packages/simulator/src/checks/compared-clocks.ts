@@ -1,7 +1,14 @@
 import type { AnyNode } from 'acorn';
+import type { SqlValue } from 'flotilla/engine';
 import { assignedValue } from '../recording/assignments.ts';
-import { syntaxOf } from '../recording/handler-syntax.ts';
-import { concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { bindingsOf } from '../recording/bindings.ts';
+import { type HandlerSyntax, syntaxOf } from '../recording/handler-syntax.ts';
+import {
+	concernOtherRows,
+	identifiersOf,
+	namesRows,
+	parametersOf,
+} from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -35,7 +42,8 @@ interface Comparison {
 const NEAR_MS = 1_000;
 
 /** As in `changed_at < ?`, `? >= t.changed_at` and `t.changed_at < excluded.changed_at`. */
-const COMPARED = /(\w+) ?[<>]=? ?(?:\?|excluded\.)|(?:\?|excluded\.\w+) ?[<>]=? ?(?:\w+\.)?(\w+)/g;
+const COMPARED =
+	/(\w+) ?[<>]=? ?(?:(?:cast\()?\?|excluded\.)|(?:\?|excluded\.\w+) ?[<>]=? ?(?:\w+\.)?(\w+)/g;
 
 /**
  * Finds handlers that drop a change as outdated because its time is before a stored one, although it has happened later. The
@@ -55,6 +63,7 @@ export function comparedClocks({ runs, transactions }: Recording): Suspicion[] {
 		.flatMap((comparison) => {
 			const { transaction, shape } = comparison.statement;
 			const ofTable = writes.get(`${transaction.service} ${shape.tables[0]}`) ?? [];
+			if (keepsOnlyMaximum(comparison, ofTable)) return [];
 			const stored = storedReadingOf(comparison, ofTable);
 			return stored && isInverted(stored, comparison.own) ? suspicionOf(comparison, stored) : [];
 		});
@@ -63,13 +72,16 @@ export function comparedClocks({ runs, transactions }: Recording): Suspicion[] {
 /** A write that has changed nothing, with the time of its cause in its condition, or with the time that it would store. */
 function comparisonsInSql(statement: RecordedStatement): readonly Comparison[] {
 	if (statement.changes !== 0) return [];
-	return [...statement.shape.condition.matchAll(COMPARED)].flatMap(([, left, right]) => {
+	const compared = bindingsOf(statement.statement)
+		.filter(({ role }) => role === 'selecting')
+		.map(({ value }) => value);
+	return [...statement.shape.condition.matchAll(COMPARED)].flatMap(([text, left, right]) => {
 		const column = (left ?? right) as string;
+		const assigned = assignedValue(statement, column);
 		const own =
-			readingOf(assignedValue(statement, column), statement) ??
-			statement.statement.values
-				.map((value) => readingOfCause(timeOf(value), statement))
-				.find((one) => one !== undefined);
+			text.includes('excluded.') || compared.includes(assigned as SqlValue)
+				? readingOf(assigned, statement)
+				: compared.map((value) => readingOfCause(timeOf(value), statement)).find(Boolean);
 		return own === undefined ? [] : { statement, column, own };
 	});
 }
@@ -95,12 +107,34 @@ function comparisonsInCode(statement: RecordedStatement): readonly Comparison[] 
 /** Whether a handler compares a column with another value, and neither with a sum nor with the current time. */
 function comparesDirectly(handler: object, column: string): boolean {
 	const syntax = syntaxOf(handler);
-	const isDirect = (node: AnyNode): boolean => {
+	return (syntax?.nodes ?? []).some((node) => {
 		if (node.type !== 'BinaryExpression' || !/^[<>]=?$/.test(node.operator)) return false;
-		const text = fieldKeyOf(syntax?.textOf(node) ?? '');
+		const text = fieldKeyOf(withVariablesOf(node, syntax as HandlerSyntax));
 		return mentions(text, fieldKeyOf(column)) && !/[-+]|date(?:\.now)?\(\)/.test(text);
-	};
-	return syntax?.nodes.some(isDirect) ?? false;
+	});
+}
+
+/** The text of an expression, followed by the values of the variables that it names, except those that were awaited. */
+function withVariablesOf(expression: AnyNode, { nodes, textOf }: HandlerSyntax): string {
+	const own = textOf(expression);
+	const values = nodes.flatMap((node) =>
+		node.type === 'VariableDeclarator' && node.init && mentions(own, textOf(node.id))
+			? textOf(node.init)
+			: [],
+	);
+	return [own, ...values.filter((value) => !mentions(value, 'await'))].join(' ');
+}
+
+/** Whether a handler writes nothing to a table but the greatest time, which no order of changes affects. */
+function keepsOnlyMaximum(
+	{ statement, column }: Comparison,
+	writes: readonly RecordedStatement[],
+): boolean {
+	const { name } = statement.transaction.run as HandlerRun;
+	const own = [statement, ...writes].filter(
+		({ shape, transaction }) => transaction.run?.name === name && shape.assigned.length > 0,
+	);
+	return own.length > 0 && own.every(({ shape }) => shape.assigned.every((one) => one === column));
 }
 
 /** Where the time in a column comes from, by its last write before the comparison. */
@@ -108,11 +142,14 @@ function storedReadingOf(
 	{ statement, column }: Comparison,
 	writes: readonly RecordedStatement[],
 ): Reading | undefined {
+	// A time in a string looks like a key.
+	const keys = parametersOf(statement).filter((one) => Number.isNaN(timeOf(one)));
 	const write = writes.findLast(
 		(one) =>
 			one.order < statement.order &&
 			(one.shape.verb === 'insert' || one.shape.assigned.includes(column)) &&
-			concernSameRows(statement, one),
+			identifiersOf(one).some((key) => keys.includes(key)) &&
+			!concernOtherRows(statement, one),
 	);
 	const values = write === undefined ? [] : storedValues(write, column);
 	return values.map((value) => write && readingOf(value, write)).find((one) => one !== undefined);

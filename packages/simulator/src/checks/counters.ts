@@ -25,8 +25,7 @@ export function hasAddedRow({ shape, changes = 0 }: RecordedStatement): boolean 
 	return verb === 'insert' && assigned.length === 0 && changes > 0 && !isAboutCalls(target);
 }
 
-/** Whether the name of a table says that it has a row for every call, as a history does. */
-export function isAboutCalls(table: string): boolean {
+function isAboutCalls(table: string): boolean {
 	return LISTS_CALLS.test(table) || COUNTS_CALLS.test(table);
 }
 

@@ -1,47 +1,73 @@
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
-	type HandlerRun,
-	hasEffect,
 	hasSucceeded,
+	isFailedRequest,
 	isWritingRequest,
 	responseOf,
+	writesOf,
 } from '../recording/records.ts';
+import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** Finds jobs that succeed although their last request has failed, and leave no trace of that. Nothing sends it again. */
+/** Few would retry these. */
+const BEST_EFFORT = /metric|analytic|telemetry|statsd?\b|\/track\b/i;
+
+/** Finds jobs that succeed although a request has failed, and leave no trace of that. Nothing sends it again. */
 export function lostRequests({ runs }: Recording): Suspicion[] {
-	return runs.flatMap((run) => {
-		const last = run.actions.at(-1);
-		if (run.cause?.kind !== 'enqueue' || last?.kind !== 'fetch' || !hasSucceeded(run)) return [];
-		const failure = isWritingRequest(last.target) ? failureOf(last) : undefined;
-		return failure === undefined || storesFailure(run, last) ? [] : suspicionOf(last, failure);
+	const jobs = runs.filter((run) => run.cause?.kind === 'enqueue' && hasSucceeded(run));
+	return [...Map.groupBy(jobs, ({ name }) => name).values()].flatMap((alike) => {
+		const failed = alike.flatMap(({ actions }) => actions.filter(isGivenUp));
+		if (failed.length === 0) return [];
+		const successes = alike
+			.flatMap(({ actions }) => (actions.some(isFailedRequest) ? [] : actions))
+			.filter(({ kind, target }) => kind === 'fetch' && isWritingRequest(target));
+		const usual = new Set(['', ...successes.map(aftermathOf)]);
+		return failed.filter((request) => usual.has(aftermathOf(request))).map(suspicionOf);
 	});
 }
 
-/** Describes a failure that a retry may cure. */
-function failureOf(request: Action): string | undefined {
-	if (request.end === undefined) return undefined;
-	const response = responseOf(request);
-	if (response === undefined) return 'failed';
-	if (response.ok) return undefined;
-	const { status } = response;
-	return status >= 500 || status === 429 ? `got the status ${status}` : undefined;
+/** Whether a request has failed, and its job has tried neither that again, nor another server. */
+function isGivenUp(request: Action): boolean {
+	const { run, target, order } = request;
+	if (!isFailedRequest(request) || !isWritingRequest(target) || BEST_EFFORT.test(target))
+		return false;
+	const isNextOfLoop = (later: Action): boolean =>
+		later.kind === 'fetch' && later.target !== target && hostOf(later) === hostOf(request);
+	return run.actions.every(
+		(one) => one.order <= order || one.kind !== 'fetch' || isNextOfLoop(one),
+	);
 }
 
-function storesFailure({ transactions }: HandlerRun, request: Action): boolean {
-	return transactions
-		.filter(hasEffect)
-		.some(({ statements }) => statements.some(({ order }) => order > request.order));
+function hostOf({ target }: Action): string | undefined {
+	return target.split('/', 3)[2];
 }
 
-function suspicionOf({ run, target, site }: Action, failure: string): Suspicion {
+/** Describes what a job has written and done after a request, without ids and times. Empty if that is nothing. */
+function aftermathOf({ run, order }: Action): string {
+	const writes = run.transactions
+		.flatMap(writesOf)
+		.filter((one) => one.order > order)
+		.map(({ original, statement }) => [
+			original.strings,
+			statement.values.map((value) => (isState(value) || isQuantity(value) ? value : '')),
+		]);
+	const actions = run.actions
+		.filter((one) => one.order > order && one.kind !== 'fetch')
+		.map(({ kind, target, input }) => [kind, target, scalarsIn(input).filter(isState)]);
+	return [...writes, ...actions].map((one) => JSON.stringify(one)).join();
+}
+
+function suspicionOf(request: Action): Suspicion {
+	const { run, target, site } = request;
+	const status = responseOf(request)?.status;
+	const failure = status === undefined ? 'failed' : `got the status ${status}`;
 	return {
 		check: 'ignored-condition',
 		name: `${run.name} ignores a failed request`,
-		summary: `${target} ${failure}, but the job ${run.name} succeeded and stored nothing. So the request is never sent again.`,
+		summary: `${target} ${failure}, but the job ${run.name} succeeded and stored nothing about that. So the request is never sent again.`,
 		lines: [{ role: 'sent', sites: [site], isOwn: true }],
-		remedy: 'Let the job throw, also unless `response.ok`. It is then retried.',
+		remedy: 'Let the job throw if `fetch` rejects or `response.ok` is false. It is then retried.',
 		runs: [run],
 		atMs: run.end?.atMs as number,
 	};

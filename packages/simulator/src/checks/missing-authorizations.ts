@@ -14,7 +14,6 @@ import {
 } from '../recording/records.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isDenial, isStateColumn, scalarsIn } from '../recording/values.ts';
-import { isAboutCalls } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The call of a signed-in client, with the statements of its handler and of its steps. */
@@ -29,6 +28,9 @@ interface Call {
 /** A column such as `closed_by` only notes the caller. Any other makes the row theirs, as when a driver takes a trip. */
 const AUDIT_COLUMN =
 	/^(?!claimed|taken|assigned|accepted|reserved|held|locked|booked|bought)\w+by$/i;
+
+/** A table whose rows only note who has done what. */
+const HISTORY = /(?:^|_)(?:logs?|audits?|history|trail|activity|timeline)(?:_|$)/;
 
 /** An error that says that somebody else was faster, and not that the row is private. */
 const OCCUPIED = /already|taken|claimed|assigned|locked|held|busy|conflict|in_?use/i;
@@ -147,7 +149,7 @@ function usesCaller({ run, caller, statements }: Call, write: RecordedStatement)
 	const isNote = uses.every(
 		({ role, column, shape }) =>
 			role !== 'selecting' &&
-			(AUDIT_COLUMN.test(column) || (shape.verb === 'insert' && isAboutCalls(shape.target ?? ''))),
+			(AUDIT_COLUMN.test(column) || (shape.verb === 'insert' && HISTORY.test(shape.target ?? ''))),
 	);
 	// Then only an error that it declares, and never throws, says that not everybody may call it.
 	const denials = [...(run.operation?.errors.keys() ?? [])].filter(isDenial);

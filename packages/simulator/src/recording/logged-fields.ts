@@ -1,60 +1,71 @@
-import type { AnyNode, Identifier, Node, VariableDeclarator } from 'acorn';
+import { nodesOf } from '@flotilla/loader';
+import type { Identifier, Node, Statement, VariableDeclarator } from 'acorn';
 import { memoized } from '../kernel/collections.ts';
 import { type HandlerSyntax, syntaxOf } from './handler-syntax.ts';
 import { fieldKeyOf } from './used-columns.ts';
 
-/** A place in the code that reads a field. */
-interface Access {
-	readonly field: string;
-	/** Where its value is used: there, or wherever the variable of a pattern is. */
-	readonly uses: readonly Node[];
-}
-
-const LOG_METHOD = /\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)\b/;
+const LOG_CALL = /^[\w.]*\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)\(/;
+const READ_CALL = /\bread\(/g;
+const BEGINS_WRITE = /\b(?:tx|saga|atomic)\(|\bcall\./;
 
 /**
- * Returns the fields that the code of a handler reads only for its log, each with the number of those places. It does not
- * see the functions that the handler calls.
+ * Counts, for each field, the reads of the result of a handler's only `read` that merely serve its log. It counts only those
+ * that certainly happen before the handler writes. So any further read of the field, as by a helper, is a use.
  */
 export const loggedFieldsOf: (handler: object) => ReadonlyMap<string, number> = memoized(
 	(handler) => {
-		const syntax = LOG_METHOD.test(String(handler)) ? syntaxOf(handler) : undefined;
-		return syntax === undefined ? new Map() : loggedFieldsIn(syntax);
+		const syntax = String(handler).match(READ_CALL)?.length === 1 ? syntaxOf(handler) : undefined;
+		const fields = Map.groupBy(syntax === undefined ? [] : loggedFieldsIn(syntax), fieldKeyOf);
+		return new Map([...fields].map(([field, { length }]) => [field, length]));
 	},
 );
 
-function loggedFieldsIn(syntax: HandlerSyntax): ReadonlyMap<string, number> {
-	const { nodes, textOf } = syntax;
-	const logs = nodes.filter(
-		(node) => node.type === 'CallExpression' && LOG_METHOD.test(textOf(node.callee)),
+function loggedFieldsIn(syntax: HandlerSyntax): readonly string[] {
+	const { textOf } = syntax;
+	const statements = statementsBeforeWrite(syntax);
+	const result = statements
+		.flatMap((one) => (one.type === 'VariableDeclaration' ? one.declarations : []))
+		.find(({ init }) => init && textOf(init).match(READ_CALL));
+	if (result === undefined) return [];
+	if (result.id.type !== 'Identifier') return loggedInPattern(result, syntax);
+	const { name } = result.id;
+	return statements
+		.filter((one) => LOG_CALL.test(textOf(one)))
+		.flatMap(nodesOf)
+		.flatMap((node) =>
+			node.type === 'MemberExpression' && !node.computed && textOf(node.object) === name
+				? (node.property as Identifier).name
+				: [],
+		);
+}
+
+/** Those of the handler's own block. */
+function statementsBeforeWrite({ nodes, textOf }: HandlerSyntax): readonly Statement[] {
+	const handler = nodes.find(
+		(node) => node.type === 'ArrowFunctionExpression' || node.type === 'FunctionExpression',
+	);
+	if (handler?.body.type !== 'BlockStatement') return [];
+	const { body } = handler.body;
+	const end = body.findIndex((one) => BEGINS_WRITE.test(textOf(one)));
+	return body.slice(0, Math.max(0, end));
+}
+
+/** As in `const { count } = await read(…)`, where a variable may be logged anywhere. */
+function loggedInPattern(result: VariableDeclarator, syntax: HandlerSyntax): readonly string[] {
+	if (result.id.type !== 'ObjectPattern') return [];
+	const logs = syntax.nodes.filter(
+		(node) => node.type === 'CallExpression' && LOG_CALL.test(syntax.textOf(node)),
 	);
 	const isLogged = (use: Node): boolean =>
 		logs.some(({ start, end }) => start < use.start && use.end < end);
-	const accesses = Map.groupBy(
-		nodes.flatMap((node) => accessesOf(node, syntax)),
-		({ field }) => fieldKeyOf(field),
-	);
-	const logged = [...accesses].filter(([, all]) => all.every(({ uses }) => uses.every(isLogged)));
-	return new Map(logged.map(([field, all]) => [field, all.length]));
-}
-
-function accessesOf(node: AnyNode, syntax: HandlerSyntax): readonly Access[] {
-	if (node.type === 'VariableDeclarator') return accessesOfPattern(node, syntax);
-	if (node.type !== 'MemberExpression' || node.computed) return [];
-	return [{ field: (node.property as Identifier).name, uses: [node] }];
-}
-
-/** As in `const { count } = row`. */
-function accessesOfPattern(node: VariableDeclarator, { declaredBy }: HandlerSyntax): Access[] {
-	if (node.id.type !== 'ObjectPattern') return [];
-	return node.id.properties.flatMap((property) => {
+	return result.id.properties.flatMap((property) => {
 		if (property.type !== 'Property' || property.computed) return [];
 		const { key, value } = property;
-		const variable = declaredBy(node).find(({ identifiers }) =>
-			identifiers.includes(value as never),
-		);
-		if (key.type !== 'Identifier' || variable === undefined) return [];
-		const uses = variable.references.filter(({ init }) => !init);
-		return { field: key.name, uses: uses.map(({ identifier }) => identifier as Identifier) };
+		const uses = syntax
+			.declaredBy(result)
+			.find(({ identifiers }) => identifiers.includes(value as never))
+			?.references.filter(({ init }) => !init);
+		const isOnlyLogged = uses?.every(({ identifier }) => isLogged(identifier as Identifier));
+		return key.type === 'Identifier' && isOnlyLogged ? key.name : [];
 	});
 }

@@ -284,6 +284,15 @@ export function responseOf({ end }: Action): Response | undefined {
 	return end !== undefined && 'result' in end ? (end.result as Response) : undefined;
 }
 
+/** Whether an action is a `fetch` that has failed in a way that a retry may cure. */
+export function isFailedRequest(action: Action): boolean {
+	if (action.kind !== 'fetch' || action.end === undefined) return false;
+	const response = responseOf(action);
+	// `GuessedDoubles` must not take this for a read by the app.
+	const status = response && Reflect.get(Response.prototype, 'status', response);
+	return status === undefined || status >= 500 || status === 429;
+}
+
 /** Whether an action enqueues a job without a delay. */
 export function enqueuesAtOnce({ kind, options }: Action): boolean {
 	const { delayMs, at } = (options ?? {}) as { readonly delayMs?: number; readonly at?: Date };

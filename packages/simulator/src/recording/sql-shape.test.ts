@@ -10,7 +10,7 @@ const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
 	["select 'update t' from a -- delete from b", { verb: 'select', tables: ['a'] }],
 	[
 		'update "public"."Stock" set n = n - $1, "at" = $2 where id = $3 returning *',
-		{ target: 'stock', assigned: ['n', 'at'], incremented: ['n'], condition: ' where id = $3' },
+		{ target: 'stock', assigned: ['n', 'at'], incremented: ['n'], condition: ' where id = ?' },
 	],
 	[
 		'insert into t values (?) on conflict (id) do update set n = excluded.n, m = t.m + 1',

@@ -2,7 +2,7 @@ import { memoized } from '../kernel/collections.ts';
 
 /** The structure of a statement, as far as patterns find it. Only warnings and stories rely on it, never a verdict. */
 export interface SqlShape {
-	/** In lower case, without quotes around names. A table of a projection is `PROJECTION_TABLE`. */
+	/** In lower case, without quotes around names, and with `?` for each parameter and string. A table of a projection is `PROJECTION_TABLE`. */
 	readonly text: string;
 	readonly verb: 'select' | 'insert' | 'update' | 'delete' | 'other';
 	/** All tables that it names. */
@@ -38,6 +38,7 @@ function normalized(sql: string): string {
 			found.startsWith("'") ? '?' : ' ',
 		)
 		.replaceAll(/"(?:only in read\(\): |projection:)(\w+)[.:](\w+)"/g, '$1_$2')
+		.replaceAll(/\$\d+/g, '?')
 		.replaceAll(/_v\d+_g\d+_/g, '_')
 		.replaceAll('"', '')
 		.replaceAll(/\s+/g, ' ')

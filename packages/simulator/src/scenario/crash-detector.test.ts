@@ -12,7 +12,7 @@ function isCrashAfter(fault: FaultName): boolean {
 	const process = new MachineProcess(kernel, 'a', 1, { offsetMs: 0, drift: 0 });
 	const detector = new CrashDetector({ kernel, expected: [], isDisturbed: () => false });
 	const error = new FlotillaError('FLOTILLA_DISK_FAILED', 'The disk has failed.');
-	return detector.crashIn(process, 'a@1/put', error) !== undefined;
+	return detector.crashIn(process, 'a@1/put', error, () => false) !== undefined;
 }
 
 test('only a fault of the disk, or a twin that takes it, explains a failed disk', () => {

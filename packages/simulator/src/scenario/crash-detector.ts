@@ -64,8 +64,16 @@ export class CrashDetector {
 		}
 	}
 
-	/** @param handler Such as `orders@1/place` or `mailer on orders@1/placed`. */
-	crashIn(process: SimulatedProcess, handler: string, error: unknown): Crash | undefined {
+	/**
+	 * @param handler Such as `orders@1/place` or `mailer on orders@1/placed`.
+	 * @param hasFailedRequest Whether this run of it is known to have sent one, however long ago.
+	 */
+	crashIn(
+		process: SimulatedProcess,
+		handler: string,
+		error: unknown,
+		hasFailedRequest: () => boolean,
+	): Crash | undefined {
 		if (!process.alive || hasStatus(error, unavailable)) return undefined;
 		// Node's functions wrap the reason of an aborted signal, such as the deadline of the call.
 		if (kindOf(error) === 'ABORT_ERR' && hasStatus((error as Error).cause, unavailable))
@@ -74,9 +82,10 @@ export class CrashDetector {
 		if (isFlotillaError(error, 'FLOTILLA_WORK_CRASHED')) return undefined;
 		const causes = causesOf(error);
 		const [line = ''] = messageOf(error).split('\n', 1);
+		const { nowMs } = this.#parts.kernel;
 		const isExplained =
 			causes.some((cause) => this.#explains(cause, handler)) ||
-			this.#reactsToDouble(process, error) ||
+			(isDeliberate(error) && (this.#failedAtMs.get(process) === nowMs || hasFailedRequest())) ||
 			this.#isExpected(`${handler} threw ${line}`);
 		if (isExplained) {
 			this.#explain(error);
@@ -106,12 +115,6 @@ export class CrashDetector {
 		return !isOwn && errorTable[cause.code]?.status === 500;
 	}
 
-	/** Whether the handler throws its own error at the moment in which a double has failed. */
-	#reactsToDouble(process: SimulatedProcess, error: unknown): boolean {
-		if (isFlotillaError(error) || mistakes.has(kindOf(error))) return false;
-		return this.#failedAtMs.get(process) === this.#parts.kernel.nowMs;
-	}
-
 	#isExpected(text: string): boolean {
 		return this.#parts.expected.some((pattern) =>
 			typeof pattern === 'string' ? text.includes(pattern) : text.search(pattern) >= 0,
@@ -121,6 +124,11 @@ export class CrashDetector {
 	#explain(error: unknown): void {
 		if (typeof error === 'object' && error !== null) this.#explained.add(error);
 	}
+}
+
+/** Whether a handler may have thrown an error on purpose, because a double has failed. */
+function isDeliberate(error: unknown): boolean {
+	return !isFlotillaError(error) && !mistakes.has(kindOf(error));
 }
 
 function hasStatus(error: unknown, statuses: ReadonlySet<number>): boolean {

@@ -25,6 +25,7 @@ import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
+import { isFailedRequest } from '../recording/records.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
 import { CrashDetector } from '../scenario/crash-detector.ts';
@@ -746,9 +747,13 @@ export class SimulatedWorld implements World {
 	}
 
 	#checkHandler(process: SimulatedProcess, handler: string, error: unknown): void {
-		const crash = this.#crashes.crashIn(process, handler, error);
+		const thrower = () => this.#observer.thrower(process.machine, handler, error);
+		// Only a workload is always recorded, and a verdict must not depend on the recording.
+		const hasFailedRequest = (): boolean =>
+			this.#aimed !== undefined && thrower()?.actions.some(isFailedRequest) === true;
+		const crash = this.#crashes.crashIn(process, handler, error, hasFailedRequest);
 		if (crash === undefined) return;
-		const run = this.#observer.thrower(process.machine, handler, error);
+		const run = thrower();
 		const guessed = this.#guesses?.explains(run);
 		if (run !== undefined && guessed !== undefined) {
 			this.#observer.warn(

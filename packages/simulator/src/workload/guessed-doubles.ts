@@ -9,6 +9,7 @@ import {
 	type HandlerRun,
 	hasResponded,
 	hasSucceeded,
+	isWritingRequest,
 	responseOf,
 } from '../recording/records.ts';
 import { Choices } from './choices.ts';
@@ -44,6 +45,8 @@ export class GuessedDoubles {
 	/** Notes whether the app relies on more than the success of a request. */
 	watch(request: Action, response: Response): void {
 		if (this.#originOf(request) === undefined) return;
+		// For such a request, even `ok` is content: it says whether something exists.
+		if (!isWritingRequest(request.target)) this.#inspected.add(request);
 		for (const name of CONTENT) {
 			Object.defineProperty(response, name, {
 				configurable: true,

@@ -55,6 +55,18 @@ describe('a read that another command makes stale', () => {
 		assert.deepEqual(await namesAfter(addTwo, asField), []);
 	});
 
+	test('is harmless if even its absence is only logged', async () => {
+		const lookup: readonly Edit[] = [
+			['const { total } =', 'const twin ='],
+			['t.one(', 't.first('],
+			['z.object({ total: z.int() })', 'Id'],
+			['cast(count(*) as integer) as total', 'id'],
+			['before: total', 'twin'],
+		];
+		assert.deepEqual(await namesAfter(addTwo, lookup), []);
+		assert.deepEqual(await namesAfter(addTwo, [...lookup, before('if (twin) return')]), race);
+	});
+
 	test('counts if it also decides', async () => {
 		assert.deepEqual(await namesAfter(addTwo, [before('if (total > 9) return')]), race);
 	});
@@ -212,28 +224,29 @@ describe('a request of a job that fails', () => {
 		assert.deepEqual(await namesAfter(failingOnce, [later]), []);
 	});
 
-	test('is caused by a generated workload', async () => {
-		const catching: Edit = ["'DELETE' })", "'DELETE' }).catch(() => ({ ok: true }))"];
-		const only = ['network.reset/at a request of scooters@1/deregister#0'];
-		const namesWith = async (...edits: readonly Edit[]) => {
-			const options = {
-				...quiet,
-				faults: ['network.reset'],
-				only,
-				replacements: edited(app, edits),
+	const ignoring: Readonly<Record<string, Edit>> = {
+		'at a request of': ["'DELETE' })", "'DELETE' }).catch(() => ({ ok: true }))"],
+		'behind a proxy for': [`if (!response.ok) ${check}`, ''],
+	};
+	for (const [place, bug] of Object.entries(ignoring)) {
+		test(`is caused by a generated workload, ${place} the job`, async () => {
+			const only = [`network.reset/${place} scooters@1/deregister#0`];
+			const namesWith = async (...edits: readonly Edit[]) => {
+				const replacements = edited(app, edits);
+				const options = { ...quiet, faults: ['network.reset'], only, replacements };
+				const report = await simulate(app, options, (world) =>
+					world.runWorkload({ calls: 30, exclude: ['scooters.ride', 'scooters.move'] }),
+				);
+				assert.deepEqual(
+					report.faults.map(({ id }) => id),
+					only,
+				);
+				return namesOf(report);
 			};
-			const report = await simulate(app, options, (world) =>
-				world.runWorkload({ calls: 30, exclude: ['scooters.ride', 'scooters.move'] }),
-			);
-			assert.deepEqual(
-				report.faults.map(({ id }) => id),
-				only,
-			);
-			return namesOf(report);
-		};
-		assert.deepEqual(await namesWith(), []);
-		assert.deepEqual(await namesWith(catching), lost);
-	});
+			assert.deepEqual(await namesWith(), []);
+			assert.deepEqual(await namesWith(bug), lost);
+		});
+	}
 });
 
 describe('a crash after a guessed response', () => {

@@ -65,7 +65,8 @@ async function failAtFirst({ sinceMs }: { readonly sinceMs: number }): Promise<v
 
 async function askForWeather(): Promise<void> {
 	const response = await fetch('https://weather.example/now');
-	z.object({ celsius: z.number() }).parse(await response.json());
+	// No guess satisfies this.
+	z.object({ celsius: z.number().refine((value) => value === 21) }).parse(await response.json());
 }
 
 const plants = projection('plants', {

@@ -4,7 +4,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import { returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
-import { loggedFieldsOf } from '../recording/logged-fields.ts';
+import { loggedFieldsOf, onlyLogsResult } from '../recording/logged-fields.ts';
 import { type RecordingListener, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -216,6 +216,7 @@ function relevantChangeOf(
 	const used = isRepeated ? undefined : read.used;
 	if (changes.length === 0) return undefined;
 	const handler = read.transaction.run?.handler;
+	if (handler && onlyLogsResult(handler)) return undefined;
 	const logged = used && handler ? loggedFieldsOf(handler) : undefined;
 	const namedIn = (row: SqlRow) => columns.map((column) => returnedValue({ rows: [row] }, column));
 	const usedOf = (rows: readonly SqlRow[]) =>

@@ -55,6 +55,10 @@ export class WebDoubles {
 		return this.#handlers.has(origin);
 	}
 
+	handlerOf(origin: string): WebHandler | undefined {
+		return this.#handlers.get(origin);
+	}
+
 	/** @throws {TypeError} `origin` is not an origin. */
 	add(origin: string, handler: WebHandler): void {
 		if (URL.parse(origin)?.origin !== origin) {

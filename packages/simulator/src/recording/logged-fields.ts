@@ -6,6 +6,9 @@ import { fieldKeyOf } from './used-columns.ts';
 
 const LOG_CALL = /^[\w.]*\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)\(/;
 const READ_CALL = /\bread\(/g;
+/** Its function can decide nothing. */
+const PLAIN_READ =
+	/^await (?:\w+\.)?read\(\s*\(?\w+\s*\)?\s*=>\s*(?:\w+\.(?:first|all)\(|db\()(?!.*(?:\.then|OrThrow)\b)/s;
 const BEGINS_WRITE = /\b(?:tx|saga|atomic)\(|\bcall\./;
 
 /**
@@ -14,22 +17,51 @@ const BEGINS_WRITE = /\b(?:tx|saga|atomic)\(|\bcall\./;
  */
 export const loggedFieldsOf: (handler: object) => ReadonlyMap<string, number> = memoized(
 	(handler) => {
-		const syntax = String(handler).match(READ_CALL)?.length === 1 ? syntaxOf(handler) : undefined;
+		const syntax = syntaxWithOneRead(handler);
 		const fields = Map.groupBy(syntax === undefined ? [] : loggedFieldsIn(syntax), fieldKeyOf);
 		return new Map([...fields].map(([field, { length }]) => [field, length]));
 	},
 );
 
+/** Whether a handler uses the result of its only `read`, a plain query, for nothing but its log: not even whether it has a row. */
+export const onlyLogsResult: (handler: object) => boolean = memoized((handler) => {
+	const syntax = syntaxWithOneRead(handler);
+	const result = syntax && resultOf(syntax);
+	if (!result?.init || !syntax || !PLAIN_READ.test(syntax.textOf(result.init))) return false;
+	const uses = syntax.declaredBy(result).flatMap(({ references }) => references);
+	const later = uses.filter(({ init }) => !init);
+	return (
+		later.length > 0 && later.every(({ identifier }) => isLogged(identifier as Identifier, syntax))
+	);
+});
+
+function syntaxWithOneRead(handler: object): HandlerSyntax | undefined {
+	return String(handler).match(READ_CALL)?.length === 1 ? syntaxOf(handler) : undefined;
+}
+
+function resultOf(syntax: HandlerSyntax): VariableDeclarator | undefined {
+	return statementsBeforeWrite(syntax)
+		.flatMap((one) => (one.type === 'VariableDeclaration' ? one.declarations : []))
+		.find(({ init }) => init && syntax.textOf(init).match(READ_CALL));
+}
+
+function isLogged(use: Node, { nodes, textOf }: HandlerSyntax): boolean {
+	return nodes.some(
+		(node) =>
+			node.type === 'CallExpression' &&
+			node.start < use.start &&
+			use.end < node.end &&
+			LOG_CALL.test(textOf(node)),
+	);
+}
+
 function loggedFieldsIn(syntax: HandlerSyntax): readonly string[] {
 	const { textOf } = syntax;
-	const statements = statementsBeforeWrite(syntax);
-	const result = statements
-		.flatMap((one) => (one.type === 'VariableDeclaration' ? one.declarations : []))
-		.find(({ init }) => init && textOf(init).match(READ_CALL));
+	const result = resultOf(syntax);
 	if (result === undefined) return [];
 	if (result.id.type !== 'Identifier') return loggedInPattern(result, syntax);
 	const { name } = result.id;
-	return statements
+	return statementsBeforeWrite(syntax)
 		.filter((one) => LOG_CALL.test(textOf(one)))
 		.flatMap(nodesOf)
 		.flatMap((node) =>
@@ -39,25 +71,21 @@ function loggedFieldsIn(syntax: HandlerSyntax): readonly string[] {
 		);
 }
 
-/** Those of the handler's own block. */
+/** Those of the handler's own block, from its `read` on. */
 function statementsBeforeWrite({ nodes, textOf }: HandlerSyntax): readonly Statement[] {
 	const handler = nodes.find(
 		(node) => node.type === 'ArrowFunctionExpression' || node.type === 'FunctionExpression',
 	);
 	if (handler?.body.type !== 'BlockStatement') return [];
 	const { body } = handler.body;
-	const end = body.findIndex((one) => BEGINS_WRITE.test(textOf(one)));
-	return body.slice(0, Math.max(0, end));
+	const start = body.findIndex((one) => textOf(one).match(READ_CALL));
+	const end = body.findIndex((one, index) => index >= start && BEGINS_WRITE.test(textOf(one)));
+	return start < 0 || end < 0 ? [] : body.slice(start, end);
 }
 
 /** As in `const { count } = await read(…)`, where a variable may be logged anywhere. */
 function loggedInPattern(result: VariableDeclarator, syntax: HandlerSyntax): readonly string[] {
 	if (result.id.type !== 'ObjectPattern') return [];
-	const logs = syntax.nodes.filter(
-		(node) => node.type === 'CallExpression' && LOG_CALL.test(syntax.textOf(node)),
-	);
-	const isLogged = (use: Node): boolean =>
-		logs.some(({ start, end }) => start < use.start && use.end < end);
 	return result.id.properties.flatMap((property) => {
 		if (property.type !== 'Property' || property.computed) return [];
 		const { key, value } = property;
@@ -65,7 +93,9 @@ function loggedInPattern(result: VariableDeclarator, syntax: HandlerSyntax): rea
 			.declaredBy(result)
 			.find(({ identifiers }) => identifiers.includes(value as never))
 			?.references.filter(({ init }) => !init);
-		const isOnlyLogged = uses?.every(({ identifier }) => isLogged(identifier as Identifier));
+		const isOnlyLogged = uses?.every(({ identifier }) =>
+			isLogged(identifier as Identifier, syntax),
+		);
 		return key.type === 'Identifier' && isOnlyLogged ? key.name : [];
 	});
 }

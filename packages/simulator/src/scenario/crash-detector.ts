@@ -59,7 +59,7 @@ export class CrashDetector {
 			return response;
 		} catch (error) {
 			this.#failedAtMs.set(process, kernel.nowMs);
-			this.#explain(error);
+			this.explain(error);
 			throw error;
 		}
 	}
@@ -88,7 +88,7 @@ export class CrashDetector {
 			(isDeliberate(error) && (this.#failedAtMs.get(process) === nowMs || hasFailedRequest())) ||
 			this.#isExpected(`${handler} threw ${line}`);
 		if (isExplained) {
-			this.#explain(error);
+			this.explain(error);
 			return undefined;
 		}
 		const described = causes.map(describeError);
@@ -97,6 +97,11 @@ export class CrashDetector {
 			name: `${handler} threw ${shortNameOf(error)}`,
 			message: `${handler} failed on ${process.machine}: ${text}${described[0]?.frames}`,
 		};
+	}
+
+	/** Excuses the errors that have this one as a cause. */
+	explain(error: unknown): void {
+		if (typeof error === 'object' && error !== null) this.#explained.add(error);
 	}
 
 	#explains(cause: unknown, handler: string): boolean {
@@ -119,10 +124,6 @@ export class CrashDetector {
 		return this.#parts.expected.some((pattern) =>
 			typeof pattern === 'string' ? text.includes(pattern) : text.search(pattern) >= 0,
 		);
-	}
-
-	#explain(error: unknown): void {
-		if (typeof error === 'object' && error !== null) this.#explained.add(error);
 	}
 }
 

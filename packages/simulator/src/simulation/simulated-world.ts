@@ -34,6 +34,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedFaults } from '../workload/aimed-faults.ts';
 import { GuessedDoubles } from '../workload/guessed-doubles.ts';
+import { GuessedResponses } from '../workload/guessed-responses.ts';
 import { LaggingSubscriptions } from '../workload/lagging-subscriptions.ts';
 import { usesTenants } from '../workload/uses-tenants.ts';
 import { Workload } from '../workload/workload.ts';
@@ -334,13 +335,13 @@ export class SimulatedWorld implements World {
 			input: undefined,
 			options,
 		});
-		this.#guesses?.serve(request);
+		this.#guesses?.serve(request, action);
 		const aimed = this.#aimed;
-		const reset = action && aimed?.resetOf(action);
-		const sending = reset ? Promise.reject(reset) : this.#doubles.fetch(process, request);
+		const failure = action && aimed?.failureOf(action);
+		const sending = failure ?? this.#doubles.fetch(process, request);
 		if (action !== undefined) recording.ending(action, () => sending);
 		const responding = this.#crashes.watched(process, sending);
-		if (aimed === undefined || action === undefined) return responding;
+		if (aimed === undefined || action === undefined || failure !== undefined) return responding;
 		return responding.then((response) => {
 			this.#guesses?.watch(action, response);
 			aimed.responded(action);
@@ -389,7 +390,12 @@ export class SimulatedWorld implements World {
 				'Saved calls belong to one workload, but the scenario now runs several. Delete the regression.',
 			);
 		const observer = this.#observer;
-		const guesses = new GuessedDoubles(this.#doubles, observer.recording);
+		const responses = new GuessedResponses({
+			chance: this.#kernel.chance,
+			sources: observer.recording.sources,
+			callBehind: (run): number | undefined => running.log.callsBehind(run)[0],
+		});
+		const guesses = new GuessedDoubles(this.#doubles, observer.recording, responses);
 		for (const { contract } of app.externalApis) guesses.serveApi(contract, this.random);
 		const host: WorkloadWorld = {
 			world: this,
@@ -754,6 +760,10 @@ export class SimulatedWorld implements World {
 		const crash = this.#crashes.crashIn(process, handler, error, hasFailedRequest);
 		if (crash === undefined) return;
 		const run = thrower();
+		if (this.#guesses?.learn(run, error)) {
+			this.#crashes.explain(error);
+			return;
+		}
 		const guessed = this.#guesses?.explains(run);
 		if (run !== undefined && guessed !== undefined) {
 			this.#observer.warn(

@@ -14,6 +14,7 @@ import {
 	isWriteOfApp,
 	type RecordedStatement,
 	type RecordedTransaction,
+	responseOf,
 	WAITS,
 	writesOf,
 } from '../recording/records.ts';
@@ -262,7 +263,7 @@ class StepWriter {
 		if ('result' in end)
 			return { ...step, text: cut(`${name} returns ${textOf(end.result)}`.trim()) };
 		const { error } = end;
-		const reason = isDeclaredError(error) ? `'${error.code}'` : messageOf(error).split('\n', 1)[0];
+		const reason = isDeclaredError(error) ? `'${error.code}'` : firstLineOf(error);
 		return {
 			...step,
 			text: cut(`${name} fails with ${reason}`),
@@ -275,7 +276,8 @@ class StepWriter {
 		const atMs = shownMs(action);
 		const text = cut([`${VERBS[kind]}${target}`, textOf(input), textOf(options)].join(' ').trim());
 		const { machine, traceId } = run;
-		const result = hasTimedOut(action) && { result: 'timed out' };
+		const outcome = hasTimedOut(action) ? 'timed out' : failureOfRequest(action);
+		const result = outcome !== undefined && { result: outcome };
 		return {
 			kind: 'action',
 			atMs,
@@ -425,4 +427,20 @@ function resultOf(recorded: RecordedStatement, updated: UpdatedColumns): string 
 
 function cut(text: string): string {
 	return truncated(text, TEXT_MAX);
+}
+
+/** The status of a request that was not successful. */
+function failureOfRequest(action: Action): string | undefined {
+	if (action.kind !== 'fetch' || action.end === undefined) return undefined;
+	const response = responseOf(action);
+	if (response === undefined) return 'fails';
+	return response.ok ? undefined : String(response.status);
+}
+
+/** The message of a schema may be a list of issues in JSON, whose first line is only a bracket. */
+function firstLineOf(error: unknown): string {
+	const message = messageOf(error);
+	return /^[[{]\n/.test(message)
+		? message.replaceAll(/\s+/g, ' ')
+		: (message.split('\n', 1)[0] ?? '');
 }

@@ -71,7 +71,7 @@ export class AimedFaults {
 	readonly #counts = new Map<string, number>();
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
-	/** Each job loses one request. Its retry is cheap, so it counts for no other strike. */
+	/** Each job loses one request in each way. Its retry is cheap, so it counts for no other strike. */
 	readonly #reset = new Set<string>();
 	#hasStruckStep = false;
 	#hasWaitedForJob = false;
@@ -183,20 +183,35 @@ export class AimedFaults {
 		if (this.#hasStruckStep) this.#crash(machine);
 	}
 
-	/** Decides whether the connection for a request of a job breaks at once. Returns the error of `fetch` if so. */
-	resetOf({ run, target }: Action): Error | undefined {
-		const place = placeOf(`at a request of ${run.name}`);
+	/** Decides whether a connection breaks at once for the request of a job. Returns the result of `fetch` if so. */
+	failureOf({ run, target }: Action): Promise<Response> | undefined {
 		if (run.cause?.kind !== 'enqueue' || !isWritingRequest(target)) return undefined;
-		if (this.#reset.has(place)) return undefined;
+		const own = `the connection of ${run.machine} breaks before ${target} arrives`;
+		if (this.#resets(`at a request of ${run.name}`, run, own)) {
+			const cause = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
+			return Promise.reject(new TypeError('fetch failed', { cause }));
+		}
+		const ofProxy = `a proxy loses its connection for ${target}, and responds with 503`;
+		if (!this.#resets(`behind a proxy for ${run.name}`, run, ofProxy)) return undefined;
+		return Promise.resolve(new Response('Service Unavailable', { status: 503 }));
+	}
+
+	#resets(where: string, run: HandlerRun, text: string): boolean {
+		const place = placeOf(where);
+		if (this.#reset.has(place)) return false;
 		const { count, call } = this.#occasion(place, run);
-		const text = (): string => `the connection of ${run.machine} breaks before ${target} arrives`;
 		const { faults } = this.#parts.kernel;
 		const scope = faultScope(place);
-		if (!faults.strikesAimed('network.reset', scope, count, RESET_PROBABILITY, text, call))
-			return undefined;
-		this.#reset.add(place);
-		const cause = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
-		return new TypeError('fetch failed', { cause });
+		const strikes = faults.strikesAimed(
+			'network.reset',
+			scope,
+			count,
+			RESET_PROBABILITY,
+			() => text,
+			call,
+		);
+		if (strikes) this.#reset.add(place);
+		return strikes;
 	}
 
 	/** Makes a handler send a request again that another server has already handled. */

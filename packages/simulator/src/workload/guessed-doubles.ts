@@ -13,33 +13,51 @@ import {
 	responseOf,
 } from '../recording/records.ts';
 import { Choices } from './choices.ts';
+import type { GuessedResponses } from './guessed-responses.ts';
+import { withGuessedFields } from './guessed-values.ts';
 import { Inputs } from './inputs.ts';
 import { FRESH } from './memory.ts';
 
 /** The members of a response that a guess may have wrong. For `json()` and the like, there is `bodyUsed`. */
 const CONTENT = ['status', 'statusText', 'headers', 'body', 'clone'] as const;
 
-/** Responds with an empty object for external servers that have no double. That suffices for mail and webhooks. */
+/** Takes the response to the double, which knows nothing of the handler that has sent the request. */
+const GUESS_HEADER = 'flotilla-guess';
+
+/** Stands in for the external servers that have no double. */
 export class GuessedDoubles {
 	/** The addresses of the handlers that have failed after such a response, and of the unfinished ones of their traces. */
 	readonly untested: Set<string> = new Set();
 	readonly #doubles: WebDoubles;
 	readonly #recording: Recording;
+	readonly #responses: GuessedResponses;
 	readonly #origins: string[] = [];
 	/** The requests of whose responses the app has read one of `CONTENT`. */
 	readonly #inspected = new WeakSet<Action>();
 
-	constructor(doubles: WebDoubles, recording: Recording) {
+	constructor(doubles: WebDoubles, recording: Recording, responses: GuessedResponses) {
+		this.#responses = responses;
 		this.#doubles = doubles;
 		this.#recording = recording;
 	}
 
-	/** Called before each request. */
-	serve({ url }: Request): void {
+	/** Called before each request. @param action Absent outside of a handler. */
+	serve({ url, headers }: Request, action: Action | undefined): void {
 		const { origin } = new URL(url);
-		if (origin === 'null' || this.#doubles.has(origin)) return;
-		this.#origins.push(origin);
-		this.#doubles.add(origin, () => Response.json({}));
+		if (origin === 'null') return;
+		if (!this.#doubles.has(origin)) {
+			this.#origins.push(origin);
+			this.#doubles.add(origin, respond);
+		}
+		if (action === undefined || this.#doubles.handlerOf(origin) !== respond) return;
+		const { status, body } = this.#responses.responseTo(action);
+		headers.set(GUESS_HEADER, encodeURIComponent(JSON.stringify({ status, body })));
+	}
+
+	/** Returns whether a handler has failed for a guess that its next attempt will not get again. */
+	learn(failed: HandlerRun | undefined, error: unknown): boolean {
+		const request = failed?.actions.findLast((one) => one.kind === 'fetch' && this.#wasRead(one));
+		return request !== undefined && this.#responses.learn(request, error);
 	}
 
 	/** Notes whether the app relies on more than the success of a request. */
@@ -47,6 +65,14 @@ export class GuessedDoubles {
 		if (this.#originOf(request) === undefined) return;
 		// For such a request, even `ok` is content: it says whether something exists.
 		if (!isWritingRequest(request.target)) this.#inspected.add(request);
+		if (this.#doubles.handlerOf(new URL(response.url).origin) === respond) {
+			const guess = this.#responses.responseTo(request);
+			const json = async () =>
+				withGuessedFields((await Response.prototype.json.call(response)) as object, guess);
+			Object.defineProperty(response, 'json', { configurable: true, value: json });
+			// Such a response is not the usual one, even if the app asks only for `ok`.
+			if (guess.status >= 400) this.#inspected.add(request);
+		}
 		for (const name of CONTENT) {
 			Object.defineProperty(response, name, {
 				configurable: true,
@@ -77,7 +103,7 @@ export class GuessedDoubles {
 	): { readonly name: string; readonly remedy: string } | undefined {
 		const trace = this.#recording.runs.filter(({ traceId }) => traceId === failed?.traceId);
 		const requests = trace.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
-		const used = requests.filter((one) => this.#inspected.has(one) || responseOf(one)?.bodyUsed);
+		const used = requests.filter((one) => this.#wasRead(one));
 		const origin = used.map((one) => this.#originOf(one)).find((one) => one !== undefined);
 		if (origin === undefined) return undefined;
 		for (const run of trace) {
@@ -91,10 +117,21 @@ export class GuessedDoubles {
 		};
 	}
 
+	#wasRead(request: Action): boolean {
+		return this.#inspected.has(request) || responseOf(request)?.bodyUsed === true;
+	}
+
 	/** The origin of a request, if its double is a guess. */
 	#originOf({ target }: Action): string | undefined {
 		return this.#origins.find((one) => target.includes(` ${one}/`));
 	}
+}
+
+function respond({ headers }: Request): Response {
+	const { status = 200, body = {} } = JSON.parse(
+		decodeURIComponent(headers.get(GUESS_HEADER) ?? '{}'),
+	);
+	return Response.json(body, { status });
 }
 
 function guessing(operation: Operation, values: Inputs): () => unknown {

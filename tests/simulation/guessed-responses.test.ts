@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+
+const app = import.meta.resolve('./donations/app.ts');
+const READ = 'z.object({ id: z.string() }).parse(await response.json()).id';
+const CHECK = 'if (response.status === 402) return null;';
+
+/** Runs a workload without a double. Returns its findings, and the responses that its calls have got. */
+async function outcomeOf(...edits: readonly Edit[]) {
+	const options = { ...quiet, entries: 1, replacements: edited(app, edits) };
+	const report = await simulate(app, options, (world) => world.runWorkload({ calls: 30 }));
+	const responses = new Set(report.script?.calls.map(({ response }) => response));
+	return { findings: namesOf(report), responses: [...responses].sort() };
+}
+
+const complete = { findings: [], responses: ['declined', 'ok'] };
+
+const readers: Readonly<Record<string, string>> = {
+	'a schema with common names': READ,
+	'a cast': '((await response.json()) as { data: { charge_id: string } }).data.charge_id',
+	'a nested schema with formats': `z.object({
+		charge: z.object({ handle: z.uuid(), kind: z.enum(['card', 'bank']), at: z.iso.datetime(), fees: z.array(z.int()) }),
+	}).parse(await response.json()).charge.handle`,
+	'a schema for its text':
+		'z.object({ id: z.string() }).parse(JSON.parse(await response.text())).id',
+};
+
+for (const [name, reader] of Object.entries(readers)) {
+	test(`a saga gets past a response that it reads with ${name}`, async () => {
+		assert.deepEqual(await outcomeOf([READ, reader]), complete);
+	});
+}
+
+const declines: Readonly<Record<string, string>> = {
+	'any status': 'if (!response.ok) return null;',
+	'a status in the body':
+		"const body = await response.json(); return body.status === 'declined' ? null : body.id;",
+	'a flag in the body': 'const body = await response.json(); return body.success ? body.id : null;',
+};
+
+for (const [name, check] of Object.entries(declines)) {
+	test(`a server sometimes declines with ${name}`, async () => {
+		assert.deepEqual(await outcomeOf([CHECK, check]), complete);
+	});
+}
+
+test('a server stops declining if the app takes that for an error', async () => {
+	assert.deepEqual(await outcomeOf([CHECK, '']), { findings: [], responses: ['ok'] });
+});
+
+test('a declined request reveals a missing compensation', async () => {
+	const { findings } = await outcomeOf(['{ compensate: (_, t) => add(t, -1) }', '{}']);
+	assert.deepEqual(findings, ['suspected missing compensation in donations@1/donate']);
+});
+
+test('a schema that no guess satisfies asks for a double', async () => {
+	const { findings } = await outcomeOf([
+		'id: z.string() }).parse',
+		'id: z.string().startsWith("ch_") }).parse',
+	]);
+	assert.deepEqual(findings, ['https://pay.example needs a double']);
+});

@@ -22,7 +22,9 @@ export interface Issue {
 /** A successful response lacks these, and the last page of a list does. */
 const ABSENT = /^(?:err|fail|declin|reject|reason|next|cursor|retry|more|warn)/;
 const ID = /^(?:id|uuid|ref|reference|token|key|code|number)$/;
-const NUMBER = /^(?:amount|price|rate|total|fee|cost|cent|minor|count|quantity|balance|score)s?$/;
+/** A plural names a list or a map. A number in the place of `rates` would make `rates.eur` undefined without an error. */
+const PLURAL = /(?<!cent|statu|succes)s$/i;
+const NUMBER = /^(?:amount|price|rate|total|fee|cost|cent|minor|count|quantity|balance|score)$/;
 const SUCCESS =
 	/^(?:ok|succe|approved|accepted|valid|allowed|authori[sz]ed|available|verified|complete|confirmed|paid|active|clear|done|sent|created)/i;
 
@@ -48,7 +50,7 @@ export function withGuessedFields(known: object, guess: Guess): object {
 function valueByName(name: string, guess: Guess): unknown {
 	const words = wordsOf(name);
 	const last = words.at(-1) ?? '';
-	if (words.some((word) => ABSENT.test(word))) return undefined;
+	if (PLURAL.test(name) || words.some((word) => ABSENT.test(word))) return undefined;
 	if (ID.test(last)) return `guess-${guess.token}`;
 	if (NUMBER.test(last)) return 1;
 	if (last === 'url') return `https://guess.invalid/${guess.token}`;

@@ -1,3 +1,4 @@
+import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
@@ -5,7 +6,7 @@ import type { Database, SqlSession } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { hasPending } from '../events/append.ts';
 import { eventLimits } from '../events/limits.ts';
-import { extended, toChainHead } from './hash-chain.ts';
+import { type ChainHead, extended, toChainHead } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 
 /**
@@ -17,8 +18,9 @@ export class Sealer {
 
 	constructor(database: Database, { host, telemetry }: Pick<FeatureParts, 'host' | 'telemetry'>) {
 		const seal = async (session: SqlSession): Promise<boolean> => {
-			if (await hasPending(session)) this.wake();
-			return sealNext(session, host.crypto);
+			const [isPending, last] = await Promise.all([hasPending(session), lastSeal(session)]);
+			if (isPending) this.wake();
+			return sealNext(session, host.crypto, last);
 		};
 		this.#task = new BackgroundTask({
 			clock: host.clock,
@@ -47,18 +49,28 @@ export class Sealer {
 	}
 }
 
-/** Seals the next events. Returns whether there may be more. */
-async function sealNext(session: SqlSession, crypto: Cryptography): Promise<boolean> {
-	const last = await session.query(
+async function lastSeal(session: SqlSession): Promise<ChainHead> {
+	const { rows } = await session.query(
 		sql`select position, hash from flotilla_seals order by position desc limit 1`,
 	);
-	let chain = toChainHead(last.rows[0]);
+	return toChainHead(rows[0]);
+}
+
+/** Seals the events after the last seal. Returns whether there may be more. */
+async function sealNext(
+	session: SqlSession,
+	crypto: Cryptography,
+	last: ChainHead,
+): Promise<boolean> {
+	let chain = last;
 	const { rows } = await session.query(sql`
 		select position, hash from flotilla_log where position > ${chain.position} and hash is not null
 		order by position limit ${eventLimits.readBatchSize}`);
 	if (rows.length === 0) return false;
 	for (const row of rows) chain = extended(crypto, chain, toChainHead(row));
-	await session.query(sql`
-		insert into flotilla_seals (position, hash) values (${chain.position}, ${chain.hash}) on conflict do nothing`);
+	issue(
+		session,
+		sql`insert into flotilla_seals (position, hash) values (${chain.position}, ${chain.hash}) on conflict do nothing`,
+	);
 	return rows.length === eventLimits.readBatchSize;
 }

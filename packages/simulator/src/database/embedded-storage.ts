@@ -59,6 +59,7 @@ export class EmbeddedStorage {
 			return {
 				name,
 				clock,
+				endOfTurn: (check) => this.#kernel.atEndOfEvent(process, check),
 				writer,
 				queuedMax: limits.queuedTransactions,
 				...(rerunShare > 0 && { rerun }),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Database } from '../../host/database.ts';
+import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { sql } from '../sql.ts';
 import type { SqliteConnection } from './sqlite-connection.ts';
@@ -149,7 +150,13 @@ function openWorld(options: {
 		monotonicMs: () => 0,
 	};
 	const { rerun } = options;
-	const database = new SqliteDatabase({ name: 'test', clock, writer, ...(rerun && { rerun }) });
+	const database = new SqliteDatabase({
+		name: 'test',
+		endOfTurn,
+		clock,
+		writer,
+		...(rerun && { rerun }),
+	});
 	return {
 		async run(turn: readonly Work[]): Promise<readonly string[]> {
 			const results = await Promise.allSettled(turn.map((one) => perform(database, one)));

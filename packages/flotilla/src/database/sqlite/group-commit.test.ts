@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession, SqlValue } from '../../host/database.ts';
+import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteReader, openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { sql } from '../sql.ts';
 import type { SqliteConnection, SqliteStatement } from './sqlite-connection.ts';
@@ -313,7 +314,13 @@ test('after a failed sync, closing leaves the write-ahead log alone', async () =
 		monotonicMs: () => 0,
 	};
 	const reader = openSqliteReader(path);
-	const database = new SqliteDatabase({ name: 'test', clock, writer: connection, reader });
+	const database = new SqliteDatabase({
+		name: 'test',
+		endOfTurn,
+		clock,
+		writer: connection,
+		reader,
+	});
 	connection.failNext('commit', IO_ERROR_FSYNC);
 	const outcome = database.transaction((t) => t.query(sql`insert into items values (1)`));
 	await assert.rejects(outcome, { code: 'FLOTILLA_COMMIT_UNKNOWN' });
@@ -436,7 +443,13 @@ function openWorld(options: Pick<SqliteDatabaseOptions, 'rerun' | 'reader' | 'di
 		setTimer: () => assert.fail(),
 		monotonicMs: () => 0,
 	};
-	const database = new SqliteDatabase({ name: 'test', clock, writer: connection, ...options });
+	const database = new SqliteDatabase({
+		name: 'test',
+		endOfTurn,
+		clock,
+		writer: connection,
+		...options,
+	});
 	return {
 		database,
 		connection,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { databaseLimits } from '../limits.ts';
 import { SqliteDatabase } from './sqlite-database.ts';
@@ -13,7 +14,12 @@ test('a purge that a reader of the file has hindered is repeated', async () => {
 	await using opened = new AsyncDisposableStack();
 	const path = join(opened.use(mkdtempDisposableSync(join(tmpdir(), 'purge-'))).path, 'file');
 	const clock = new ManualClock();
-	const database = new SqliteDatabase({ name: 'people', clock, writer: openSqliteWriter(path) });
+	const database = new SqliteDatabase({
+		name: 'people',
+		endOfTurn,
+		clock,
+		writer: openSqliteWriter(path),
+	});
 	opened.defer(() => database.close());
 	const run = (script: string) => database.exclusive((session) => session.script(script));
 	const hasName = async (): Promise<boolean> => {

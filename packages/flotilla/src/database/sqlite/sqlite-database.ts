@@ -27,8 +27,8 @@ export interface SqliteDatabaseOptions {
 	readonly name: string;
 	/** Starts each group of transactions in a new turn, and ends long waits. */
 	readonly clock: Pick<Clock, 'defer' | 'setTimer' | 'monotonicMs'>;
-	/** Decides when outside waits are detected. Default: `clock.defer`. */
-	readonly endOfTurn?: EndOfTurn;
+	/** Decides when outside waits are detected. */
+	readonly endOfTurn: EndOfTurn;
 	/** The only writing connection. The database closes it, like the reader. */
 	readonly writer: SqliteConnection;
 	/** A read-only connection to the same file. Without it, snapshots share the writer. */
@@ -80,10 +80,9 @@ export class SqliteDatabase implements Database {
 	#purgeRetry: Timer | undefined;
 
 	constructor(options: SqliteDatabaseOptions) {
-		const { name, clock, writer, reader, rerun, diskFailed } = options;
+		const { name, clock, endOfTurn, writer, reader, rerun, diskFailed } = options;
 		this.name = name;
 		this.#options = options;
-		const endOfTurn = options.endOfTurn ?? ((callback) => clock.defer(callback));
 		const detector = new ExternalAwaitDetector(name, endOfTurn);
 		const checkNow = (): void => detector.checkNow();
 		this.#writerTurns = new ConnectionQueue(clock, () => {

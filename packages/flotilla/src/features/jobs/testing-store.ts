@@ -5,6 +5,7 @@ import { withoutConcurrently } from '../../database/portable-sql.ts';
 import { sql } from '../../database/sql.ts';
 import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { endOfTurn } from '../../node/end-of-turn.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { NodeSqliteConnection } from '../../node/sqlite-connection.ts';
 import { administerJobs } from './administration.ts';
@@ -45,7 +46,12 @@ export class Store {
 		}
 		driver.exec('create view counted_jobs as select * from flotilla_jobs where seen()');
 		const writer = new NodeSqliteConnection(driver);
-		this.#database = new SqliteDatabase({ name: 'jobs', clock: nodeHost().clock, writer });
+		this.#database = new SqliteDatabase({
+			name: 'jobs',
+			endOfTurn,
+			clock: nodeHost().clock,
+			writer,
+		});
 	}
 
 	async enqueue(count: number, given: Partial<NewJob> = {}): Promise<void> {

@@ -1,15 +1,15 @@
 import type { SqlSession } from '../host/database.ts';
-import { InFlight } from '../host/in-flight.ts';
 import { type ExecuteStatement, type RunOutcome, SessionRun } from './session-run.ts';
 
 /**
- * Calls `callback` after all microtasks that are queued now, and all that those queue. The best
- * time is just before the event loop continues. `Clock.defer` also works, but may miss a wait that
- * ends before its turn.
+ * Calls `callback` after all microtasks that are queued now, and all that those queue, but before the
+ * event loop continues. `Clock.defer` would miss a wait that ends before its turn.
  *
  * @param needsTicks While it returns `true`, `callback` also waits for what `process.nextTick` has queued.
  */
 export type EndOfTurn = (callback: () => void, needsTicks?: () => boolean) => void;
+
+type WatchedRun = Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>;
 
 /** How many `process.nextTick` in a row a function may await: some libraries settle promises that way. */
 const TICKS_MAX = 8;
@@ -24,7 +24,8 @@ const TICKS_MAX = 8;
 export class ExternalAwaitDetector {
 	readonly #database: string;
 	readonly #endOfTurn: EndOfTurn;
-	readonly #runs = new InFlight<Pick<SessionRun<unknown>, 'isIdle' | 'endWhenAwaitingOutside'>>();
+	/** The runs that have been idle since the last check. */
+	#suspects: WatchedRun[] = [];
 	#armed = false;
 	#ticksLeft = 0;
 
@@ -45,16 +46,12 @@ export class ExternalAwaitDetector {
 		work: (session: SqlSession) => Promise<T>,
 		returned?: () => void,
 	): Promise<RunOutcome<T>> {
-		return new Promise((resolve) => {
-			const ended = (outcome: RunOutcome<T>): void => {
-				this.#runs.delete(run);
-				resolve(outcome);
-			};
-			const run = new SessionRun<T>(this.#database, execute, { ended, idle: this.#arm, returned });
-			this.#runs.add(run);
-			this.#arm();
-			run.start<SqlSession>(work, run);
-		});
+		const { promise, resolve } = Promise.withResolvers<RunOutcome<T>>();
+		const listeners = { ended: resolve, idle: this.#suspect, returned };
+		const run = new SessionRun<T>(this.#database, execute, listeners);
+		run.start<SqlSession>(work, run);
+		if (run.isIdle) this.#suspect(run);
+		return promise;
 	}
 
 	/**
@@ -62,10 +59,14 @@ export class ExternalAwaitDetector {
 	 * which a transaction may be waiting: the wait would otherwise go unnoticed.
 	 */
 	checkNow(): void {
-		for (const run of this.#runs.values()) run.endWhenAwaitingOutside();
+		if (this.#suspects.length === 0) return;
+		const suspects = this.#suspects;
+		this.#suspects = [];
+		for (const run of suspects) run.endWhenAwaitingOutside();
 	}
 
-	readonly #arm = (): void => {
+	readonly #suspect = (run: WatchedRun): void => {
+		if (this.#suspects.at(-1) !== run) this.#suspects.push(run);
 		// The members of a group run one after another in one turn, and each may await ticks.
 		this.#ticksLeft = TICKS_MAX;
 		if (this.#armed) return;
@@ -80,6 +81,6 @@ export class ExternalAwaitDetector {
 
 	readonly #needsTicks = (): boolean => {
 		if (--this.#ticksLeft === 0) return false;
-		return this.#runs.values().some((run) => run.isIdle);
+		return this.#suspects.some((run) => run.isIdle);
 	};
 }

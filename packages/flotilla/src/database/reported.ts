@@ -3,6 +3,8 @@
  * that forgets to await the promise would end the process.
  */
 export function reported<R>(promise: Promise<R>): Promise<R> {
-	promise.catch(() => {});
+	promise.catch(ignore);
 	return promise;
 }
+
+function ignore(): void {}

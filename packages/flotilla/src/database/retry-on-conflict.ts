@@ -24,7 +24,7 @@ const conflictsMax = 10;
  * it had no effect.
  */
 export async function retryOnConflict<T>(
-	{ database, backoff, isTransient = () => false }: ConflictRetryOptions,
+	{ database, backoff, isTransient }: ConflictRetryOptions,
 	attempt: (losses: number) => Promise<RunOutcome<T>>,
 ): Promise<T> {
 	for (let losses = 0; ; ) {
@@ -33,7 +33,7 @@ export async function retryOnConflict<T>(
 		if (outcome.type === 'awaited-outside' || !isFlotillaError(outcome.rejection))
 			throw outcome.error;
 		const { rejection } = outcome;
-		if (isTransient(rejection)) continue;
+		if (isTransient?.(rejection)) continue;
 		if (!isConflict(rejection)) throw outcome.error;
 		losses += 1;
 		if (losses > conflictsMax) {

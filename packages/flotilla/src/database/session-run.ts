@@ -19,7 +19,7 @@ export interface RunListeners<T> {
 	/** Called once, with the outcome. */
 	readonly ended: (outcome: RunOutcome<T>) => void;
 	/** Called each time that the last pending statement has completed. */
-	readonly idle?: () => void;
+	readonly idle?: (run: SessionRun<T>) => void;
 	/** Called if the function returns while statements are pending, and none has failed so far. */
 	readonly returned?: (() => void) | undefined;
 }
@@ -145,7 +145,7 @@ export class SessionRun<T> implements SqlSession {
 		this.#pending -= 1;
 		if (this.#pending > 0) return;
 		if (this.#result !== undefined) this.#end(this.#result);
-		else this.#listeners.idle?.();
+		else this.#listeners.idle?.(this);
 	}
 
 	#settled(result: RunOutcome<T>): void {

@@ -1,6 +1,8 @@
 import type { SqlSession, Transactions } from '../host/database.ts';
 import { reported } from './reported.ts';
 
+const issued = Promise.resolve();
+
 /**
  * Runs `work`, which issues one statement or several at once, in its own transaction or snapshot: `read-committed`, for the
  * tables of the platform. A server gets the statement and COMMIT at once, because nothing waits between them.
@@ -11,9 +13,11 @@ export async function singleStatement<T>(
 	work: (session: SqlSession) => Promise<T>,
 ): Promise<T> {
 	let result: Promise<T> | undefined;
-	await database[kind](async (session) => {
+	const issue = (session: SqlSession): Promise<void> => {
 		result = reported(work(session));
-	}, 'read-committed');
+		return issued;
+	};
+	await database[kind](issue, 'read-committed');
 	return result as Promise<T>;
 }
 

@@ -34,9 +34,14 @@ export class ConnectionPool {
 		this.#queuedMax = queuedMax;
 	}
 
+	/** Acquires a connection if that needs no wait. */
+	acquireIdle(): ServerConnection | undefined {
+		return this.#idle.pop();
+	}
+
 	/** Rejects with `FLOTILLA_OVERLOADED`, or with the error of opening a connection. */
 	acquire(): Promise<ServerConnection> {
-		const idle = this.#idle.pop();
+		const idle = this.acquireIdle();
 		if (idle !== undefined) return Promise.resolve(idle);
 		if (this.#waiting.length >= this.#queuedMax) {
 			return Promise.reject(overloaded(this.#database, this.#queuedMax));
@@ -49,7 +54,7 @@ export class ConnectionPool {
 
 	/** Acquires a connection for the duration of `work`. */
 	async use<R>(work: (connection: ServerConnection) => Promise<R>): Promise<R> {
-		const connection = await this.acquire();
+		const connection = this.acquireIdle() ?? (await this.acquire());
 		try {
 			return await work(connection);
 		} finally {

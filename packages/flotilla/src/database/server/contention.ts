@@ -54,7 +54,7 @@ export class Contention {
 
 	/** Runs a group of transactions beside others, when none runs alone. Rejects with `FLOTILLA_OVERLOADED`. */
 	async together(group: () => Promise<void>): Promise<void> {
-		await this.#enter(false);
+		if (!this.#tryEnter(false)) await this.#enter(false);
 		try {
 			await group();
 		} finally {
@@ -62,11 +62,14 @@ export class Contention {
 		}
 	}
 
+	#tryEnter(alone: boolean): boolean {
+		if (this.#waiting.length > 0 || !this.#admits(alone)) return false;
+		this.#count(alone);
+		return true;
+	}
+
 	async #enter(alone: boolean): Promise<void> {
-		if (this.#waiting.length === 0 && this.#admits(alone)) {
-			this.#count(alone);
-			return;
-		}
+		if (this.#tryEnter(alone)) return;
 		const { database, queuedMax } = this.#parts;
 		if (this.#waiting.length >= queuedMax) throw overloaded(database, queuedMax);
 		await new Promise<void>((resolve) => this.#waiting.push({ alone, enter: resolve }));

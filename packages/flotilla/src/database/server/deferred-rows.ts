@@ -30,13 +30,18 @@ interface Savepoint {
 	readonly written: number;
 }
 
+const noWrites: readonly BatchWrite[] = [];
+const beginning: Savepoint = { entries: 0, written: 0 };
+
 /** Keeps the batched rows of one server transaction until a statement needs them, or until it ends. */
 export class DeferredRows {
 	readonly #dialect: Dialect;
 	readonly #entries: Entry[] = [];
 	/** The entries in the order in which they were written. */
 	readonly #written: Entry[] = [];
-	#ofMember: Savepoint = { entries: 0, written: 0 };
+	#ofMember: Savepoint = beginning;
+	/** The kinds of the entries, in their order. */
+	#kinds: BatchKind[] = [];
 	/** The savepoints of the running function, by depth. */
 	readonly #nested: Savepoint[] = [];
 
@@ -49,6 +54,7 @@ export class DeferredRows {
 		let bytes = 0;
 		for (const value of values) bytes += typeof value === 'string' ? value.length : 8;
 		this.#entries.push({ batch, bytes, isWritten: false });
+		if (!this.#kinds.includes(batch.kind)) this.#kinds.push(batch.kind);
 	}
 
 	/** Called before each member. */
@@ -74,55 +80,65 @@ export class DeferredRows {
 	/** Drops the later rows. Earlier rows that were written since then must be written again. */
 	#returnTo({ entries, written }: Savepoint): void {
 		this.#entries.length = entries;
+		this.#kinds = kindsOf(this.#entries);
 		for (const entry of this.#written.splice(written)) entry.isWritten = false;
 	}
 
 	/** The writes that must precede a statement. */
 	before({ strings, batchKey }: SqlStatement): readonly BatchWrite[] {
 		const text = this.#entries.length === 0 ? '' : platformTextOf(strings);
-		if (text === '') return [];
+		if (text === '') return noWrites;
 		const needed = this.#entries.filter(
 			({ batch: { kind, key }, isWritten }) =>
 				!isWritten &&
 				(batchKey === undefined || key === undefined || key === batchKey) &&
 				kind.tables.test(text),
 		);
-		return kindsOf(needed).flatMap((kind) => this.#write(kind));
+		return needed.length === 0 ? noWrites : this.#write(kindsOf(needed));
 	}
 
 	/** The writes whose results decide whether the transaction may commit. They come before all others that are left. */
 	conditional(): readonly BatchWrite[] {
-		return kindsOf(this.#entries).flatMap((kind) => (kind.isConditional ? this.#write(kind) : []));
+		return this.#kinds.some(isConditional)
+			? this.#write(this.#kinds.filter(isConditional))
+			: noWrites;
 	}
 
 	/** The writes that must precede PREPARE TRANSACTION. */
 	beforePrepare(): readonly BatchWrite[] {
-		return kindsOf(this.#entries).flatMap((kind) => this.#write(kind));
+		return this.#write(this.#kinds);
 	}
 
 	/** The writes that must directly precede COMMIT. */
 	beforeCommit(): readonly BatchWrite[] {
-		const kinds = kindsOf(this.#entries);
-		return [
-			...kinds.flatMap((kind) => (kind.insertLast === undefined ? this.#write(kind) : [])),
-			...kinds.flatMap((kind) => (kind.insertLast === undefined ? [] : this.#insertLast(kind))),
-		];
+		if (this.#kinds.length === 0) return noWrites;
+		const writes = this.#write(this.#kinds.filter(({ insertLast }) => insertLast === undefined));
+		for (const kind of this.#kinds) {
+			if (kind.insertLast !== undefined) writes.push(...this.#insertLast(kind));
+		}
+		return writes;
 	}
 
-	#write(kind: BatchKind): readonly BatchWrite[] {
-		return this.#take(kind).map((rows) => ({
-			statement: kind.write(rows, this.#dialect),
-			requiredChanges: kind.isConditional ? rows.length : undefined,
-		}));
+	#write(kinds: readonly BatchKind[]): BatchWrite[] {
+		const writes: BatchWrite[] = [];
+		for (const kind of kinds) {
+			for (const rows of this.#take(kind)) {
+				const requiredChanges = kind.isConditional ? rows.length : undefined;
+				writes.push({ statement: kind.write(rows, this.#dialect), requiredChanges });
+			}
+		}
+		return writes;
 	}
 
 	#insertLast(kind: BatchKind): readonly BatchWrite[] {
 		const batches = this.#take(kind);
-		return (batches.length === 0 ? [[]] : batches).flatMap((rows) => {
+		const writes: BatchWrite[] = [];
+		for (const rows of batches.length === 0 ? [[]] : batches) {
 			const onResult = (result: SqlResult): void => kind.inserted?.(rows, result);
-			const statements = kind.insertLast?.(rows, this.#dialect) ?? [];
-			return statements.map((statement) => ({ statement, onResult }));
-		});
+			for (const statement of kind.insertLast?.(rows, this.#dialect) ?? [])
+				writes.push({ statement, onResult });
+		}
+		return writes;
 	}
 
 	/** Returns the rows for each statement. They become one parameter, whose size both sides limit. */
@@ -132,11 +148,17 @@ export class DeferredRows {
 			entry.isWritten = true;
 			this.#written.push(entry);
 		}
+		const [only] = taken;
+		if (only !== undefined && taken.length === 1) return [only.batch.rows];
 		const batches = byteBatches(taken, ({ bytes }) => bytes);
 		return batches.map((entries) => entries.flatMap(({ batch }) => batch.rows));
 	}
 }
 
-function kindsOf(entries: readonly Entry[]): readonly BatchKind[] {
+function isConditional(kind: BatchKind): boolean {
+	return kind.isConditional === true;
+}
+
+function kindsOf(entries: readonly Entry[]): BatchKind[] {
 	return [...new Set(entries.map(({ batch }) => batch.kind))];
 }

@@ -99,8 +99,11 @@ export class GroupConnection {
 	}
 
 	/** Resolves when no request is in flight. */
-	async settled(): Promise<void> {
-		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onSettled = resolve));
+	settled(): Promise<void> | undefined {
+		if (this.#inFlight === 0) return undefined;
+		const { promise, resolve } = Promise.withResolvers<void>();
+		this.#onSettled = resolve;
+		return promise;
 	}
 
 	/** Commits or prepares the transaction. Returns the error if that fails. */

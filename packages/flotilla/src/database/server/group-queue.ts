@@ -73,7 +73,7 @@ export class GroupQueue {
 		let member: Member = { work, isTrial: request.isTrial, isCautious: false };
 		let isAlone = preparedAs !== undefined || losses > groupLimits.lossesInGroups;
 		for (let reruns = 0; !isAlone; reruns++) {
-			const verdict = await this.#inGroup({ ...member, arrival }, reruns > 0);
+			const verdict = await this.#inGroup(member, arrival, reruns > 0);
 			if (typeof verdict !== 'string') return verdict;
 			isAlone =
 				verdict === 'alone' || verdict === 'reconnect' || reruns >= groupLimits.rerunsInGroups;
@@ -83,12 +83,17 @@ export class GroupQueue {
 		return contention?.run(losses, attempt) ?? attempt();
 	}
 
-	#inGroup(member: Omit<Waiting, 'resolve'>, isRerun: boolean): Promise<Verdict> {
-		return new Promise((resolve) => {
-			if (isRerun) this.#waiting.unshift({ ...member, resolve });
-			else this.#waiting.push({ ...member, resolve });
-			this.#plan();
-		});
+	#inGroup(
+		{ work, isTrial, isCautious }: Member,
+		arrival: number,
+		isRerun: boolean,
+	): Promise<Verdict> {
+		const { promise, resolve } = Promise.withResolvers<Verdict>();
+		const waiting = { work, isTrial, isCautious, arrival, resolve };
+		if (isRerun) this.#waiting.unshift(waiting);
+		else this.#waiting.push(waiting);
+		this.#plan();
+		return promise;
 	}
 
 	async #alone(
@@ -187,11 +192,9 @@ export class GroupQueue {
 		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs, lockTimeoutMs };
 		const connection = new GroupConnection(server, start, () => void slot.responses++);
 		if (takesTurn) slot.hasTurn = await this.#takeTurn(connection);
-		// By then this group has taken all that it can without waiting.
-		clock.defer(() => {
-			this.#isStarting = false;
-			this.#plan();
-		});
+		// By the next turn this group has taken all that it can without waiting. It takes its first member at once.
+		if (this.#waiting.length > 1) clock.defer(this.#endStart);
+		else this.#isStarting = false;
 		const group = new TransactionGroup(connection, isShared, this.#parts);
 		const members = await this.#fill(group, isShared && mayShare);
 		const verdicts = await group.end();
@@ -199,6 +202,11 @@ export class GroupQueue {
 		if (slot.hasTurn && connection.hasTimedOut) policy.timedOutInTurn(clock.monotonicMs());
 		for (const [index, { resolve }] of members.entries()) resolve(verdicts[index] as Verdict);
 	}
+
+	readonly #endStart = (): void => {
+		this.#isStarting = false;
+		this.#plan();
+	};
 
 	/**
 	 * Members stay in the queue until they start, so that another group can take them if this one is slow. A transaction that

@@ -12,7 +12,6 @@ import type {
 	Transactions,
 } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { InFlight } from '../../host/in-flight.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
@@ -78,7 +77,9 @@ export class ServerDatabase implements Database {
 	readonly #obstacles: GroupObstacles;
 	readonly #replica: ServerReplica | undefined;
 	readonly #conflictRetry: ConflictRetryOptions;
-	readonly #inFlight = new InFlight<Promise<unknown>>();
+	#inFlight = 0;
+	/** Set while `close` waits for the work in flight. */
+	#onIdle: (() => void) | undefined;
 	#closed: Promise<void> | undefined;
 
 	/** Rejects with the error of opening the first connection. */
@@ -250,7 +251,7 @@ export class ServerDatabase implements Database {
 	}
 
 	async #close(): Promise<void> {
-		await Promise.allSettled(this.#inFlight.values());
+		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
 		await Promise.all([
 			this.#pool.close(),
 			this.#reservedPool?.close(),
@@ -266,11 +267,14 @@ export class ServerDatabase implements Database {
 			return Promise.reject(new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message));
 		}
 		const running = run();
-		this.#inFlight.add(running);
-		const forget = (): void => void this.#inFlight.delete(running);
-		running.then(forget, forget);
+		this.#inFlight++;
+		running.then(this.#untrack, this.#untrack);
 		return running;
 	}
+
+	readonly #untrack = (): void => {
+		if (--this.#inFlight === 0) this.#onIdle?.();
+	};
 
 	async #runExclusive<T>(
 		connection: ServerConnection,

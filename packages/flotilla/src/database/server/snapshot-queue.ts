@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
 import type { SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
@@ -43,6 +43,17 @@ interface Snapshot {
 	readonly resolve: (outcome: RunOutcome<unknown> | undefined) => void;
 	/** Whether it runs again on its own connection, while its first run still waits for a response. */
 	isSeparated: boolean;
+}
+
+/** The snapshots that share a connection. */
+interface Packet {
+	readonly connection: ServerConnection;
+	readonly snapshots: readonly Snapshot[];
+	readonly startMs: number;
+	/** How many of them have not ended. */
+	running: number;
+	/** Fires when they are stalled. */
+	timer: Timer | undefined;
 }
 
 /**
@@ -96,68 +107,83 @@ export class SnapshotQueue {
 		if (this.#waiting.length === 0) this.#credit = Math.min(this.#credit, this.#inFlight);
 		if (this.#isStarting || this.#waiting.length === 0 || this.#room === 0) return;
 		this.#isStarting = true;
-		this.#parts.clock.defer(() => void this.#start());
+		this.#parts.clock.defer(this.#start);
 	}
 
-	async #start(): Promise<void> {
-		const { pool, clock, connectionsMax } = this.#parts;
+	readonly #start = (): void => {
+		const connection = this.#parts.pool.acquireIdle();
+		if (connection === undefined) void this.#startWhenConnected();
+		else this.#startOn(connection);
+	};
+
+	async #startWhenConnected(): Promise<void> {
 		const count = this.#waiting.length;
-		const connection = await pool.acquire().catch((error: unknown) => {
+		const connection = await this.#parts.pool.acquire().catch((error: unknown) => {
 			for (const { resolve } of this.#waiting.splice(0, count)) resolve(failed(error));
 		});
-		const size = clock.monotonicMs() < this.#unsharedUntilMs ? 1 : Math.min(sharedMax, this.#room);
-		const snapshots = connection === undefined ? [] : this.#waiting.splice(0, size);
+		if (connection !== undefined) return this.#startOn(connection);
+		this.#isStarting = false;
+		this.#plan();
+	}
+
+	#startOn(connection: ServerConnection): void {
+		const startMs = this.#parts.clock.monotonicMs();
+		const size = startMs < this.#unsharedUntilMs ? 1 : Math.min(sharedMax, this.#room);
+		const snapshots = this.#waiting.splice(0, size);
 		this.#inFlight += snapshots.length;
 		this.#isStarting = false;
 		this.#plan();
-		if (connection === undefined) return;
-		await this.#runTogether(connection, snapshots);
+		const packet: Packet = {
+			connection,
+			snapshots,
+			startMs,
+			running: snapshots.length,
+			timer: undefined,
+		};
+		if (snapshots.length === 0) this.#release(packet);
+		if (snapshots.length > 1) this.#watch(packet);
+		for (const snapshot of snapshots) void this.#runSimple(packet, snapshot);
+	}
+
+	#watch(packet: Packet): void {
+		const { clock, roundTripMs } = this.#parts;
+		const check = (): void => clock.defer(() => void this.#separate(packet));
+		packet.timer = clock.setTimer(stalledMs + roundTripMs(), check);
+	}
+
+	/** @param outcome `undefined` if it needs a transaction. */
+	#ended(packet: Packet, snapshot: Snapshot, outcome: RunOutcome<unknown> | undefined): void {
+		const wasIdleLost =
+			packet.connection.isLost &&
+			outcome?.type === 'threw' &&
+			this.#parts.clock.monotonicMs() - packet.startMs < databaseLimits.closedConnectionMs;
+		snapshot.resolve(wasIdleLost ? undefined : outcome);
+		if (--packet.running === 0) this.#release(packet);
+	}
+
+	#release({ connection, snapshots, timer }: Packet): void {
+		const { pool, connectionsMax } = this.#parts;
+		timer?.cancel();
 		pool.release(connection);
 		this.#inFlight -= snapshots.length;
 		this.#credit = Math.min(this.#credit + snapshots.length, connectionsMax * sharedMax);
 		this.#plan();
 	}
 
-	async #runTogether(connection: ServerConnection, snapshots: readonly Snapshot[]): Promise<void> {
-		const { clock, measured, roundTripMs } = this.#parts;
-		const startMs = clock.monotonicMs();
-		const running = new Set(snapshots);
-		const check = (): void => clock.defer(() => void this.#separate(running));
-		const timer =
-			snapshots.length > 1 ? clock.setTimer(stalledMs + roundTripMs(), check) : undefined;
-		await Promise.all(
-			snapshots.map(async (snapshot) => {
-				const { outcome, hasRead } = await this.#runSimple(
-					connection,
-					snapshot,
-					snapshots.length === 1,
-				);
-				const tookMs = clock.monotonicMs() - startMs;
-				if (hasRead && outcome?.type === 'returned') measured(tookMs);
-				const wasIdleLost =
-					connection.isLost &&
-					outcome?.type === 'threw' &&
-					tookMs < databaseLimits.closedConnectionMs;
-				running.delete(snapshot);
-				snapshot.resolve(wasIdleLost ? undefined : outcome);
-			}),
-		);
-		timer?.cancel();
-	}
-
 	/**
 	 * Runs stalled snapshots again, each on its own connection: their responses come together, so any may be the slow one.
 	 * It first checks that the server responds at all.
 	 */
-	async #separate(running: ReadonlySet<Snapshot>): Promise<void> {
+	async #separate(packet: Packet): Promise<void> {
 		const { pool, clock } = this.#parts;
-		if (running.size === 0) return;
+		if (packet.running === 0) return;
 		this.#unsharedUntilMs = clock.monotonicMs() + unsharedMs;
 		try {
 			await pool.use((connection) =>
 				connection.execute(sql`select 1`, { readOnly: true, endsAtOnce: true, losses: 0 }),
 			);
-			for (const snapshot of running) {
+			// This changes nothing for those that have ended.
+			for (const snapshot of packet.snapshots) {
 				snapshot.isSeparated = true;
 				snapshot.resolve(undefined);
 			}
@@ -166,13 +192,12 @@ export class SnapshotQueue {
 		}
 	}
 
-	/** @param isAlone Whether it may open a transaction on the connection. */
-	async #runSimple(
-		connection: ServerConnection,
-		snapshot: Snapshot,
-		isAlone: boolean,
-	): Promise<{ readonly outcome: RunOutcome<unknown> | undefined; readonly hasRead: boolean }> {
+	async #runSimple(packet: Packet, snapshot: Snapshot): Promise<void> {
+		const { detector, clock, measured } = this.#parts;
+		const { connection, snapshots, startMs } = packet;
 		const { work, start } = snapshot;
+		// Only then may it open a transaction on the connection.
+		const isAlone = snapshots.length === 1;
 		let first: SqlStatement['strings'] | undefined;
 		let transaction: ServerTransaction | undefined;
 		let isInterrupted = false;
@@ -186,16 +211,19 @@ export class SnapshotQueue {
 			isInterrupted = this.#continued.has(first);
 			if (isInterrupted) throw interruption;
 			rejectUnportableValues(statement);
-			const result = connection.execute(statement, { ...start, endsAtOnce: true });
+			const result = connection.execute(statement, atOnce(start));
 			return isAlone
 				? result
 				: result.then((rows) => (snapshot.isSeparated ? Promise.reject(interruption) : rows));
 		};
-		const ran = await this.#parts.detector.run(execute, work, () => void transaction?.commit());
-		if (transaction === undefined)
-			return { outcome: isInterrupted ? undefined : ran, hasRead: first !== undefined };
-		this.#count(first);
-		return { outcome: await transaction.end(ran), hasRead: false };
+		const ran = await detector.run(execute, work, () => void transaction?.commit());
+		if (transaction !== undefined) {
+			this.#count(first);
+			return this.#ended(packet, snapshot, await transaction.end(ran));
+		}
+		const hasRead = !isInterrupted && first !== undefined && ran.type === 'returned';
+		if (hasRead) measured(clock.monotonicMs() - startMs);
+		this.#ended(packet, snapshot, isInterrupted ? undefined : ran);
 	}
 
 	async #inTransaction(
@@ -223,6 +251,10 @@ export class SnapshotQueue {
 		if (left > 0) this.#continued.set(first, left);
 		else this.#continued.delete(first);
 	}
+}
+
+function atOnce({ isolation, losses }: TransactionStart): TransactionStart {
+	return { readOnly: true, isolation, losses, endsAtOnce: true };
 }
 
 /** Shared, because a stack trace would cost more than the run that it ends. */

@@ -7,7 +7,6 @@ import {
 	type SqlStatement,
 	type TransactionStart,
 } from 'flotilla/engine';
-import { messageOf } from '../kernel/assertions.ts';
 import { hashOf } from '../kernel/chance.ts';
 import { type FaultScope, faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -31,6 +30,7 @@ import {
 	databaseMachineName,
 	type Request,
 } from './database-protocol.ts';
+import { Session } from './server-session.ts';
 import { Turns } from './turns.ts';
 
 export interface DatabaseMachineOptions {
@@ -62,8 +62,12 @@ const SLOW_STATEMENT = 0.01;
 const SLOW_MS_MAX = 3_000;
 /** The depth of the savepoint around one function of a group. */
 const MEMBER = -1;
+const done: DatabaseReply = { type: 'done' };
 const slowSalt = hashOf('slow statement');
 const unknownSalt = hashOf('unknown commit');
+
+/** The part of a request that runs within its transaction. It gets an argument, so that a statement needs no closure. */
+type Perform<Argument> = (session: Session, open: EngineTransaction, argument: Argument) => void;
 
 /**
  * The machine with the database of one service. Transactions run concurrently and are serializable
@@ -202,23 +206,23 @@ export class DatabaseMachine {
 				break;
 			case 'lock':
 				session.begin('exclusive', this.#engine.begin('exclusive', 'read-committed'));
-				this.#continue(session, () => session.result({ type: 'done' }));
+				this.#continue(session, this.#acknowledge, undefined);
 				break;
 			case 'script':
-				this.#continue(session, (open) => this.#script(session, open, request.sql));
+				this.#continue(session, this.#script, request.sql);
 				break;
 			case 'open session':
 				this.#openSession(session);
 				break;
 			case 'autocommit':
-				this.#whenFree(session, () => this.#autocommit(session, request.sql));
+				this.#autocommitWhenFree(session, request.sql);
 				break;
 			case 'commit':
 				if (session.rejection !== undefined) this.#end(session);
-				this.#continue(session, (open) => this.#commit(session, open, request.preparedAs));
+				this.#continue(session, this.#commit, request.preparedAs);
 				break;
 			case 'decide':
-				this.#whenFree(session, () => this.#decide(session, request.id, request.outcome));
+				this.#decideWhenFree(session, request.id, request.outcome);
 				break;
 			case 'list prepared':
 				session.result({ type: 'prepared', transactions: this.#listPrepared() });
@@ -228,7 +232,7 @@ export class DatabaseMachine {
 				break;
 			case 'listen':
 				session.listens = true;
-				session.result({ type: 'done' });
+				session.result(done);
 				break;
 			case 'notify':
 				for (const other of this.#sessions) {
@@ -242,6 +246,7 @@ export class DatabaseMachine {
 		const { isolation = 'serializable', statementTimeoutMs } = start;
 		const access = accessOf(start);
 		session.begin(access, this.#engine.begin(access, isolation), statementTimeoutMs);
+		if (isolation === 'read-committed') session.uncontestedAtMs = this.#options.kernel.nowMs;
 	}
 
 	#takeTurn(session: Session, start: TransactionStart): void {
@@ -253,14 +258,14 @@ export class DatabaseMachine {
 		this.#turns.request(session, () => {
 			limit.cancel();
 			session.heardAtMs = this.#options.kernel.nowMs;
-			this.#respond(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
+			this.#respond(session, done);
 		});
 	}
 
 	#statement(session: Session, statement: SqlStatement): void {
 		const { strings, savepoint } = statement;
 		if (savepoint === undefined) {
-			this.#continue(session, (open) => this.#run(session, open, statement));
+			this.#continue(session, this.#run, statement);
 			return;
 		}
 		if (savepoint.action === 'rollback') session.recover();
@@ -269,17 +274,24 @@ export class DatabaseMachine {
 		this.#savepoint(session, strings.join(''), { type: 'result', result });
 	}
 
-	#savepoint(session: Session, sql: string, reply: DatabaseReply = { type: 'done' }): void {
-		this.#continue(session, (open) => {
+	#savepoint(session: Session, sql: string, reply: DatabaseReply = done): void {
+		const perform: Perform<undefined> = (_, open) => {
 			open.savepoint(sql);
 			session.result(reply);
-		});
+		};
+		this.#continue(session, perform, undefined);
 	}
+
+	readonly #acknowledge: Perform<undefined> = (session) => session.result(done);
 
 	/** Sessions exclude each other, in the place of the advisory lock that each would take. */
 	#openSession(session: Session): void {
 		session.autocommit = this.#engine.openSession?.();
-		this.#sessionTurns.request(session, () => session.result({ type: 'done' }));
+		this.#sessionTurns.request(session, () => session.result(done));
+	}
+
+	#autocommitWhenFree(session: Session, sql: string): void {
+		this.#whenFree(session, () => this.#autocommit(session, sql));
 	}
 
 	#autocommit(session: Session, sql: string): void {
@@ -295,27 +307,41 @@ export class DatabaseMachine {
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */
-	#continue(session: Session, perform: (open: EngineTransaction) => void): void {
+	#continue<Argument>(session: Session, perform: Perform<Argument>, argument: Argument): void {
 		if (session.rejection !== undefined) {
 			session.result(session.rejection);
 			return;
 		}
-		const { access, transaction } = session;
+		const { transaction } = session;
 		if (transaction === undefined) {
 			session.destroy(); // The machine has rolled back the transaction in the meantime.
 			return;
 		}
+		if (!this.#isFreeFor(session)) {
+			this.#continueLater(session, perform, argument);
+			return;
+		}
+		const { access } = session;
+		if (access === 'long read' || access === 'exclusive') this.#holder = session;
+		if (transaction.enter()) perform(session, transaction, argument);
+		else this.#reject(session, contention('lost against another one that committed first'));
+	}
+
+	#continueLater<Argument>(session: Session, perform: Perform<Argument>, argument: Argument): void {
+		const { transaction } = session;
 		this.#whenFree(session, () => {
-			if (session.transaction !== transaction) return; // It has ended while it waited.
-			if (access === 'long read' || access === 'exclusive') this.#holder = session;
-			if (transaction.enter()) perform(transaction);
-			else this.#reject(session, contention('lost against another one that committed first'));
+			// It may have ended while it waited.
+			if (session.transaction === transaction) this.#continue(session, perform, argument);
 		});
+	}
+
+	#isFreeFor(session: Session): boolean {
+		return this.#holder === undefined || this.#holder === session;
 	}
 
 	/** Calls `perform` after no other session holds the machine, one session at a time. */
 	#whenFree(session: Session, perform: () => void): void {
-		if (this.#holder === undefined || this.#holder === session) {
+		if (this.#isFreeFor(session)) {
 			perform();
 			return;
 		}
@@ -345,10 +371,12 @@ export class DatabaseMachine {
 		while (this.#holder === undefined && this.#queue.length > 0) this.#queue.shift()?.waiting();
 	}
 
-	#decide(session: Session, id: string, outcome: 'commit' | 'abort'): void {
-		if (this.#prepared.delete(id)) this.#engine.decide(id, outcome);
-		for (const result of [...this.#locked]) result();
-		session.busy = this.#after(COMMIT_MS, () => session.result({ type: 'done' }));
+	#decideWhenFree(session: Session, id: string, outcome: 'commit' | 'abort'): void {
+		this.#whenFree(session, () => {
+			if (this.#prepared.delete(id)) this.#engine.decide(id, outcome);
+			for (const result of [...this.#locked]) result();
+			session.busy = this.#after(COMMIT_MS, () => session.result(done));
+		});
 	}
 
 	#listPrepared(): readonly PreparedTransaction[] {
@@ -356,9 +384,8 @@ export class DatabaseMachine {
 		return [...this.#prepared].map(([id, atMs]) => ({ id, ageMs: nowMs - atMs }));
 	}
 
-	#run(session: Session, open: EngineTransaction, statement: SqlStatement): void {
+	readonly #run: Perform<SqlStatement> = (session, open, statement) => {
 		const number = this.#statements++;
-		const text = (): string => statement.strings.join('?').replaceAll(/\s+/g, ' ').trim();
 		if (this.#strikes('database.connection-lost', number, CONNECTION_LOST)) {
 			this.#end(session);
 			session.destroy();
@@ -371,7 +398,7 @@ export class DatabaseMachine {
 		const slow = this.#strikes('database.slow-statement', number, SLOW_STATEMENT);
 		const slowMs = slow ? SLOW_MS_MAX * this.#draw(slowSalt, number) : 0;
 		if (slowMs > session.statementTimeoutMs) {
-			session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
+			this.#timeOut(session);
 			return;
 		}
 		let executed: Executed;
@@ -387,17 +414,19 @@ export class DatabaseMachine {
 		session.executed.push(statement);
 		if (open.holdsLock) this.#holder = session;
 		// The request is part of the hash since it arrived.
-		this.#options.kernel.note(
-			this.name,
-			'sql',
-			rows,
-			() => `${text()} → ${truncated(rows, BRIEF_LENGTH)}`,
-		);
-		const tookMs = STATEMENT_MS + ROW_MS * result.rows.length;
-		this.#respond(session, { type: 'result', result }, { tookMs, slowMs, length: rows.length });
+		const { kernel } = this.#options;
+		const describe = kernel.trace.keepsEntries ? describer(statement, rows) : undefined;
+		kernel.note(this.name, 'sql', rows, describe);
+		const reply = { type: 'result', result } as const;
+		if (slowMs === 0) this.#respond(session, reply, rows.length);
+		else this.#respondAfter(slowMs, session, reply, rows.length);
+	};
+
+	#timeOut(session: Session): void {
+		session.busy = this.#after(session.statementTimeoutMs, () => this.#fail(session, timeout()));
 	}
 
-	#script(session: Session, open: EngineTransaction, sql: string): void {
+	readonly #script: Perform<string> = (session, open, sql) => {
 		try {
 			open.script(sql);
 			this.#options.kernel.note(this.name, 'sql', sql, () => truncated(sql.trim(), BRIEF_LENGTH));
@@ -405,10 +434,10 @@ export class DatabaseMachine {
 			this.#reject(session, error);
 			return;
 		}
-		this.#respond(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
-	}
+		this.#respond(session, done);
+	};
 
-	#commit(session: Session, open: EngineTransaction, preparedAs: string | undefined): void {
+	readonly #commit: Perform<string | undefined> = (session, open, preparedAs) => {
 		const number = this.#commitsAsked++;
 		if (session.access === 'write') {
 			if (this.#strikes('database.commit-unknown', number, COMMIT_UNKNOWN, this.#atCommit)) {
@@ -423,13 +452,21 @@ export class DatabaseMachine {
 				return;
 			}
 		}
-		session.busy = this.#after(COMMIT_MS, () => {
-			this.#continue(session, () => {
-				const reply = this.#tryCommit(session, open, preparedAs);
-				if (reply === lockedOutReply) this.#respondWhenDecided(session);
-				else session.result(reply);
-			});
-		});
+		if (session.uncontestedAtMs === this.#options.kernel.nowMs)
+			this.#confirm(session, this.#tryCommit(session, open, preparedAs), COMMIT_MS);
+		else this.#commitAfterSync(session, preparedAs);
+	};
+
+	#commitAfterSync(session: Session, preparedAs: string | undefined): void {
+		const perform: Perform<undefined> = (_, open) =>
+			this.#confirm(session, this.#tryCommit(session, open, preparedAs), 0);
+		session.busy = this.#after(COMMIT_MS, () => this.#continue(session, perform, undefined));
+	}
+
+	/** Sends the reply to a COMMIT. */
+	#confirm(session: Session, reply: DatabaseReply, tookMs: number): void {
+		if (reply === lockedOutReply) this.#respondWhenDecided(session);
+		else session.result(reply, 0, tookMs);
 	}
 
 	/** Rejects a transaction after the next decision about a prepared one: until then, or its timeout, it waits for its locks. */
@@ -455,7 +492,7 @@ export class DatabaseMachine {
 			this.#committing = session.executed;
 			open.commit(preparedAs);
 			if (preparedAs !== undefined) this.#prepared.set(preparedAs, this.#options.kernel.nowMs);
-			return { type: 'done' };
+			return done;
 		} catch (error) {
 			return error === lockedOut ? lockedOutReply : rejected(error);
 		} finally {
@@ -478,7 +515,7 @@ export class DatabaseMachine {
 		}
 		session.transaction.leave();
 		session.rejection = rejected(error);
-		this.#respond(session, session.rejection, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
+		this.#respond(session, session.rejection);
 	}
 
 	#reject(session: Session, error: unknown): void {
@@ -487,26 +524,24 @@ export class DatabaseMachine {
 		session.result(session.rejection);
 	}
 
-	/** @param slowMs The additional duration, long enough for other events in between. */
-	#respond(
-		session: Session,
-		result: DatabaseReply,
-		{ tookMs, slowMs, length }: { tookMs: number; slowMs: number; length: number },
-	): void {
-		const send = (): void => {
-			session.result(result, length, tookMs);
-			this.#watchSilence(session);
-		};
-		if (slowMs === 0) send();
-		else session.busy = this.#after(slowMs, send);
+	/** Sends the reply to a statement. @param length That of its rows as text. */
+	#respond(session: Session, reply: DatabaseReply, length = 0): void {
+		const rows = reply.type === 'result' ? reply.result.rows.length : 0;
+		session.result(reply, length, STATEMENT_MS + ROW_MS * rows);
+		if (!session.isWatched) this.#watchSilence(session, SILENCE_LIMIT_MS);
+	}
+
+	/** @param slowMs Long enough for other events in between. */
+	#respondAfter(slowMs: number, session: Session, reply: DatabaseReply, length: number): void {
+		session.busy = this.#after(slowMs, () => this.#respond(session, reply, length));
 	}
 
 	/**
 	 * Rolls back a transaction whose client is silent for too long. Uses one timer for all
 	 * statements.
 	 */
-	#watchSilence(session: Session, waitMs: number = SILENCE_LIMIT_MS): void {
-		if (session.access === 'read' || session.access === 'exclusive' || session.isWatched) return;
+	#watchSilence(session: Session, waitMs: number): void {
+		if (session.access === 'read' || session.access === 'exclusive') return;
 		session.isWatched = true;
 		this.#after(waitMs, () => {
 			session.isWatched = false;
@@ -532,8 +567,10 @@ export class DatabaseMachine {
 		scope: FaultScope = this.#scope,
 	): boolean {
 		const { faults } = this.#options.kernel;
-		return faults.strikes(fault, scope, number, probability, () => this.name);
+		return faults.strikes(fault, scope, number, probability, this.#describeFault);
 	}
+
+	readonly #describeFault = (): string => this.name;
 
 	/** Draws a number for a decision about a statement or a COMMIT, 0 inclusive to 1 exclusive. */
 	#draw(salt: number, number: number): number {
@@ -544,109 +581,6 @@ export class DatabaseMachine {
 function accessOf({ readOnly, losses }: TransactionStart): Exclude<Access, 'exclusive'> {
 	if (!readOnly) return 'write';
 	return losses === 0 ? 'read' : 'long read';
-}
-
-interface SessionHandlers {
-	handle(request: Request): void;
-	closed(): void;
-}
-
-/** The connection of a client on the side of the machine. */
-class Session {
-	readonly #channel: Channel;
-	readonly #handle: (request: Request) => void;
-	#open = true;
-	/** Requests that wait until an earlier one has completed. */
-	readonly #behind: Request[] = [];
-	#isResponding = false;
-	listens = false;
-	statementTimeoutMs = Infinity;
-	/** The reply to all further requests of a transaction that has failed. */
-	rejection: DatabaseReply | undefined;
-	/** The access of the open transaction; `undefined` if none is open. */
-	access: Access | undefined;
-	transaction: EngineTransaction | undefined;
-	/** Its statements that have not been rolled back. */
-	executed: SqlStatement[] = [];
-	/** Their number at each savepoint, by its depth. */
-	readonly #marks = new Map<number, number>();
-	/** Runs a statement, if the connection is an `AutocommitSession`. */
-	autocommit: ((sql: string) => SqlResult) | undefined;
-	/** Continues the request that waits for the machine to become free. */
-	waiting: () => void = () => {};
-	turnLimit: Scheduled | undefined;
-	/** The time of the last request. */
-	heardAtMs = 0;
-	/** Whether a timer watches the session for silence. */
-	isWatched = false;
-	busy: Scheduled | undefined;
-
-	constructor(channel: Channel, { handle, closed }: SessionHandlers) {
-		this.#channel = channel;
-		this.#handle = handle;
-		channel.start({
-			message: (payload) => {
-				this.#behind.push(payload as Request);
-				this.#next();
-			},
-			closed: () => {
-				if (!this.#open) return;
-				this.#open = false;
-				this.turnLimit?.cancel();
-				closed();
-			},
-		});
-	}
-
-	begin(access: Access, transaction: EngineTransaction, statementTimeoutMs = Infinity): void {
-		this.statementTimeoutMs = statementTimeoutMs;
-		this.access = access;
-		this.rejection = undefined;
-		this.transaction?.leave();
-		this.transaction = transaction;
-		this.executed = [];
-	}
-
-	mark(action: 'create' | 'release' | 'rollback', depth: number): void {
-		if (action === 'create') this.#marks.set(depth, this.executed.length);
-		if (action === 'rollback') this.executed.splice(this.#marks.get(depth) ?? 0);
-	}
-
-	/** Lets the transaction continue after a failed statement, unless it has ended. */
-	recover(): void {
-		if (this.transaction !== undefined) this.rejection = undefined;
-	}
-
-	/** @param length The length of the rows as text. Their content is part of the hash already. */
-	result(result: DatabaseReply, length = 0, madeInMs = 0): void {
-		if (!this.#open) return;
-		const describe = (): string => describeResult(result);
-		const digest = result.type;
-		this.#channel.send({ payload: result, sizeBytes: 40 + length, madeInMs, digest, describe });
-		if (result.type === 'notified') return;
-		this.#isResponding = false;
-		this.#next();
-	}
-
-	#next(): void {
-		while (this.#open && !this.#isResponding) {
-			const request = this.#behind.shift();
-			if (request === undefined) return;
-			this.#isResponding = request.type !== 'end' && request.type !== 'notify';
-			this.#handle(request);
-		}
-	}
-
-	destroy(): void {
-		if (!this.#open) return;
-		this.#open = false;
-		this.#channel.destroy();
-	}
-
-	/** Forgets the connection after the machine has stopped. */
-	forget(): void {
-		this.#open = false;
-	}
 }
 
 function rejected(error: unknown): DatabaseReply {
@@ -662,14 +596,10 @@ function timeout(): FlotillaError {
 /** The reply to a transaction that has waited for a prepared one. */
 const lockedOutReply = rejected(lockedOut);
 
-/** How much text of the returned rows a trace entry shows. */
-const WORDS_LENGTH = 200;
-/** The same for an entry that also has a statement, and for a script. */
+/** How much text of a script, or of the rows of a statement, a trace entry shows. */
 const BRIEF_LENGTH = 120;
 
-function describeResult(result: DatabaseReply): string {
-	if (result.type === 'rejected') return `rejected: ${messageOf(result.error)}`;
-	if (result.type !== 'result') return result.type;
-	const { rows } = result.result;
-	return rows.length === 0 ? 'rows' : `rows ${truncated(JSON.stringify(rows), WORDS_LENGTH)}`;
+function describer({ strings }: SqlStatement, rows: string): () => string {
+	return () =>
+		`${strings.join('?').replaceAll(/\s+/g, ' ').trim()} → ${truncated(rows, BRIEF_LENGTH)}`;
 }

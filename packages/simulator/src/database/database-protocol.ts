@@ -8,6 +8,9 @@ import type {
 /** The port of a database machine. */
 export const DATABASE_PORT = 5432;
 
+/** The size of a request or reply on the wire, without its text. */
+export const HEAD_BYTES = 40;
+
 /** Returns the name and address of the machine with the database of a service. */
 export function databaseMachineName(service: string): string {
 	return `db-${service}`;

@@ -21,7 +21,7 @@ export interface Entry {
 	/** `undefined` for a script, which has no parameters. */
 	readonly values: readonly SqliteValue[] | undefined;
 	/** Recorded changes, which were applied in the place of a statement. */
-	readonly changes?: Uint8Array;
+	readonly changes?: Uint8Array | undefined;
 	readonly checksForeignKeys: boolean;
 	readonly kind: Kind;
 	readonly wallMs: number;
@@ -125,14 +125,20 @@ export class LoggedConnection implements ChangesetConnection {
 		return result;
 	}
 
-	#logged<R>(statement: Pick<Entry, 'sql' | 'values' | 'kind' | 'changes'>, run: () => R): R {
+	#logged<R>(
+		{ sql, values, kind, changes }: Pick<Entry, 'sql' | 'values' | 'kind' | 'changes'>,
+		run: () => R,
+	): R {
 		this.#assertOpen();
 		if (!this.inTransaction) {
 			this.#open = [];
 			if (!this.#isSynced) this.#options.beforeUnsynced();
 		}
 		const entry: Entry = {
-			...statement,
+			sql,
+			values,
+			changes,
+			kind,
 			checksForeignKeys: this.#checksForeignKeys,
 			wallMs: this.#options.wallMs(),
 			drawn: [],
@@ -155,7 +161,7 @@ export class LoggedConnection implements ChangesetConnection {
 		const entries = this.#open;
 		this.#open = [];
 		// A failed script may have committed before. If it had not, the log shows that, too.
-		const isRejected = values !== undefined && (!succeeded || firstWord(sql) === 'rollback');
+		const isRejected = values !== undefined && (!succeeded || isRollback(sql));
 		if (isRejected || !entries.some(({ kind }) => kind === 'writes')) return;
 		this.#options.committed(entries, this.#isSynced);
 	}
@@ -177,6 +183,10 @@ function kindOf(sql: string): Kind {
 	const word = firstWord(sql);
 	if (reading.has(word)) return 'reads';
 	return structuring.has(word) ? 'structures' : 'writes';
+}
+
+function isRollback(sql: string): boolean {
+	return sql !== 'commit' && firstWord(sql) === 'rollback';
 }
 
 /** Whether a statement certainly does not write. */

@@ -27,15 +27,18 @@ export class RowIds {
 		this.#taken = taken;
 	}
 
-	/** Runs an insert for the first time, within a transaction. */
-	take<R>({ strings }: SqlStatement, insert: () => R): { result: R; ids: TakenIds | undefined } {
+	/** Call it before the first run of a statement in a transaction. Returns `undefined` if that takes no ids. */
+	prepare({ strings }: SqlStatement): Omit<TakenIds, 'last'> | undefined {
 		const table = this.#tableOf(strings);
-		if (table === undefined) return { result: insert(), ids: undefined };
-		const before = this.#skipTo(table, this.#taken.get(table) ?? 0);
-		const result = insert();
+		if (table === undefined) return undefined;
+		return { table, before: this.#skipTo(table, this.#taken.get(table) ?? 0) };
+	}
+
+	/** Call it after that run. */
+	taken({ table, before }: Omit<TakenIds, 'last'>): TakenIds {
 		const last = this.#lastOf(table);
 		this.#taken.set(table, last);
-		return { result, ids: { table, before, last } };
+		return { table, before, last };
 	}
 
 	/** Repeats an insert with the same ids as before. */
@@ -45,7 +48,7 @@ export class RowIds {
 		const by = this.#lastOf(table) - last;
 		if (by > 0) {
 			const sql = `update "${table}" set rowid = rowid - ? where rowid > ?`;
-			this.#prepare(sql).run([BigInt(by), BigInt(from)]);
+			this.#compiled(sql).run([BigInt(by), BigInt(from)]);
 		}
 		return result;
 	}
@@ -58,14 +61,14 @@ export class RowIds {
 	}
 
 	#lastOf(table: string): number {
-		const [row] = this.#prepare('select seq from sqlite_sequence where name = ?').all([table]);
+		const [row] = this.#compiled('select seq from sqlite_sequence where name = ?').all([table]);
 		return Number(row?.seq ?? 0);
 	}
 
 	#continueFrom(table: string, last: number): void {
 		const values = [BigInt(last), table];
-		if (this.#prepare('update sqlite_sequence set seq = ? where name = ?').run(values) > 0) return;
-		this.#prepare('insert into sqlite_sequence (seq, name) values (?, ?)').run(values);
+		if (this.#compiled('update sqlite_sequence set seq = ? where name = ?').run(values) > 0) return;
+		this.#compiled('insert into sqlite_sequence (seq, name) values (?, ?)').run(values);
 	}
 
 	#tableOf(strings: readonly string[]): string | undefined {
@@ -79,10 +82,10 @@ export class RowIds {
 
 	#hasTakenIds(table: string): boolean {
 		const sql = `select 1 from sqlite_schema where name = ? and sql like '%autoincrement%'`;
-		return this.#prepare(sql).all([table]).length > 0;
+		return this.#compiled(sql).all([table]).length > 0;
 	}
 
-	#prepare(sql: string): SqliteStatement {
+	#compiled(sql: string): SqliteStatement {
 		return getOrAdd(this.#prepared, sql, () => this.#connection.prepare(sql));
 	}
 }

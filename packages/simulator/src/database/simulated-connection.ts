@@ -15,16 +15,23 @@ import {
 	DATABASE_PORT,
 	type DatabaseReply,
 	databaseMachineName,
+	HEAD_BYTES,
 	type Request,
 } from './database-protocol.ts';
 import { digestOf } from './statement-digest.ts';
 import { statementInWords } from './statement-text.ts';
 
+/** A request without a reply yet. A statement resolves with its result, and all others with their reply. */
+type Waiting = Pick<PromiseWithResolvers<unknown>, 'resolve' | 'reject'>;
+
+const endRequest: Request = { type: 'end' };
+const commitRequest: Request = { type: 'commit' };
+
 /** A connection of a process to a database machine. Replies come in the order of the requests. */
 export class SimulatedConnection implements ServerConnection {
 	readonly #database: string;
 	readonly #channel: Channel;
-	readonly #waiting: ((result: DatabaseReply | undefined) => void)[] = [];
+	readonly #waiting: Waiting[] = [];
 	#isLost = false;
 	#onLost: () => void = () => {};
 	#listener: (message: string) => void = () => {};
@@ -63,13 +70,12 @@ export class SimulatedConnection implements ServerConnection {
 		this.#onLost = listener;
 	}
 
-	async execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
+	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
 		if (start !== undefined) this.#onlyReads = start.readOnly;
 		const { hash, length } = digestOf(statement);
-		const asked = this.#ask({ type: 'run', start, statement }, hash, length);
-		if (start?.endsAtOnce) this.#notify({ type: 'end' });
-		const result = await asked;
-		return (result as Extract<DatabaseReply, { type: 'result' }>).result;
+		const asked = this.#ask<SqlResult>({ type: 'run', start, statement }, hash, length);
+		if (start?.endsAtOnce) this.#notify(endRequest);
+		return asked;
 	}
 
 	async takeTurn(start: TransactionStart): Promise<void> {
@@ -101,20 +107,16 @@ export class SimulatedConnection implements ServerConnection {
 	/** Turns this idle connection into a session. Only the session may use it afterwards. */
 	async intoSession(): Promise<AutocommitSession> {
 		await this.#ask({ type: 'open session' });
-		const run = async (sql: string): Promise<SqlResult> => {
-			const result = await this.#ask({ type: 'autocommit', sql }, sql);
-			return (result as Extract<DatabaseReply, { type: 'result' }>).result;
-		};
+		const run = (sql: string) => this.#ask<SqlResult>({ type: 'autocommit', sql }, sql);
 		return { run, close: () => this.close() };
 	}
 
-	async commit(): Promise<void> {
-		if (this.#onlyReads) return this.rollBack();
-		await this.#commit({ type: 'commit' });
+	commit(): Promise<void> {
+		return this.#onlyReads ? this.rollBack() : this.#commit(commitRequest);
 	}
 
-	async prepare(id: string): Promise<void> {
-		await this.#commit({ type: 'commit', preparedAs: id });
+	prepare(id: string): Promise<void> {
+		return this.#commit({ type: 'commit', preparedAs: id });
 	}
 
 	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
@@ -126,10 +128,10 @@ export class SimulatedConnection implements ServerConnection {
 		return (result as Extract<DatabaseReply, { type: 'prepared' }>).transactions;
 	}
 
-	async #commit(request: Extract<Request, { type: 'commit' }>): Promise<void> {
+	async #commit(request: Request): Promise<void> {
 		if (this.#isLost) throw unavailable(this.#database, 'the connection was lost');
 		try {
-			await this.#ask(request, commitInWords(request));
+			await this.#ask(request, describe(request));
 		} catch (error) {
 			if (!this.#isLost) throw error;
 			const message = `The connection to database ${this.#database} was lost during a COMMIT: it may have taken effect.`;
@@ -138,7 +140,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async rollBack(): Promise<void> {
-		this.#notify({ type: 'end' });
+		this.#notify(endRequest);
 	}
 
 	async listen(listener: (message: string) => void): Promise<boolean> {
@@ -157,19 +159,14 @@ export class SimulatedConnection implements ServerConnection {
 		this.#lose();
 	}
 
-	#ask(request: Request, digest?: Traced, length?: number): Promise<DatabaseReply> {
+	#ask<T = DatabaseReply>(request: Request, digest?: Traced, length?: number): Promise<T> {
 		if (this.#isLost) {
 			return Promise.reject(unavailable(this.#database, 'the connection was lost'));
 		}
 		this.#notify(request, digest, length);
-		return new Promise((resolve, reject) => {
-			this.#waiting.push((result) => {
-				if (result === undefined) {
-					reject(unavailable(this.#database, 'the connection was lost'));
-				} else if (result.type === 'rejected') reject(result.error);
-				else resolve(result);
-			});
-		});
+		const waiting = Promise.withResolvers<unknown>();
+		this.#waiting.push(waiting);
+		return waiting.promise as Promise<T>;
 	}
 
 	/** `digest` is everything that the hash must cover, `length` that of the text on the wire. */
@@ -177,22 +174,28 @@ export class SimulatedConnection implements ServerConnection {
 		if (this.#isLost) return;
 		this.#channel.send({
 			payload: request,
-			sizeBytes: 40 + length,
+			sizeBytes: HEAD_BYTES + length,
+			madeInMs: 0,
 			digest,
-			describe: () => describe(request),
+			describe,
 		});
 	}
 
-	#receive(result: DatabaseReply): void {
-		if (result.type === 'notified') {
-			for (const message of result.messages) this.#listener(message);
-		} else this.#waiting.shift()?.(result);
+	#receive(reply: DatabaseReply): void {
+		if (reply.type === 'notified') {
+			for (const message of reply.messages) this.#listener(message);
+			return;
+		}
+		const waiting = this.#waiting.shift();
+		if (reply.type === 'rejected') waiting?.reject(reply.error);
+		else waiting?.resolve(reply.type === 'result' ? reply.result : reply);
 	}
 
 	#lose(): void {
 		if (this.#isLost) return;
 		this.#isLost = true;
-		for (const settle of this.#waiting.splice(0)) settle(undefined);
+		for (const { reject } of this.#waiting.splice(0))
+			reject(unavailable(this.#database, 'the connection was lost'));
 		this.#onLost();
 	}
 }
@@ -202,12 +205,10 @@ function unavailable(database: string, reason: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
 }
 
-function describe(request: Request): string {
+function describe(payload: unknown): string {
+	const request = payload as Request;
 	if (request.type === 'run') return statementInWords(request.statement);
 	if (request.type === 'decide') return `${request.outcome} prepared ${request.id}`;
-	return request.type === 'commit' ? commitInWords(request) : request.type;
-}
-
-function commitInWords({ preparedAs }: Extract<Request, { type: 'commit' }>): string {
-	return preparedAs === undefined ? 'commit' : `prepare ${preparedAs}`;
+	const isPrepare = request.type === 'commit' && request.preparedAs !== undefined;
+	return isPrepare ? `prepare ${request.preparedAs}` : request.type;
 }

@@ -47,26 +47,24 @@ export class SqliteEngine implements DatabaseEngine {
 	}
 
 	begin(access: Access): EngineTransaction {
-		const transaction: Transaction = { access, steps: [], seenCommits: this.#commits };
-		const open: { -readonly [Key in keyof EngineTransaction]: EngineTransaction[Key] } = {
-			holdsLock: false,
-			hasSavepoint: false,
-			enter: () => this.#enter(transaction),
-			leave: () => {
-				if (this.#resident === transaction) this.#leave();
-			},
-			execute: (statement) => this.#converting(() => this.#execute(transaction, statement)),
-			savepoint: (sql) => {
-				this.#continueWithoutTemplate();
-				this.#converting(() => this.#open.connection.exec(sql));
-				transaction.steps.push({ control: sql });
-				open.hasSavepoint = true;
-			},
-			script: (sql) => this.#converting(() => this.#script(sql)),
-			commit: (preparedAs) => this.#converting(() => this.#commit(transaction, preparedAs)),
-		};
-		return open;
+		return new Transaction(this.#operations, access, this.#commits);
 	}
+
+	readonly #operations: Operations = {
+		enter: (transaction) => this.#enter(transaction),
+		leave: (transaction) => {
+			if (this.#resident === transaction) this.#leave();
+		},
+		execute: (transaction, statement) => this.#execute(transaction, statement),
+		savepoint: (sql) => {
+			this.#continueWithoutTemplate();
+			this.#open.connection.exec(sql);
+		},
+		script: (sql) => this.#script(sql),
+		commit: (transaction, preparedAs) => this.#commit(transaction, preparedAs),
+		convert: (error) =>
+			error === lockedOut ? error : sqliteError(this.#surroundings.service, error),
+	};
 
 	decide(id: string, outcome: 'commit' | 'abort'): void {
 		const steps = this.#prepared.get(id) ?? [];
@@ -159,15 +157,17 @@ export class SqliteEngine implements DatabaseEngine {
 		}
 		if (access === 'exclusive' && this.#commits === 0 && transaction.steps.length === 0) {
 			const { connection } = this.#open;
-			this.#firstMigrations = new FirstMigrations(this.#sqlite, (sql) => connection.exec(sql));
+			this.#firstMigrations = new FirstMigrations(this.#sqlite, connection.exec.bind(connection));
 		}
-		const isDisturbed = transaction.seenCommits !== this.#commits;
-		const steps = isDisturbed
-			? transaction.steps
-			: transaction.steps.filter((step) => 'control' in step || step.changes > 0);
-		if (!this.#repeat(steps, access)) return false;
+		if (transaction.steps.length > 0 && !this.#restore(transaction)) return false;
 		transaction.seenCommits = this.#commits;
 		return true;
+	}
+
+	/** Repeats its writes, and after a commit of another one its reads too. */
+	#restore({ access, steps, seenCommits }: Transaction): boolean {
+		const isDisturbed = seenCommits !== this.#commits;
+		return this.#repeat(isDisturbed ? steps : steps.filter(hasEffect), access);
 	}
 
 	#leave(): void {
@@ -225,11 +225,10 @@ export class SqliteEngine implements DatabaseEngine {
 			if (onlyReads(statement.strings.join('?'))) this.#firstMigrations.catchUp();
 			else this.#continueFromTemplate(this.#firstMigrations);
 		}
-		const run = (): SqlResult => this.#open.statementsOf[access].execute(statement);
-		const { result, ids } =
-			access === 'write'
-				? this.#open.rowIds.take(statement, run)
-				: { result: run(), ids: undefined };
+		const { rowIds, statementsOf } = this.#open;
+		const start = access === 'write' ? rowIds.prepare(statement) : undefined;
+		const result = statementsOf[access].execute(statement);
+		const ids = start && rowIds.taken(start);
 		const rows = rowsText(result);
 		steps.push({ statement, changes: result.changes, rows, ids });
 		return { result, rows };
@@ -266,14 +265,6 @@ export class SqliteEngine implements DatabaseEngine {
 		begin();
 		return promises.every((steps) => this.#repeat(steps)) && this.#repeat(transaction.steps);
 	}
-
-	#converting<R>(work: () => R): R {
-		try {
-			return work();
-		} catch (error) {
-			throw error === lockedOut ? error : sqliteError(this.#surroundings.service, error);
-		}
-	}
 }
 
 /** The connection since the machine started. */
@@ -286,12 +277,71 @@ interface OpenSqlite {
 	readonly statementsOf: Readonly<Record<Access, StatementCache>>;
 }
 
-interface Transaction {
+/** The private methods of the engine that its transactions call. */
+interface Operations {
+	enter(transaction: Transaction): boolean;
+	leave(transaction: Transaction): void;
+	execute(transaction: Transaction, statement: SqlStatement): Executed;
+	savepoint(sql: string): void;
+	script(sql: string): void;
+	commit(transaction: Transaction, preparedAs: string | undefined): void;
+	/** Turns an error of the others into one of `Database`. */
+	convert(error: unknown): unknown;
+}
+
+class Transaction implements EngineTransaction {
 	readonly access: Access;
 	/** Its statements so far. */
-	readonly steps: Step[];
+	readonly steps: Step[] = [];
 	/** The number of commits when the results of the steps were last verified. */
 	seenCommits: number;
+	readonly holdsLock = false;
+	hasSavepoint = false;
+	readonly #engine: Operations;
+
+	constructor(engine: Operations, access: Access, seenCommits: number) {
+		this.#engine = engine;
+		this.access = access;
+		this.seenCommits = seenCommits;
+	}
+
+	enter(): boolean {
+		return this.#engine.enter(this);
+	}
+
+	leave(): void {
+		this.#engine.leave(this);
+	}
+
+	execute(statement: SqlStatement): Executed {
+		try {
+			return this.#engine.execute(this, statement);
+		} catch (error) {
+			throw this.#engine.convert(error);
+		}
+	}
+
+	savepoint(sql: string): void {
+		this.#converting(() => this.#engine.savepoint(sql));
+		this.steps.push({ control: sql });
+		this.hasSavepoint = true;
+	}
+
+	script(sql: string): void {
+		this.#converting(() => this.#engine.script(sql));
+	}
+
+	commit(preparedAs: string | undefined): void {
+		this.#converting(() => this.#engine.commit(this, preparedAs));
+	}
+
+	#converting(work: () => void): void {
+		try {
+			work();
+		} catch (error) {
+			throw this.#engine.convert(error);
+		}
+	}
 }
 
 /** A statement of an open transaction, or a command that sets or restores a savepoint. */
@@ -308,6 +358,10 @@ interface StatementStep {
 
 function rowsText({ rows }: SqlResult): string {
 	return rows.length === 0 ? '[]' : JSON.stringify(rows);
+}
+
+function hasEffect(step: Step): boolean {
+	return 'control' in step || step.changes > 0;
 }
 
 /** Whether a commit of the transaction would be visible to others. */

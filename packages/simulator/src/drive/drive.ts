@@ -85,6 +85,9 @@ export async function drive(
 /** How many events run between two reads of the real clock. */
 const EVENTS_PER_LOOK = 32;
 
+/** The real time between two reads of the CPU time, each of which is a system call. */
+const CHECK_EVERY_MS = 5;
+
 /** The key by which the script below finds the slice to run. */
 const SLICE: unique symbol = Symbol.for('flotilla.slice');
 
@@ -107,7 +110,7 @@ class Drive {
 	#eventsThisSecond = 0;
 	#secondBeganMs = 0;
 	#lastMs = -1;
-	/** The CPU time of this thread at the last read of the real clock. */
+	/** The CPU time of this thread at its last check. */
 	#cpuMs = 0;
 
 	constructor(kernel: Kernel, until: () => boolean, options: DriveOptions) {
@@ -179,15 +182,20 @@ class Drive {
 
 	/** Runs many events, and drains each separately. */
 	readonly #slice = (): void => {
-		const endMs = performance.now() + (this.#options.sliceMs ?? 200);
-		do {
+		let nowMs = performance.now();
+		let checkedMs = nowMs;
+		const endMs = nowMs + (this.#options.sliceMs ?? 200);
+		while (this.#outcome === undefined && nowMs <= endMs) {
 			for (let count = 0; count < EVENTS_PER_LOOK; count++) {
 				if (!this.#step()) break;
 				do this.#drain();
 				while (this.#kernel.endEvent());
 			}
+			nowMs = performance.now();
+			if (nowMs - checkedMs < CHECK_EVERY_MS) continue;
+			checkedMs = nowMs;
 			this.#checkCpuTime();
-		} while (this.#outcome === undefined && performance.now() < endMs);
+		}
 	};
 
 	/** Fails the run if the last events took too long, whether they have ended or were stopped. */

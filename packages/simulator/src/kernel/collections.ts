@@ -14,7 +14,13 @@ export function getOrAdd<K, V>(
 /** Caches the result of a pure function for as long as its argument lives. */
 export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
 	const results = new WeakMap<K, V>();
-	return (key) => getOrAdd(results, key, () => compute(key));
+	return (key) => {
+		const known = results.get(key);
+		if (known !== undefined) return known;
+		const result = compute(key);
+		results.set(key, result);
+		return result;
+	};
 }
 
 /** Keeps the last items of a series; none with a limit of 0. */

@@ -21,6 +21,10 @@ export function before(left: Ordered, right: Ordered): boolean {
 export class EventHeap<Event extends Ordered> {
 	readonly #events: Event[] = [];
 
+	get size(): number {
+		return this.#events.length;
+	}
+
 	/** The event that runs first. */
 	get first(): Event | undefined {
 		return this.#events[0];

@@ -92,3 +92,18 @@ test('an owner that resumes early runs its missed events at once, in order', () 
 	all(scheduler);
 	assert.deepEqual(happened, ['1 at 10', '2 at 10', '3 at 10', '20 at 20']);
 });
+
+test('cancelled timeouts do not pile up, and the others still happen in order', () => {
+	const scheduler = new Scheduler(() => 0);
+	const happened: number[] = [];
+	for (let index = 0; index < 10_000; index++) {
+		const timeout = scheduler.schedule(100 + index, undefined, () => happened.push(index));
+		if (index % 1_000 !== 999) timeout.cancel();
+	}
+	assert.equal(scheduler.nextMs, 100 + 999);
+	for (let run = scheduler.next(); run !== undefined; run = scheduler.next()) run();
+	assert.deepEqual(
+		happened,
+		Array.from({ length: 10 }, (_, index) => index * 1_000 + 999),
+	);
+});

@@ -17,6 +17,9 @@ export interface Owner {
 /** The delay up to which an event counts as soon. Messages and turns take less, and most timers more. */
 const SOON_MS = 20;
 
+/** The size from which cancelled events are removed before they are due. */
+const SWEEP_SIZE_MIN = 256;
+
 class Entry implements Ordered, Scheduled {
 	atMs: number;
 	readonly dueMs: number;
@@ -54,6 +57,7 @@ export class Scheduler {
 	readonly #soon = new EventHeap<Entry>();
 	readonly #later = new EventHeap<Entry>();
 	readonly #drawPriority: () => number;
+	#sweepAtSize = SWEEP_SIZE_MIN;
 	#sequence = 0;
 	#nowMs = 0;
 
@@ -80,8 +84,11 @@ export class Scheduler {
 	 */
 	schedule(delayMs: number, owner: Owner | undefined, run: () => void): Scheduled {
 		const atMs = microseconds(this.#nowMs + Math.max(0, delayMs));
-		const entry = new Entry(atMs, this.#drawPriority(), this.#sequence++, owner, run);
+		// V8 stores a signed 32-bit number without an allocation.
+		const priority = (this.#drawPriority() - 0x8000_0000) | 0;
+		const entry = new Entry(atMs, priority, this.#sequence++, owner, run);
 		this.#push(entry);
+		if (this.#later.size >= this.#sweepAtSize) this.#sweep();
 		return entry;
 	}
 
@@ -109,6 +116,12 @@ export class Scheduler {
 			if (entry.owner === owner) entry.atMs = Math.max(entry.dueMs, this.#nowMs);
 			this.#push(entry);
 		}
+	}
+
+	/** Most timeouts are cancelled long before they are due. */
+	#sweep(): void {
+		for (const entry of this.#later.takeAll()) if (entry.run !== undefined) this.#later.push(entry);
+		this.#sweepAtSize = Math.max(SWEEP_SIZE_MIN, 2 * this.#later.size);
 	}
 
 	#push(entry: Entry): void {

@@ -63,6 +63,11 @@ export class Trace {
 		else this.#bytes(digest);
 	}
 
+	/** Whether events need a description. */
+	get keepsEntries(): boolean {
+		return this.#entries.keeps;
+	}
+
 	/** 16 hexadecimal digits. */
 	get hash(): string {
 		return hex(this.#low) + hex(this.#high);

@@ -16,8 +16,8 @@ export interface ChannelMessage {
 	readonly madeInMs?: number | undefined;
 	/** Everything that the hash of the trace must cover. */
 	readonly digest: Traced;
-	/** Describes the message for the trace, such as `commit`. */
-	readonly describe?: (() => string) | undefined;
+	/** Describes the payload for the trace, such as `commit`. */
+	readonly describe?: ((payload: unknown) => string) | undefined;
 }
 
 /** A piece of the traffic of a connection. Segments arrive in order. */
@@ -110,6 +110,9 @@ export class ConnectionEnd {
 	#blackHole = false;
 	readonly #arriveNext = (): void => this.#arrive();
 	readonly #describeNext = (): string => this.#describe();
+	readonly #describeReset = (): string =>
+		`a connection of ${this.link.from} with ${this.link.to} breaks`;
+	readonly #describeHalfOpen = (): string => `${this.#describeReset()} on one side`;
 
 	private constructor(medium: Medium, side: Side, to: string) {
 		this.#medium = medium;
@@ -475,16 +478,16 @@ export class ConnectionEnd {
 
 	#strikes(number: number): boolean {
 		const { link } = this;
-		const both = link.strikes('network.reset', number, resetShare, () => {
-			return `a connection of ${link.from} with ${link.to} breaks`;
-		});
-		if (both) {
+		if (link.strikes('network.reset', number, resetShare, this.#describeReset)) {
 			this.break();
 			return true;
 		}
-		const oneLearns = link.strikes('network.half-open', number, halfOpenShare, () => {
-			return `a connection of ${link.from} with ${link.to} breaks on one side`;
-		});
+		const oneLearns = link.strikes(
+			'network.half-open',
+			number,
+			halfOpenShare,
+			this.#describeHalfOpen,
+		);
 		if (oneLearns) this.#breakHalf(link.draw(halfOpenSalt, number));
 		return oneLearns;
 	}
@@ -533,7 +536,9 @@ export class ConnectionEnd {
 
 	#meaningOf({ bytes, messages }: Segment): string | undefined {
 		if (bytes.length > 0) return this.#medium.describeBytes?.(joined(bytes));
-		return messages.flatMap(({ describe }) => describe?.() ?? []).join('; ') || undefined;
+		return (
+			messages.flatMap(({ describe, payload }) => describe?.(payload) ?? []).join('; ') || undefined
+		);
 	}
 
 	#record(segment: Segment): void {
@@ -543,7 +548,9 @@ export class ConnectionEnd {
 		const texts =
 			bytes.length > 0
 				? [this.#meaningOf(segment) ?? this.#contentOf(segment)]
-				: messages.map(({ describe, sizeBytes }) => describe?.() ?? `${sizeBytes} bytes`);
+				: messages.map(
+						({ describe, payload, sizeBytes }) => describe?.(payload) ?? `${sizeBytes} bytes`,
+					);
 		const deliveredAtMs = kernel.nowMs;
 		for (const text of texts)
 			log.add({ connection: this.#number, from, to, sentAtMs, deliveredAtMs, text });

@@ -34,6 +34,8 @@ export class Link {
 	#blocks = 0;
 	#blockedSinceMs: number | undefined;
 	#busyUntilMs = 0;
+	readonly #describeLoss = (): string => `${this.#name} loses`;
+	readonly #describeDelay = (): string => `${this.#name} is late`;
 
 	constructor(
 		kernel: Kernel,
@@ -108,7 +110,7 @@ export class Link {
 	/** Whether a segment is lost at this attempt to send it. */
 	loses(number: number, attempt = 0): boolean {
 		const occasion = number * retransmissionsMax + attempt;
-		return this.strikes('network.loss', occasion, lossShare, () => `${this.#name} loses`);
+		return this.strikes('network.loss', occasion, lossShare, this.#describeLoss);
 	}
 
 	/** Whether the current block had already begun at that time. */
@@ -157,7 +159,7 @@ export class Link {
 	 * probability falls with 1/t.
 	 */
 	#tailMs(number: number): number {
-		const isLate = this.strikes('network.delay', number, tailShare, () => `${this.#name} is late`);
+		const isLate = this.strikes('network.delay', number, tailShare, this.#describeDelay);
 		return isLate ? 10 / (this.draw(tailSalt, number) + 10 / tailMsMax) : 0;
 	}
 }

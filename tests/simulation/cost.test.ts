@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { runBatch, simulate } from '@flotilla/simulator';
+import { simulatedShop } from '../../benchmarks/src/simulator/simulated-shop.ts';
 import { inspectApp } from '../../packages/simulator/src/machine/machine-app.ts';
 import { Tallies } from './tallies/contracts.ts';
 
@@ -27,6 +28,20 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 		assert.ok(statements.length > 0 && statements.length <= statementsMax, counts);
 		assert.ok(events.length <= eventsMax, counts);
 	}
+});
+
+test('an order of the benchmark stays within its events and its round trips to databases', async (t) => {
+	const seconds = 60;
+	const { report, placed } = await simulatedShop(seconds, {
+		faults: 'none',
+		entries: 100_000,
+	}).operate(0);
+	const { length: roundTrips } = report.entries.filter(
+		({ kind, text }) => kind === 'message' && /^\S+ → db-/.test(text),
+	);
+	const counts = `${report.events / placed} events, ${roundTrips / placed} round trips`;
+	t.diagnostic(counts);
+	assert.ok(report.events / placed <= 320 && roundTrips > 0 && roundTrips / placed <= 57, counts);
 });
 
 test('an emitter prepares the log for all of its readers in the same round trips', async (t) => {

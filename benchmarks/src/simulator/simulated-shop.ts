@@ -19,7 +19,7 @@ export interface Ran {
 /** Makes a subject whose operations are virtual seconds of the whole shop, with two orders each. */
 export function simulatedShop(
 	seconds: number,
-	options: Pick<SimulateOptions, 'faults'>,
+	options: Pick<SimulateOptions, 'faults' | 'instances' | 'entries'>,
 ): Subject<Ran> {
 	let virtualSeconds = 0;
 	const run = async (seed: number): Promise<Ran> => {

@@ -64,3 +64,51 @@ test('a schema that no guess satisfies asks for a double', async () => {
 	]);
 	assert.deepEqual(findings, ['https://pay.example needs a double']);
 });
+
+test('the coverage names a server whose responses were guessed, and none with a double', async () => {
+	const guessesIn = async (hasDouble: boolean) => {
+		const { coverage } = await simulate(app, quiet, (world) => {
+			let charges = 0;
+			const charge = () => Response.json({ id: `ch_${charges++}` });
+			if (hasDouble) world.double('https://pay.example', charge);
+			return world.runWorkload({ calls: 5 });
+		});
+		return coverage.filter(({ kind }) => kind === 'guess').map(({ name }) => name);
+	};
+	assert.deepEqual(await guessesIn(false), ['https://pay.example']);
+	assert.deepEqual(await guessesIn(true), []);
+});
+
+test('a stored guess that does not fit the schema of a later call asks for a double', async () => {
+	const { findings } = await outcomeOf(
+		['z.object({}) } } },', 'z.object({}) } } }, queries: { audit: {} },'],
+		[
+			'({ saga }) => ({',
+			`({ saga, read }) => ({ queries: { audit: async () =>
+				void (await read((t) => t.all(z.object({ id: z.uuid() }))\`select id from charges\`)) },`,
+		],
+	);
+	assert.deepEqual(findings, ['https://pay.example needs a double']);
+});
+
+test('the request of a step sometimes gets a 503, which a correct saga survives', async () => {
+	const failuresOf = async (...edits: readonly Edit[]) => {
+		const names = new Set<string>();
+		for (let seed = 1; seed <= 6; seed++) {
+			const options = { ...quiet, seed, replacements: edited(app, edits) };
+			const report = await simulate(app, { ...options, faults: ['network.reset'] }, (world) => {
+				world.always(
+					'each charge is real',
+					'donations',
+					"select id from charges where id = 'none'",
+				);
+				return world.runWorkload({ calls: 10 });
+			});
+			for (const name of namesOf(report)) names.add(name);
+		}
+		return [...names];
+	};
+	assert.deepEqual(await failuresOf(), []);
+	const swallowing: Edit = ["throw new Error('The payment provider has failed.')", "return 'none'"];
+	assert.deepEqual(await failuresOf(swallowing), ['each charge is real']);
+});

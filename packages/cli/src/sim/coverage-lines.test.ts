@@ -15,6 +15,14 @@ test('a batch that has tested little says so', () => {
 		assert.equal(caveatOf(coverage), '');
 });
 
+test('a server without a double is named, and counts as no item of the app', () => {
+	const guess: CoverageItem = { kind: 'guess', name: 'https://pay.example', count: 3 };
+	assert.match(
+		coverageLines([reached, guess]).join('\n'),
+		/^Reached 1\/1 operations\n.*were guessed.*\n +https:\/\/pay\.example$/,
+	);
+});
+
 test('a hint comes with the file in which to follow it', () => {
 	const app = new URL('shop.ts', import.meta.url).href;
 	assert.match(

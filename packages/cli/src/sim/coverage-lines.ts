@@ -38,9 +38,17 @@ export function coverageLines(coverage: readonly CoverageItem[], app?: string): 
 		...groups.flatMap(({ title, missing }) =>
 			missing.length === 0 ? [] : [paint('yellow', `  ${title}:`), ...namesOf(missing)],
 		),
+		...guessLines(coverage),
 		...focusLines(coverage),
 		...(app !== undefined && needsWorld ? scenarioLines(basename(fileURLToPath(app))) : []),
 	];
+}
+
+function guessLines(coverage: readonly CoverageItem[]): readonly string[] {
+	const guessed = coverage.filter(({ kind }) => kind === 'guess');
+	const title = 'Servers whose responses were guessed, so code for other responses was not tested';
+	if (guessed.length === 0) return [];
+	return [paint('yellow', `  ${title} (see \`world.double\`):`), ...namesOf(guessed)];
 }
 
 function focusLines(coverage: readonly CoverageItem[]): readonly string[] {

@@ -10,10 +10,11 @@ import { declaredSteps } from './declared-steps.ts';
 export interface CoverageItem {
 	/**
 	 * An `operation` counts when it succeeds, an `error` when its handler throws it, and a `timer` when a delayed job or
-	 * a sleeping saga has ended without a further timer. A `state` is one of `platformStates`.
+	 * a sleeping saga has ended without a further timer. A `state` is one of `platformStates`. A `guess` counts the
+	 * requests to an external server that has no double.
 	 */
-	readonly kind: 'operation' | 'error' | 'step' | 'compensation' | 'timer' | 'state';
-	/** `orders@1/place`; with the name of an error or a step, `orders@1/place:outOfStock`; or `saga.taken-over`. */
+	readonly kind: 'operation' | 'error' | 'step' | 'compensation' | 'timer' | 'state' | 'guess';
+	/** `orders@1/place`; with the name of an error or a step, `orders@1/place:outOfStock`; `saga.taken-over`; or an origin. */
 	readonly name: string;
 	readonly count: number;
 	/** The reason why a workload may not have reached it, and the remedy. */
@@ -74,6 +75,10 @@ export class Coverage {
 
 	hint(address: string, hint: string): void {
 		this.#add('operation', address, 0).hint = hint;
+	}
+
+	guessed(origin: string): void {
+		this.#add('guess', origin, 1);
 	}
 
 	timersEnded(address: string, count: number): void {

@@ -14,7 +14,9 @@ export function patchFetch(patches: Patches): void {
 		return new Promise((resolve) => {
 			const { fetch } = currentRun();
 			if (fetch === undefined) throw reportEscape(process, 'fetch', NO_NETWORK);
-			resolve(fetch(process, new Request(...(given as ConstructorParameters<typeof Request>))));
+			const [input, init] = given as ConstructorParameters<typeof Request>;
+			const isText = typeof init?.body === 'string' || init?.body instanceof URLSearchParams;
+			resolve(fetch(process, new Request(input, init), isText ? String(init.body) : undefined));
 		});
 	});
 }

@@ -24,8 +24,12 @@ export interface ConsoleLine {
 	readonly atMs: number;
 }
 
-/** Implements `fetch` for a process. */
-export type FetchAs = (process: SimulatedProcess, request: Request) => Promise<Response>;
+/** Implements `fetch` for a process. @param body That of the request, if the process has given it as text or as a form. */
+export type FetchAs = (
+	process: SimulatedProcess,
+	request: Request,
+	body?: string,
+) => Promise<Response>;
 
 /** The current run, for the patched globals. */
 export interface Run {

@@ -53,7 +53,7 @@ export async function runOnce(
 	const end = await drive(kernel, () => world.done, {
 		...drain,
 		patience,
-		fetch: (process, request) => world.fetch(process, request),
+		fetch: (process, request, body) => world.fetch(process, request, body),
 		onConsole: ({ machine, method, text }) =>
 			kernel.note(machine, 'console', text, () => `${method} ${text}`),
 	});

@@ -26,6 +26,7 @@ import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import { isFailedRequest } from '../recording/records.ts';
+import { idempotencyKeyOf, targetOf } from '../recording/request-traits.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
 import { CrashDetector } from '../scenario/crash-detector.ts';
@@ -325,17 +326,17 @@ export class SimulatedWorld implements World {
 	}
 
 	/** Implements `fetch` for processes: sends requests to the doubles of the scenario. */
-	fetch(process: SimulatedProcess, request: Request): Promise<Response> {
-		const { method, url, headers } = request;
-		const options = headers.get('idempotency-key') ?? undefined;
-		const { recording } = this.#observer;
+	fetch(process: SimulatedProcess, request: Request, body?: string): Promise<Response> {
+		const { recording, coverage } = this.#observer;
 		const action = recording.act({
 			kind: 'fetch',
-			target: `${method} ${url}`,
+			target: targetOf(request, body),
 			input: undefined,
-			options,
+			options: idempotencyKeyOf(request.headers, body),
 		});
 		this.#guesses?.serve(request, action);
+		const guessed = action && this.#guesses?.originOf(action);
+		if (guessed !== undefined) coverage.guessed(guessed);
 		const aimed = this.#aimed;
 		const failure = action && aimed?.failureOf(action);
 		const sending = failure ?? this.#doubles.fetch(process, request);
@@ -764,7 +765,7 @@ export class SimulatedWorld implements World {
 			this.#crashes.explain(error);
 			return;
 		}
-		const guessed = this.#guesses?.explains(run);
+		const guessed = this.#guesses?.explains(run, error);
 		if (run !== undefined && guessed !== undefined) {
 			this.#observer.warn(
 				guessed.name,

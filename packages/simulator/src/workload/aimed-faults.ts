@@ -71,7 +71,7 @@ export class AimedFaults {
 	readonly #counts = new Map<string, number>();
 	/** Each operation is struck once, so that the first steps of a saga leave strikes for its last ones. */
 	readonly #struck = new Set<string>();
-	/** Each job loses one request in each way. Its retry is cheap, so it counts for no other strike. */
+	/** Each job and step loses one request in each way. Its retry is cheap, so it counts for no other strike. */
 	readonly #reset = new Set<string>();
 	#hasStruckStep = false;
 	#hasWaitedForJob = false;
@@ -183,9 +183,9 @@ export class AimedFaults {
 		if (this.#hasStruckStep) this.#crash(machine);
 	}
 
-	/** Decides whether a connection breaks at once for the request of a job. Returns the result of `fetch` if so. */
+	/** Decides whether a connection breaks at once for a request of background work. Returns the result of `fetch` if so. */
 	failureOf({ run, target }: Action): Promise<Response> | undefined {
-		if (run.cause?.kind !== 'enqueue' || !isWritingRequest(target)) return undefined;
+		if (!isRetriedInBackground(run) || !isWritingRequest(target)) return undefined;
 		const own = `the connection of ${run.machine} breaks before ${target} arrives`;
 		if (this.#resets(`at a request of ${run.name}`, run, own)) {
 			const cause = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
@@ -299,4 +299,10 @@ export class AimedFaults {
 /** The id of a fault must survive a shell. */
 function placeOf(text: string): string {
 	return text.replaceAll(/[^\w@/ -]/g, '');
+}
+
+/** Whether a run is a job, a step of a saga, or a command that a step has called. */
+function isRetriedInBackground({ kind, cause }: HandlerRun): boolean {
+	const isOfStep = kind === 'step' || (cause?.kind === 'call' && cause.run.kind === 'step');
+	return isOfStep || cause?.kind === 'enqueue';
 }

@@ -1,4 +1,4 @@
-import type { Contract } from 'flotilla';
+import { type Contract, isFlotillaError } from 'flotilla';
 import type { RandomSource } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import { addApiDouble } from '../machine/api-doubles.ts';
@@ -11,6 +11,7 @@ import {
 	hasSucceeded,
 	isWritingRequest,
 	responseOf,
+	writesOf,
 } from '../recording/records.ts';
 import { Choices } from './choices.ts';
 import type { GuessedResponses } from './guessed-responses.ts';
@@ -62,7 +63,7 @@ export class GuessedDoubles {
 
 	/** Notes whether the app relies on more than the success of a request. */
 	watch(request: Action, response: Response): void {
-		if (this.#originOf(request) === undefined) return;
+		if (this.originOf(request) === undefined) return;
 		// For such a request, even `ok` is content: it says whether something exists.
 		if (!isWritingRequest(request.target)) this.#inspected.add(request);
 		if (this.#doubles.handlerOf(new URL(response.url).origin) === respond) {
@@ -97,14 +98,19 @@ export class GuessedDoubles {
 		addApiDouble(this.#doubles, contract, Object.fromEntries(handlers));
 	}
 
-	/** Returns a warning instead of a crash, if the trace of the failed handler has used a guessed response. */
+	/** Returns a warning instead of a crash, if the trace of the failed handler has used a guessed response, or has read one that was stored. */
 	explains(
 		failed: HandlerRun | undefined,
+		error: unknown,
 	): { readonly name: string; readonly remedy: string } | undefined {
 		const trace = this.#recording.runs.filter(({ traceId }) => traceId === failed?.traceId);
-		const requests = trace.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
+		const writers = isFlotillaError(error, 'FLOTILLA_ROW_INVALID') ? this.#writersFor(failed) : [];
+		const traceIds = new Set([...trace, ...writers].map(({ traceId }) => traceId));
+		const requests = this.#recording.runs
+			.filter(({ traceId }) => traceIds.has(traceId))
+			.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
 		const used = requests.filter((one) => this.#wasRead(one));
-		const origin = used.map((one) => this.#originOf(one)).find((one) => one !== undefined);
+		const origin = used.map((one) => this.originOf(one)).find((one) => one !== undefined);
 		if (origin === undefined) return undefined;
 		for (const run of trace) {
 			// A saga whose code has ended may be compensating.
@@ -113,8 +119,19 @@ export class GuessedDoubles {
 		}
 		return {
 			name: `${origin} needs a double`,
-			remedy: `It got a guessed response from ${origin}, so its work is not tested. Before the workload, write: ${doubleExample(origin, '{ … }')}`,
+			remedy: `It depends on a guessed response from ${origin}, so its work is not tested. Before the workload, write: ${doubleExample(origin, '{ … }')}`,
 		};
+	}
+
+	/** The runs that have written to a table that a failed one has read. A guess may have no place in the schema of its rows. */
+	#writersFor(failed: HandlerRun | undefined): readonly HandlerRun[] {
+		const statements = failed?.transactions.flatMap((one) => one.statements) ?? [];
+		const tables = statements.flatMap(({ shape }) => shape.tables);
+		return this.#recording.runs.filter(
+			({ service, transactions }) =>
+				service === failed?.service &&
+				transactions.flatMap(writesOf).some(({ shape }) => tables.includes(shape.target ?? '')),
+		);
 	}
 
 	#wasRead(request: Action): boolean {
@@ -122,7 +139,7 @@ export class GuessedDoubles {
 	}
 
 	/** The origin of a request, if its double is a guess. */
-	#originOf({ target }: Action): string | undefined {
+	originOf({ target }: Action): string | undefined {
 		return this.#origins.find((one) => target.includes(` ${one}/`));
 	}
 }

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { idempotencyKeyOf, targetOf } from './request-traits.ts';
+
+test('an idempotency key is found in the headers and the bodies of common providers', () => {
+	for (const name of ['Idempotency-Key', 'X-Idempotency-Key', 'PayPal-Request-Id'])
+		assert.equal(idempotencyKeyOf(new Headers({ [name]: 'k1' })), 'k1', name);
+	const bodies = [
+		'{"amount":1,"idempotency_key":"k1"}',
+		'{ "ClientToken": "k1" }',
+		'amount=1&idempotencyKey=k1&currency=EUR',
+	];
+	for (const body of bodies) assert.equal(idempotencyKeyOf(new Headers(), body), 'k1', body);
+});
+
+test('an id for tracing, a reference and an empty key are no keys', () => {
+	assert.equal(idempotencyKeyOf(new Headers({ 'X-Request-Id': 'k1' })), undefined);
+	for (const body of ['{"reference":"k1"}', '{"idempotency_key":""}', '{"idempotency_key":null}'])
+		assert.equal(idempotencyKeyOf(new Headers(), body), undefined, body);
+});
+
+test('only a GraphQL query is no POST', () => {
+	const request = new Request('https://api.example/graphql', { method: 'POST' });
+	const methodOf = (body: unknown) => targetOf(request, JSON.stringify(body)).split(' ')[0];
+	assert.equal(methodOf({ query: 'query Me { me { id } }' }), 'GraphQL');
+	assert.equal(methodOf({ query: '{ me { id } }' }), 'GraphQL');
+	assert.equal(methodOf({ query: 'mutation { pay }' }), 'POST');
+	assert.equal(methodOf({ query: 'query A { me } mutation B { pay }' }), 'POST');
+	assert.equal(methodOf({ query: 'insert into payments values (1)' }), 'POST');
+	assert.equal(methodOf(null), 'POST');
+	assert.equal(methodOf(undefined), 'POST');
+});

@@ -1,0 +1,24 @@
+/** Headers such as `Idempotency-Key`, and those of providers with other names. Not `X-Request-Id`, which only traces. */
+const KEY_HEADER = /idempoten|^(?:paypal|repeatability)-request-id$/;
+/** In a JSON body or a form, as at Square and AWS. */
+const KEY_FIELD = /(?:"|^|&)(?:idempoten\w+|client_?(?:request_?)?token)(?:"\s*:\s*"|=)([^"&]+)/i;
+
+/** Returns the key by which a server recognises a repeated request. @param body Absent unless it is text. */
+export function idempotencyKeyOf(headers: Headers, body = ''): string | undefined {
+	for (const [name, value] of headers) if (KEY_HEADER.test(name)) return value;
+	return KEY_FIELD.exec(body)?.[1];
+}
+
+/** Returns the `target` of the action of a request. A GraphQL query changes nothing, so it does not count as a POST. */
+export function targetOf({ method, url }: Request, body = ''): string {
+	return `${method === 'POST' && isGraphqlQuery(body) ? 'GraphQL' : method} ${url}`;
+}
+
+function isGraphqlQuery(body: string): boolean {
+	try {
+		const { query } = JSON.parse(body);
+		return /^\s*(?:query\b|\{)/.test(query) && !/\bmutation\b/.test(query);
+	} catch {
+		return false;
+	}
+}

@@ -79,16 +79,26 @@ test('the coverage names a server whose responses were guessed, and none with a 
 	assert.deepEqual(await guessesIn(true), []);
 });
 
-test('a stored guess that does not fit the schema of a later call asks for a double', async () => {
-	const { findings } = await outcomeOf(
+test('a stored guess that does not fit the schema of a later call asks for a double, unlike a wrong value of the app', async () => {
+	const auditing: readonly Edit[] = [
 		['z.object({}) } } },', 'z.object({}) } } }, queries: { audit: {} },'],
 		[
 			'({ saga }) => ({',
 			`({ saga, read }) => ({ queries: { audit: async () =>
 				void (await read((t) => t.all(z.object({ id: z.uuid() }))\`select id from charges\`)) },`,
 		],
+	];
+	assert.deepEqual((await outcomeOf(...auditing)).findings, ['https://pay.example needs a double']);
+	const { findings } = await outcomeOf(
+		...auditing,
+		[
+			'if (id === null) throw errors.declined({});',
+			'if (guess === null) throw errors.declined({}); const id = commandId.slice(4);',
+		],
+		['const id = await s.step', 'const guess = await s.step'],
+		['{ errors }', '{ errors, commandId }'],
 	);
-	assert.deepEqual(findings, ['https://pay.example needs a double']);
+	assert.deepEqual(findings, ['donations@1/audit threw FLOTILLA_ROW_INVALID']);
 });
 
 test('the request of a step sometimes gets a 503, which a correct saga survives', async () => {
@@ -111,4 +121,19 @@ test('the request of a step sometimes gets a 503, which a correct saga survives'
 	assert.deepEqual(await failuresOf(), []);
 	const swallowing: Edit = ["throw new Error('The payment provider has failed.')", "return 'none'"];
 	assert.deepEqual(await failuresOf(swallowing), ['each charge is real']);
+});
+
+test('no fault aims at the request of a step with its own retry policy', async () => {
+	const aimedAt = async (...edits: readonly Edit[]) => {
+		const options = {
+			...quiet,
+			faults: ['network.reset'],
+			replacements: edited(app, edits),
+		} as const;
+		const { faults } = await simulate(app, options, (world) => world.runWorkload({ calls: 30 }));
+		return faults.filter(({ isAimed }) => isAimed).length;
+	};
+	assert.ok((await aimedAt()) > 0);
+	const step = 'charge(idempotencyKey)';
+	assert.equal(await aimedAt([`${step});`, `${step}, { retry: { maxAttempts: 1 } });`]), 0);
 });

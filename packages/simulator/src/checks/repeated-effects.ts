@@ -62,7 +62,7 @@ function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
 		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target))
-		.filter(({ target }) => !HARMLESS.test(target));
+		.filter(({ target, isStopped }) => !isStopped && !HARMLESS.test(target));
 	return [...Map.groupBy(requests, ({ target }) => target).values()]
 		.flatMap((same) => [same, same.filter(({ options }) => options === undefined)])
 		.flatMap(repeatedRequest);

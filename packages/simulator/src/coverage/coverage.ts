@@ -14,7 +14,7 @@ export interface CoverageItem {
 	 * requests to an external server that has no double.
 	 */
 	readonly kind: 'operation' | 'error' | 'step' | 'compensation' | 'timer' | 'state' | 'guess';
-	/** `orders@1/place`; with the name of an error or a step, `orders@1/place:outOfStock`; `saga.taken-over`; or an origin. */
+	/** `orders@1/place`; with the name of an error or a step, `orders@1/place:outOfStock`; `saga.taken-over`; an origin, or the name of an external API. */
 	readonly name: string;
 	readonly count: number;
 	/** The reason why a workload may not have reached it, and the remedy. */

@@ -17,9 +17,14 @@ export function originOf({ name }: Contract): string {
 	return `https://${name}.api.invalid`;
 }
 
+/** Returns the name of the external API that has this origin; `undefined` for another server. */
+export function apiOf(origin: string): string | undefined {
+	return /^https:\/\/(.+)\.api\.invalid$/.exec(origin)?.[1];
+}
+
 /** The code that adds a double for an origin, for a message. */
 export function doubleExample(origin: string, json: string): string {
-	const [, api] = /^https:\/\/(.+)\.api\.invalid$/.exec(origin) ?? [];
+	const api = apiOf(origin);
 	if (api !== undefined)
 		return `world.double(${capitalized(api)}, { operation: (input) => (${json}) })`;
 	return `world.double('${origin}', (request) => Response.json(${json}))`;

@@ -125,8 +125,14 @@ export class RecordedHandles {
 		return (name, work, options) => {
 			const count = (counts.get(name) ?? 0) + 1;
 			counts.set(name, count);
-			const { compensate, compensateWith = compensate } = (options ?? {}) as Members;
-			const step = { kind: 'step', target: String(name), input: undefined } as const;
+			const { compensate, compensateWith = compensate, retry } = (options ?? {}) as Members;
+			const hasRetryPolicy = retry !== undefined;
+			const step = {
+				kind: 'step',
+				target: String(name),
+				input: undefined,
+				hasRetryPolicy,
+			} as const;
 			const cause = recording.act({ ...step, options: compensateWith && COMPENSATED });
 			const part = (words: string, handler: () => unknown): unknown => {
 				const { address, service, machine, traceId, principal } = attempt;

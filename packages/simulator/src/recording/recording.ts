@@ -46,7 +46,10 @@ export interface RecordingListener {
 }
 
 type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
-type GivenAction = Pick<Action, 'kind' | 'target' | 'input' | 'options' | 'data' | 'isQuery'>;
+type GivenAction = Pick<
+	Action,
+	'kind' | 'target' | 'input' | 'options' | 'data' | 'isQuery' | 'hasRetryPolicy'
+>;
 
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;

@@ -99,6 +99,10 @@ export interface Action {
 	readonly options?: unknown;
 	/** Whether it calls a query. */
 	readonly isQuery?: boolean;
+	/** Whether it is a step with the option `retry`. */
+	readonly hasRetryPolicy?: boolean;
+	/** Whether it is a request that an aimed fault has kept from its server. */
+	isStopped?: boolean;
 	/** The data of a signal. */
 	readonly data?: unknown;
 	readonly run: HandlerRun;

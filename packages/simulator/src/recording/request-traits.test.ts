@@ -13,9 +13,15 @@ test('an idempotency key is found in the headers and the bodies of common provid
 	for (const body of bodies) assert.equal(idempotencyKeyOf(new Headers(), body), 'k1', body);
 });
 
-test('an id for tracing, a reference and an empty key are no keys', () => {
-	assert.equal(idempotencyKeyOf(new Headers({ 'X-Request-Id': 'k1' })), undefined);
-	for (const body of ['{"reference":"k1"}', '{"idempotency_key":""}', '{"idempotency_key":null}'])
+test('an id for tracing, a counter, a credential and an empty key are no keys', () => {
+	for (const name of ['X-Request-Id', 'Idempotency-Attempt'])
+		assert.equal(idempotencyKeyOf(new Headers({ [name]: 'k1' })), undefined, name);
+	for (const body of [
+		'{"reference":"k1"}',
+		'{"client_token":"k1"}',
+		'{"idempotency_key":""}',
+		'{"idempotency_key":null}',
+	])
 		assert.equal(idempotencyKeyOf(new Headers(), body), undefined, body);
 });
 

@@ -1,7 +1,7 @@
 /** Headers such as `Idempotency-Key`, and those of providers with other names. Not `X-Request-Id`, which only traces. */
-const KEY_HEADER = /idempoten|^(?:paypal|repeatability)-request-id$/;
-/** In a JSON body or a form, as at Square and AWS. */
-const KEY_FIELD = /(?:"|^|&)(?:idempoten\w+|client_?(?:request_?)?token)(?:"\s*:\s*"|=)([^"&]+)/i;
+const KEY_HEADER = /idempoten\w*(?:-key|-token|-id)?$|^(?:paypal|repeatability)-request-id$/;
+/** In a JSON body or a form, as at Square and AWS. A `client_token` is usually a credential. */
+const KEY_FIELD = /(?:"|^|&)(?:[iI]dempoten\w+|Client(?:Request)?Token)(?:"\s*:\s*"|=)([^"&]+)/;
 
 /** Returns the key by which a server recognises a repeated request. @param body Absent unless it is text. */
 export function idempotencyKeyOf(headers: Headers, body = ''): string | undefined {

@@ -20,7 +20,7 @@ import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
-import { originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
+import { apiOf, originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { captureCallSite } from '../recording/call-site.ts';
@@ -336,11 +336,14 @@ export class SimulatedWorld implements World {
 		});
 		this.#guesses?.serve(request, action);
 		const guessed = action && this.#guesses?.originOf(action);
-		if (guessed !== undefined) coverage.guessed(guessed);
+		if (guessed !== undefined) coverage.guessed(apiOf(guessed) ?? guessed);
 		const aimed = this.#aimed;
 		const failure = action && aimed?.failureOf(action);
 		const sending = failure ?? this.#doubles.fetch(process, request);
-		if (action !== undefined) recording.ending(action, () => sending);
+		if (action !== undefined) {
+			action.isStopped = failure !== undefined;
+			recording.ending(action, () => sending);
+		}
 		const responding = this.#crashes.watched(process, sending);
 		if (aimed === undefined || action === undefined || failure !== undefined) return responding;
 		return responding.then((response) => {

@@ -301,8 +301,9 @@ function placeOf(text: string): string {
 	return text.replaceAll(/[^\w@/ -]/g, '');
 }
 
-/** Whether a run is a job, a step of a saga, or a command that a step has called. */
+/** Whether a run is a job, a step of a saga, or a command that a step has called. A step with its own policy may have no attempt to spare. */
 function isRetriedInBackground({ kind, cause }: HandlerRun): boolean {
-	const isOfStep = kind === 'step' || (cause?.kind === 'call' && cause.run.kind === 'step');
-	return isOfStep || cause?.kind === 'enqueue';
+	if (kind === 'step') return cause?.hasRetryPolicy !== true;
+	if (cause?.kind === 'call') return cause.run.kind === 'step' && isRetriedInBackground(cause.run);
+	return cause?.kind === 'enqueue';
 }

@@ -10,9 +10,11 @@ import {
 	hasResponded,
 	hasSucceeded,
 	isWritingRequest,
+	type RecordedStatement,
 	responseOf,
 	writesOf,
 } from '../recording/records.ts';
+import { scalarsIn } from '../recording/values.ts';
 import { Choices } from './choices.ts';
 import type { GuessedResponses } from './guessed-responses.ts';
 import { withGuessedFields } from './guessed-values.ts';
@@ -35,6 +37,8 @@ export class GuessedDoubles {
 	readonly #origins: string[] = [];
 	/** The requests of whose responses the app has read one of `CONTENT`. */
 	readonly #inspected = new WeakSet<Action>();
+	/** The JSON of guessed responses, with the fields that the app has asked for. */
+	readonly #bodies: object[] = [];
 
 	constructor(doubles: WebDoubles, recording: Recording, responses: GuessedResponses) {
 		this.#responses = responses;
@@ -68,8 +72,11 @@ export class GuessedDoubles {
 		if (!isWritingRequest(request.target)) this.#inspected.add(request);
 		if (this.#doubles.handlerOf(new URL(response.url).origin) === respond) {
 			const guess = this.#responses.responseTo(request);
-			const json = async () =>
-				withGuessedFields((await Response.prototype.json.call(response)) as object, guess);
+			const json = async () => {
+				const body = (await Response.prototype.json.call(response)) as object;
+				this.#bodies.push(body);
+				return withGuessedFields(body, guess);
+			};
 			Object.defineProperty(response, 'json', { configurable: true, value: json });
 			// Such a response is not the usual one, even if the app asks only for `ok`.
 			if (guess.status >= 400) this.#inspected.add(request);
@@ -123,14 +130,17 @@ export class GuessedDoubles {
 		};
 	}
 
-	/** The runs that have written to a table that a failed one has read. A guess may have no place in the schema of its rows. */
+	/** The runs that have written a guessed string to a table that a failed one has read. Its schema may have no place for that. */
 	#writersFor(failed: HandlerRun | undefined): readonly HandlerRun[] {
 		const statements = failed?.transactions.flatMap((one) => one.statements) ?? [];
 		const tables = statements.flatMap(({ shape }) => shape.tables);
+		const guessed = new Set(scalarsIn(this.#bodies).filter((value) => typeof value === 'string'));
+		const storesGuess = ({ shape, statement }: RecordedStatement): boolean =>
+			tables.includes(shape.target ?? '') &&
+			statement.values.some((value) => guessed.has(value as string));
 		return this.#recording.runs.filter(
 			({ service, transactions }) =>
-				service === failed?.service &&
-				transactions.flatMap(writesOf).some(({ shape }) => tables.includes(shape.target ?? '')),
+				service === failed?.service && transactions.flatMap(writesOf).some(storesGuess),
 		);
 	}
 

@@ -23,7 +23,7 @@ export interface Issue {
 const ABSENT = /^(?:err|fail|declin|reject|reason|next|cursor|retry|more|warn)/;
 const ID = /^(?:id|uuid|ref|reference|token|key|code|number)$/;
 /** A plural names a list or a map. A number in the place of `rates` would make `rates.eur` undefined without an error. */
-const PLURAL = /(?<!cent|statu|succes)s$/i;
+const PLURAL = /^(?!(?:total|amount|count)[^s]).*(?<!cent|statu|succes)s$/i;
 const NUMBER = /^(?:amount|price|rate|total|fee|cost|cent|minor|count|quantity|balance|score)$/;
 const SUCCESS =
 	/^(?:ok|succe|approved|accepted|valid|allowed|authori[sz]ed|available|verified|complete|confirmed|paid|active|clear|done|sent|created)/i;

@@ -185,6 +185,7 @@ function kindOf(sql: string): Kind {
 	return structuring.has(word) ? 'structures' : 'writes';
 }
 
+/** Most transactions end with `commit`, which needs no search for the first word. */
 function isRollback(sql: string): boolean {
 	return sql !== 'commit' && firstWord(sql) === 'rollback';
 }

@@ -195,11 +195,12 @@ test('a pending event is not overtaken, and a copy without its sequence continue
 		insert into flotilla_log (is_pending, id, event, ordering_key, data, context, emitted_at_ms)
 		values (1, 'pending', 'other', 'first', '{}', '{}', 0)`;
 	await shop.place('second');
+	// A poll may number the pending event at the same time. The command then runs again, which leaves a gap.
 	const rows =
-		await log`select ordering_key, position from flotilla_log order by position offset 1`;
+		await log`select ordering_key from flotilla_log where position > 50 order by position`;
 	assert.deepEqual(
-		rows.map((row) => `${row.ordering_key} ${row.position}`),
-		['first 51', 'second 52'],
+		rows.map((row) => row.ordering_key),
+		['first', 'second'],
 	);
 });
 

@@ -80,7 +80,7 @@ export const groupBugs: readonly Mutant[] = [
 		story: 'The previous poll has made the queue read them.',
 		file: `${events}/deliverers.ts`,
 		changes: [['limit 1), ', 'limit 1), 0 * ']],
-		simulations: tallies,
+		simulations: ['a backlog that exceeds the memory reaches a subscriber that was down'],
 	},
 	{
 		name: 'shares: a new share starts at the end of the log',

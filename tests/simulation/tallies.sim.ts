@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
+import { eventLimits } from '../../packages/flotilla/src/features/events/limits.ts';
 import { Tallies } from './tallies/contracts.ts';
 
 const BURSTS = 12;
@@ -45,6 +46,34 @@ export const tallies: Simulation = simulation(
 				assert.ok(!counts.includes(added.value.count), 'two calls got the same count');
 				responses.set(key, [...counts, added.value.count]);
 			});
+		});
+	},
+);
+
+const DELIVERERS = 2;
+const KEYS_IN_CALL = 100;
+/** At least one instance has more events in its share than it keeps in memory. */
+const CALLS_IN_BACKLOG = Math.floor((DELIVERERS * eventLimits.readAhead) / KEYS_IN_CALL) + 1;
+
+/** An instance that is full stops reading the log, so it sees several polls while it is behind. */
+export const backlog: Simulation = simulation(
+	'a backlog that exceeds the memory reaches a subscriber that was down',
+	import.meta.resolve('./tallies/app.ts'),
+	{ instances: { tallies: DELIVERERS, mirror: 1 }, clients: 1, faults: 'none' },
+	async (world) => {
+		const client = world.client(Tallies);
+		const total = CALLS_IN_BACKLOG * KEYS_IN_CALL;
+		// The instances divide the keys after their first polls.
+		await world.sleep(3_000);
+		world.faults.crash('mirror-1');
+		for (let call = 0; call < CALLS_IN_BACKLOG; call++) {
+			const keys = Array.from({ length: KEYS_IN_CALL }, (_, index) => `key-${call}-${index}`);
+			await world.retry(() => client.addNew({ keys }, { idempotencyKey: `${call}` }));
+		}
+		await world.sleep(4_000);
+		world.faults.restart('mirror-1');
+		world.eventually('the mirror has all keys', () => {
+			assert.equal(world.rows('mirror')`select count(*) as keys from counts`[0]?.keys, total);
 		});
 	},
 );

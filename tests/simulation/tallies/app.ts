@@ -16,6 +16,13 @@ const tallies = service(Tallies, { migrations: [{ name: '0001', sql: table }] },
 				if (isRejected) throw errors.rejected({ key, count });
 				return { key, count };
 			}),
+		addNew: ({ keys }) =>
+			tx(async (t) => {
+				for (const key of keys) {
+					await t.run`insert into counts (key, count) values (${key}, 1)`;
+					t.emit.added({ key, count: 1 });
+				}
+			}),
 	},
 }));
 

@@ -12,6 +12,8 @@ export const Tallies = contract('tallies', {
 			output: Count,
 			errors: { rejected: Count },
 		},
+		/** Counts new keys once each, in one transaction. */
+		addNew: { input: z.object({ keys: z.array(z.string()) }) },
 	},
 	events: { added: { data: Count, key: 'key' } },
 });

@@ -1,10 +1,9 @@
-import { assignedValue } from '../recording/assignments.ts';
 import { concernSameRows, readBefore } from '../recording/identifiers.ts';
 import { type MovedDeadline, movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isStateColumn } from '../recording/values.ts';
+import { changesState } from './changes-state.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds delayed jobs that end a row at its old deadline, although somebody has postponed that. */
@@ -14,18 +13,13 @@ export function earlyTimers(recording: Recording): Suspicion[] {
 			.flatMap(({ transactions }) => transactions.flatMap(writesOf))
 			.filter(({ wallMs }) => wallMs < moved.toMs - SAME_TIME_MS)
 			.find(
-				(write) => endsRow(write) && follows(write, moved.write) && !checks(write, moved.column),
+				(write) =>
+					changesState(write) && follows(write, moved.write) && !checks(write, moved.column),
 			);
 		return early === undefined || isMovedAgain(moved, early, recording)
 			? []
 			: suspicionOf(moved, early);
 	});
-}
-
-function endsRow(write: RecordedStatement): boolean {
-	const { verb, assigned } = write.shape;
-	const isSet = (column: string): boolean => typeof assignedValue(write, column) === 'string';
-	return verb === 'delete' || (verb === 'update' && assigned.filter(isStateColumn).some(isSet));
 }
 
 /** A job that has seen the new deadline may have a reason to change the row. */

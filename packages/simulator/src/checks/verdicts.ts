@@ -34,6 +34,7 @@ import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
 import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
+import { restartedTimers } from './restarted-timers.ts';
 import { sharedJobKeys } from './shared-job-keys.ts';
 import { staleAllocations } from './stale-allocations.ts';
 import { staleCaches } from './stale-caches.ts';
@@ -97,6 +98,7 @@ export function suspicionsOf(
 		...bulkUpdates(recording),
 		...staleTimers(recording),
 		...earlyTimers(recording),
+		...restartedTimers(recording),
 		...lostTimers(recording),
 		...missingAuthorizations(recording),
 		...tenantLeaks(recording),

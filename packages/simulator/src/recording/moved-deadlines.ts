@@ -65,12 +65,13 @@ function moveOf(
 	return undefined;
 }
 
-function delayedJobsOf({ transaction }: RecordedStatement): readonly Action[] {
+/** The jobs of a write's transaction that are not due at about the same time. */
+export function delayedJobsOf({ transaction }: RecordedStatement): readonly Action[] {
 	return transaction.actions.filter((one) => timeOfJob(one) > one.wallMs + SAME_TIME_MS);
 }
 
-/** `NaN` for another action. */
-function timeOfJob(action: Action): number {
+/** When a job is due, in milliseconds since 1970; `NaN` for another action. */
+export function timeOfJob(action: Action): number {
 	if (action.kind !== 'enqueue') return Number.NaN;
 	const { delayMs = 0 } = (action.options ?? {}) as { readonly delayMs?: number };
 	return dueMsOf(action) ?? action.wallMs + delayMs;

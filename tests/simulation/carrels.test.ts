@@ -89,15 +89,17 @@ describe('a job that ends a later stay of its row in a state', () => {
 	test('shows in a generated workload', async () => {
 		const namesIn = async (edits: readonly Edit[]): Promise<readonly string[]> => {
 			const names = [];
-			for (const seed of [1, 2, 3, 4]) {
+			for (const seed of [1, 2, 3, 4, 5, 6, 7, 8]) {
 				const options = { ...quiet, seed, replacements: edited(app, edits) };
-				names.push(...namesOf(await simulate(app, options, (world) => world.runWorkload())));
+				const report = await simulate(app, options, (world) => world.runWorkload({ calls: 21 }));
+				names.push(...namesOf(report));
 			}
 			return names;
 		};
 		assert.deepEqual(await namesIn([]), []);
 		const found = await namesIn([bug]);
 		assert.deepEqual(new Set(found), new Set([warning]));
+		// By chance alone, it shows in one of ten seeds.
 		assert.ok(found.length >= 3, `${found.length} seeds`);
 	});
 });

@@ -34,6 +34,12 @@ const carrels = service(Carrels, options, ({ tx }) => ({
 				if ((await find(t, id))?.state !== 'away') throw errors.wrongState({});
 				await t.run`update carrels set state = 'occupied' where id = ${id}`;
 			}),
+		handIn: ({ id }, { errors }) =>
+			tx(async (t) => {
+				const state = (await find(t, id))?.state;
+				if (state !== 'occupied' && state !== 'away') throw errors.wrongState({});
+				await t.run`update carrels set state = 'free' where id = ${id}`;
+			}),
 		clear: ({ id, absence }) =>
 			tx(async (t) => {
 				const carrel = await find(t, id);

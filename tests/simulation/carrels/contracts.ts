@@ -10,6 +10,7 @@ export const Carrels = contract('carrels', {
 		take: { output: ById, auth: 'user' },
 		leave: ofUser,
 		comeBack: ofUser,
+		handIn: ofUser,
 		clear: { input: ById.extend({ absence: z.int() }) },
 	},
 });

@@ -1,9 +1,9 @@
+import { changesState } from '../recording/changes-state.ts';
 import { concernSameRows, readBefore } from '../recording/identifiers.ts';
 import { type MovedDeadline, movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { changesState } from './changes-state.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds delayed jobs that end a row at its old deadline, although somebody has postponed that. */

@@ -1,4 +1,5 @@
 import { assignedValue } from '../recording/assignments.ts';
+import { changesState } from '../recording/changes-state.ts';
 import { concernSameRows, namesRows, readBefore } from '../recording/identifiers.ts';
 import { delayedJobsOf, timeOfJob } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -11,7 +12,6 @@ import {
 } from '../recording/records.ts';
 import { timeOf } from '../recording/stored-times.ts';
 import { isStateColumn } from '../recording/values.ts';
-import { changesState } from './changes-state.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A row has left the state for which a job waits, and has come back with another job. */

@@ -4,6 +4,7 @@ import { AimedRaces } from './aimed-races.ts';
 import type { Backlog } from './backlog.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
+import { Restarts } from './restarts.ts';
 import { callsWithoutTenant } from './tenant-probes.ts';
 import { Traffic } from './traffic.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from './users.ts';
@@ -21,6 +22,7 @@ export class GeneratedUsers implements Users {
 	readonly #planner: Planner;
 	readonly #traffic: Traffic;
 	readonly #races: AimedRaces;
+	readonly #restarts: Restarts;
 	readonly #calls: number;
 
 	constructor(parts: UsersParts, options: WorkloadOptions) {
@@ -30,6 +32,7 @@ export class GeneratedUsers implements Users {
 		this.#planner = planner;
 		this.#traffic = new Traffic({ world: host.world, choices, planner, callers, log });
 		this.#races = new AimedRaces({ planner, traffic: this.#traffic, recording: host.recording });
+		this.#restarts = new Restarts({ world: host.world, planner, traffic: this.#traffic });
 		const commands = targets.filter(({ operation }) => operation.kind === 'command');
 		this.#calls = options.calls ?? usualCallsFor(commands.length);
 	}
@@ -60,6 +63,7 @@ export class GeneratedUsers implements Users {
 
 	committed(transaction: RecordedTransaction): void {
 		this.#planner.committed(transaction);
+		this.#restarts.committed(transaction);
 	}
 
 	/** Registers users, and reads the data with which the app starts. */

@@ -2,7 +2,11 @@ import { bindingsOf } from '../recording/bindings.ts';
 import { isKeyColumn } from '../recording/identifiers.ts';
 import { movedDeadlines, setsTime } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
-import { type RecordedTransaction, writesOf } from '../recording/records.ts';
+import {
+	type RecordedStatement,
+	type RecordedTransaction,
+	writesOf,
+} from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';
 import type { Choices } from './choices.ts';
 
@@ -10,7 +14,7 @@ import type { Choices } from './choices.ts';
 const ROWS_MAX = 2;
 const SHARE_OF_RUNS = 0.5;
 
-/** The first rows whose deadlines were postponed. Users would otherwise end them long before their old timers run. */
+/** The first rows whose deadlines were postponed, or whose timers were restarted. Users would otherwise end them long before their old timers run. */
 export class LeftAlone {
 	readonly #recording: Recording;
 	readonly #choices: Choices;
@@ -30,17 +34,23 @@ export class LeftAlone {
 		const moved = movedDeadlines(this.#recording).find(
 			({ write }) => write.transaction === transaction,
 		);
-		if (moved === undefined) return;
+		if (moved !== undefined) this.add(moved.write);
+	}
+
+	/** Leaves the row of a write alone if this run has room for it. Returns a function that ends that, or else `undefined`. */
+	add(write: RecordedStatement): (() => void) | undefined {
 		this.#isOn ??= this.#choices.chance(SHARE_OF_RUNS);
-		if (!this.#isOn) return;
-		const given = scalarsIn(transaction.run?.input);
-		const keys = bindingsOf(moved.write.statement)
+		if (!this.#isOn || this.#rows.size >= ROWS_MAX) return undefined;
+		const given = scalarsIn(write.transaction.run?.input);
+		const keys = bindingsOf(write.statement)
 			.filter(
 				({ role, column, value }) =>
 					role === 'selecting' && isKeyColumn(column) && given.includes(value),
 			)
 			.map(({ value }) => value);
-		if (keys.length > 0) this.#rows.set(keys.join(), keys);
+		if (keys.length === 0 || this.#rows.has(keys.join())) return undefined;
+		this.#rows.set(keys.join(), keys);
+		return () => void this.#rows.delete(keys.join());
 	}
 
 	isNamedIn(input: unknown): boolean {

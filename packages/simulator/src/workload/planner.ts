@@ -67,6 +67,7 @@ const STOP_WEIGHT = 1.5;
 
 /** Decides which calls a workload makes, and learns from their outcomes. */
 export class Planner {
+	readonly leftAlone: LeftAlone;
 	readonly #host: WorkloadWorld;
 	readonly #choices: Choices;
 	readonly #inputs: Inputs;
@@ -81,7 +82,6 @@ export class Planner {
 	readonly #lookups = new Lookups();
 	readonly #uniqueFields = new UniqueFields();
 	#moves!: Moves;
-	readonly #leftAlone: LeftAlone;
 	readonly #newcomer: Newcomer;
 	/** Swarm testing: each run has its own mix of operations. */
 	readonly #weights: ReadonlyMap<Target, number>;
@@ -105,7 +105,7 @@ export class Planner {
 		this.#targets = targets;
 		this.#aliases = aliases;
 		this.#exchanges = [...host.earlier];
-		this.#leftAlone = new LeftAlone(host.recording, choices);
+		this.leftAlone = new LeftAlone(host.recording, choices);
 		this.#newcomer = new Newcomer(host.world.seed);
 		this.#permissions = new Permissions(choices);
 		// Errors and compensations often need an amount that is too large.
@@ -186,7 +186,7 @@ export class Planner {
 
 	committed(transaction: RecordedTransaction): void {
 		for (const change of unrequestedChanges(transaction)) this.#memory.changed(change);
-		this.#leftAlone.committed(transaction);
+		this.leftAlone.committed(transaction);
 	}
 
 	returned(statement: RecordedStatement): void {
@@ -266,7 +266,7 @@ export class Planner {
 		);
 		const principal = this.#callerOf(target, tenant, generated);
 		const learn = this.#choices.take();
-		if (target.operation.kind === 'command' && this.#leftAlone.isNamedIn(generated?.input))
+		if (target.operation.kind === 'command' && this.leftAlone.isNamedIn(generated?.input))
 			return undefined;
 		const transitions = this.#moves.transitionsIn(target, generated?.input);
 		const isPromising = this.#isPromising(target, transitions);
@@ -305,6 +305,10 @@ export class Planner {
 			? [fields.get('id')]
 			: [...fields].filter(([name]) => isKey(name)).map(([, value]) => value);
 		return given.length > 0 && own.some((id) => !given.includes(id));
+	}
+
+	takesId({ target, input }: Plan): boolean {
+		return this.#memory.ids.keysOf(target.operation, input).length > 0;
 	}
 
 	/** The same call under a new key. */

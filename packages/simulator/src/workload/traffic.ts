@@ -38,6 +38,7 @@ export class Traffic {
 	readonly #colleagues = new Map<Target, number>();
 	#hasColleagues: boolean | undefined;
 	#calls = 0;
+	#isInRound = false;
 
 	constructor(parts: TrafficParts) {
 		this.#parts = parts;
@@ -67,8 +68,10 @@ export class Traffic {
 				await this.#follow(move?.target ?? planner.target(), move?.entity, 0);
 			}
 		};
+		this.#isInRound = true;
 		await Promise.all(Array.from({ length: USERS }, user));
 		await this.ended();
+		this.#isInRound = false;
 	}
 
 	/** Sends calls that race with a handler, besides those of the users. */
@@ -76,6 +79,11 @@ export class Traffic {
 		const { planner, log } = this.#parts;
 		const send = async (plan: Plan) => planner.ended(plan, await log.send(plan, { rivalOf }));
 		this.#inFlight.push(...plans.map(send));
+	}
+
+	/** Makes work that sends further calls a part of the current round. Between rounds it does nothing. */
+	addToRound(work: () => Promise<unknown>): void {
+		if (this.#isInRound) this.#inFlight.push(work());
 	}
 
 	/** The call of a user that a handler runs for. @param key See `HandlerRun.key`. */

@@ -1,6 +1,6 @@
-import { assignedValue } from '../recording/assignments.ts';
-import type { RecordedStatement } from '../recording/records.ts';
-import { isStateColumn } from '../recording/values.ts';
+import { assignedValue } from './assignments.ts';
+import type { RecordedStatement } from './records.ts';
+import { isStateColumn } from './values.ts';
 
 /** Whether a write deletes its rows, or gives them a state that is known. */
 export function changesState(write: RecordedStatement): boolean {

@@ -57,6 +57,22 @@ test('a declined request reveals a missing compensation', async () => {
 	assert.deepEqual(findings, ['suspected missing compensation in donations@1/donate']);
 });
 
+test('a story says which responses were guessed', async () => {
+	const resultsIn = async (hasDouble: boolean) => {
+		const replacements = edited(app, [['{ compensate: (_, t) => add(t, -1) }', '{}']]);
+		const { stories } = await simulate(app, { ...quiet, entries: 1, replacements }, (world) => {
+			if (hasDouble) world.double('https://pay.example', () => new Response('', { status: 402 }));
+			return world.runWorkload({ calls: 30 });
+		});
+		const requests = Object.values(stories)
+			.flat()
+			.filter(({ text }) => text.startsWith('sends'));
+		return new Set(requests.map(({ result }) => result));
+	};
+	assert.deepEqual(await resultsIn(false), new Set(['402 (guessed)']));
+	assert.deepEqual(await resultsIn(true), new Set(['402']));
+});
+
 test('a schema that no guess satisfies asks for a double', async () => {
 	const { findings } = await outcomeOf([
 		'id: z.string() }).parse',

@@ -179,7 +179,7 @@ test('a projection must not rely on the order between services, whichever has th
 	assert.deepEqual(await found(calls), []);
 });
 
-test('each request of a retry needs its key, except one for an access token or a search', async () => {
+test('each request of a retry needs its key, except one for an access token, a search, or after a lookup', async () => {
 	const retried: Calls = async (world) => {
 		world.double('https://post.example', () => world.sleep(500).then(() => Response.json({})));
 		const posting = world.retry(() =>
@@ -199,16 +199,24 @@ test('each request of a retry needs its key, except one for an access token or a
 		['labels', 'letters'],
 		["{ method: 'POST' }", `{ method: 'POST', headers: { 'idempotency-key': ${key} } }`],
 	];
+	const afterGet = (path: string): readonly Edit[] => [
+		["'POST', headers }", "'POST' }"],
+		["oauth/token', { method: 'POST' })", `${path}')`],
+	];
 	const bugs: readonly (readonly Edit[])[] = [
 		keyInFirst,
 		[...keyInFirst, ['labels', 'letters']],
 		[['oauth/token', 'meters/7/token']],
 		[['oauth/token', 'cards/7/auth']],
+		afterGet('prices'),
+		afterGet('letters-of-credit'),
 	];
 	for (const edits of bugs)
 		assert.deepEqual(await found(retried, edits), ['office@1/post repeats a request'], `${edits}`);
 	for (const path of ['letters/search', 'v3/auth/tokens'])
 		assert.deepEqual(await found(retried, [['oauth/token', path]]), [], path);
+	for (const path of ['letters?reference=7', 'letters/7'])
+		assert.deepEqual(await found(retried, afterGet(path)), [], path);
 	assert.deepEqual(await found(retried, secondKey('commandId + 2')), []);
 	assert.deepEqual(await found(retried), []);
 });

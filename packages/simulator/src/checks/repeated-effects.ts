@@ -74,6 +74,7 @@ function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 	const again = requests.find(({ run }) => run !== first?.run);
 	if (first === undefined || again === undefined) return [];
 	if (first.options !== undefined && first.options === again.options) return [];
+	if (followsLookup(again)) return [];
 	const suspicion: Suspicion = {
 		check: 'repeated-effect',
 		name: `${again.run.name} repeats a request`,
@@ -85,6 +86,16 @@ function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 		atMs: again.atMs,
 	};
 	return [suspicion];
+}
+
+/** Whether a handler has first asked the same collection, as with `GET /charges?reference=7`. Few doubles remember what it has sent. */
+function followsLookup({ target, run, order }: Action): boolean {
+	const collection = target.replace(/^\w+ /, 'GET ').replace(/\/?(?:\?.*)?$/, '');
+	const isInCollection = (other: string): boolean =>
+		other.startsWith(collection) && /^(?:$|[/?])/.test(other.slice(collection.length));
+	return run.actions.some(
+		(one) => one.kind === 'fetch' && one.order < order && isInCollection(one.target),
+	);
 }
 
 /** The platform keeps no record of a command that is declared `idempotent`, so its handler must notice a retry. */

@@ -103,6 +103,8 @@ export interface Action {
 	readonly hasRetryPolicy?: boolean;
 	/** Whether it is a request that an aimed fault has kept from its server. */
 	isStopped?: boolean;
+	/** Whether it is a request to a server without a double. */
+	isGuessed?: boolean;
 	/** The data of a signal. */
 	readonly data?: unknown;
 	readonly run: HandlerRun;
@@ -288,12 +290,16 @@ export function responseOf({ end }: Action): Response | undefined {
 	return end !== undefined && 'result' in end ? (end.result as Response) : undefined;
 }
 
+/** Reads a status so that `GuessedDoubles` does not take it for a read by the app. */
+export function statusOf(response: Response): number {
+	return Reflect.get(Response.prototype, 'status', response);
+}
+
 /** Whether an action is a `fetch` that has failed in a way that a retry may cure. */
 export function isFailedRequest(action: Action): boolean {
 	if (action.kind !== 'fetch' || action.end === undefined) return false;
 	const response = responseOf(action);
-	// `GuessedDoubles` must not take this for a read by the app.
-	const status = response && Reflect.get(Response.prototype, 'status', response);
+	const status = response && statusOf(response);
 	return status === undefined || status >= 500 || status === 429;
 }
 

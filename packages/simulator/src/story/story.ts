@@ -15,6 +15,7 @@ import {
 	type RecordedStatement,
 	type RecordedTransaction,
 	responseOf,
+	statusOf,
 	WAITS,
 	writesOf,
 } from '../recording/records.ts';
@@ -276,7 +277,7 @@ class StepWriter {
 		const atMs = shownMs(action);
 		const text = cut([`${VERBS[kind]}${target}`, textOf(input), textOf(options)].join(' ').trim());
 		const { machine, traceId } = run;
-		const outcome = hasTimedOut(action) ? 'timed out' : failureOfRequest(action);
+		const outcome = hasTimedOut(action) ? 'timed out' : outcomeOfRequest(action);
 		const result = outcome !== undefined && { result: outcome };
 		return {
 			kind: 'action',
@@ -429,12 +430,14 @@ function cut(text: string): string {
 	return truncated(text, TEXT_MAX);
 }
 
-/** The status of a request that was not successful. */
-function failureOfRequest(action: Action): string | undefined {
+/** The status of a request, unless a double has responded with a success. */
+function outcomeOfRequest(action: Action): string | undefined {
 	if (action.kind !== 'fetch' || action.end === undefined) return undefined;
 	const response = responseOf(action);
 	if (response === undefined) return 'fails';
-	return response.ok ? undefined : String(response.status);
+	// An aimed fault has responded instead of the server.
+	if (action.isGuessed && !action.isStopped) return `${statusOf(response)} (guessed)`;
+	return response.ok ? undefined : String(statusOf(response));
 }
 
 /** The message of a schema may be a list of issues in JSON, whose first line is only a bracket. */

@@ -55,6 +55,7 @@ export class GuessedDoubles {
 			this.#doubles.add(origin, respond);
 		}
 		if (action === undefined || this.#doubles.handlerOf(origin) !== respond) return;
+		action.isGuessed = true;
 		const { status, body } = this.#responses.responseTo(action);
 		headers.set(GUESS_HEADER, encodeURIComponent(JSON.stringify({ status, body })));
 	}

@@ -267,6 +267,21 @@ describe('a crash after a guessed response', () => {
 		]);
 	});
 
+	test('is a crash in a later job, to which a status cannot have passed a guess', async () => {
+		const later = (use: string): readonly Edit[] => [
+			[
+				'if (!response.ok)',
+				`${use}; await tx((t) => t.enqueue.self.expire({ id: 'none' })); if (!response.ok)`,
+			],
+			['const { changes } =', "if (id === 'none') null.crash; const { changes } ="],
+		];
+		const [first] = await namesAfter(addAndScrap, later('response.status'));
+		assert.equal(first, 'scooters@1/expire threw TypeError');
+		assert.deepEqual(await namesAfter(addAndScrap, later('await response.json()')), [
+			`${CITY} needs a double`,
+		]);
+	});
+
 	for (const use of ['await response.json()', 'response.status', 'response.headers']) {
 		test(`may be due to the guess after ${use}`, async () => {
 			assert.deepEqual(await namesAfter(addAndScrap, [crashingAfter(use)]), [

@@ -1,5 +1,5 @@
-import { assignedValue, returnedValue } from '../recording/assignments.ts';
-import { concernOtherRows, concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { assignedValue } from '../recording/assignments.ts';
+import { namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -11,16 +11,15 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isCancelled } from '../recording/values.ts';
+import {
+	type Cancellation,
+	cancellationOf,
+	changedBy,
+	isUnaware,
+	mayHaveNoticed,
+} from './cancellations.ts';
 import { movementsOf, reverses } from './movements.ts';
-import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
-
-/** The write that has ended the life of a row. */
-interface Cancellation {
-	readonly write: RecordedStatement;
-	readonly column: string;
-	readonly state: string;
-}
 
 /** Finds subscribers, jobs and sagas that revive a row, or continue its work, because they do not check whether it was cancelled. */
 export function cancelledRows({ transactions }: Recording): Suspicion[] {
@@ -40,41 +39,12 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 	);
 }
 
-/** Returns the cancellation that is still in force for the row of a write. */
-function cancellationOf(
-	late: RecordedStatement,
-	earlier: readonly RecordedStatement[],
-): Cancellation | undefined {
-	// A cancellation may have named the row by another column, such as the id of its parent.
-	const row = late.transaction.statements.find(
-		(one) =>
-			one.order < late.order &&
-			/^select \* /.test(one.shape.text) &&
-			one.rows?.length === 1 &&
-			concernSameRows(late, one),
-	);
-	const replaced = new Set<string>();
-	for (const write of earlier.toReversed()) {
-		if (concernOtherRows(late, write) || (row && !concernSameRows(write, row))) continue;
-		if (write.shape.verb !== 'update' && concernSameRows(late, write)) return undefined;
-		for (const column of write.shape.assigned.filter((one) => !replaced.has(one))) {
-			const state = String(assignedValue(write, column));
-			if (
-				isCancelled(state) &&
-				(row ? returnedValue(row, column) === state : concernSameRows(late, write))
-			)
-				return { write, column, state };
-			replaced.add(column);
-		}
-	}
-	return undefined;
-}
-
-function mayHaveChecked(late: RecordedStatement, { write }: Cancellation): boolean {
-	if (write.shape.assigned.some((column) => mentions(late.shape.condition, column))) return true;
+function mayHaveChecked(late: RecordedStatement, cancelled: Cancellation): boolean {
+	if (changedBy(cancelled.write).some((column) => mentions(late.shape.condition, column)))
+		return true;
 	return (late.transaction.run as HandlerRun).transactions
 		.flatMap(({ statements }) => statements)
-		.some((query) => query.order < late.order && mayHaveSeen(query, write));
+		.some((query) => query.order < late.order && mayHaveNoticed(query, cancelled));
 }
 
 /** Whether a write only reverses the counters that its own trace has moved, as when a hold expires. */
@@ -102,18 +72,6 @@ function continuesWork(late: RecordedStatement, cause: Action, { column }: Cance
 		!late.shape.assigned.includes(column) &&
 		late.transaction.actions.length > 0
 	);
-}
-
-/** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */
-function isUnaware({ run: sender, atMs }: Action, { write }: Cancellation): boolean {
-	const { run, actions, committedMs = 0 } = write.transaction;
-	if (run === undefined || run.traceId === sender.traceId) return false;
-	// The sender has asked for both, so their order is its own.
-	if (run.service !== sender.service && run.cause?.run.service === sender.service) return false;
-	const arrivals = actions
-		.flatMap(({ effects }) => effects)
-		.filter(({ service }) => service === sender.service && service !== run.service);
-	return atMs < Math.max(committedMs, ...arrivals.map(({ startMs }) => startMs));
 }
 
 function suspicionOf(

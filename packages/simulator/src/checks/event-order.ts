@@ -58,6 +58,7 @@ export function eventOrder({ transactions }: Recording): Suspicion[] {
 						...settledWithout(early, late),
 						...overwritten(early, late),
 						...revived(early, late),
+						...swept(early, late),
 					]),
 			),
 	);
@@ -305,6 +306,25 @@ function revived(early: Delivery, late: Delivery): Suspicion[] {
 		if (upsert === undefined || hasSeen(late, early, deletion)) return [];
 		const outcome = `The older one has brought back a deleted row of '${upsert.shape.target}'.`;
 		return [suspicionOf([early, deletion], [late, upsert], outcome)];
+	});
+}
+
+/** The late one has deleted a row that did not exist when it was sent, because its condition is too broad. */
+function swept(early: Delivery, late: Delivery): Suspicion[] {
+	if (!areDifferentEventsOfOneService(early, late)) return [];
+	// With a query or a comparison, it may have chosen its rows on purpose.
+	const isCareful = ({ shape }: RecordedStatement): boolean =>
+		!shape.isPlatform && (shape.verb === 'select' || /[<>]|\(select /.test(shape.condition));
+	if (late.transaction.statements.some(isCareful)) return [];
+	const inserts = writesOf(early.transaction).filter(
+		({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0,
+	);
+	return writesOf(late.transaction).flatMap((older) => {
+		if (older.shape.verb !== 'delete' || !namesRows(older)) return [];
+		const newer = inserts.find((one) => concernSameRows(older, one));
+		if (newer === undefined) return [];
+		const outcome = `The older one has deleted the new row of '${older.shape.target}'.`;
+		return [suspicionOf([early, newer], [late, older], outcome)];
 	});
 }
 

@@ -1,9 +1,12 @@
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
+	type HandlerRun,
 	hasSucceeded,
+	isCompensation,
 	isFailedRequest,
 	isWritingRequest,
+	outermostOf,
 	responseOf,
 	writesOf,
 } from '../recording/records.ts';
@@ -13,9 +16,11 @@ import type { Suspicion } from './suspicion.ts';
 /** Few would retry these. */
 const BEST_EFFORT = /metric|analytic|telemetry|statsd?\b|\/track\b/i;
 
-/** Finds jobs that succeed although a request has failed, and leave no trace of that. Nothing sends it again. */
+/** Finds jobs and compensations that succeed although a request has failed, and leave no trace of that. Nothing sends it again. */
 export function lostRequests({ runs }: Recording): Suspicion[] {
-	const jobs = runs.filter((run) => run.cause?.kind === 'enqueue' && hasSucceeded(run));
+	const jobs = runs.filter(
+		(run) => hasSucceeded(run) && (run.cause?.kind === 'enqueue' || isLastResort(run)),
+	);
 	return [...Map.groupBy(jobs, ({ name }) => name).values()].flatMap((alike) => {
 		const failed = alike.flatMap(({ actions }) => actions.filter(isGivenUp));
 		if (failed.length === 0) return [];
@@ -25,6 +30,13 @@ export function lostRequests({ runs }: Recording): Suspicion[] {
 		const usual = new Set(['', ...successes.map(aftermathOf)]);
 		return failed.filter((request) => usual.has(aftermathOf(request))).map(suspicionOf);
 	});
+}
+
+/** Nobody reads the result of a compensation itself. A command that it calls may report a failure in its result. */
+function isLastResort(run: HandlerRun): boolean {
+	const { end, kind } = run;
+	const hasResult = end !== undefined && 'result' in end && end.result !== undefined;
+	return isCompensation(run) && (kind === 'step' || outermostOf(run) === run || !hasResult);
 }
 
 /** Whether a request has failed, and its job has tried neither that again, nor another server. */
@@ -61,13 +73,14 @@ function aftermathOf({ run, order }: Action): string {
 function suspicionOf(request: Action): Suspicion {
 	const { run, target, site } = request;
 	const status = responseOf(request)?.status;
+	const work = run.cause?.kind === 'enqueue' ? 'job' : 'compensation';
 	const failure = status === undefined ? 'failed' : `got the status ${status}`;
 	return {
 		check: 'ignored-condition',
 		name: `${run.name} ignores a failed request`,
-		summary: `${target} ${failure}, but the job ${run.name} succeeded and stored nothing about that. So the request is never sent again.`,
+		summary: `${target} ${failure}, but the ${work} ${run.name} succeeded and stored nothing about that. So the request is never sent again.`,
 		lines: [{ role: 'sent', sites: [site], isOwn: true }],
-		remedy: 'Let the job throw if `fetch` rejects or `response.ok` is false. It is then retried.',
+		remedy: `Let the ${work} throw if \`fetch\` rejects or \`response.ok\` is false. It is then retried.`,
 		runs: [run],
 		atMs: run.end?.atMs as number,
 	};

@@ -1,4 +1,5 @@
 import { isDeclaredError } from 'flotilla';
+import { assignedValue } from '../recording/assignments.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	COMPENSATED,
@@ -13,6 +14,7 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
+import { isCalledOff } from '../recording/values.ts';
 import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 import { undoneByHand } from './undone-by-hand.ts';
@@ -66,7 +68,9 @@ function leftBehind(
 		if (other.kind !== 'command' || other.isSaga) return false;
 		// A compensation belongs to another step, so it counts only if it looks at the rows of this one.
 		const isCompensation = isSaga && other.cause?.kind !== 'enqueue' && other.startMs >= failedMs;
-		return !isCompensation || onlyAdds(writer) || readsAny(other, tablesOf(writer));
+		if (!isCompensation || readsAny(other, tablesOf(writer))) return true;
+		const later = family.filter(({ startMs }) => startMs > writer.startMs && startMs < failedMs);
+		return onlyAdds(writer) && mayVoid(other, later);
 	};
 	const writers = family.filter(
 		(run) =>
@@ -105,6 +109,23 @@ function onlyAdds({ transactions }: HandlerRun): boolean {
 	return transactions
 		.flatMap(writesOf)
 		.every(({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0);
+}
+
+/**
+ * Whether a compensation may void the rows that another step has added.
+ *
+ * @param later The runs after that step. To release what they have acquired says nothing about its rows.
+ */
+function mayVoid(compensation: HandlerRun, later: readonly HandlerRun[]): boolean {
+	const writes = compensation.transactions.flatMap(writesOf);
+	const acquired = later
+		.filter(({ service }) => service === compensation.service)
+		.flatMap(tablesOf);
+	return writes.some(
+		(write) =>
+			!acquired.includes(write.shape.target as string) ||
+			write.shape.assigned.some((column) => isCalledOff(String(assignedValue(write, column)))),
+	);
 }
 
 /** An audit log also records the attempts that fail. */

@@ -1,10 +1,19 @@
 import type { RecordedStatement } from '../recording/records.ts';
 
-/** Whether the result of a query may have shown its handler an earlier change. Selecting a column is not using it. */
-export function mayHaveSeen(query: RecordedStatement, change: RecordedStatement): boolean {
+/**
+ * Whether the result of a query may have shown its handler an earlier change. Selecting a column is not using it.
+ *
+ * @param columns Those that show the change, if it is known to have updated a row.
+ */
+export function mayHaveSeen(
+	query: RecordedStatement,
+	change: RecordedStatement,
+	columns?: readonly string[],
+): boolean {
 	const { verb, target, assigned } = change.shape;
 	if (!query.shape.tables.includes(target as string)) return false;
-	return verb !== 'update' || assigned.some((column) => mayUse(query, column));
+	if (columns === undefined && verb !== 'update') return true;
+	return (columns ?? assigned).some((column) => mayUse(query, column));
 }
 
 function mayUse({ shape: { text }, rows = [], used }: RecordedStatement, column: string): boolean {

@@ -1,5 +1,5 @@
 import type { Failure } from '../kernel/assertions.ts';
-import type { SourceLine } from '../recording/call-site.ts';
+import { type CallSite, linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
 import { abandonedSteps } from './abandoned-steps.ts';
@@ -8,6 +8,7 @@ import { bulkUpdates } from './bulk-updates.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
 import { cancelledRows } from './cancelled-rows.ts';
 import { comparedClocks } from './compared-clocks.ts';
+import { continuedJobs } from './continued-jobs.ts';
 import { dismissalAdvice, isDismissed } from './dismissals.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
@@ -95,6 +96,7 @@ export function suspicionsOf(
 		...staleSteps(recording),
 		...aliasedRows(recording),
 		...cancelledRows(recording),
+		...continuedJobs(recording),
 		...bulkUpdates(recording),
 		...staleTimers(recording),
 		...earlyTimers(recording),
@@ -150,9 +152,24 @@ const CALLBACK_LINES = 12;
 /** Helpers that many handlers share may hide the handler whose `read` is too early. */
 function shownLinesOf({ role, sites }: SuspectLine, sources: Sources): readonly SourceLine[] {
 	const lines = sources.lineAndCallerOf(sites);
+	if (role === 'sent') return [...lines, ...userOfClient(lines, sites[0], sources)];
 	const [opening] = role === 'read' ? sources.lineAndCallerOf(sites.slice(1)) : [];
 	if (opening === undefined) return lines;
 	const isInside = ({ url, line }: SourceLine): boolean =>
 		url === opening.url && line >= opening.line && line <= opening.line + CALLBACK_LINES;
 	return lines.some(isInside) ? lines : [...lines, opening];
+}
+
+const SERVICE = /\bservice\(/;
+
+/** A line and its caller may both be in the client of an API, as in `post` and `charge`. The mistake is where that is used. */
+function userOfClient(
+	[line, caller]: readonly SourceLine[],
+	site: CallSite | undefined,
+	sources: Sources,
+): readonly SourceLine[] {
+	if (line === undefined || caller?.url !== line.url || sources.find(SERVICE, line.url)) return [];
+	return linesOf(site)
+		.filter(({ url }) => url !== line.url)
+		.slice(0, 1);
 }

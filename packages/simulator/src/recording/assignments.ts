@@ -1,4 +1,5 @@
 import { bindingsOf } from './bindings.ts';
+import { insertedValues, type Write } from './inserted-values.ts';
 import type { RecordedStatement } from './records.ts';
 
 const CONSTANTS: Readonly<Record<string, boolean | null>> = {
@@ -12,10 +13,8 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
  *
  * @param column One of `shape.assigned`.
  */
-export function assignedValue(
-	{ statement }: Pick<RecordedStatement, 'statement'>,
-	column: string,
-): unknown {
+export function assignedValue(write: Write, column: string): unknown {
+	const { statement } = write;
 	const [assignments = ''] = statement.strings
 		.join('?')
 		.replaceAll('"', '')
@@ -27,6 +26,10 @@ export function assignedValue(
 		(use) => use.role === role && use.column.toLowerCase() === column,
 	);
 	if (bound !== undefined) return bound.value;
+	if (role === 'inserted') {
+		const values = insertedValues(write, column);
+		return values.length === 1 ? values[0] : undefined;
+	}
 	const literal = assigning(`'([^']*)'|(true|false|null|\\d+)`);
 	const [, text, word] = literal.exec(assignments) ?? [];
 	if (word === undefined) return text;

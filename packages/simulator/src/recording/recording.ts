@@ -271,11 +271,13 @@ export class Recording {
 		const site = isOfPlatform ? undefined : captureStatementSite(transaction);
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
+		const table = `${transaction.service} ${shape.tables[0]}`;
 		const recorded: RecordedStatement = {
 			statement: shape.isPlatform ? statement : commonStatement(statement),
 			original: statement,
 			shape,
-			hasUniqueId: this.traits.has(`${transaction.service} ${shape.tables[0]}`, 'unique id'),
+			hasUniqueId: this.traits.has(table, 'unique id'),
+			columns: this.traits.columnsOf(table),
 			transaction,
 			share: shape.isPlatform ? undefined : this.scope.share,
 			site,

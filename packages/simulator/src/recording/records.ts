@@ -167,6 +167,8 @@ export interface RecordedStatement {
 	readonly shape: SqlShape;
 	/** Whether `id` alone is the primary key of its first table. */
 	readonly hasUniqueId: boolean;
+	/** Those of its first table, in their order, if the migrations show them. */
+	readonly columns?: readonly string[] | undefined;
 	readonly transaction: RecordedTransaction;
 	/** In a projection, the part of `transaction` that applies one event. */
 	readonly share?: RecordedTransaction | undefined;
@@ -246,6 +248,15 @@ export function rootOf(run: HandlerRun): HandlerRun {
 	let origin = run;
 	while (origin.cause !== undefined) origin = origin.cause.run;
 	return origin;
+}
+
+/** Whether a run is a compensation, or a command that one has called. That of `compensateWith` has no cause. */
+export function isCompensation(run: HandlerRun): boolean {
+	return callersOf(run).some(({ kind, name, cause, key }) =>
+		kind === 'step'
+			? name.includes(' in the compensation of ')
+			: cause === undefined && key.includes('flotilla:step:'),
+	);
 }
 
 export function errorOf(ending: Ending | undefined): unknown {

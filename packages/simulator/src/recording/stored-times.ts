@@ -46,7 +46,7 @@ export function assignedTime(write: RecordedStatement, column: string, old?: unk
 export function storedValues(write: RecordedStatement, column: string): readonly unknown[] {
 	if (write.shape.verb !== 'insert')
 		return [assignedValue(write, column) ?? assignedTime(write, column)];
-	const computed = insertedTerms(textWithValues(write), column).map((term) =>
+	const computed = insertedTerms(textWithValues(write), column, write.columns).map((term) =>
 		evaluate(term, write),
 	);
 	// An upsert may have updated its row.

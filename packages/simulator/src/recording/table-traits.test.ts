@@ -15,9 +15,40 @@ const scripts = {
 
 for (const [sql, expected] of Object.entries(scripts)) {
 	test(`the id is ${expected ? '' : 'not '}unique after: ${sql}`, () => {
-		const traits = new TableTraits();
-		const options = { migrations: [{ name: '0001', sql }] };
-		traits.add(service(contract('a', { version: 1 }), options, () => ({})));
-		assert.equal(traits.has('a t', 'unique id'), expected);
+		assert.equal(traitsAfter(sql).has('a t', 'unique id'), expected);
 	});
+}
+
+const orders: Readonly<Record<string, readonly string[] | undefined>> = {
+	"create table t (id text, price numeric(10, 2), state text default 'a, (b', primary key (id))": [
+		'id',
+		'price',
+		'state',
+	],
+	"create table t (id text, state text check (state in ('a', 'b')), unique (id, state)) strict": [
+		'id',
+		'state',
+	],
+	'CREATE TABLE "t" ("id" TEXT, "ownerId" TEXT, CONSTRAINT "pk" PRIMARY KEY ("id"))': [
+		'id',
+		'ownerid',
+	],
+	'create table t (id text); alter table t add column x text, add column y text': ['id', 'x', 'y'],
+	'create table t (id text, x text); alter table t drop column x': undefined,
+	'create table t (id text); alter table t add x text': undefined,
+	'create table t (like u)': undefined,
+	'create table t as select count(*) from u': undefined,
+};
+
+for (const [sql, expected] of Object.entries(orders)) {
+	test(`the order of the columns is ${expected ? '' : 'un'}known after: ${sql}`, () => {
+		assert.deepEqual(traitsAfter(sql).columnsOf('a t'), expected);
+	});
+}
+
+function traitsAfter(sql: string): TableTraits {
+	const traits = new TableTraits();
+	const options = { migrations: [{ name: '0001', sql }] };
+	traits.add(service(contract('a', { version: 1 }), options, () => ({})));
+	return traits;
 }

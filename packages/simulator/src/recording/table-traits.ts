@@ -14,9 +14,15 @@ const PATTERNS: Readonly<Record<Trait, RegExp>> = {
 	'action on delete': /\bon delete (?:set |cascade)/,
 };
 
+const DEFINITIONS = /^create table [^(]*\((.*)\)[^()]*$/;
+const CONSTRAINT = /^(?:constraint|primary key|foreign key|unique|check|exclude)\b/;
+const ADDED_COLUMN = /\badd column (?:if not exists )?(\w+)/g;
+
 /** The properties of tables that their migrations show, as far as patterns find them. */
 export class TableTraits {
 	readonly #found = new Set<string>();
+	/** By `SERVICE TABLE`. */
+	readonly #columns = new Map<string, readonly string[] | undefined>();
 
 	add({ contract, migrations = [] }: Service): void {
 		const statements = migrations
@@ -26,8 +32,10 @@ export class TableTraits {
 		for (const statement of statements) {
 			const [, table] = TABLE.exec(statement) ?? [];
 			if (table === undefined) continue;
+			const name = `${contract.name} ${table}`;
+			this.#columns.set(name, columnsAfter(statement, this.#columns.get(name)));
 			for (const [trait, pattern] of Object.entries(PATTERNS)) {
-				if (pattern.test(statement)) this.#found.add(`${contract.name} ${table} ${trait}`);
+				if (pattern.test(statement)) this.#found.add(`${name} ${trait}`);
 			}
 		}
 	}
@@ -36,4 +44,31 @@ export class TableTraits {
 	has(table: string, trait: Trait): boolean {
 		return this.#found.has(`${table} ${trait}`);
 	}
+
+	/** The columns in their order and in lower case, if they are known. @param table As `SERVICE TABLE`. */
+	columnsOf(table: string): readonly string[] | undefined {
+		return this.#columns.get(table);
+	}
+}
+
+function columnsAfter(
+	statement: string,
+	before: readonly string[] | undefined,
+): readonly string[] | undefined {
+	if (statement.startsWith('alter ')) {
+		if (/\b(?:rename|drop)\b|\badd (?!column |constraint )/.test(statement)) return undefined;
+		const added = statement.matchAll(ADDED_COLUMN).map(([, column]) => column as string);
+		return before && [...new Set([...before, ...added])];
+	}
+	let [, definitions] = DEFINITIONS.exec(statement) ?? [];
+	if (definitions === undefined || /\b(?:as select|like|inherits)\b/.test(statement))
+		return undefined;
+	for (let outer = ''; outer !== definitions; ) {
+		outer = definitions;
+		definitions = outer.replaceAll(/'[^']*'|\([^()']*\)/g, ' ');
+	}
+	return definitions
+		.split(',')
+		.map((one) => one.trim())
+		.flatMap((one) => (CONSTRAINT.test(one) ? [] : one.split(' ', 1)));
 }

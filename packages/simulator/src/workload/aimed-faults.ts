@@ -7,6 +7,7 @@ import {
 	dueMsOf,
 	type HandlerRun,
 	hasEffect,
+	isCompensation,
 	isWritingRequest,
 	mayHaveEffect,
 	type RecordedTransaction,
@@ -301,8 +302,10 @@ function placeOf(text: string): string {
 	return text.replaceAll(/[^\w@/ -]/g, '');
 }
 
-/** Whether a run is a job, a step of a saga, or a command that a step has called. A step with its own policy may have no attempt to spare. */
-function isRetriedInBackground({ kind, cause }: HandlerRun): boolean {
+/** Whether a run is a job, a step of a saga, its compensation, or a command that they have called. A step with its own policy may have no attempt to spare. */
+function isRetriedInBackground(run: HandlerRun): boolean {
+	const { kind, cause } = run;
+	if (kind === 'command' && cause === undefined) return isCompensation(run);
 	if (kind === 'step') return cause?.hasRetryPolicy !== true;
 	if (cause?.kind === 'call') return cause.run.kind === 'step' && isRetriedInBackground(cause.run);
 	return cause?.kind === 'enqueue';

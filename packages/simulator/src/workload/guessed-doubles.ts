@@ -10,6 +10,7 @@ import {
 	hasResponded,
 	hasSucceeded,
 	isWritingRequest,
+	outermostOf,
 	type RecordedStatement,
 	responseOf,
 	writesOf,
@@ -22,7 +23,8 @@ import { Inputs } from './inputs.ts';
 import { FRESH } from './memory.ts';
 
 /** The members of a response that a guess may have wrong. For `json()` and the like, there is `bodyUsed`. */
-const CONTENT = ['status', 'statusText', 'headers', 'body', 'clone'] as const;
+const CONTENT = ['headers', 'body', 'clone'] as const;
+const STATUS = ['status', 'statusText'] as const;
 
 /** Takes the response to the double, which knows nothing of the handler that has sent the request. */
 const GUESS_HEADER = 'flotilla-guess';
@@ -37,6 +39,8 @@ export class GuessedDoubles {
 	readonly #origins: string[] = [];
 	/** The requests of whose responses the app has read one of `CONTENT`. */
 	readonly #inspected = new WeakSet<Action>();
+	/** The same for `STATUS`. It may mislead the handlers that wait for the request, but any server could have sent it. */
+	readonly #branched = new WeakSet<Action>();
 	/** The JSON of guessed responses, with the fields that the app has asked for. */
 	readonly #bodies: object[] = [];
 
@@ -62,7 +66,9 @@ export class GuessedDoubles {
 
 	/** Returns whether a handler has failed for a guess that its next attempt will not get again. */
 	learn(failed: HandlerRun | undefined, error: unknown): boolean {
-		const request = failed?.actions.findLast((one) => one.kind === 'fetch' && this.#wasRead(one));
+		const request = failed?.actions.findLast(
+			(one) => one.kind === 'fetch' && this.#mayMislead(one, failed),
+		);
 		return request !== undefined && this.#responses.learn(request, error);
 	}
 
@@ -80,17 +86,10 @@ export class GuessedDoubles {
 			};
 			Object.defineProperty(response, 'json', { configurable: true, value: json });
 			// Such a response is not the usual one, even if the app asks only for `ok`.
-			if (guess.status >= 400) this.#inspected.add(request);
+			if (guess.status >= 400) this.#branched.add(request);
 		}
-		for (const name of CONTENT) {
-			Object.defineProperty(response, name, {
-				configurable: true,
-				get: () => {
-					this.#inspected.add(request);
-					return Reflect.get(Response.prototype, name, response);
-				},
-			});
-		}
+		watchMembers(response, CONTENT, () => this.#inspected.add(request));
+		watchMembers(response, STATUS, () => this.#branched.add(request));
 	}
 
 	/** An external API gets the smallest outputs that its schemas allow. */
@@ -117,7 +116,7 @@ export class GuessedDoubles {
 		const requests = this.#recording.runs
 			.filter(({ traceId }) => traceIds.has(traceId))
 			.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'fetch'));
-		const used = requests.filter((one) => this.#wasRead(one));
+		const used = requests.filter((one) => this.#mayMislead(one, failed));
 		const origin = used.map((one) => this.originOf(one)).find((one) => one !== undefined);
 		if (origin === undefined) return undefined;
 		for (const run of trace) {
@@ -145,13 +144,27 @@ export class GuessedDoubles {
 		);
 	}
 
-	#wasRead(request: Action): boolean {
-		return this.#inspected.has(request) || responseOf(request)?.bodyUsed === true;
+	#mayMislead(request: Action, failed: HandlerRun | undefined): boolean {
+		if (this.#inspected.has(request) || responseOf(request)?.bodyUsed === true) return true;
+		const isWaiting = failed && outermostOf(failed).key === outermostOf(request.run).key;
+		return isWaiting === true && this.#branched.has(request);
 	}
 
 	/** The origin of a request, if its double is a guess. */
 	originOf({ target }: Action): string | undefined {
 		return this.#origins.find((one) => target.includes(` ${one}/`));
+	}
+}
+
+function watchMembers(response: Response, names: readonly string[], onRead: () => void): void {
+	for (const name of names) {
+		Object.defineProperty(response, name, {
+			configurable: true,
+			get: () => {
+				onRead();
+				return Reflect.get(Response.prototype, name, response);
+			},
+		});
 	}
 }
 

@@ -188,7 +188,7 @@ export class Workload {
 				const option = `world.runWorkload({ include: ['${shortNameOf(operation)}'] })`;
 				this.#host.hint(
 					operation.address,
-					`without \`auth\` it counts as internal, and no handler got it to succeed. To call it directly: ${option}`,
+					`without \`auth\` it counts as internal, and no handler got it to succeed. If one should, a call or a compensation may be missing. To call it directly: ${option}`,
 				);
 			}
 		}

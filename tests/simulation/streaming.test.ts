@@ -1,0 +1,227 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
+// Bugs in an app that saves whole rows, has a client for its payment provider, and compensates with commands.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+import { Billing, Plans } from './streaming/contracts.ts';
+
+type Calls = (world: World) => Promise<unknown>;
+type Variants = Readonly<Record<string, readonly Edit[]>>;
+
+const app = import.meta.resolve('./streaming/app.ts');
+const PROVIDER = 'https://pay.example';
+const DAY_MS = 86_400_000;
+const plan = { id: 'p-1' };
+const ada = { principal: { subject: 'ada', issuer: 'test', scopes: ['user'] } };
+const others = ['subscribe', 'cancel', 'register', 'signOut'].map((name) => `plans.${name}`);
+
+/** The brief workload switches on the checks, the guessed doubles and the aimed faults. */
+function run(calls: Calls, edits: readonly Edit[], more?: Partial<SimulateOptions>) {
+	const options = { ...quiet, replacements: edited(app, edits), ...more };
+	return simulate(app, options, async (world) => {
+		await world.runWorkload({ calls: 1, exclude: [...others, 'plans.rent'] });
+		await calls(world);
+		await world.sleep(5_000);
+	});
+}
+
+async function assertEach(calls: Calls, variants: Variants, expected: readonly string[]) {
+	for (const [name, edits] of Object.entries(variants))
+		assert.deepEqual(namesOf(await run(calls, edits)), expected, name);
+}
+
+const messageOf = ({ warnings }: Report): string => warnings[0]?.message ?? '';
+
+describe('a late event that saves a whole row, which was cancelled in the meantime', () => {
+	const CHECK = " || plan.status === 'cancelled'";
+	const bug: Edit = [CHECK, ''];
+	const payAndCancel: Calls = async (world) => {
+		await world.client(Plans, ada).subscribe(plan);
+		const cut = world.faults.partition(['billing-1'], ['plans-1']);
+		await world.client(Billing, ada).pay(plan);
+		await world.client(Plans, ada).cancel(plan);
+		cut.rejoin();
+		await world.sleep(10_000);
+	};
+
+	test('gets a warning, because a copy of the state is no check', async () => {
+		const asUpdate: Edit = [
+			'await t.run`insert into plans values (${id}, ${status}, ${price}, ${periods})',
+			"if (status !== 'trial') await t.run`update plans set status = ${status}, price = ${price}, periods = ${periods} where id = ${id}`; else await t.run`insert into plans values (${id}, ${status}, ${price}, ${periods})",
+		];
+		const variants: Variants = {
+			'an upsert': [bug],
+			'an upsert that names its columns': [
+				bug,
+				['into plans values', 'into plans (id, status, price, periods) values'],
+			],
+			'an update': [bug, asUpdate],
+		};
+		await assertEach(payAndCancel, variants, ['suspected race in plans on billing@1/paid']);
+	});
+
+	test('gets none if it has looked at the state, or keeps it', async () => {
+		const variants: Variants = {
+			'it checks': [],
+			'it reopens on purpose': [
+				[`${CHECK}) return;`, ") return; if (plan.status === 'x') return;"],
+			],
+			'a helper looks at it': [
+				[CHECK, ' || isBanned(plan)'],
+				['const DAY_MS', "const isBanned = (row) => row.status === 'banned'; const DAY_MS"],
+			],
+			'it keeps the state': [bug, ["status: 'active', ", '']],
+		};
+		await assertEach(payAndCancel, variants, []);
+	});
+});
+
+describe('a delayed job that passes on a row, which was cancelled in the meantime', () => {
+	const CHECK = " || due.status === 'cancelled'";
+	const EMIT = 't.emit.due({ id, price: due.price });';
+	const bug: Edit = [CHECK, ''];
+	const warning = 'plans@1/renew ignores that its row was cancelled';
+	const cancelEarly: Calls = async (world) => {
+		await world.client(Plans, ada).subscribe(plan);
+		await world.client(Plans, ada).cancel(plan);
+		world.skipTime(DAY_MS);
+	};
+
+	test('gets a warning with its lines', async () => {
+		const report = await run(cancelEarly, [bug]);
+		assert.deepEqual(namesOf(report), [warning]);
+		assert.match(messageOf(report), /enqueued .*\n +changed .*\n +read .*\n +sent .*emit\.due/s);
+	});
+
+	test('gets it for a job that sends a request', async () => {
+		const charging: Edit = [EMIT, 't.enqueue.billing.charge({ id });'];
+		await assertEach(cancelEarly, { charging: [bug, charging] }, [warning]);
+	});
+
+	test('gets none if it has a reason', async () => {
+		const variants: Variants = {
+			'it checks': [],
+			'its query checks': [
+				bug,
+				[
+					'const due = await load(t, id);',
+					"const due = await t.first(Plan)`select * from plans where id = ${id} and status <> 'x'`;",
+				],
+			],
+			'it passes the state on': [bug, ['price: due.price', 'price: due.status.length']],
+			'nothing is added': [
+				bug,
+				['await t.run`insert into invoices values (${id}, ${price})`;', ''],
+			],
+			'it gives money back': [bug, [EMIT, 't.enqueue.billing.refund({ id });']],
+			'the cancellation removes the job': [
+				bug,
+				['{ delayMs: DAY_MS }', '{ delayMs: DAY_MS, jobKey: id }'],
+				['const current =', 'await t.cancelJob.self.renew(id); const current ='],
+			],
+		};
+		await assertEach(cancelEarly, variants, []);
+	});
+});
+
+describe('a late event that deletes rows', () => {
+	const broad: Edit = [' and device_id = ${deviceId}', ''];
+	const late: Edit = [
+		'deviceIds }, { t }) => {',
+		"deviceIds }, { t, emittedAtMs }) => { if (Date.now() < emittedAtMs + 500) throw new Error('not yet');",
+	];
+	const changeDevice: Calls = async (world) => {
+		const plans = world.client(Plans, ada);
+		await plans.register({ ...plan, deviceId: 'd-1' });
+		await plans.signOut(plan);
+		await plans.register({ ...plan, deviceId: 'd-2' });
+	};
+	const namesWith = async (...edits: readonly Edit[]) =>
+		namesOf(await run(changeDevice, [late, ...edits], { expectedErrors: ['not yet'] }));
+
+	test('gets a warning if it takes a newer row with it', async () => {
+		assert.deepEqual(await namesWith(broad), [
+			'players on plans@1/registered seems to rely on the order',
+		]);
+	});
+
+	test('gets none if it names its rows, or compares them', async () => {
+		assert.deepEqual(await namesWith(), []);
+		assert.deepEqual(await namesWith(['device_id = ${deviceId}', 'device_id >= ${deviceId}']), []);
+	});
+});
+
+describe('the compensations of a saga', () => {
+	const rent: Calls = (world) => world.client(Plans, ada).try.rent(plan);
+	const accepting: Calls = (world) => {
+		world.double(PROVIDER, () => new Response());
+		return rent(world);
+	};
+	const noRevocation: Edit = ['compensateWith: ({ players }) => players.revoke(rental),', ''];
+	const CHECK = "if (!isRefunded) throw new Error('The refund has failed.');";
+	const ignoring: Edit = [CHECK, ''];
+	const lost = ['billing@1/refund ignores a failed request'];
+
+	test('do not void the rows of one step by releasing those of a later one', async () => {
+		await assertEach(accepting, { correct: [] }, []);
+		await assertEach(accepting, { missing: [noRevocation] }, [
+			'suspected missing compensation in plans@1/rent',
+		]);
+	});
+
+	test('may void them by cancelling another row', async () => {
+		const voiding: Edit = ["state = 'free'", "state = 'cancelled'"];
+		await assertEach(accepting, { voiding: [noRevocation, voiding] }, []);
+	});
+
+	const failingOnce: Calls = (world) => {
+		const statuses = [503, 200];
+		world.double(PROVIDER, () => new Response(null, { status: statuses.pop() ?? 200 }));
+		return rent(world);
+	};
+
+	test('must not ignore a failed request', async () => {
+		const inProcess: Edit = [
+			'compensateWith: ({ billing }) => billing.refund(rental)',
+			'compensate: () => call.billing.refund(rental)',
+		];
+		await assertEach(failingOnce, { command: [], function: [inProcess] }, []);
+		await assertEach(failingOnce, { command: [ignoring], function: [ignoring, inProcess] }, lost);
+	});
+
+	test('get the line that uses the client, and a dismissal there', async () => {
+		const message = messageOf(await run(failingOnce, [ignoring]));
+		assert.match(message, /sent .*fetch.*\n +from .*#post.*\n +from +\S+app\.ts.*provider\.refund/);
+		assert.match(message, /write above \S+app\.ts/);
+		const dismissal: Edit = [
+			'const isRefunded =',
+			'// flotilla-ignore ignored-condition: reconciled each night\nconst isRefunded =',
+		];
+		await assertEach(failingOnce, { dismissed: [ignoring, dismissal] }, []);
+	});
+
+	test('see a request fail in a generated workload', async () => {
+		const only = ['network.reset/behind a proxy for billing@1/refund#0'];
+		const namesWith = async (...edits: readonly Edit[]) => {
+			const options = { ...quiet, faults: ['network.reset'], only } as const;
+			const report = await simulate(
+				app,
+				{ ...options, replacements: edited(app, edits) },
+				(world) => {
+					world.double(PROVIDER, () => new Response());
+					return world.runWorkload({ calls: 20, exclude: others });
+				},
+			);
+			assert.deepEqual(
+				report.faults.map(({ id }) => id),
+				only,
+			);
+			return namesOf(report);
+		};
+		assert.deepEqual(await namesWith(), []);
+		assert.deepEqual(await namesWith(ignoring), lost);
+	});
+});

@@ -209,6 +209,7 @@ test('each request of a retry needs its key, except one for an access token, a s
 		[['oauth/token', 'meters/7/token']],
 		[['oauth/token', 'cards/7/auth']],
 		afterGet('prices'),
+		afterGet('letters/prices'),
 		afterGet('letters-of-credit'),
 	];
 	for (const edits of bugs)

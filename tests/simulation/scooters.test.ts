@@ -275,11 +275,10 @@ describe('a crash after a guessed response', () => {
 			],
 			['const { changes } =', "if (id === 'none') null.crash; const { changes } ="],
 		];
-		const [first] = await namesAfter(addAndScrap, later('response.status'));
+		const [first] = await namesAfter(addAndScrap, later('response.status === 402'));
 		assert.equal(first, 'scooters@1/expire threw TypeError');
-		assert.deepEqual(await namesAfter(addAndScrap, later('await response.json()')), [
-			`${CITY} needs a double`,
-		]);
+		for (const use of ['await response.json()', 'response.status === 204', 'response.status'])
+			assert.deepEqual(await namesAfter(addAndScrap, later(use)), [`${CITY} needs a double`], use);
 	});
 
 	for (const use of ['await response.json()', 'response.status', 'response.headers']) {

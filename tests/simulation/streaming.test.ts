@@ -9,9 +9,11 @@ import { quiet } from './quiet.ts';
 import { Billing, Plans } from './streaming/contracts.ts';
 
 type Calls = (world: World) => Promise<unknown>;
+type Options = Partial<SimulateOptions> & { readonly ofContracts?: readonly Edit[] };
 type Variants = Readonly<Record<string, readonly Edit[]>>;
 
 const app = import.meta.resolve('./streaming/app.ts');
+const contracts = import.meta.resolve('./streaming/contracts.ts');
 const PROVIDER = 'https://pay.example';
 const DAY_MS = 86_400_000;
 const plan = { id: 'p-1' };
@@ -19,9 +21,9 @@ const ada = { principal: { subject: 'ada', issuer: 'test', scopes: ['user'] } };
 const others = ['subscribe', 'cancel', 'register', 'signOut'].map((name) => `plans.${name}`);
 
 /** The brief workload switches on the checks, the guessed doubles and the aimed faults. */
-function run(calls: Calls, edits: readonly Edit[], more?: Partial<SimulateOptions>) {
-	const options = { ...quiet, replacements: edited(app, edits), ...more };
-	return simulate(app, options, async (world) => {
+function run(calls: Calls, edits: readonly Edit[], { ofContracts = [], ...more }: Options = {}) {
+	const replacements = new Map([...edited(app, edits), ...edited(contracts, ofContracts)]);
+	return simulate(app, { ...quiet, replacements, ...more }, async (world) => {
 		await world.runWorkload({ calls: 1, exclude: [...others, 'plans.rent'] });
 		await calls(world);
 		await world.sleep(5_000);
@@ -34,6 +36,13 @@ async function assertEach(calls: Calls, variants: Variants, expected: readonly s
 }
 
 const messageOf = ({ warnings }: Report): string => warnings[0]?.message ?? '';
+
+test('the app is clean in generated workloads', async () => {
+	for (const seed of [1, 2, 3, 4, 5]) {
+		const report = await simulate(app, { seed }, (world) => world.runWorkload({ calls: 30 }));
+		assert.deepEqual(namesOf(report), [], `seed ${seed}`);
+	}
+});
 
 describe('a late event that saves a whole row, which was cancelled in the meantime', () => {
 	const CHECK = " || plan.status === 'cancelled'";
@@ -59,6 +68,7 @@ describe('a late event that saves a whole row, which was cancelled in the meanti
 				['into plans values', 'into plans (id, status, price, periods) values'],
 			],
 			'an update': [bug, asUpdate],
+			'a copy after another field': [bug, ['{ ...plan, status', '{ id, ...plan, status']],
 		};
 		await assertEach(payAndCancel, variants, ['suspected race in plans on billing@1/paid']);
 	});
@@ -72,6 +82,13 @@ describe('a late event that saves a whole row, which was cancelled in the meanti
 			'a helper looks at it': [
 				[CHECK, ' || isBanned(plan)'],
 				['const DAY_MS', "const isBanned = (row) => row.status === 'banned'; const DAY_MS"],
+			],
+			'it looks at its copy': [
+				[
+					`${CHECK}) return;`,
+					") return; const copy = { ...plan }; if (copy.status === 'x') return;",
+				],
+				['{ ...plan, status', '{ ...copy, status'],
 			],
 			'it keeps the state': [bug, ["status: 'active', ", '']],
 		};
@@ -93,12 +110,41 @@ describe('a delayed job that passes on a row, which was cancelled in the meantim
 	test('gets a warning with its lines', async () => {
 		const report = await run(cancelEarly, [bug]);
 		assert.deepEqual(namesOf(report), [warning]);
-		assert.match(messageOf(report), /enqueued .*\n +changed .*\n +read .*\n +sent .*emit\.due/s);
+		assert.match(
+			messageOf(report),
+			/enqueued .*\n +changed .*\n +read .*\n +continued .*emit\.due/s,
+		);
 	});
 
 	test('gets it for a job that sends a request', async () => {
 		const charging: Edit = [EMIT, 't.enqueue.billing.charge({ id });'];
 		await assertEach(cancelEarly, { charging: [bug, charging] }, [warning]);
+	});
+
+	test('gets it for a job that adds a row itself', async () => {
+		const adding: Edit = [EMIT, 'await t.run`insert into devices values (${id}, ${id})`;'];
+		await assertEach(cancelEarly, { adding: [bug, adding] }, [warning]);
+	});
+
+	test('is a race if it also saves the row', async () => {
+		const saving: Edit = [EMIT, `await save(t, { ...due, periods: due.periods + 1 }); ${EMIT}`];
+		await assertEach(cancelEarly, { saving: [bug, saving] }, ['suspected race in plans@1/renew']);
+	});
+
+	test('gets none for work that is right after an end', async () => {
+		const renaming: Edit = ['renew', 'sendReceipt'];
+		const report = await run(cancelEarly, [bug, renaming], { ofContracts: [renaming] });
+		assert.deepEqual(namesOf(report), []);
+	});
+
+	test('may begin a long chain of jobs', async () => {
+		const polling: readonly Edit[] = [
+			['const DAY_MS', 'let polls = 0; const DAY_MS'],
+			[EMIT, 'if (++polls < 1_500) t.enqueue.self.renew({ id }, { delayMs: 10 });'],
+		];
+		const waiting: Calls = (world) => cancelEarly(world).then(() => world.sleep(75_000));
+		const report = await run(waiting, [bug, ...polling], { engine: 'sqlite' });
+		assert.deepEqual(namesOf(report), []);
 	});
 
 	test('gets none if it has a reason', async () => {
@@ -111,6 +157,8 @@ describe('a delayed job that passes on a row, which was cancelled in the meantim
 					"const due = await t.first(Plan)`select * from plans where id = ${id} and status <> 'x'`;",
 				],
 			],
+			'it passes a copy on': [bug, ['{ id, price: due.price }', '{ ...due }']],
+			'the row has ended normally': [bug, ["status: 'cancelled'", "status: 'closed'"]],
 			'it passes the state on': [bug, ['price: due.price', 'price: due.status.length']],
 			'nothing is added': [
 				bug,
@@ -139,8 +187,10 @@ describe('a late event that deletes rows', () => {
 		await plans.signOut(plan);
 		await plans.register({ ...plan, deviceId: 'd-2' });
 	};
+	const byDevice: Edit = ["Device, key: 'id'", "Device, key: 'deviceId'"];
+	const options = { expectedErrors: ['not yet'], ofContracts: [byDevice] };
 	const namesWith = async (...edits: readonly Edit[]) =>
-		namesOf(await run(changeDevice, [late, ...edits], { expectedErrors: ['not yet'] }));
+		namesOf(await run(changeDevice, [late, ...edits], options));
 
 	test('gets a warning if it takes a newer row with it', async () => {
 		assert.deepEqual(await namesWith(broad), [
@@ -151,6 +201,12 @@ describe('a late event that deletes rows', () => {
 	test('gets none if it names its rows, or compares them', async () => {
 		assert.deepEqual(await namesWith(), []);
 		assert.deepEqual(await namesWith(['device_id = ${deviceId}', 'device_id >= ${deviceId}']), []);
+	});
+
+	test('gets none if its condition spares that row, or if that is cached', async () => {
+		for (const condition of ["device_id = 'd-1'", 'device_id != ${"d-2"}'])
+			assert.deepEqual(await namesWith(['device_id = ${deviceId}', condition]), [], condition);
+		assert.deepEqual(await namesWith(broad, ['sessions', 'session_cache']), []);
 	});
 });
 
@@ -175,6 +231,35 @@ describe('the compensations of a saga', () => {
 	test('may void them by cancelling another row', async () => {
 		const voiding: Edit = ["state = 'free'", "state = 'cancelled'"];
 		await assertEach(accepting, { voiding: [noRevocation, voiding] }, []);
+		const unmatched: Edit = ["'cancelled' where", "'cancelled' where state = 'open' and"];
+		await assertEach(accepting, { unmatched: [noRevocation, voiding, unmatched] }, [
+			"the compensation of 'slot' in plans@1/rent changes nothing",
+		]);
+	});
+
+	test('may void them through the row of an earlier step, which a later one has changed too', async () => {
+		const parentFirst: Edit = [
+			"await s.step('grant',",
+			`await s.step('parent', () => call.players.takeSlot(rental), { compensateWith: ({ players }) => players.freeSlot(rental) });
+			await s.step('grant',`,
+		];
+		await assertEach(accepting, { parentFirst: [noRevocation, parentFirst] }, []);
+	});
+
+	test('may ignore a failed notice', async () => {
+		const notifying = (url: string): readonly Edit[] => [
+			[CHECK, `${CHECK} await fetch('${url}', { method: 'POST' });`],
+		];
+		const chatIsDown: Calls = (world) => {
+			world.double('https://chat.example', () => new Response(null, { status: 503 }));
+			return accepting(world);
+		};
+		const instead: Edit = ['await provider.refund(id, commandId)', 'true'];
+		const variants: Variants = {
+			'after its main request': notifying('https://chat.example/refunds'),
+			'with such a URL': [instead, ...notifying('https://chat.example/webhooks/7')],
+		};
+		await assertEach(chatIsDown, variants, []);
 	});
 
 	const failingOnce: Calls = (world) => {

@@ -17,7 +17,7 @@ export const Plans = contract('plans', {
 	},
 	events: {
 		due: { data: ById.extend({ price: z.int() }), key: 'id' },
-		registered: { data: Device, key: 'deviceId' },
+		registered: { data: Device, key: 'id' },
 		signedOut: { data: ById.extend({ deviceIds: z.array(z.string()) }), key: 'id' },
 	},
 });

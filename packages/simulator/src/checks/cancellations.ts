@@ -2,7 +2,8 @@ import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import type { Action, HandlerRun, RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
-import { isCancelled } from '../recording/values.ts';
+import { fieldKeyOf } from '../recording/used-columns.ts';
+import { isCancelled, scalarsIn } from '../recording/values.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 
 /** The write that has ended the life of a row. */
@@ -11,6 +12,9 @@ export interface Cancellation {
 	readonly column: string;
 	readonly state: string;
 }
+
+const SPREAD = /[{,]\s*\.\.\./g;
+const NAME_BUT_NO_KEY = /\b\w+\b(?!:)/g;
 
 /**
  * Returns the cancellation that is still in force for the row of a statement.
@@ -48,11 +52,18 @@ export function cancellationOf(
 }
 
 /** Whether a query may have shown a cancellation to its handler. */
-export function mayHaveNoticed(query: RecordedStatement, { write }: Cancellation): boolean {
-	if (query.used === undefined || query.shape.verb !== 'select') return mayHaveSeen(query, write);
-	const spreads = spreadsIn(query.transaction.run);
+export function mayHaveNoticed(query: RecordedStatement, { write, state }: Cancellation): boolean {
+	const { used, shape, transaction } = query;
+	if (used === undefined || shape.verb !== 'select') return mayHaveSeen(query, write);
+	const { handler, subscriber, actions } = transaction.run as HandlerRun;
+	const code = String(handler ?? subscriber);
+	const isPassedOn = actions.some(({ input }) => scalarsIn(input).includes(state));
+	const copies = isPassedOn ? 0 : (code.match(SPREAD)?.length ?? 0);
+	const named = new Set(code.match(NAME_BUT_NO_KEY)?.map(fieldKeyOf));
 	const isOnlyCopied = (column: string): boolean =>
-		query.used?.isOnlyCopied(column, spreads) === true && !mentions(query.shape.condition, column);
+		used.isOnlyCopied(column, copies) &&
+		!named.has(fieldKeyOf(column)) &&
+		!mentions(shape.condition, column);
 	return mayHaveSeen(
 		query,
 		write,
@@ -60,12 +71,15 @@ export function mayHaveNoticed(query: RecordedStatement, { write }: Cancellation
 	);
 }
 
-/** The columns that a write has changed. A `save` of a whole row also assigns those that it leaves as they are. */
+/** The columns that a write assigns, without those that a `save` of a whole row leaves as they are. */
 export function changedBy(write: RecordedStatement): readonly string[] {
+	const { assigned } = write.shape;
 	const before = loadedBefore(write);
-	return write.shape.assigned.filter((column) => {
+	const columns = Object.keys(before?.rows?.[0] ?? {});
+	if (before === undefined || assigned.length * 2 <= Math.max(columns.length, 4)) return assigned;
+	return assigned.filter((column) => {
 		const value = assignedValue(write, column);
-		return before === undefined || value === undefined || value !== returnedValue(before, column);
+		return value === undefined || value !== returnedValue(before, column);
 	});
 }
 
@@ -76,10 +90,6 @@ function loadedBefore(write: RecordedStatement): RecordedStatement | undefined {
 	);
 	const isOfRow = last?.shape.verb === 'select' && last.rows?.length === 1;
 	return isOfRow && concernSameRows(write, last) ? last : undefined;
-}
-
-function spreadsIn(run: HandlerRun | undefined): number {
-	return String(run?.handler ?? run?.subscriber).match(/\{\s*\.\.\./g)?.length ?? 0;
 }
 
 /** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */

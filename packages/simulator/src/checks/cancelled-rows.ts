@@ -65,13 +65,9 @@ function revives(late: RecordedStatement, { column }: Cancellation): boolean {
 /** Such as a renewal or a reminder. An event or an immediate job reports something that has happened anyway. */
 function continuesWork(late: RecordedStatement, cause: Action, { column }: Cancellation): boolean {
 	const isTimer = cause.kind === 'enqueue' && !enqueuesAtOnce(cause);
-	const erases = late.shape.assigned.some((one) => assignedValue(late, one) === null);
-	return (
-		isTimer &&
-		!erases &&
-		!late.shape.assigned.includes(column) &&
-		late.transaction.actions.length > 0
-	);
+	const changed = changedBy(late);
+	const erases = changed.some((one) => assignedValue(late, one) === null);
+	return isTimer && !erases && !changed.includes(column) && late.transaction.actions.length > 0;
 }
 
 function suspicionOf(

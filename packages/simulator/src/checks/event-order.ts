@@ -4,6 +4,7 @@ import {
 	conditionHas,
 	conditionStringsOf,
 } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import {
 	concernOtherRows,
 	concernSameRows,
@@ -11,6 +12,7 @@ import {
 	parametersOf,
 	readBefore,
 } from '../recording/identifiers.ts';
+import { insertedValues } from '../recording/inserted-values.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -312,19 +314,33 @@ function revived(early: Delivery, late: Delivery): Suspicion[] {
 /** The late one has deleted a row that did not exist when it was sent, because its condition is too broad. */
 function swept(early: Delivery, late: Delivery): Suspicion[] {
 	if (!areDifferentEventsOfOneService(early, late)) return [];
-	// With a query or a comparison, it may have chosen its rows on purpose.
-	const isCareful = ({ shape }: RecordedStatement): boolean =>
-		!shape.isPlatform && (shape.verb === 'select' || /[<>]|\(select /.test(shape.condition));
-	if (late.transaction.statements.some(isCareful)) return [];
+	// After a query, it may have chosen its rows on purpose.
+	if (late.transaction.statements.some(({ shape }) => !shape.isPlatform && shape.verb === 'select'))
+		return [];
 	const inserts = writesOf(early.transaction).filter(
 		({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0,
 	);
 	return writesOf(late.transaction).flatMap((older) => {
-		if (older.shape.verb !== 'delete' || !namesRows(older)) return [];
-		const newer = inserts.find((one) => concernSameRows(older, one));
+		if (older.shape.verb !== 'delete' || /cache/.test(older.shape.target as string)) return [];
+		const newer = inserts.find((one) => selectsRowOf(older, one));
 		if (newer === undefined) return [];
 		const outcome = `The older one has deleted the new row of '${older.shape.target}'.`;
 		return [suspicionOf([early, newer], [late, older], outcome)];
+	});
+}
+
+const EQUALITIES = /^ where \w+ ?= ?\?(?: and \w+ ?= ?\?)*$/;
+
+/** Whether the row of an insert certainly meets the condition of a statement. */
+function selectsRowOf(selecting: RecordedStatement, insert: RecordedStatement): boolean {
+	const { target, condition } = selecting.shape;
+	if (target !== insert.shape.target || !EQUALITIES.test(condition)) return false;
+	const bindings = bindingsOf(selecting.statement);
+	// A literal is a question mark too, but has no binding.
+	if (bindings.length !== condition.split('?').length - 1) return false;
+	return bindings.every(({ column, value }) => {
+		const inserted = insertedValues(insert, column.toLowerCase());
+		return inserted.length === 1 && inserted[0] === value;
 	});
 }
 

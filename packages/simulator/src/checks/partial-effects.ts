@@ -69,8 +69,7 @@ function leftBehind(
 		// A compensation belongs to another step, so it counts only if it looks at the rows of this one.
 		const isCompensation = isSaga && other.cause?.kind !== 'enqueue' && other.startMs >= failedMs;
 		if (!isCompensation || readsAny(other, tablesOf(writer))) return true;
-		const later = family.filter(({ startMs }) => startMs > writer.startMs && startMs < failedMs);
-		return onlyAdds(writer) && mayVoid(other, later);
+		return onlyAdds(writer) && mayVoid(other, acquiredAfter(writer, family, failedMs));
 	};
 	const writers = family.filter(
 		(run) =>
@@ -111,16 +110,29 @@ function onlyAdds({ transactions }: HandlerRun): boolean {
 		.every(({ shape }) => shape.verb === 'insert' && shape.assigned.length === 0);
 }
 
+/** The tables that a saga has first written after a step, and before it failed. */
+function acquiredAfter(
+	step: HandlerRun,
+	family: readonly HandlerRun[],
+	failedMs: number,
+): readonly string[] {
+	const own = family.filter(
+		({ service, startMs }) => service === step.service && startMs < failedMs,
+	);
+	const earlier = own.filter(({ startMs }) => startMs <= step.startMs).flatMap(tablesOf);
+	return own.flatMap(tablesOf).filter((table) => !earlier.includes(table));
+}
+
 /**
  * Whether a compensation may void the rows that another step has added.
  *
- * @param later The runs after that step. To release what they have acquired says nothing about its rows.
+ * @param acquired The tables of later steps. To release their rows says nothing about those of that step.
  */
-function mayVoid(compensation: HandlerRun, later: readonly HandlerRun[]): boolean {
-	const writes = compensation.transactions.flatMap(writesOf);
-	const acquired = later
-		.filter(({ service }) => service === compensation.service)
-		.flatMap(tablesOf);
+function mayVoid(compensation: HandlerRun, acquired: readonly string[]): boolean {
+	// A write that has changed nothing counts too: another saga may have been first.
+	const writes = compensation.transactions.flatMap(({ statements }) =>
+		statements.filter(isWriteOfApp),
+	);
 	return writes.some(
 		(write) =>
 			!acquired.includes(write.shape.target as string) ||

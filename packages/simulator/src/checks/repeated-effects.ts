@@ -1,5 +1,5 @@
 import { isDeclaredError } from 'flotilla';
-import { concernSameRows } from '../recording/identifiers.ts';
+import { concernSameRows, identifiersIn } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -91,8 +91,13 @@ function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 /** Whether a handler has first asked the same collection, as with `GET /charges?reference=7`. Few doubles remember what it has sent. */
 function followsLookup({ target, run, order }: Action): boolean {
 	const collection = target.replace(/^\w+ /, 'GET ').replace(/\/?(?:\?.*)?$/, '');
-	const isInCollection = (other: string): boolean =>
-		other.startsWith(collection) && /^(?:$|[/?])/.test(other.slice(collection.length));
+	const ids = identifiersIn(run.input);
+	const isInCollection = (other: string): boolean => {
+		const rest = other.startsWith(collection) ? other.slice(collection.length) : undefined;
+		if (rest === undefined || !/^(?:$|[/?])/.test(rest)) return false;
+		// Unlike `/charges/fees`, these ask for the collection, search it, or name one of its items.
+		return /^\/?$|[?\d]/.test(rest) || ids.includes(rest.slice(1));
+	};
 	return run.actions.some(
 		(one) => one.kind === 'fetch' && one.order < order && isInCollection(one.target),
 	);

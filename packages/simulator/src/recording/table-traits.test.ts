@@ -36,6 +36,11 @@ const orders: Readonly<Record<string, readonly string[] | undefined>> = {
 	'create table t (id text); alter table t add column x text, add column y text': ['id', 'x', 'y'],
 	'create table t (id text, x text); alter table t drop column x': undefined,
 	'create table t (id text); alter table t add x text': undefined,
+	'create table t (x text); create table n (y text); drop table t; alter table n rename to t':
+		undefined,
+	'create table t (x text); drop table t; create table t (y text)': ['y'],
+	'create table t (x text); create table if not exists t (y text)': ['x'],
+	'create table t (x int[] default array[1, 2], exclude boolean)': ['x', 'exclude'],
 	'create table t (like u)': undefined,
 	'create table t as select count(*) from u': undefined,
 };

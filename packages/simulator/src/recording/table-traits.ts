@@ -15,7 +15,8 @@ const PATTERNS: Readonly<Record<Trait, RegExp>> = {
 };
 
 const DEFINITIONS = /^create table [^(]*\((.*)\)[^()]*$/;
-const CONSTRAINT = /^(?:constraint|primary key|foreign key|unique|check|exclude)\b/;
+const CONSTRAINT = /^(?:constraint|primary key|foreign key|unique|check|exclude using)\b/;
+const REPLACED = /(?:^drop table (?:if exists )?| rename to )(?:\w+\.)?(\w+)/;
 const ADDED_COLUMN = /\badd column (?:if not exists )?(\w+)/g;
 
 /** The properties of tables that their migrations show, as far as patterns find them. */
@@ -30,6 +31,8 @@ export class TableTraits {
 			.filter((script) => /\btable\b/i.test(script))
 			.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/));
 		for (const statement of statements) {
+			const [, replaced] = REPLACED.exec(statement) ?? [];
+			if (replaced !== undefined) this.#columns.delete(`${contract.name} ${replaced}`);
 			const [, table] = TABLE.exec(statement) ?? [];
 			if (table === undefined) continue;
 			const name = `${contract.name} ${table}`;
@@ -60,12 +63,13 @@ function columnsAfter(
 		const added = statement.matchAll(ADDED_COLUMN).map(([, column]) => column as string);
 		return before && [...new Set([...before, ...added])];
 	}
+	if (before !== undefined) return before;
 	let [, definitions] = DEFINITIONS.exec(statement) ?? [];
 	if (definitions === undefined || /\b(?:as select|like|inherits)\b/.test(statement))
 		return undefined;
 	for (let outer = ''; outer !== definitions; ) {
 		outer = definitions;
-		definitions = outer.replaceAll(/'[^']*'|\([^()']*\)/g, ' ');
+		definitions = outer.replaceAll(/'[^']*'|\([^()']*\)|\[[^[\]']*\]/g, ' ');
 	}
 	return definitions
 		.split(',')

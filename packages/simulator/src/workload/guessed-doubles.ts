@@ -39,7 +39,7 @@ export class GuessedDoubles {
 	readonly #origins: string[] = [];
 	/** The requests of whose responses the app has read one of `CONTENT`. */
 	readonly #inspected = new WeakSet<Action>();
-	/** The same for `STATUS`. It may mislead the handlers that wait for the request, but any server could have sent it. */
+	/** The same for a status that the code names. It may mislead the handlers that wait for the request, but any server could have sent it. */
 	readonly #branched = new WeakSet<Action>();
 	/** The JSON of guessed responses, with the fields that the app has asked for. */
 	readonly #bodies: object[] = [];
@@ -77,8 +77,9 @@ export class GuessedDoubles {
 		if (this.originOf(request) === undefined) return;
 		// For such a request, even `ok` is content: it says whether something exists.
 		if (!isWritingRequest(request.target)) this.#inspected.add(request);
-		if (this.#doubles.handlerOf(new URL(response.url).origin) === respond) {
-			const guess = this.#responses.responseTo(request);
+		const isGuessed = this.#doubles.handlerOf(new URL(response.url).origin) === respond;
+		const guess = isGuessed ? this.#responses.responseTo(request) : undefined;
+		if (guess !== undefined) {
 			const json = async () => {
 				const body = (await Response.prototype.json.call(response)) as object;
 				this.#bodies.push(body);
@@ -89,7 +90,8 @@ export class GuessedDoubles {
 			if (guess.status >= 400) this.#branched.add(request);
 		}
 		watchMembers(response, CONTENT, () => this.#inspected.add(request));
-		watchMembers(response, STATUS, () => this.#branched.add(request));
+		const ofStatus = guess?.isStatusExpected ? this.#branched : this.#inspected;
+		watchMembers(response, STATUS, () => ofStatus.add(request));
 	}
 
 	/** An external API gets the smallest outputs that its schemas allow. */

@@ -8,6 +8,8 @@ import { type Guess, type Issue, valueFor } from './guessed-values.ts';
 
 export interface GuessedResponse extends Guess {
 	readonly status: number;
+	/** Whether the code compares the status only with numbers that the guess has taken into account. */
+	readonly isStatusExpected: boolean;
 	/** The fields that the schemas of the app have asked for. */
 	readonly body: unknown;
 }
@@ -35,6 +37,8 @@ const CODE_LINES = 16;
 /** Not those that ask for a retry or for credentials. */
 const REJECTION = /(?:\bstatus\s*[!=]==?|\bcase)\s*(?!401|408|429)(4\d\d)\b/g;
 const SUCCESS = /\bstatus\s*[!=]==?\s*(20[0-2])\b/;
+const COMPARISON = /\bstatus\s*(?:[!=]==?|[<>]=?)\s*\d/;
+const OTHER_COMPARISON = /\bstatus\s*[!=]==?(?!=|\s*(?:20[0-2]|[45]\d\d)\b)/;
 
 /**
  * Makes up the responses of a server without a double, from the code that reads them and from the errors of its schemas. An
@@ -88,7 +92,8 @@ export class GuessedResponses {
 			? rejections[Math.floor(draw * (rejections.length + 0.5))]
 			: undefined;
 		const status = rejection ?? Number(SUCCESS.exec(code)?.[1] ?? 200);
-		return { ...guess, status, body: bodyOf(endpoint, guess) };
+		const isStatusExpected = COMPARISON.test(code) && !OTHER_COMPARISON.test(code);
+		return { ...guess, status, isStatusExpected, body: bodyOf(endpoint, guess) };
 	}
 
 	/** From 0 to 1, and the same for all attempts of a call. */

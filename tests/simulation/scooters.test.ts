@@ -241,6 +241,8 @@ describe('a request of a job that fails', () => {
 					report.faults.map(({ id }) => id),
 					only,
 				);
+				// Among many faults, a story marks only those that name one of its machines.
+				assert.match(report.faults[0]?.text ?? '', /scooters-1/);
 				return namesOf(report);
 			};
 			assert.deepEqual(await namesWith(), []);

@@ -192,7 +192,7 @@ export class AimedFaults {
 			const cause = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
 			return Promise.reject(new TypeError('fetch failed', { cause }));
 		}
-		const ofProxy = `a proxy loses its connection for ${target}, and responds with 503`;
+		const ofProxy = `a proxy responds to ${run.machine} with 503, because it has lost its connection for ${target}`;
 		if (!this.#resets(`behind a proxy for ${run.name}`, run, ofProxy)) return undefined;
 		return Promise.resolve(new Response('Service Unavailable', { status: 503 }));
 	}

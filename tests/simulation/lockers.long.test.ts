@@ -39,6 +39,7 @@ const groups = [
 		exclude: ['payFromStaleCredit', 'tipFromVariable', 'release'],
 		expected: [
 			'lockers on lockers@1/labelled seems to rely on the order',
+			'lockers@1/release ignores that its timer was restarted',
 			'suspected race in lockers@1/release',
 		],
 	},

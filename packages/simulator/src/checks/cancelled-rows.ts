@@ -7,6 +7,7 @@ import {
 	type HandlerRun,
 	outermostOf,
 	type RecordedStatement,
+	statementsOf,
 	writesByTable,
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -42,9 +43,9 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 function mayHaveChecked(late: RecordedStatement, cancelled: Cancellation): boolean {
 	if (changedBy(cancelled.write).some((column) => mentions(late.shape.condition, column)))
 		return true;
-	return (late.transaction.run as HandlerRun).transactions
-		.flatMap(({ statements }) => statements)
-		.some((query) => query.order < late.order && mayHaveNoticed(query, cancelled));
+	return statementsOf(late.transaction.run as HandlerRun).some(
+		(query) => query.order < late.order && mayHaveNoticed(query, cancelled),
+	);
 }
 
 /** Whether a write only reverses the counters that its own trace has moved, as when a hold expires. */

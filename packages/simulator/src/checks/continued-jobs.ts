@@ -7,6 +7,7 @@ import {
 	hasSucceeded,
 	isWritingRequest,
 	type RecordedStatement,
+	statementsOf,
 	tableOf,
 	writesByTable,
 	writesOf,
@@ -49,9 +50,10 @@ export function continuedJobs({ runs, transactions }: Recording): Suspicion[] {
 }
 
 function isContinuingTimer(run: HandlerRun): boolean {
-	const { cause, address } = run;
+	const { cause, operation } = run;
 	if (cause?.kind !== 'enqueue' || enqueuesAtOnce(cause) || !hasSucceeded(run)) return false;
-	return CONTINUES.test(memberOf(address)) && !GIVES_BACK.test(memberOf(address));
+	const name = operation?.name ?? '';
+	return CONTINUES.test(name) && !GIVES_BACK.test(name);
 }
 
 /** Whether neither a job, nor its sender, nor the work that it has started may have known of a cancellation. */
@@ -66,8 +68,7 @@ function isBlindTo(job: HandlerRun, cancelled: Cancellation): boolean {
 /** Returns the line with which a job has added a row or sent a request, itself or through others. */
 function workOf(job: HandlerRun): Action | RecordedStatement | undefined {
 	const isWork = (run: HandlerRun): boolean =>
-		!GIVES_BACK.test(memberOf(run.address)) &&
-		(insertOf(run) !== undefined || run.actions.some(sendsWork));
+		!GIVES_BACK.test(run.name) && (insertOf(run) !== undefined || run.actions.some(sendsWork));
 	return (
 		job.actions.find((one) => sendsWork(one) || consequencesOf(one).some(isWork)) ?? insertOf(job)
 	);
@@ -89,15 +90,6 @@ function consequencesOf({ effects }: Action, depth = 1): readonly HandlerRun[] {
 		run,
 		...run.actions.flatMap((one) => consequencesOf(one, depth + 1)),
 	]);
-}
-
-function statementsOf({ transactions }: HandlerRun): readonly RecordedStatement[] {
-	return transactions.flatMap(({ statements }) => statements);
-}
-
-/** `renew` for `plans@1/renew`. */
-function memberOf(address: string): string {
-	return address.slice(address.indexOf('/') + 1);
 }
 
 function suspicionOf(

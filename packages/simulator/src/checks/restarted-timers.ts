@@ -8,6 +8,7 @@ import {
 	type HandlerRun,
 	jobKeyOf,
 	type RecordedStatement,
+	statementsOf,
 	writesByTable,
 } from '../recording/records.ts';
 import { timeOf } from '../recording/stored-times.ts';
@@ -81,19 +82,17 @@ function leaves(write: RecordedStatement, back: RecordedStatement): boolean {
 
 /** Whether a job has consulted a time, another table or another service. A token would have stopped it. */
 function mayHaveReason(write: RecordedStatement): boolean {
-	const { actions, transactions } = write.transaction.run as HandlerRun;
+	const run = write.transaction.run as HandlerRun;
 	const asks = ({ kind, order }: Action): boolean =>
 		(kind === 'call' || kind === 'fetch') && order < write.order;
 	const consults = (one: RecordedStatement): boolean =>
 		ORDERING.test(one.shape.text) ||
 		one.shape.tables.some((table) => table !== write.shape.target) ||
 		(one !== write && usesTime(one));
-	const queries = transactions
-		.flatMap(({ statements }) => statements)
-		.filter(
-			({ order, shape }) => order < write.order && shape.verb === 'select' && !shape.isPlatform,
-		);
-	return actions.some(asks) || [...queries, write].some(consults);
+	const queries = statementsOf(run).filter(
+		({ order, shape }) => order < write.order && shape.verb === 'select' && !shape.isPlatform,
+	);
+	return run.actions.some(asks) || [...queries, write].some(consults);
 }
 
 function usesTime({ rows = [], used }: RecordedStatement): boolean {

@@ -5,6 +5,7 @@ import {
 	type HandlerRun,
 	outermostOf,
 	type RecordedStatement,
+	statementsOf,
 	writesOf,
 } from '../recording/records.ts';
 import {
@@ -144,10 +145,6 @@ function scopeOf(statement: RecordedStatement): string | undefined {
 /** A statement with a tenant always has one. */
 function runOf({ transaction }: RecordedStatement): HandlerRun {
 	return transaction.run as HandlerRun;
-}
-
-function statementsOf({ transactions }: HandlerRun): readonly RecordedStatement[] {
-	return transactions.flatMap(({ statements }) => statements);
 }
 
 function suspicionOf(statement: RecordedStatement, insert: RecordedStatement): Suspicion {

@@ -1,5 +1,5 @@
 import { bindingsOf } from './bindings.ts';
-import { insertedValues, type Write } from './inserted-values.ts';
+import { insertedValues, type StatementWithColumns } from './inserted-values.ts';
 import type { RecordedStatement } from './records.ts';
 
 const CONSTANTS: Readonly<Record<string, boolean | null>> = {
@@ -13,7 +13,7 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
  *
  * @param column One of `shape.assigned`.
  */
-export function assignedValue(write: Write, column: string): unknown {
+export function assignedValue(write: StatementWithColumns, column: string): unknown {
 	const { statement } = write;
 	const [assignments = ''] = statement.strings
 		.join('?')

@@ -1,7 +1,7 @@
 import type { RecordedStatement } from './records.ts';
 
 /** A statement, with the columns of its table if they are known. */
-export type Write = Pick<RecordedStatement, 'statement' | 'columns'>;
+export type StatementWithColumns = Pick<RecordedStatement, 'statement' | 'columns'>;
 
 const ONE_ROW =
 	/^\s*insert\s[^(]*?(?:\(([^()]*)\))?\s*values\s*\(((?:[^()]|\([^()]*\))*)\)(?!\s*,)/i;
@@ -12,7 +12,10 @@ const ONE_ROW =
  *
  * @param column In lower case.
  */
-export function insertedValues({ statement, columns }: Write, column: string): readonly unknown[] {
+export function insertedValues(
+	{ statement, columns }: StatementWithColumns,
+	column: string,
+): readonly unknown[] {
 	const text = statement.strings.reduce((all, part, index) => `${all}$${index}${part}`);
 	return insertedTerms(text, column, columns).map((term) => {
 		const [, place, string, number] = /^(?:\$(\d+)|'([^']*)'|(-?[\d.]+))$/.exec(term.trim()) ?? [];

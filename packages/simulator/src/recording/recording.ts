@@ -277,7 +277,7 @@ export class Recording {
 			original: statement,
 			shape,
 			hasUniqueId: this.traits.has(table, 'unique id'),
-			columns: this.traits.columnsOf(table),
+			columns: shape.isPlatform ? undefined : this.traits.columnsOf(table),
 			transaction,
 			share: shape.isPlatform ? undefined : this.scope.share,
 			site,

@@ -204,6 +204,11 @@ export function writesOf({ committedMs, statements }: RecordedTransaction): Reco
 	);
 }
 
+/** Includes those of the platform, and those of transactions that have not committed. */
+export function statementsOf({ transactions }: HandlerRun): readonly RecordedStatement[] {
+	return transactions.flatMap(({ statements }) => statements);
+}
+
 /** The tables of the app that a transaction names. */
 export function tablesIn({ statements }: RecordedTransaction): readonly string[] {
 	return [...new Set(statements.flatMap(({ shape }) => (shape.isPlatform ? [] : shape.tables)))];

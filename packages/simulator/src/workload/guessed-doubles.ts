@@ -77,8 +77,7 @@ export class GuessedDoubles {
 		if (this.originOf(request) === undefined) return;
 		// For such a request, even `ok` is content: it says whether something exists.
 		if (!isWritingRequest(request.target)) this.#inspected.add(request);
-		const isGuessed = this.#doubles.handlerOf(new URL(response.url).origin) === respond;
-		const guess = isGuessed ? this.#responses.responseTo(request) : undefined;
+		const guess = request.isGuessed ? this.#responses.responseTo(request) : undefined;
 		if (guess !== undefined) {
 			const json = async () => {
 				const body = (await Response.prototype.json.call(response)) as object;

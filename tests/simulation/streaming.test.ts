@@ -49,7 +49,7 @@ describe('a late event that saves a whole row, which was cancelled in the meanti
 	const bug: Edit = [CHECK, ''];
 	const payAndCancel: Calls = async (world) => {
 		await world.client(Plans, ada).subscribe(plan);
-		const cut = world.faults.partition(['billing-1'], ['plans-1']);
+		const cut = world.faults.partition(world.instances('billing'), world.instances('plans'));
 		await world.client(Billing, ada).pay(plan);
 		await world.client(Plans, ada).cancel(plan);
 		cut.rejoin();

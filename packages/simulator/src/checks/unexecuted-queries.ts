@@ -31,6 +31,8 @@ const LINES_BEFORE = 8;
  * text of the app has the suspects, and a call of `db(t)` from such a line proves that it builds a query.
  */
 export function unexecutedQueries({ transactions }: Recording, sources: Sources): Suspicion[] {
+	// The search reads every file of the app, and only an app with a query library needs it.
+	if (!transactions.some(({ bindings = [] }) => bindings.length > 0)) return [];
 	const suspects = suspectLinesOf(sources);
 	if (suspects.length === 0) return [];
 	return transactions.flatMap((transaction) => {

@@ -1,6 +1,7 @@
 import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
+import type { Gauge } from '../../telemetry/series.ts';
 import { eventLimits } from '../events/limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
@@ -22,6 +23,7 @@ export class Projector {
 	readonly #watched = new Set<Source>();
 	/** When each log was last asked to keep its events, on the monotonic clock. */
 	readonly #heldAtMs = new Map<Source, number>();
+	readonly #lagGauges: readonly LagGauges[];
 	#writers: readonly GenerationWriter[] = [];
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
 	/** Until when it works without the lease, on the monotonic clock. */
@@ -34,6 +36,7 @@ export class Projector {
 		const { store, host, projection, logger } = runtime;
 		const { name, version } = projection;
 		this.#runtime = runtime;
+		this.#lagGauges = runtime.sources.map((source) => lagGaugesOf(runtime, source));
 		// The stored name of the lease must not change.
 		this.#lease = onDemandLease(
 			`view ${name}@${version}`,
@@ -200,20 +203,37 @@ export class Projector {
 	}
 
 	#measure(): void {
-		const { sources, store, projection, telemetry } = this.#runtime;
-		for (const source of sources) {
-			const labels = {
-				service: store.database.name,
-				projection: `${projection.name}@${projection.version}`,
-				emitter: source.name,
-			};
-			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
-			const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
-			gauge(
-				'flotilla.projection.lag_positions',
-				'Positions of a log that a projection has yet to read.',
-			).value = positions;
-			gauge('flotilla.projection.lag[s]', 'The age of the event at its cursor.').value = seconds;
+		for (const gauges of this.#lagGauges) {
+			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(gauges.source) ?? {};
+			gauges.positions.value = positions;
+			gauges.seconds.value = seconds;
 		}
 	}
+}
+
+/** How far a projection is behind one log. */
+interface LagGauges {
+	readonly source: Source;
+	readonly positions: Gauge;
+	readonly seconds: Gauge;
+}
+
+function lagGaugesOf(
+	{ store, projection, telemetry }: ProjectionRuntime,
+	source: Source,
+): LagGauges {
+	const labels = {
+		service: store.database.name,
+		projection: `${projection.name}@${projection.version}`,
+		emitter: source.name,
+	};
+	const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
+	return {
+		source,
+		positions: gauge(
+			'flotilla.projection.lag_positions',
+			'Positions of a log that a projection has yet to read.',
+		),
+		seconds: gauge('flotilla.projection.lag[s]', 'The age of the event at its cursor.'),
+	};
 }

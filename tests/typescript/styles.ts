@@ -145,6 +145,32 @@ export const styles: Readonly<Record<string, Style>> = {
 	namespace: {
 		'index.ts': `namespace A.B { export const c = 1; }\nimport c = A.B.c;${check('c === 1')}`,
 	},
+	'merged-namespace': {
+		'index.ts': `const [max, count, shadowed, Hidden] = [1, 100, 100, { depth: 100 }];
+			class Order {}
+			namespace Limits {
+				export const max = 5, shadowed = 6, byId = new Map<string, Order>();
+				export let count: number | undefined;
+				export const late = () => last();
+				export namespace Inner { export const depth = 2; }
+				namespace Hidden { export const secret = 3; }
+				export interface Order {}
+			}
+			namespace Limits {
+				const shadowed = 7;
+				count = 1;
+				export function last() { return [{ max }.max, ((max: number) => max)(8), shadowed, Inner.depth, Hidden.depth]; }
+				export const order = new Order();
+			}
+			namespace Limits.Inner { export const sum = max + depth + (count ?? 0); }
+			const all = [Limits.late(), Limits.Inner.sum, Limits.count, count];${check("all.join() === '5,8,7,2,100,8,1,100'")}`,
+	},
+	'merged-enum': {
+		'index.ts': `const [A, B, other] = [100, 200, { A: 4 }];
+			enum E { A = 1, 'B' = Math.max(2, 0), Word = 'w' }
+			enum E { C = A + B, D = other.A, Words = \`\${Word}\${Word}\` }
+			function local() { enum E { F = A } return E.F; }${check("[E.C, E.D, E.Words, local()].join() === '3,4,ww,100'")}`,
+	},
 	'parameter-property': {
 		'index.ts': `class A { b = this.a + 1; constructor(private a: number) {} }${check('new A(1).b === 2')}`,
 	},

@@ -1,15 +1,8 @@
 // Two results of the transform differ from those of tsc, without an error. No correction moves a line.
-import { createRequire } from 'node:module';
 import type { AnyNode, AssignmentExpression, Node, PropertyDefinition } from 'acorn';
+import { type Edit, edited } from './edits.ts';
 import { blank, mask } from './mask.ts';
-import { nodesOf } from './syntax-tree.ts';
-
-/** Replaces a range of the code. */
-interface Edit {
-	readonly start: number;
-	readonly end: number;
-	readonly text: string;
-}
+import { nodesOf, parsed } from './syntax-tree.ts';
 
 /**
  * Corrects the enum members that depend on another module, whose values a transform of one file does not know. It takes
@@ -115,24 +108,5 @@ function replaced(code: string, { start, end }: Pick<Node, 'start' | 'end'>, tex
 }
 
 function corrected(code: string, editsOf: (node: AnyNode) => readonly Edit[]): string {
-	const edits = nodesOf(parsed(code)).flatMap(editsOf);
-	let [result, copied] = ['', 0];
-	for (const { start, end, text } of edits.sort((left, right) => left.start - right.start)) {
-		result += code.slice(copied, start) + text;
-		copied = end;
-	}
-	return result + code.slice(copied);
-}
-
-function parsed(code: string): AnyNode | undefined {
-	// On demand, because translations are cached.
-	const { parse }: typeof import('acorn') = createRequire(import.meta.url)('acorn');
-	for (const sourceType of ['module', 'commonjs'] as const) {
-		try {
-			return parse(code, { ecmaVersion: 'latest', sourceType });
-		} catch {
-			// Node rejects what is neither, such as a decorator, and the error then gets its explanation.
-		}
-	}
-	return undefined;
+	return edited(code, nodesOf(parsed(code)).flatMap(editsOf));
 }

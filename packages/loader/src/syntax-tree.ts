@@ -1,4 +1,5 @@
-import type { AnyNode } from 'acorn';
+import { createRequire } from 'node:module';
+import type { AnyNode, Program } from 'acorn';
 
 /** Returns all nodes of a tree, each before its children. */
 export function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
@@ -9,4 +10,18 @@ export function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
 		}
 	}
 	return nodes;
+}
+
+/** Parses JavaScript; `undefined` if it is invalid. */
+export function parsed(code: string): Program | undefined {
+	// On demand, because translations are cached.
+	const { parse }: typeof import('acorn') = createRequire(import.meta.url)('acorn');
+	for (const sourceType of ['module', 'commonjs'] as const) {
+		try {
+			return parse(code, { ecmaVersion: 'latest', sourceType });
+		} catch {
+			// Node rejects what is neither, such as a decorator, and the error then gets its explanation.
+		}
+	}
+	return undefined;
 }

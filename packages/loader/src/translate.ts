@@ -1,6 +1,7 @@
 import { createRequire, stripTypeScriptTypes } from 'node:module';
 import { cached } from './cache.ts';
 import { withAssignedFields, withImportedEnumValues } from './corrections.ts';
+import { withMergedDeclarations } from './merged-declarations.ts';
 import { type Outline, outlineOf } from './outline.ts';
 import { placed } from './placed-error.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
@@ -25,7 +26,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 6;
+const VERSION = 7;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -86,7 +87,14 @@ function transformed(
 	source: string,
 	options: TransformOptions,
 ): Translation & { readonly hasAssignedFields: boolean } {
-	const { code: raw, map = '' } = transformByAmaro(url, source, options);
+	// The first transform reports errors at their places, which those of a single block would not.
+	const first = transformByAmaro(url, source, options);
+	const merged = withMergedDeclarations(
+		source,
+		(part) => transformByAmaro(url, part, options).code,
+	);
+	const { code: raw, map = '' } =
+		merged === source ? first : transformByAmaro(url, merged, options);
 	const withEnums = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
 	const code = mayAssignFields(withEnums, options) ? withAssignedFields(withEnums) : withEnums;
 	return { code, map, outline: outlineOf(code, source), hasAssignedFields: code !== withEnums };

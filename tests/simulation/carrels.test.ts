@@ -15,6 +15,8 @@ const CHECK = ' || carrel.absences !== absence';
 const CLEAR = `update carrels set state = 'cleared' where id = \${id}`;
 const ENQUEUE = 't.enqueue.self.clear({ id, absence }, { delayMs: HOUR_MS });';
 const bug: Edit = [CHECK, ''];
+const save = (state: string): string =>
+	`insert into carrels (id, state, absences, left_at_ms) values (\${id}, '${state}', 1, 0) on conflict (id) do update set state = excluded.state, absences = excluded.absences`;
 const enqueuing = (options: string): Edit => ['{ delayMs: HOUR_MS }', options];
 
 /** A reader leaves twice. Then both timers are due. */
@@ -52,6 +54,12 @@ describe('a job that ends a later stay of its row in a state', () => {
 				[`if (carrel?.state !== 'away'${CHECK}) return;`, ''],
 				[CLEAR, `${CLEAR} and state = 'away'`],
 			],
+			'a save of the whole row': [bug, [CLEAR, save('cleared')]],
+			'saves by all commands': [
+				bug,
+				[CLEAR, save('cleared')],
+				[`update carrels set state = 'occupied' where id = \${id}`, save('occupied')],
+			],
 			'a counter that does not move': [['before.absences + 1', 'before.absences']],
 			'a key for each timer': [bug, enqueuing('{ delayMs: HOUR_MS, jobKey: id + absence }')],
 		};
@@ -62,6 +70,7 @@ describe('a job that ends a later stay of its row in a state', () => {
 	test('gets none if it has a reason', async () => {
 		const variants: Readonly<Record<string, readonly Edit[]>> = {
 			'it compares a counter': [],
+			'it compares a counter before a save': [[CLEAR, save('cleared')]],
 			'it compares a time': [[CHECK, ' || carrel.leftAtMs > Date.now() - HOUR_MS / 2']],
 			'its statement compares a time': [
 				bug,

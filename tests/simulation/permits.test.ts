@@ -75,6 +75,23 @@ describe('a job that expires a row', () => {
 		}
 	});
 
+	test('gets it if upserts move the deadline and change the state', async () => {
+		const upsert = (column: string, state: string, until: string): string =>
+			`insert into permits (tenant, id, holder, state, valid_until) values (\${currentTenant()}, \${id}, 'ada', ${state}, ${until})
+				on conflict (id) do update set ${column} = excluded.${column}`;
+		const ofRow = `where tenant = \${currentTenant()} and id = \${id}`;
+		const [state, until] = [`\${state}`, `\${stored(untilMs)}`];
+		const upserts: readonly Edit[] = [
+			[
+				`update permits set valid_until = ${until} ${ofRow}`,
+				upsert('valid_until', "'open'", until),
+			],
+			[`update permits set state = ${state} ${ofRow}`, upsert('state', state, "''")],
+		];
+		assert.deepEqual(namesOf(await run(extending(DAY_MS), upserts)), []);
+		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, ...upserts])), [warning]);
+	});
+
 	test('gets none if its `jobKey` has only missed it across tenants that the app does not have', async () => {
 		const withoutTenants: readonly Edit[] = [
 			bug,

@@ -1,4 +1,5 @@
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
+import { changedBy, loadedBefore } from '../recording/changed-columns.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
 import type { Action, HandlerRun, RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
@@ -69,27 +70,6 @@ export function mayHaveNoticed(query: RecordedStatement, { write, state }: Cance
 		write,
 		changedBy(write).filter((column) => !isOnlyCopied(column)),
 	);
-}
-
-/** The columns that a write assigns, without those that a `save` of a whole row leaves as they are. */
-export function changedBy(write: RecordedStatement): readonly string[] {
-	const { assigned } = write.shape;
-	const before = loadedBefore(write);
-	const columns = Object.keys(before?.rows?.[0] ?? {});
-	if (before === undefined || assigned.length * 2 <= Math.max(columns.length, 4)) return assigned;
-	return assigned.filter((column) => {
-		const value = assignedValue(write, column);
-		return value === undefined || value !== returnedValue(before, column);
-	});
-}
-
-function loadedBefore(write: RecordedStatement): RecordedStatement | undefined {
-	const { statements } = write.transaction;
-	const last = statements.findLast(
-		(one) => one.order < write.order && one.shape.tables.includes(write.shape.target as string),
-	);
-	const isOfRow = last?.shape.verb === 'select' && last.rows?.length === 1;
-	return isOfRow && concernSameRows(write, last) ? last : undefined;
 }
 
 /** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */

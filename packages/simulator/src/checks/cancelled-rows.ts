@@ -1,4 +1,5 @@
 import { assignedValue } from '../recording/assignments.ts';
+import { changedBy } from '../recording/changed-columns.ts';
 import { namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -12,13 +13,7 @@ import {
 } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isCancelled } from '../recording/values.ts';
-import {
-	type Cancellation,
-	cancellationOf,
-	changedBy,
-	isUnaware,
-	mayHaveNoticed,
-} from './cancellations.ts';
+import { type Cancellation, cancellationOf, isUnaware, mayHaveNoticed } from './cancellations.ts';
 import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 

@@ -1,10 +1,10 @@
 import { assignedValue } from './assignments.ts';
+import { changedBy } from './changed-columns.ts';
 import type { RecordedStatement } from './records.ts';
 import { isStateColumn } from './values.ts';
 
-/** Whether a write deletes its rows, or gives them a state that is known. */
+/** Whether a write deletes its rows, or gives them another state that is known, also by an upsert. */
 export function changesState(write: RecordedStatement): boolean {
-	const { verb, assigned } = write.shape;
 	const isSet = (column: string): boolean => typeof assignedValue(write, column) === 'string';
-	return verb === 'delete' || (verb === 'update' && assigned.filter(isStateColumn).some(isSet));
+	return write.shape.verb === 'delete' || changedBy(write).filter(isStateColumn).some(isSet);
 }

@@ -4,7 +4,7 @@ import type { Recording } from './recording.ts';
 import { type Action, dueMsOf, type RecordedStatement, writesByTable } from './records.ts';
 import { assignedTime, storedValues, timeOf } from './stored-times.ts';
 
-/** An update that has postponed a time in a row, after a job had been enqueued for that time. */
+/** An update or an upsert that has postponed a time in a row, after a job had been enqueued for that time. */
 export interface MovedDeadline {
 	readonly write: RecordedStatement;
 	readonly column: string;
@@ -25,7 +25,7 @@ export function movedDeadlines({ transactions }: Recording): MovedDeadline[] {
 		const scheduling = writes.filter((write) => delayedJobsOf(write).length > 0);
 		if (scheduling.length === 0) return [];
 		return writes
-			.filter((write) => write.shape.verb === 'update' && setsTime(write) && namesRows(write))
+			.filter((write) => setsTime(write) && namesRows(write))
 			.flatMap((write) => {
 				const earlier = scheduling.filter(
 					(one) => one.order < write.order && concernSameRows(write, one),

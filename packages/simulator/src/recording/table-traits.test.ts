@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { contract, service } from 'flotilla';
+import { contract, type Migration, service } from 'flotilla';
 import { TableTraits } from './table-traits.ts';
 
 const scripts = {
@@ -36,8 +36,11 @@ const orders: Readonly<Record<string, readonly string[] | undefined>> = {
 	'create table t (id text); alter table t add column x text, add column y text': ['id', 'x', 'y'],
 	'create table t (id text, x text); alter table t drop column x': undefined,
 	'create table t (id text); alter table t add x text': undefined,
-	'create table t (x text); create table n (y text); drop table t; alter table n rename to t':
-		undefined,
+	'create table t (x text); create table n (y text); drop table t; alter table n rename to t': [
+		'y',
+	],
+	'create table t (x text); alter table t rename to u': undefined,
+	'create table t (x text); do $$ begin alter table t add column y text; end $$': undefined,
 	'create table t (x text); drop table t; create table t (y text)': ['y'],
 	'create table t (x text); create table if not exists t (y text)': ['x'],
 	'create table t (x int[] default array[1, 2], exclude boolean)': ['x', 'exclude'],
@@ -51,7 +54,14 @@ for (const [sql, expected] of Object.entries(orders)) {
 	});
 }
 
-function traitsAfter(sql: string): TableTraits {
+test('the order of the columns is known only if both engines have the same', () => {
+	const postgres = 'create table t (x text, y text)';
+	const columnsWith = (sqlite: string) => traitsAfter({ postgres, sqlite }).columnsOf('a t');
+	assert.deepEqual(columnsWith('create table t (x blob, y text)'), ['x', 'y']);
+	assert.equal(columnsWith('create table t (y text, x text)'), undefined);
+});
+
+function traitsAfter(sql: Migration['sql']): TableTraits {
 	const traits = new TableTraits();
 	const options = { migrations: [{ name: '0001', sql }] };
 	traits.add(service(contract('a', { version: 1 }), options, () => ({})));

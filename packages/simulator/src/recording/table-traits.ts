@@ -1,4 +1,5 @@
-import type { Service } from 'flotilla';
+import type { Migration, Service } from 'flotilla';
+import type { Dialect } from 'flotilla/engine';
 import { shapeOf } from './sql-shape.ts';
 
 const TABLE = /^(?:create|alter) table (?:if (?:not )?exists )?(?:only )?(?:\w+\.)?(\w+)/;
@@ -16,7 +17,9 @@ const PATTERNS: Readonly<Record<Trait, RegExp>> = {
 
 const DEFINITIONS = /^create table [^(]*\((.*)\)[^()]*$/;
 const CONSTRAINT = /^(?:constraint|primary key|foreign key|unique|check|exclude using)\b/;
-const REPLACED = /(?:^drop table (?:if exists )?| rename to )(?:\w+\.)?(\w+)/;
+/** Also finds a statement within another, as in `do $$`. */
+const CHANGED = /\b(?:alter|drop) table (?:if exists )?(?:only )?(?:\w+\.)?(\w+)/;
+const RENAMED = / rename to (\w+)$/;
 const ADDED_COLUMN = /\badd column (?:if not exists )?(\w+)/g;
 
 /** The properties of tables that their migrations show, as far as patterns find them. */
@@ -26,20 +29,18 @@ export class TableTraits {
 	readonly #columns = new Map<string, readonly string[] | undefined>();
 
 	add({ contract, migrations = [] }: Service): void {
-		const statements = migrations
-			.map(({ sql }) => (typeof sql === 'string' ? sql : sql.postgres))
-			.filter((script) => /\btable\b/i.test(script))
-			.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/));
+		const statements = statementsIn(migrations, 'postgres');
 		for (const statement of statements) {
-			const [, replaced] = REPLACED.exec(statement) ?? [];
-			if (replaced !== undefined) this.#columns.delete(`${contract.name} ${replaced}`);
 			const [, table] = TABLE.exec(statement) ?? [];
 			if (table === undefined) continue;
-			const name = `${contract.name} ${table}`;
-			this.#columns.set(name, columnsAfter(statement, this.#columns.get(name)));
 			for (const [trait, pattern] of Object.entries(PATTERNS)) {
-				if (pattern.test(statement)) this.#found.add(`${name} ${trait}`);
+				if (pattern.test(statement)) this.#found.add(`${contract.name} ${table} ${trait}`);
 			}
+		}
+		const inSqlite = tablesAfter(statementsIn(migrations, 'sqlite'));
+		for (const [table, columns] of tablesAfter(statements)) {
+			if (columns?.join() === inSqlite.get(table)?.join())
+				this.#columns.set(`${contract.name} ${table}`, columns);
 		}
 	}
 
@@ -52,6 +53,27 @@ export class TableTraits {
 	columnsOf(table: string): readonly string[] | undefined {
 		return this.#columns.get(table);
 	}
+}
+
+function statementsIn(migrations: readonly Migration[], dialect: Dialect): readonly string[] {
+	return migrations
+		.map(({ sql }) => (typeof sql === 'string' ? sql : sql[dialect]))
+		.filter((script) => /\btable\b/i.test(script))
+		.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/));
+}
+
+/** The columns of each table; `undefined` if their order is unknown. */
+function tablesAfter(statements: readonly string[]): Map<string, readonly string[] | undefined> {
+	const tables = new Map<string, readonly string[] | undefined>();
+	for (const statement of statements) {
+		const [, table] = TABLE.exec(statement) ?? [];
+		const [, changed = ''] = CHANGED.exec(statement) ?? [];
+		const [, newName] = RENAMED.exec(statement) ?? [];
+		if (table === undefined) tables.delete(changed);
+		else if (newName === undefined) tables.set(table, columnsAfter(statement, tables.get(table)));
+		else tables.set(newName, tables.get(table)).delete(table);
+	}
+	return tables;
 }
 
 function columnsAfter(

@@ -97,9 +97,9 @@ function declareExports(
 	);
 	const all = new Set(names.flatMap(({ exported }) => exported));
 	return blocks.flatMap(({ name, nameAt, start, end, inner }, index) => {
-		const foreign = [...all.difference(new Set(names[index]?.declared))];
-		if (foreign.length === 0) return [];
-		const declaration = `export declare var ${foreign.join(', ')};`;
+		const missing = [...all.difference(new Set(names[index]?.declared))];
+		if (missing.length === 0) return [];
+		const declaration = `export declare var ${missing.join(', ')};`;
 		if (inner === undefined) return [{ start, end: start, text: declaration }];
 		const dot = nameAt + name.length;
 		return [
@@ -124,7 +124,7 @@ function namesOfModule(code: string) {
 	return { exported, declared: [...exported, ...statements.flatMap(namesIn)] };
 }
 
-/** Turns `A` into `E.A`. The value of a member has no scopes of its own. */
+/** Turns `A` into `E.A`. It ignores scopes, because the value of a member rarely declares anything. */
 function qualifyMembers(blocks: readonly Block[], source: string, masked: string): readonly Edit[] {
 	const parts = blocks.map((block) => partsOfEnum(block, source, masked));
 	const all = new Set(parts.flatMap(({ members }) => members));

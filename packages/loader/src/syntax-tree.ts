@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import type { AnyNode, Program } from 'acorn';
+import type { AnyNode, Parser } from 'acorn';
 
 /** Returns all nodes of a tree, each before its children. */
 export function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
@@ -13,7 +13,7 @@ export function nodesOf(tree: AnyNode | undefined): readonly AnyNode[] {
 }
 
 /** Parses JavaScript; `undefined` if it is invalid. */
-export function parsed(code: string): Program | undefined {
+export function parsed(code: string): ReturnType<typeof Parser.parse> | undefined {
 	// On demand, because translations are cached.
 	const { parse }: typeof import('acorn') = createRequire(import.meta.url)('acorn');
 	for (const sourceType of ['module', 'commonjs'] as const) {

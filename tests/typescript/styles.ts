@@ -194,6 +194,10 @@ export const styles: Readonly<Record<string, Style>> = {
 		'types.ts': `export default interface Shape {}\n${mustNotRun}`,
 		'declared.d.ts': 'export interface Declared {}',
 	},
+	'only-types-reexported': {
+		'index.ts': `export { type Order } from './a';\nexport {} from './a';\n${ok}`,
+		'a.ts': `export interface Order {}\n${mustNotRun}`,
+	},
 	'type-in-a-comment': {
 		'index.ts': `import { Order } from './a.ts';\n// Order\nclass A { Order: Order = \`Order\`; }\n${ok}`,
 		'a.ts': 'export type Order = string;',

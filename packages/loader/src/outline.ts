@@ -27,7 +27,7 @@ export interface Outline {
 	 * Whether an import or export may be of a type without saying so. In doubt it is `true`, which only costs time.
 	 */
 	readonly mayLinkTypes: boolean;
-	/** The number of its import statements, imported names and exported names. */
+	/** The number of its import statements, empty re-exports, imported names and exported names. */
 	readonly linkCount: number;
 	/** The variables of CommonJS that it uses and does not declare. */
 	readonly commonJsNames: readonly string[];
@@ -49,6 +49,7 @@ const pattern = (source: string): RegExp => new RegExp(source.replaceAll('NAME',
 
 const IMPORT = pattern(String.raw`\bimport\b([\p{ID_Continue}$\s{},*]+?)\bfrom\s*"( *)"`);
 const EXPORT_LIST = pattern(String.raw`\bexport\s*(\{[^}]*\})(?:\s*from\s*"( *)")?`);
+const EMPTY_REEXPORT = pattern(String.raw`\bexport\s*\{\s*\}\s*from\b`);
 const EXPORT_STAR = pattern(String.raw`\bexport\s*\*\s*from\s*"( *)"`);
 const ENTRY = pattern(String.raw`(NAME|\*)(?:\s*\bas\s+(NAME))?\s*,?`);
 const FUNCTION_OR_CLASS = String.raw`(?:async\s+)?(?:function\b(?:\s*\*)?|class\b)`;
@@ -86,7 +87,8 @@ export function outlineOf(code: string, source: string): Outline {
 		!used.has(name) || erased.has(name) || declared.has(name);
 	const clauses = [...masked.matchAll(IMPORT)].map(([, clause = '']) => clause);
 	const importsType = imports.some(mayBeType) || clauses.some((clause) => !/\w/.test(clause));
-	const exportsType = own.some(({ original }) => types.includes(original));
+	const emptyLists = masked.match(EMPTY_REEXPORT)?.length ?? 0;
+	const exportsType = emptyLists > 0 || own.some(({ original }) => types.includes(original));
 	const exported = new Set([
 		...namesIn(masked, EXPORTED),
 		...exportedVariables(masked),
@@ -104,7 +106,7 @@ export function outlineOf(code: string, source: string): Outline {
 		reexports,
 		stars: [...masked.matchAll(EXPORT_STAR)].map((found) => textOf(found, 1, code) ?? ''),
 		mayLinkTypes: importsType || exportsType,
-		linkCount: clauses.length + imports.length + values.length + reexports.length,
+		linkCount: clauses.length + emptyLists + imports.length + values.length + reexports.length,
 		commonJsNames: ['__dirname', '__filename', 'require'].filter(isFree),
 		isCommonJs:
 			!used.has('export') &&

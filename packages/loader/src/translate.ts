@@ -26,7 +26,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 7;
+const VERSION = 8;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.

@@ -4,7 +4,9 @@ import { memoized } from '../kernel/collections.ts';
 import { type HandlerSyntax, syntaxOf } from './handler-syntax.ts';
 import { fieldKeyOf } from './used-columns.ts';
 
-const LOG_CALL = /^[\w.]*\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)\(/;
+const LOG = String.raw`\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)`;
+const LOG_CALL = new RegExp(String.raw`^[\w.]*${LOG}\(`);
+const MESSAGE = new RegExp(String.raw`(?:${LOG}|\bnew Error)\((?:[^()]|\([^()]*\))*\)`, 'g');
 const READ_CALL = /\bread\(/g;
 /** Its function can decide nothing. */
 const PLAIN_READ =
@@ -34,6 +36,11 @@ export const onlyLogsResult: (handler: object) => boolean = memoized((handler) =
 		later.length > 0 && later.every(({ identifier }) => isLogged(identifier as Identifier, syntax))
 	);
 });
+
+/** Removes the calls of a log and the messages of plain errors from a piece of code. */
+export function withoutMessages(code: string): string {
+	return code.replaceAll(MESSAGE, '');
+}
 
 function syntaxWithOneRead(handler: object): HandlerSyntax | undefined {
 	return String(handler).match(READ_CALL)?.length === 1 ? syntaxOf(handler) : undefined;

@@ -260,7 +260,7 @@ export class Recording {
 		statement: SqlStatement,
 		issue: () => Promise<SqlResult>,
 	): Promise<SqlResult> {
-		const shape = shapeOf(statement.strings);
+		const shape = this.traits.withoutViews(transaction.service, shapeOf(statement.strings));
 		const hasTablesOfApp = !shape.isPlatform && shape.tables.length > 0;
 		const sideRun = hasTablesOfApp ? this.scope.sideRun : undefined;
 		const isForChecks =

@@ -22,6 +22,9 @@ export interface ContractOption {
 	readonly name: string;
 }
 
+/** Those that V8 counts in a stack. */
+const LINE_BREAK = /[\n\u2028\u2029]/;
+
 /** How many lines of a chain of calls a location quotes. */
 const CHAIN_LINES_MAX = 3;
 
@@ -197,7 +200,7 @@ export class Sources {
 		return getOrAdd(this.#files, url, () => {
 			try {
 				const read = () => readFileSync(new URL(url), 'utf8');
-				return (this.#replacements?.get(url) ?? runOutside(read)).split('\n');
+				return (this.#replacements?.get(url) ?? runOutside(read)).split(LINE_BREAK);
 			} catch {
 				// A source map may name a file that does not exist here.
 				return [];

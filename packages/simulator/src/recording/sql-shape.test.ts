@@ -24,6 +24,13 @@ const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
 	['update sales_v2_g7_days set n = 1', { target: 'sales_days' }],
 	['select * from "only in read(): sales.days"', { tables: ['sales_days'] }],
 	["insert /* it's from a */ into b values ('/*')", { target: 'b', tables: ['b'] }],
+	['select n from a,b x , c', { tables: ['a', 'b', 'c'] }],
+	['REPLACE INTO t values (1)', { verb: 'insert', target: 't' }],
+	[
+		'update "Überweisungen" set n = (select 1 from größen)',
+		{ tables: ['überweisungen', 'größen'] },
+	],
+	['delete from my_flotilla_boats', { isPlatform: false }],
 	['delete from flotilla_jobs', { isPlatform: true }],
 ];
 

@@ -43,17 +43,25 @@ function normalized(sql: string): string {
 		.replaceAll('"', '')
 		.replaceAll(/\s+/g, ' ')
 		.trim()
-		.toLowerCase();
+		.toLowerCase()
+		.replace(/^replace into /, 'insert or replace into ');
 }
 
-const WRITE =
-	/(?<!\b(?:for|do|key) )\b(insert|update|delete)(?: or \w+)?(?: into| from| only)* (?:\w+\.)?(\w+)/;
-const SOURCES = /\b(?:from|join) ((?:[\w.]+(?: (?:as )?\w+)?, )*[\w.]+)/g;
+const NAME = String.raw`[\w\u0080-\uffff]+`;
+const TABLE = String.raw`(?:${NAME}\.)*${NAME}`;
+const WRITE = new RegExp(
+	String.raw`(?<!\b(?:for|do|key) )\b(insert|update|delete)(?: or \w+)?(?: into| from| only)* (?:${NAME}\.)?(${NAME})`,
+);
+const SOURCES = new RegExp(
+	String.raw`\b(?:from|join) ((?:${TABLE}(?: (?:as )?\w+)? ?, ?)*${TABLE})`,
+	'g',
+);
+const SOURCE = new RegExp(`(${NAME})(?: |$)`);
 
 function parse(text: string): SqlShape {
 	const [, writing, target] = WRITE.exec(text) ?? [];
 	const sources = [...text.matchAll(SOURCES)].flatMap(([, list = '']) =>
-		list.split(', ').map((source) => /(\w+)(?: |$)/.exec(source)?.[1] ?? source),
+		list.split(/ ?, ?/).map((source) => SOURCE.exec(source)?.[1] ?? source),
 	);
 	const [, assignments = ''] = / set (.*?)(?: where | returning |$)/.exec(text) ?? [];
 	const pairs = [...assignments.matchAll(/(?:^|, ?)(\w+) ?= ?(.*?)(?=, ?\w+ ?=|$)/g)];
@@ -68,6 +76,6 @@ function parse(text: string): SqlShape {
 		assigned: pairs.map(([, column]) => column as string),
 		incremented: pairs.filter(isIncrement).map(([, column]) => column as string),
 		condition: / where .*?(?= returning |$)/.exec(text)?.[0] ?? '',
-		isPlatform: text.includes('flotilla_'),
+		isPlatform: /\bflotilla_/.test(text),
 	};
 }

@@ -1,8 +1,10 @@
 import type { Migration, Service } from 'flotilla';
 import type { Dialect } from 'flotilla/engine';
-import { shapeOf } from './sql-shape.ts';
+import { type SqlShape, shapeOf } from './sql-shape.ts';
 
 const TABLE = /^(?:create|alter) table (?:if (?:not )?exists )?(?:only )?(?:\w+\.)?(\w+)/;
+
+const VIEW = /^create (?:or replace )?view (?:if not exists )?(?:\w+\.)?(\w+)/;
 
 type Trait = 'default tenant' | 'unique id' | 'action on delete';
 
@@ -27,12 +29,20 @@ export class TableTraits {
 	readonly #found = new Set<string>();
 	/** By `SERVICE TABLE`. */
 	readonly #columns = new Map<string, readonly string[] | undefined>();
+	/** The tables behind each view, by `SERVICE VIEW`. */
+	readonly #views = new Map<string, readonly string[]>();
 
 	add({ contract, migrations = [] }: Service): void {
 		const statements = statementsIn(migrations, 'postgres');
 		for (const statement of statements) {
+			const [, view] = VIEW.exec(statement) ?? [];
+			if (view !== undefined) {
+				const { tables } = this.withoutViews(contract.name, shapeOf([statement]));
+				this.#views.set(`${contract.name} ${view}`, tables);
+			}
 			const [, table] = TABLE.exec(statement) ?? [];
 			if (table === undefined) continue;
+			this.#views.delete(`${contract.name} ${table}`);
 			for (const [trait, pattern] of Object.entries(PATTERNS)) {
 				if (pattern.test(statement)) this.#found.add(`${contract.name} ${table} ${trait}`);
 			}
@@ -42,6 +52,13 @@ export class TableTraits {
 			if (columns?.join() === inSqlite.get(table)?.join())
 				this.#columns.set(`${contract.name} ${table}`, columns);
 		}
+	}
+
+	/** Replaces the views that a query reads by their tables, because those are what others write. */
+	withoutViews(service: string, shape: SqlShape): SqlShape {
+		if (this.#views.size === 0 || shape.target !== undefined) return shape;
+		const tables = shape.tables.flatMap((name) => this.#views.get(`${service} ${name}`) ?? name);
+		return { ...shape, tables: [...new Set(tables)] };
 	}
 
 	/** @param table As `SERVICE TABLE`. */
@@ -58,7 +75,7 @@ export class TableTraits {
 function statementsIn(migrations: readonly Migration[], dialect: Dialect): readonly string[] {
 	return migrations
 		.map(({ sql }) => (typeof sql === 'string' ? sql : sql[dialect]))
-		.filter((script) => /\btable\b/i.test(script))
+		.filter((script) => /\b(?:table|view)\b/i.test(script))
 		.flatMap((script) => shapeOf([script]).text.split(/ ?; ?/));
 }
 
@@ -74,6 +91,11 @@ function tablesAfter(statements: readonly string[]): Map<string, readonly string
 		else tables.set(newName, tables.get(table)).delete(table);
 	}
 	return tables;
+}
+
+/** The names in a list of definitions such as `id text, total bigint`, in lower case. */
+export function columnNamesOf(definitions: string): readonly string[] | undefined {
+	return columnsAfter(shapeOf([`create table t (${definitions})`]).text, undefined);
 }
 
 function columnsAfter(

@@ -5,6 +5,7 @@ import { getOrAdd } from '../kernel/collections.ts';
 import { keyOf } from '../recording/recorded-service.ts';
 import { textOf } from '../recording/recording.ts';
 import { type HandlerRun, hasEffect, hasResponded, outermostOf } from '../recording/records.ts';
+import { firstValueOf } from './streams.ts';
 import type { Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
@@ -88,7 +89,9 @@ export class Callers {
 		const areResponses = [first, second].every(
 			({ kind }) => kind === 'result' || kind === 'declared',
 		);
-		if (idempotent || !areResponses || isDeepStrictEqual(first, second)) return;
+		// A schema may add functions to a response, which differ in each.
+		const isSame = isDeepStrictEqual(first, second) || describe(first) === describe(second);
+		if (idempotent || !areResponses || isSame) return;
 		this.#host.fail('always', `a repeated key of ${address} gets the same response`, {
 			message: `${address} ${textOf(call.input)} got ${describe(first)}, and with the same key ${describe(second)}`,
 			runs: this.#runsOf(call),
@@ -195,13 +198,7 @@ export class Callers {
 		};
 		if (kind === 'command') return this.#checkingEffect(call, client[name]?.(input, options));
 		if (!streaming) return client[name]?.(input, options);
-		// A stream may have nothing to say.
-		const leaving = new AbortController();
-		const values = client[name]?.(input, { signal: leaving.signal }) as AsyncIterable<unknown>;
-		const first = values[Symbol.asyncIterator]().next();
-		return Promise.race([first.then(({ value }) => value), world.sleep(TIMEOUT_MS)]).finally(() =>
-			leaving.abort(),
-		);
+		return firstValueOf((signal) => client[name]?.(input, { signal }), world);
 	}
 
 	#hasSaga(call: PlannedCall): boolean {

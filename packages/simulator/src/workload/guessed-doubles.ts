@@ -89,7 +89,8 @@ export class GuessedDoubles {
 			if (guess.status >= 400) this.#branched.add(request);
 		}
 		watchMembers(response, CONTENT, () => this.#inspected.add(request));
-		const ofStatus = guess?.isStatusExpected ? this.#branched : this.#inspected;
+		if (guess?.statusUse === 'logged') return;
+		const ofStatus = guess?.statusUse === 'compared' ? this.#branched : this.#inspected;
 		watchMembers(response, STATUS, () => ofStatus.add(request));
 	}
 

@@ -1,8 +1,12 @@
-import { sql } from 'flotilla';
+import { type Sql, sql } from 'flotilla';
 import { adminClient, ProjectionsAdmin } from 'flotilla/admin';
+import type { SqlRow } from 'flotilla/engine';
 import type { Projection } from 'flotilla/projections';
+import type { ReadRows } from '../kernel/assertions.ts';
 import { identifiersIn } from '../recording/identifiers.ts';
 import { textOf } from '../recording/recording.ts';
+import type { RecordedStatement } from '../recording/records.ts';
+import { columnNamesOf } from '../recording/table-traits.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** How much later the rebuild happens, so that a handler that reads the clock gets another day. */
@@ -48,7 +52,7 @@ async function compareRebuilds(
 	const { world } = host;
 	const tables = all.flatMap(({ service, projection }) =>
 		Object.entries(projection.tables).map(([name, table]) => {
-			const read = () => world.rows(service)`select * from ${table}`;
+			const read = () => rowsOf(world.rows(service), table, projection.layout[name]?.columns);
 			return {
 				service,
 				projection,
@@ -56,18 +60,18 @@ async function compareRebuilds(
 				statement: sql`select * from ${table}`,
 				read,
 				before: read(),
+				eventsBefore: eventsFor(projection, host),
 			};
 		}),
 	);
-	const eventsBefore = emitted(host);
 	for (const { service, projection } of all) {
 		const input = { projection: projection.name };
 		await world.retry(() => adminClient(ProjectionsAdmin, world).rebuild(input, { service }));
 	}
 	await drain();
-	// A schedule has changed the data in the meantime.
-	if (emitted(host) !== eventsBefore) return;
-	for (const { service, projection, name, statement, read, before } of tables) {
+	for (const { service, projection, name, statement, read, before, eventsBefore } of tables) {
+		// A schedule has changed its data in the meantime.
+		if (eventsFor(projection, host) !== eventsBefore) continue;
 		const after = read();
 		const [lost, gained] = [firstMissing(before, after), firstMissing(after, before)];
 		if (lost === undefined && gained === undefined) continue;
@@ -83,10 +87,26 @@ async function compareRebuilds(
 	}
 }
 
-function emitted({ recording }: WorkloadWorld): number {
-	return recording.transactions.filter(({ statements }) =>
-		statements.some(({ shape }) => shape.verb === 'insert' && shape.target === 'flotilla_log'),
-	).length;
+/** Reads a table. An integer beyond 2^53 - 1 fails a query, so such a table is read as text. */
+function rowsOf(rows: ReadRows, table: Sql, definitions = ''): readonly SqlRow[] {
+	try {
+		return rows`select * from ${table}`;
+	} catch (error) {
+		const columns = columnNamesOf(definitions);
+		if (columns === undefined) throw error;
+		const texts = columns.map((column) => `cast("${column}" as text) as "${column}"`);
+		const strings = [`select ${texts.join(', ')} from `, ''];
+		return rows(Object.assign(strings, { raw: strings }), table);
+	}
+}
+
+/** Counts the transactions with an event that a projection handles. */
+function eventsFor({ handlers }: Projection, { recording }: WorkloadWorld): number {
+	const isHandled = ({ shape, statement }: RecordedStatement): boolean =>
+		shape.verb === 'insert' &&
+		shape.target === 'flotilla_log' &&
+		statement.values.some((value) => handlers.has(value as string));
+	return recording.transactions.filter(({ statements }) => statements.some(isHandled)).length;
 }
 
 /** The first row, in the order of their texts, that `rows` has more often than `others`. */

@@ -1,0 +1,71 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
+// The checks that need no author, beside code that once switched them off or made them fail.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type SimulateOptions, simulate } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+
+const app = import.meta.resolve('./meters/app.ts');
+
+function run(edits: readonly Edit[], more: Partial<SimulateOptions> = {}) {
+	const options = { ...quiet, settleMs: 10_000, replacements: edited(app, edits), ...more };
+	return simulate(app, options, (world) => world.runWorkload({ calls: 15 }));
+}
+
+test('a function in a response and an integer beyond 2^53 in a projection fail no check', async () => {
+	for (const seed of [1, 2, 3]) assert.deepEqual(namesOf(await run([], { seed })), []);
+});
+
+test('a job drains although a fault has used up its only attempt', async () => {
+	const report = await run([], { faults: ['network.reset'] });
+	assert.ok(report.faults.some(({ id }) => id.includes('meters@1/report')));
+	assert.deepEqual(namesOf(report), []);
+});
+
+const READ = 'const last = await t.first(Count)`select count from readings where id = ${id}`;';
+
+const bugs: Readonly<Record<string, readonly [name: string, ...edits: Edit[]]>> = {
+	'a projection that reads the clock, beside a schedule with other events': [
+		'the projection history equals its rebuild',
+		['${emittedAtMs}', '${Date.now()}'],
+	],
+	'a crash after a guessed status that was only logged': [
+		'meters on meters@1/reported threw TypeError',
+		['reported: async () => {}', 'reported: async () => null.crash'],
+	],
+	'a crash at the third value of a stream': [
+		'meters@1/watch threw TypeError',
+		['yield {', 'if (seconds === 2) null.crash; yield {'],
+	],
+	'an invalid third value of a stream': [
+		'meters@1/watch threw FLOTILLA_OUTPUT_INVALID',
+		['row?.count ?? 0 }', 'seconds === 2 ? 0.5 : 0 }'],
+	],
+	'a lost update whose read uses a view': [
+		'suspected race in meters@1/pulse',
+		[READ, ''],
+		[
+			'return await tx(',
+			`${READ.replace('t.first', 'read((t) => t.first').replace(';', ');')} return await tx(`,
+		],
+	],
+};
+
+for (const [bug, [name, ...edits]] of Object.entries(bugs)) {
+	test(`a generated workload finds ${bug}`, async () => {
+		assert.deepEqual(namesOf(await run(edits)), [name]);
+	});
+}
+
+test('a story quotes the right line below a U+2028', async () => {
+	const report = await run(
+		[
+			['const Id =', '/* \u2028 */ const Id ='],
+			['reported: async () => {}', 'reported: async () => null.crash'],
+		],
+		{ entries: 1 },
+	);
+	assert.match(JSON.stringify(report.stories), /null\.crash/);
+});

@@ -450,6 +450,25 @@ test('a hint names the most frequent error, and not the last one', async () => {
 	}
 });
 
+test('a hint names a denial beside a more frequent error, and a crash instead of both', async () => {
+	const hintWith = async (code: string): Promise<string | undefined> => {
+		const replacements = new Map([
+			...edited(import.meta.resolve('./generated/contracts.ts'), [
+				['unknownCode: z.object({})', 'unknownCode: z.object({}), forbidden: z.object({})'],
+			]),
+			...edited(app, [
+				['const tables = `', 'let calls = 0;\nconst tables = `'],
+				["if (code !== 'WELCOME')", `if (++calls % 3 === 0) ${code};\n`],
+			]),
+		]);
+		const { coverage } = await run(['redeem'], 1, { replacements, instances: 1 });
+		return coverage.find(({ name }) => name === 'bank@1/redeem')?.hint;
+	};
+	const denied = await hintWith('throw errors.forbidden({})');
+	assert.match(denied ?? '', /^it failed with 'unknownCode' or 'forbidden'. Name a caller/);
+	assert.match((await hintWith('null.crash')) ?? '', /^it crashed/);
+});
+
 test('a hint does not blame the input for a timeout during the faults', async () => {
 	const before = (world: World): void => {
 		world.faults.partition(world.instances('bank'), world.instances('audit'));

@@ -59,6 +59,12 @@ for (const [bug, [name, ...edits]] of Object.entries(bugs)) {
 	});
 }
 
+test('a refinement that throws is shown with its input and a remedy', async () => {
+	const throwing: Edit = ['id: z.string() }', 'id: z.string().refine((id) => JSON.parse(id)) }'];
+	const { failures } = await run([throwing]);
+	assert.match(failures[0]?.message ?? '', /with the input \{"id":".*must return false/);
+});
+
 test('a story quotes the right line below a U+2028', async () => {
 	const report = await run(
 		[

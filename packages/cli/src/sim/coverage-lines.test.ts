@@ -34,7 +34,10 @@ test('a hint comes with the file in which to follow it', () => {
 });
 
 test('an operation that lacks its data is offered as a focus', () => {
-	const rejected = { ...missed, hint: 'world.runWorkload({ examples: { … } })' };
+	const rejected = {
+		...missed,
+		hint: 'Create the data that it needs, or: world.runWorkload({ examples: { … } })',
+	};
 	assert.match(coverageLines([reached, rejected]).join('\n'), /--focus a@1\/two$/);
 	assert.doesNotMatch(coverageLines([reached, hinted]).join('\n'), /--focus/);
 });

@@ -52,7 +52,9 @@ function guessLines(coverage: readonly CoverageItem[]): readonly string[] {
 }
 
 function focusLines(coverage: readonly CoverageItem[]): readonly string[] {
-	const rejected = coverage.find(({ count, hint }) => count === 0 && hint?.includes('examples'));
+	const rejected = coverage.find(
+		({ count, hint }) => count === 0 && hint?.includes('Create the data'),
+	);
 	return rejected === undefined
 		? []
 		: [`  If other commands must come first, steer every run there: --focus ${rejected.name}`];

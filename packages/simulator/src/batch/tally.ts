@@ -1,4 +1,4 @@
-import type { CoverageItem } from '../coverage/coverage.ts';
+import { type CoverageItem, CRASH_HINT } from '../coverage/coverage.ts';
 import { neverHappened } from '../findings/seeds.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { NeverHappened, SeedRun, SimulationName } from './results.ts';
@@ -51,7 +51,8 @@ export class Tally {
 		return sorted(sums).map((item) => {
 			const isMissing = item.kind === 'operation' && item.count === 0;
 			const runs = isMissing ? this.#hints.get(item.name) : undefined;
-			return runs === undefined ? item : { ...item, hint: mostFrequent(runs) };
+			if (runs === undefined) return item;
+			return { ...item, hint: runs.has(CRASH_HINT) ? CRASH_HINT : mostFrequent(runs) };
 		});
 	}
 

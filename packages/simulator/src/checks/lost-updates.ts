@@ -116,19 +116,22 @@ export class LostUpdates implements RecordingListener {
 	}
 
 	/** @param isShared Whether the command is part of the commit, so that its own write may have made the difference. */
-	#noteChange(watch: Watch, others: readonly RecordedStatement[], isShared: boolean): void {
+	#noteChange(watch: Watch, all: readonly RecordedStatement[], isShared: boolean): void {
 		const { read, changes, isRepeated } = watch;
 		const result = this.#resultOf(read);
 		if (result === undefined) return;
-		if (isShared ? mayBeRestored(watch, others) : isRestored(watch, result)) {
+		if (isShared ? mayBeRestored(watch, all) : isRestored(watch, result)) {
 			changes.length = 0;
 			return;
 		}
 		if (relevantChangeOf(watch) !== undefined) return;
-		if (textOf(result) === textOf((changes.at(-1) ?? watch).result)) return;
+		const last = (changes.at(-1) ?? watch).result;
+		if (textOf(result) === textOf(last)) return;
+		// The result may show a commit that has yet to be reported.
+		const writes = hasOnlyLostRows(read, last, result) ? all.filter(mayRemoveRows) : all;
 		// The command's own write may be visible before its commit is reported.
-		const possible = isShared ? [] : others.filter((other) => !concernOtherRows(read, other));
-		const visible = others.filter((other) => !isShared || isRepeated || mayHaveSeen(read, other));
+		const possible = isShared ? [] : writes.filter((other) => !concernOtherRows(read, other));
+		const visible = writes.filter((other) => !isShared || isRepeated || mayHaveSeen(read, other));
 		const by = visible.find((other) => concernSameRows(read, other)) ?? possible[0];
 		if (by !== undefined) changes.push({ by, result });
 	}
@@ -151,6 +154,21 @@ export class LostUpdates implements RecordingListener {
 			return undefined;
 		}
 	}
+}
+
+/** Whether a plain query of one table has lost rows, and gained none. */
+function hasOnlyLostRows(
+	{ shape }: RecordedStatement,
+	before: readonly SqlRow[],
+	after: readonly SqlRow[],
+): boolean {
+	if (shape.tables.length > 1 || /.\bselect | join | having /.test(shape.text)) return false;
+	const known = new Set(before.map((row) => textOf(row)));
+	return after.length < before.length && after.every((row) => known.has(textOf(row)));
+}
+
+function mayRemoveRows({ shape }: RecordedStatement): boolean {
+	return shape.verb !== 'insert' || / do update | or replace /.test(shape.text);
 }
 
 /** With its old result again, a query could as well have run now. The watch began only when that result had arrived. */

@@ -10,6 +10,9 @@ import type { Suspicion } from './suspicion.ts';
 /** After such a state, a failure has nothing to give back. */
 const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|return/i;
 
+/** A table and its column that counts occupied or free places. */
+const PLACES = / (?:\w+_)?(?:taken|booked|occupied|enrolled|seats|places|spots|slots)(?:_\w+)?$/;
+
 /**
  * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
  * frees the seat of a booking, and `expire` forgets to.
@@ -19,15 +22,20 @@ const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|ret
 export function missingReleases(endings: Endings): Suspicion[] {
 	return endings.rows.flatMap((rows) => {
 		const all = rows.flatMap((row) => endings.of(row) ?? []);
-		// One that releases something may keep money on purpose, but hardly a reservation.
+		// One that releases something may keep money on purpose, but hardly a reservation or a seat.
 		return [all, all.map(withOnlyHolds)].flatMap((some) => deviationsIn(some, rows, endings));
 	});
 }
 
 function withOnlyHolds(ending: Ending): Ending {
 	const { acquired, released } = ending;
-	const lasting = acquired.filter((one) => isOfHold(one) && !lapses(one.write));
-	return { ...ending, acquired: lasting, released: released.filter(isOfHold) };
+	const isHeld = (one: Movement): boolean => isOfHold(one) || isOfPlace(one);
+	const lasting = acquired.filter((one) => isHeld(one) && !lapses(one.write));
+	return { ...ending, acquired: lasting, released: released.filter(isHeld) };
+}
+
+function isOfPlace({ resource }: Movement): boolean {
+	return PLACES.test(resource);
 }
 
 function deviationsIn(
@@ -53,12 +61,13 @@ function wayOf({ change: { run, state }, from }: Ending): string {
 	return `${run.name} ${from} ${state}`;
 }
 
-/** A late cancellation may keep a fee on purpose. It then usually still emits an event. */
+/** A late cancellation may keep a fee on purpose, but hardly a seat. It then usually still emits an event. */
 function isComparable({ row, from, change, acquired }: Ending, model: Ending): boolean {
 	if (change.column !== model.change.column) return false;
 	const isUsedUp = row.changes.some(({ state }) => FULFILLED.test(state));
-	if (from !== model.from && (isUsedUp || change.run.actions.length > 0)) return false;
-	return acquired.some((held) => model.released.some((one) => reverses(one, held)));
+	const owed = acquired.filter((held) => model.released.some((one) => reverses(one, held)));
+	const mayKeep = change.run.actions.length > 0 && !owed.some(isOfPlace);
+	return owed.length > 0 && (from === model.from || !(isUsedUp || mayKeep));
 }
 
 /** Whether nothing in the life of a row has even tried to release it. */

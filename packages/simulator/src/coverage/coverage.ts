@@ -21,6 +21,9 @@ export interface CoverageItem {
 	readonly hint?: string;
 }
 
+/** It explains more than the errors of other calls, however many runs have only those. */
+export const CRASH_HINT = 'it crashed. Fix that finding first';
+
 type Kind = CoverageItem['kind'];
 
 const journals = sql`
@@ -75,6 +78,14 @@ export class Coverage {
 
 	hint(address: string, hint: string): void {
 		this.#add('operation', address, 0).hint = hint;
+	}
+
+	/** @param handler Such as `orders@1/place`, or `orders@1/place in step 'pay'`. */
+	crashed(handler: string): void {
+		const item = this.#items
+			.values()
+			.find(({ kind, name }) => kind === 'operation' && name === handler.split(' ', 1)[0]);
+		if (item !== undefined) item.hint = CRASH_HINT;
 	}
 
 	guessed(origin: string): void {

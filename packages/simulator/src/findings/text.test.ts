@@ -113,6 +113,19 @@ test('a long insert loses the names of its columns before its values', () => {
 	assert.ok(text.includes(`insert into rows (a, b) values ${values}`), text);
 });
 
+test('a narrow line keeps the values of an upsert, and the name of an event', () => {
+	const [values, name] = [
+		'values ("tenant-1", 4)',
+		'the projection revenue on classes@1/cancelled',
+	];
+	const steps = [
+		`insert into sums as s (tenant, credits) ${values} on conflict (tenant) do update set credits = s.credits + excluded.credits`,
+		`${name} {"bookingId":"booking-1","sessionId":"session-1","member":"ada","price":2}`,
+	].map((text) => ({ ...common, kind: 'statement', atMs: 1, text }) as const);
+	const text = findingText('shop', findingOf(steps), 90);
+	for (const kept of [values, name]) assert.ok(text.includes(kept), text);
+});
+
 test('the log does not repeat the failure of a handler that the story shows', () => {
 	const failed = { ...common, kind: 'end', atMs: 7, text: 'orders@1/place fails' } as const;
 	const logged = { atMs: 7, machine: 'orders-1', kind: 'log' };

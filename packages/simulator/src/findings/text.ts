@@ -19,6 +19,11 @@ const MESSAGE_LINE_MAX = 1_000;
 
 /** The share of a shortened line that its end keeps. */
 const END_SHARE = 0.45;
+/** A shorter end says nothing. */
+const END_MIN = 10;
+
+/** The beginning of a line that matters more than its end: an upsert up to its conflict, or the name before an input. */
+const KEPT = /^insert into .*?(?= on conflict)|^[^{"]*@\d+\/\w+[^{"]*(?= \{)/i;
 
 const MARKS: Readonly<Record<Moment['kind'], string>> = {
 	start: '▶ ',
@@ -100,13 +105,24 @@ function placeOf({ source, caller }: Moment): string {
 /** Shortens a statement and its result separately, because both matter. */
 function textOf({ text: whole, result }: Moment, room: number): string {
 	const fits = whole.length + (result?.length ?? 0) <= room;
-	// The values of an insert say more than the names of its columns.
-	const text = fits ? whole : whole.replace(/^(insert into \S+ )\([^)]*\)(?= values)/i, '$1(…)');
-	if (result === undefined) return shorten(text, room);
+	const text = fits ? whole : withoutColumns(whole);
+	const kept = KEPT.exec(text)?.[0].length ?? 0;
+	if (result === undefined) return shorten(text, room, endShareBeside(kept, room));
 	const length = Math.max(Math.floor(room * 0.4), room - text.length - 3);
 	// A row begins with the columns that matter.
 	const shown = shorten(result, length, /^[[{]/.test(result) ? 0 : END_SHARE);
 	return `${shorten(text, room - shown.length - 3)} → ${shown}`;
+}
+
+/** The values of an insert say more than the names of its columns. */
+function withoutColumns(text: string): string {
+	return text.replace(/^(insert into \S+ (?:as \w+ )?)\([^)]*\)(?= values)/i, '$1(…)');
+}
+
+/** The share of the end of a line, if that many characters at its beginning matter more. */
+function endShareBeside(kept: number, room: number): number {
+	const left = room - kept - 1;
+	return left < END_MIN ? 0 : Math.min(END_SHARE, left / room);
 }
 
 /** Cuts out the middle, because the end of a statement says which rows it concerns. */

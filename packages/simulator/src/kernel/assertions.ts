@@ -143,3 +143,8 @@ export function framesOf(error: unknown): string {
 		return '';
 	}
 }
+
+/** Adds a line to the message of a failure. The stack of a crash stays at the end. */
+export function withRemedy(message: string, remedy: string): string {
+	return message.replace(/(?=\n +at )|$/, () => `\n${remedy}`);
+}

@@ -52,6 +52,7 @@ export class CallMonitor {
 	readonly #runs = new Map<string, number>();
 	readonly #exchanges = new Latest<Exchange>(EXCHANGES_KEPT);
 	/** By the error of the call. */
+	readonly #lastInputs = new Map<string, unknown>();
 	readonly #sites = new WeakMap<object, CallSite>();
 
 	/**
@@ -140,6 +141,11 @@ export class CallMonitor {
 		};
 	}
 
+	/** The input with which the scenario has last called an operation. */
+	lastInputOf(address: string): unknown {
+		return this.#lastInputs.get(address);
+	}
+
 	/**
 	 * @param by.resultIn Extracts the response from the result of the call; `undefined` if there is
 	 * none.
@@ -157,6 +163,7 @@ export class CallMonitor {
 		return (input, options) => {
 			const question = this.#question(operation.address, input, by.principal);
 			question.asked++;
+			this.#lastInputs.set(operation.address, input);
 			const site = captureCallSite();
 			const rejected = (error: unknown): never => {
 				if (error instanceof Object) this.#sites.set(error, site);

@@ -6,7 +6,13 @@ import { withTenantRemedy } from '../checks/made-up-tenants.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
 import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
 import { Coverage } from '../coverage/coverage.ts';
-import { COULD_NOT_RUN, type Failure, keyOfFailure, violationOf } from '../kernel/assertions.ts';
+import {
+	COULD_NOT_RUN,
+	type Failure,
+	keyOfFailure,
+	violationOf,
+	withRemedy,
+} from '../kernel/assertions.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import { type RecordedProcess, recordedApp, startNameOf } from '../recording/recorded-service.ts';
@@ -173,9 +179,7 @@ export class Observer {
 	#withRemedy(failure: Failure): Failure {
 		const remedy = missingServicesRemedy(failure.message, this.#parts.app);
 		if (remedy === undefined) return failure;
-		// The stack of a crash stays at the end.
-		const message = failure.message.replace(/(?=\n +at )|$/, () => `\n${remedy}`);
-		return { ...failure, message };
+		return { ...failure, message: withRemedy(failure.message, remedy) };
 	}
 
 	/** Call it when the wall clocks skip ahead. */
@@ -229,6 +233,7 @@ export class Observer {
 	/** Explains a crash by its run, also if that is of a projection, or if the platform has raised the error. */
 	crashed(machine: string, handler: string, error: unknown): void {
 		const { projections, sideRuns, scope } = this.recording;
+		this.coverage.crashed(handler);
 		const run =
 			sideRuns.crashed(machine, handler, { error, atMs: this.#parts.kernel.nowMs }) ??
 			projections.runs.findLast((one) => one.machine === machine && one.name === handler) ??

@@ -9,6 +9,7 @@ import {
 	messageOf,
 	type ReadRows,
 	violationOf,
+	withRemedy,
 } from '../kernel/assertions.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
@@ -25,6 +26,7 @@ import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
+import { textOf } from '../recording/recording.ts';
 import { isFailedRequest } from '../recording/records.ts';
 import { idempotencyKeyOf, targetOf } from '../recording/request-traits.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
@@ -747,7 +749,13 @@ export class SimulatedWorld implements World {
 			(isFlotillaError(error, 'FLOTILLA_MIGRATION_FAILED') &&
 				isFlotillaError(error.cause, 'FLOTILLA_DATABASE_STATEMENT'))
 		) {
-			this.fail('no progress', 'the start', `${machine} (${error.message}) did not start`);
+			const others = this.#machines.notReady.flatMap(({ name, startError }) =>
+				startError === undefined || name === machine
+					? []
+					: `${name} (${startError.text}) did not start`,
+			);
+			const lines = [`${machine} (${error.message}) did not start`, ...others];
+			this.fail('no progress', 'the start', lines.join('\n'));
 		}
 		if (isFlotillaError(error, 'FLOTILLA_CONFIGURATION') && 'problems' in error.details) {
 			this.fail('no progress', 'the start', invalidSettingsText(this.#parts.app, machine, error));
@@ -780,7 +788,26 @@ export class SimulatedWorld implements World {
 		this.#observer.crashed(process.machine, handler, error);
 		const isRollingOut = this.#parts.options.rollout !== undefined && this.#isDisturbed;
 		if (isRollingOut) this.fail('always', 'both versions work together', crash.message);
-		else this.fail('crash', crash.name, crash.message);
+		else
+			this.fail(
+				'crash',
+				crash.name,
+				this.#withSchemaRemedy(crash.message, process, { handler, error }),
+			);
+	}
+
+	/** A client runs no handlers, so an exception there comes from a schema. */
+	#withSchemaRemedy(
+		message: string,
+		{ machine }: SimulatedProcess,
+		{ handler, error }: { readonly handler: string; readonly error: unknown },
+	): string {
+		if (!this.#clients.includes(machine) || isFlotillaError(error)) return message;
+		const input = textOf(this.#monitor.lastInputOf(handler));
+		return withRemedy(
+			message,
+			`A schema threw this in a call with the input ${input}. A refinement must return false for an invalid value, or callers get a 500.`,
+		);
 	}
 
 	#urlFor(machine: string): string {

@@ -1,4 +1,5 @@
 import { isDeclaredError } from 'flotilla';
+import type { SqlRow } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -10,6 +11,7 @@ import {
 	type Ending,
 	type HandlerRun,
 	hasCommitted,
+	isCompensation,
 	isSuperseded,
 	isWriteOfApp,
 	type RecordedStatement,
@@ -82,10 +84,15 @@ export function storyOf(causes: Causes, recording: Recording, sources: Sources):
 	const { untilMs = Infinity } = causes;
 	const [first, second, ...others] = causes.parts;
 	const leading = [first, second].filter((part) => part !== undefined);
+	// Without them, a saga that fails would seem to have left its steps in place.
+	const withCompensations = (part: Part): readonly Part[] => [
+		...withCauses(part),
+		...(isRun(part) && part.kind === 'step' ? traceOf(part).filter(hasCompensated) : []),
+	];
 	const groups = [
 		...leading.map(withCauses),
 		...leading.map(traceOf),
-		...others.map(withCauses),
+		...others.map(withCompensations),
 		...others.map(traceOf),
 	];
 	const shown = new Set<Part>();
@@ -164,6 +171,10 @@ export function isRun(part: Part): part is HandlerRun {
 function withCauses(part: Part): readonly Part[] {
 	const origin = isRun(part) && originOf(part);
 	return origin ? [part, ...withCauses(origin)] : [part];
+}
+
+function hasCompensated(part: Part): boolean {
+	return isRun(part) && isCompensation(part) && hasCommitted(part);
 }
 
 function originOf({ cause, projection }: HandlerRun): HandlerRun | undefined {
@@ -419,11 +430,19 @@ function isSilent({ kind }: HandlerRun, end: Ending): boolean {
 function resultOf(recorded: RecordedStatement, updated: UpdatedColumns): string | undefined {
 	const { shape, rows: all = [], changes, error } = recorded;
 	const first = shape.tables.flatMap((table) => [...(updated.get(table) ?? [])]);
-	const rows = all.map((row) => withColumnsFirst(row, first));
+	const rows = all.map((row) => withColumnsFirst(row, [...otherTenantIn(row, recorded), ...first]));
 	if (error !== undefined) return cut(messageOf(error));
 	if (rows.length > 0) return cut(textOf(rows.length === 1 ? rows[0] : rows));
 	if (shape.target === undefined) return 'no rows';
 	return changes === 0 ? 'changes nothing' : undefined;
+}
+
+/** The column of a row that names another tenant than that of the caller, if there is one. */
+function otherTenantIn(row: SqlRow, { transaction }: RecordedStatement): readonly string[] {
+	const tenant = transaction.run?.principal?.tenant;
+	return Object.keys(row)
+		.filter((column) => /^tenant(?:_?id)?$/i.test(column) && tenant && row[column] !== tenant)
+		.map((column) => column.toLowerCase());
 }
 
 function cut(text: string): string {

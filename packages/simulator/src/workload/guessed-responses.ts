@@ -9,7 +9,7 @@ import { type Guess, type Issue, valueFor } from './guessed-values.ts';
 
 export interface GuessedResponse extends Guess {
 	readonly status: number;
-	/** What the code does with the status. `compared`: only with numbers that the guess has taken into account. */
+	/** The code's use of the status. `compared`: only with numbers that the guess has taken into account. */
 	readonly statusUse: 'logged' | 'compared' | 'unknown';
 	/** The fields that the schemas of the app have asked for. */
 	readonly body: unknown;

@@ -49,6 +49,20 @@ const Filter: z.ZodType = z.lazy(() =>
 );
 
 const schemas: Readonly<Record<string, z.ZodType>> = {
+	'repeated fields': z
+		.object({
+			password: z.string(),
+			confirm: z.string(),
+			email: z.email(),
+			confirm_email: z.email(),
+		})
+		.refine((one) => one.password === one.confirm && one.email === one.confirm_email),
+	'a confirmation that is no string': z.object({ password: z.string(), confirm: z.literal(true) }),
+	'a time zone': z.object({
+		timeZone: z
+			.string()
+			.refine((zone) => ['UTC', ...Intl.supportedValuesOf('timeZone')].includes(zone)),
+	}),
 	formats: z.object({
 		a: z.email(),
 		b: z.uuid(),

@@ -75,7 +75,22 @@ const SAME = 10;
 const LOOKED_UP = 8;
 /** The name of a field that should differ from what is known. */
 const CHANGED = /^(?:new|to|target|destination)[A-Z_]/;
-const PERSON = /user|customer|member|owner|subject|employee|person|author|assignee|manager|by$/i;
+const CONFIRMATION = /^(?:confirm(?:ation)?|repeat)(?:_|(?![a-z]))|(?:_c|C)onfirm(?:ation)?$/;
+const PERSON =
+	/user|customer|member|owner|subject|employee|person|author|assignee|invitee|manager|by$/i;
+
+/**
+ * Returns the field that another repeats, as `confirmPassword` does `password`, or else the name itself.
+ *
+ * @param texts The names of the fields with strings.
+ */
+function originalOf(name: string, texts: readonly string[]): string {
+	const rest = name.replace(CONFIRMATION, '').toLowerCase();
+	if (rest === name.toLowerCase() || !texts.includes(name)) return name;
+	const isRepeated = (other: string): boolean =>
+		other !== name && (rest === '' ? /password$/i.test(other) : other.toLowerCase() === rest);
+	return texts.findLast(isRepeated) ?? name;
+}
 
 /** Makes inputs from JSON Schemas, out of values of earlier calls and few new ones. */
 export class Inputs {
@@ -153,7 +168,8 @@ export class Inputs {
 					this.#value(properties[name] ?? rest, { name: aliasOf(name), topic }, draft, depth + 1),
 				]),
 		);
-		return Object.fromEntries(names.map((name) => [name, values.get(name)]));
+		const texts = names.filter((name) => typeof values.get(name) === 'string');
+		return Object.fromEntries(names.map((name) => [name, values.get(originalOf(name, texts))]));
 	}
 
 	/** Calls succeed more often without an optional id, such as that of a coupon. But a call about that coupon should use it. */

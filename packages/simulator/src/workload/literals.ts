@@ -55,6 +55,8 @@ const LARGE_AMOUNT = 1_000_000;
 const CHOSEN_MAX = 1_000_000_000;
 /** Published test numbers, whose check digits are right. */
 const CARDS = ['4242424242424242', '4111111111111111', '5555555555554444'];
+const TIME_ZONE = /time_?zone$|^tz$/i;
+const TIME_ZONES = ['UTC', 'Europe/Berlin', 'America/New_York'];
 const IBANS = ['DE89370400440532013000', 'GB82WEST12345698765432', 'NL91ABNA0417164300'];
 
 /**
@@ -134,6 +136,7 @@ export class Literals {
 		const plain = `${word}-${number}`.padEnd(minLength, 'x');
 		const candidates = [
 			...formatted(schema, field, word, number),
+			...(TIME_ZONE.test(field.name) ? [TIME_ZONES[number % TIME_ZONES.length] as string] : []),
 			plain,
 			plain.toUpperCase(),
 			`${word}${number}`,

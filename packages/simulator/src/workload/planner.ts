@@ -464,22 +464,31 @@ export class Planner {
 			this.#choices.take()(false);
 		}
 		this.#streaks.set(target, (this.#streaks.get(target) ?? 0) + 1);
-		this.#hint(target, `no valid input was found (${problem})`, inputRemedyOf(target));
+		this.#hint(
+			target,
+			`no valid input was found (${problem})`,
+			`Give it one: ${examplesOf(target)}`,
+		);
 		return undefined;
 	}
 
-	/** Names the most frequent error. A rare one is mostly about a call that was meant to fail, such as with an unknown id. */
+	/** Names the most frequent error, and a denial. Another rare one is mostly about a call that was meant to fail, such as with an unknown id. */
 	#hintAtFailure(target: Target, code: string): void {
 		const counts = getOrAdd(this.#errorCounts, target, () => new Map());
 		const count = (counts.get(code) ?? 0) + 1;
 		counts.set(code, count);
-		if (count === Math.max(...counts.values()))
-			this.#hint(target, `it failed with '${code}'`, this.#remedyFor(target, code));
+		const [usual = code] = [...counts].reduce(
+			(most, one) => (one[1] > most[1] ? one : most),
+			[code, count],
+		);
+		const denial = counts.keys().find(isDenial);
+		if (denial === undefined || isDenial(usual))
+			this.#hint(target, `it failed with '${usual}'`, this.#remedyFor(target, usual));
+		else this.#hint(target, `it failed with '${usual}' or '${denial}'`, CALLER_REMEDY);
 	}
 
 	#remedyFor(target: Target, code: string): string {
-		if (isDenial(code))
-			return 'Name a caller who may use it: world.runWorkload({ principals: [{ subject, issuer, scopes, claims }] })';
+		if (isDenial(code)) return CALLER_REMEDY;
 		if (!isRetryable(code)) return inputRemedyOf(target);
 		const { recording, app } = this.#host;
 		const failed = recording.runs.findLast(
@@ -493,8 +502,15 @@ export class Planner {
 	}
 }
 
-function inputRemedyOf({ operation }: Target): string {
-	return `Create the data that it needs before the workload, or give it an input: world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
+const CALLER_REMEDY =
+	"Name a caller who may use it: world.runWorkload({ principals: [{ subject, issuer, scopes, claims }] }). If another command names that caller, give it an example with the subject, such as 'ada'";
+
+function inputRemedyOf(target: Target): string {
+	return `Create the data that it needs before the workload, or give it an input: ${examplesOf(target)}`;
+}
+
+function examplesOf({ operation }: Target): string {
+	return `world.runWorkload({ examples: { '${shortNameOf(operation)}': [{ … }] } })`;
 }
 
 function returnsList({ kind, streaming, output }: Target['operation']): boolean {

@@ -18,7 +18,9 @@ export async function firstValueOf(
 	const values = (open(leaving.signal) as AsyncIterable<unknown>)[Symbol.asyncIterator]();
 	const reading = Promise.race([values.next(), world.sleep(FIRST_WITHIN_MS)]);
 	reading
-		.then((first) => first?.done === false && Promise.race([skip(values), world.sleep(FOLLOW_MS)]))
+		.then(async (first) => {
+			if (first?.done === false) await Promise.race([skip(values), world.sleep(FOLLOW_MS)]);
+		})
 		// Crashes and invalid values are detected where the handler runs.
 		.catch(() => {})
 		.finally(() => leaving.abort());

@@ -165,6 +165,17 @@ export const styles: Readonly<Record<string, Style>> = {
 			namespace Limits.Inner { export const sum = max + depth + (count ?? 0); }
 			const all = [Limits.late(), Limits.Inner.sum, Limits.count, count];${check("all.join() === '5,8,7,2,100,8,1,100'")}`,
 	},
+	'merged-with-types': {
+		'index.ts': `namespace parse { export interface Options {} }
+			function parse() { return 1; }
+			namespace parse { export const i = 2; }
+			namespace parse { let sum = 0; for (var i = 0; i < 3; i++) sum += i; export const total = sum; }
+			namespace Api.Error { export type Code = string; }
+			namespace Api.Client { export const error = new Error('e'); }${check("[parse(), parse.i, parse.total, Api.Client.error.message].join() === '1,2,3,e'")}`,
+	},
+	'merged-enum-with-scopes': {
+		'index.ts': `enum E { a = 1 }\nenum E { b = ((a: number) => a)(2) }${check('E.b === 2')}`,
+	},
 	'merged-enum': {
 		'index.ts': `const [A, B, other] = [100, 200, { A: 4 }];
 			enum E { A = 1, 'B' = Math.max(2, 0), Word = 'w' }

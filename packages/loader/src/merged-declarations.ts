@@ -4,7 +4,7 @@ import type { AnyNode } from 'acorn';
 import { type Edit, edited } from './edits.ts';
 import { exportedVariables } from './exported-variables.ts';
 import { mask } from './mask.ts';
-import { parsed } from './syntax-tree.ts';
+import { nodesOf, parsed } from './syntax-tree.ts';
 
 /** The body of a namespace or an enum. `namespace A.B {}` has two with the same range. */
 interface Block {
@@ -90,14 +90,18 @@ function declareExports(
 	source: string,
 	transform: Transform,
 ): readonly Edit[] {
-	const names = blocks.map(({ inner, start, end }) =>
-		inner === undefined
-			? namesOfModule(transform(source.slice(start, end)))
-			: { exported: [inner], declared: [inner] },
-	);
-	const all = new Set(names.flatMap(({ exported }) => exported));
-	return blocks.flatMap(({ name, nameAt, start, end, inner }, index) => {
-		const missing = [...all.difference(new Set(names[index]?.declared))];
+	const withCode = blocks.flatMap((block) => {
+		const { inner, start, end } = block;
+		const names = namesOfModule(transform(source.slice(start, end)));
+		if (names === undefined) return [];
+		return {
+			...block,
+			...(inner === undefined ? names : { exported: [inner], declared: [inner] }),
+		};
+	});
+	const all = new Set(withCode.flatMap(({ exported }) => exported));
+	return withCode.flatMap(({ name, nameAt, start, end, inner, declared }) => {
+		const missing = [...all.difference(new Set(declared))];
 		if (missing.length === 0) return [];
 		const declaration = `export declare var ${missing.join(', ')};`;
 		if (inner === undefined) return [{ start, end: start, text: declaration }];
@@ -109,9 +113,12 @@ function declareExports(
 	});
 }
 
-/** The values at the top level of some JavaScript. */
+/** The values that some JavaScript declares for all of its code; `undefined` if it has no code, as a block of types. */
 function namesOfModule(code: string) {
-	const statements = parsed(code)?.body ?? [];
+	const tree = parsed(code);
+	const statements = tree?.body ?? [];
+	if (statements.every((one) => /^(?:export\s*\{\s*\})?;?$/.test(code.slice(one.start, one.end))))
+		return undefined;
 	const namesIn = (node: AnyNode | null | undefined): readonly string[] => {
 		if (node?.type === 'VariableDeclaration')
 			return exportedVariables(mask(`export ${code.slice(node.start, node.end)}`));
@@ -121,7 +128,10 @@ function namesOfModule(code: string) {
 	const exported = statements.flatMap((one) =>
 		one.type === 'ExportNamedDeclaration' ? namesIn(one.declaration) : [],
 	);
-	return { exported, declared: [...exported, ...statements.flatMap(namesIn)] };
+	const hoisted = nodesOf(tree).filter(
+		(node) => node.type === 'VariableDeclaration' && node.kind === 'var',
+	);
+	return { exported, declared: [...exported, ...[...statements, ...hoisted].flatMap(namesIn)] };
 }
 
 /** Turns `A` into `E.A`. It ignores scopes, because the value of a member rarely declares anything. */

@@ -26,7 +26,7 @@ interface Diagnostic {
 }
 
 /** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
-const VERSION = 8;
+const VERSION = 9;
 
 /**
  * Strips the types of a module, or transforms it if that is not enough.
@@ -87,17 +87,22 @@ function transformed(
 	source: string,
 	options: TransformOptions,
 ): Translation & { readonly hasAssignedFields: boolean } {
-	// The first transform reports errors at their places, which those of a single block would not.
-	const first = transformByAmaro(url, source, options);
-	const merged = withMergedDeclarations(
-		source,
-		(part) => transformByAmaro(url, part, options).code,
-	);
-	const { code: raw, map = '' } =
-		merged === source ? first : transformByAmaro(url, merged, options);
+	const { code: raw, map = '' } = transformMerged(url, source, options);
 	const withEnums = /\benum\b/.test(source) ? withImportedEnumValues(raw) : raw;
 	const code = mayAssignFields(withEnums, options) ? withAssignedFields(withEnums) : withEnums;
 	return { code, map, outline: outlineOf(code, source), hasAssignedFields: code !== withEnums };
+}
+
+function transformMerged(url: string, source: string, options: TransformOptions) {
+	const transform = (text: string) => transformByAmaro(url, text, options);
+	const plain = transform(source);
+	try {
+		const merged = withMergedDeclarations(source, (block) => transform(block).code);
+		return merged === source ? plain : transform(merged);
+	} catch {
+		// The source is valid, so the search for blocks has misread it. Few blocks use the names of another.
+		return plain;
+	}
 }
 
 function transformByAmaro(url: string, source: string, transform: TransformOptions) {

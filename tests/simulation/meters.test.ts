@@ -18,7 +18,7 @@ test('a function in a response and an integer beyond 2^53 in a projection fail n
 	for (const seed of [1, 2, 3]) assert.deepEqual(namesOf(await run([], { seed })), []);
 });
 
-test('a job drains although a fault has used up its only attempt', async () => {
+test('a job may stay failed if a fault has ended its only attempt', async () => {
 	const report = await run([], { faults: ['network.reset'] });
 	assert.ok(report.faults.some(({ id }) => id.includes('meters@1/report')));
 	assert.deepEqual(namesOf(report), []);
@@ -27,6 +27,19 @@ test('a job drains although a fault has used up its only attempt', async () => {
 const READ = 'const last = await t.first(Count)`select count from readings where id = ${id}`;';
 
 const bugs: Readonly<Record<string, readonly [name: string, ...edits: Edit[]]>> = {
+	'a job that is too slow for its only attempt': [
+		'all events, jobs and sagas drain',
+		['report: { input: Id }', 'report: { input: Id, timeoutMs: 500 }'],
+		[
+			'const headers =',
+			'await new Promise((resolve) => setTimeout(resolve, 1_000)); return; const headers =',
+		],
+	],
+	'that it needs a double, if a helper compares a logged status': [
+		'https://grid.example needs a double',
+		['!response.ok', '!isAccepted(response)'],
+		['const sql =', 'const isAccepted = (response) => response.status === 204; const sql ='],
+	],
 	'a projection that reads the clock, beside a schedule with other events': [
 		'the projection history equals its rebuild',
 		['${emittedAtMs}', '${Date.now()}'],

@@ -46,12 +46,55 @@ test('a timer gets no warning if it may have looked at the state', async () => {
 		assert.deepEqual(namesOf(await run(bookAndCancel, [[CHECK, check]])), [], check);
 });
 
+test('a timer gets no warning if a helper has looked at the state', async () => {
+	const edits: readonly Edit[] = [
+		[
+			'const options =',
+			"const isOver = async (t, id) => (await find(t, id))?.status !== 'held';\nconst options =",
+		],
+		['const booking = await find(t, id);', 'const hasEnded = await isOver(t, id);'],
+		[CHECK, 'if (!hasEnded) return;'],
+	];
+	assert.deepEqual(namesOf(await run(bookAndCancel, edits)), []);
+});
+
+test('a timer gets no warning if a view has looked at the state', async () => {
+	const edits: readonly Edit[] = [
+		[
+			'insert into classes',
+			"create view states as select id, status = 'held' as is_held from bookings; insert into classes",
+		],
+		[
+			'await find(t, id);\n\t\t\t\tif (booking',
+			'await t.first(z.looseObject({}))`select is_held from states where id = ${id}`;\nif (booking',
+		],
+		[CHECK, 'if (booking?.is_held) return;'],
+	];
+	assert.deepEqual(namesOf(await run(bookAndCancel, edits)), []);
+});
+
 test('a cancellation with an event may keep the money, but not the seat', async () => {
 	const without = async (line: string) => namesOf(await run(bookAndCancel, [[line, '']]));
 	assert.deepEqual(await without('await t.run`update accounts set income = income - 5`;'), []);
+	const asMoney: readonly Edit[] = [
+		['await t.run`update classes set taken = taken - ${1}`;', ''],
+		['taken', 'deposits_taken'],
+	];
+	assert.deepEqual(namesOf(await run(bookAndCancel, asMoney)), []);
 	assert.deepEqual(await without('await t.run`update classes set taken = taken - ${1}`;'), [
 		'suspected missing release in studio@1/cancel',
 	]);
+});
+
+test('a booking that expires may have used its seat', async () => {
+	const expiring: Edit = ["'no_show');", "'expired'); t.emit.cancelled({ id });"];
+	const bookAndStayAway = async (world: World): Promise<void> => {
+		await world.client(Studio).try.book({ id: 'b-1', pays: false });
+		await world.client(Studio).book({ id: 'b-2', pays: true });
+		world.skipTime(HOUR_MS);
+		await world.sleep(10_000);
+	};
+	assert.deepEqual(namesOf(await run(bookAndStayAway, [expiring])), []);
 });
 
 test('an insert is not blamed for a row that a commit with a late response has taken from a sweep', async () => {

@@ -1,13 +1,7 @@
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { changedBy, loadedBefore } from '../recording/changed-columns.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
-import {
-	type Action,
-	type HandlerRun,
-	type RecordedStatement,
-	statementsOf,
-} from '../recording/records.ts';
-import { resultFieldsOf } from '../recording/result-fields.ts';
+import type { Action, HandlerRun, RecordedStatement } from '../recording/records.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isCancelled, scalarsIn } from '../recording/values.ts';
@@ -61,7 +55,6 @@ export function cancellationOf(
 /** Whether a query may have shown a cancellation to its handler. */
 export function mayHaveNoticed(query: RecordedStatement, { write, state }: Cancellation): boolean {
 	const { used, shape, transaction } = query;
-	if (ignoresChange(query, { write, state })) return false;
 	if (used === undefined || shape.verb !== 'select') return mayHaveSeen(query, write);
 	const { handler, subscriber, actions } = transaction.run as HandlerRun;
 	const code = String(handler ?? subscriber);
@@ -77,31 +70,6 @@ export function mayHaveNoticed(query: RecordedStatement, { write, state }: Cance
 		write,
 		changedBy(write).filter((column) => !isOnlyCopied(column)),
 	);
-}
-
-/** Whether the code of a handler uses none of the changed columns of its only query, although a library has loaded them. */
-function ignoresChange(
-	query: RecordedStatement,
-	{ write, state }: Omit<Cancellation, 'column'>,
-): boolean {
-	const run = query.transaction.run as HandlerRun;
-	const handler = run.handler ?? run.subscriber;
-	const queries = statementsOf(run).filter(({ shape }) => !shape.isPlatform && !shape.target);
-	if (
-		!query.original.isRaw ||
-		typeof handler !== 'function' ||
-		queries.some((one) => one !== query)
-	)
-		return false;
-	const fields = resultFieldsOf(handler);
-	// A helper may get the states that it accepts.
-	if (fields === undefined || String(handler).toLowerCase().includes(state.toLowerCase()))
-		return false;
-	const columns = new Set(Object.keys(query.rows?.[0] ?? {}).map(fieldKeyOf));
-	const isUsed = (column: string): boolean =>
-		fields.has(fieldKeyOf(column)) || mentions(query.shape.condition, column);
-	// Any other field may be a method of an entity, such as `isOpen`.
-	return queries.includes(query) && fields.isSubsetOf(columns) && !changedBy(write).some(isUsed);
 }
 
 /** Whether the sender of an event or a job cannot have known of the cancellation. One that knows may mean to reopen the row. */

@@ -11,14 +11,16 @@ import {
 	statementsOf,
 	writesByTable,
 } from '../recording/records.ts';
+import type { Sources } from '../recording/sources.ts';
 import { mentions } from '../recording/sql-shape.ts';
 import { isCancelled } from '../recording/values.ts';
 import { type Cancellation, cancellationOf, isUnaware, mayHaveNoticed } from './cancellations.ts';
+import { ignoresChange } from './ignored-columns.ts';
 import { movementsOf, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds subscribers, jobs and sagas that revive a row, or continue its work, because they do not check whether it was cancelled. */
-export function cancelledRows({ transactions }: Recording): Suspicion[] {
+export function cancelledRows({ transactions, sources }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
 		writes.flatMap((write, index) => {
 			const { run } = write.transaction;
@@ -27,7 +29,7 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 			if (write.shape.assigned.length === 0 || !namesRows(write)) return [];
 			const earlier = writes.slice(0, index);
 			const cancelled = cancellationOf(write, earlier);
-			if (cancelled === undefined || mayHaveChecked(write, cancelled)) return [];
+			if (cancelled === undefined || mayHaveChecked(write, cancelled, sources)) return [];
 			if (givesBack(write, earlier)) return [];
 			const isHarmful = revives(write, cancelled) || continuesWork(write, cause, cancelled);
 			return isHarmful && isUnaware(cause, cancelled) ? suspicionOf(cause, cancelled, write) : [];
@@ -35,11 +37,18 @@ export function cancelledRows({ transactions }: Recording): Suspicion[] {
 	);
 }
 
-function mayHaveChecked(late: RecordedStatement, cancelled: Cancellation): boolean {
+function mayHaveChecked(
+	late: RecordedStatement,
+	cancelled: Cancellation,
+	sources: Sources,
+): boolean {
 	if (changedBy(cancelled.write).some((column) => mentions(late.shape.condition, column)))
 		return true;
 	return statementsOf(late.transaction.run as HandlerRun).some(
-		(query) => query.order < late.order && mayHaveNoticed(query, cancelled),
+		(query) =>
+			query.order < late.order &&
+			mayHaveNoticed(query, cancelled) &&
+			!ignoresChange(query, cancelled, sources),
 	);
 }
 

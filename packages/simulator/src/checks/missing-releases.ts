@@ -11,7 +11,8 @@ import type { Suspicion } from './suspicion.ts';
 const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|return/i;
 
 /** A table and its column that counts occupied or free places. */
-const PLACES = / (?:\w+_)?(?:taken|booked|occupied|enrolled|seats|places|spots|slots)(?:_\w+)?$/;
+const PLACES =
+	/ (?:_?(?:taken|booked|occupied|enrolled|free|left|seats|places|spots|slots))+(?:_count)?$/;
 
 /**
  * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
@@ -29,13 +30,14 @@ export function missingReleases(endings: Endings): Suspicion[] {
 
 function withOnlyHolds(ending: Ending): Ending {
 	const { acquired, released } = ending;
-	const isHeld = (one: Movement): boolean => isOfHold(one) || isOfPlace(one);
+	const isHeld = (one: Movement): boolean => isOfHold(one) || isOwedPlace(one, ending.change);
 	const lasting = acquired.filter((one) => isHeld(one) && !lapses(one.write));
 	return { ...ending, acquired: lasting, released: released.filter(isHeld) };
 }
 
-function isOfPlace({ resource }: Movement): boolean {
-	return PLACES.test(resource);
+/** A row that expires may have used its place. */
+function isOwedPlace({ resource }: Movement, { state }: StateWrite): boolean {
+	return /cancel|withdrawn/i.test(state) && PLACES.test(resource);
 }
 
 function deviationsIn(
@@ -66,7 +68,7 @@ function isComparable({ row, from, change, acquired }: Ending, model: Ending): b
 	if (change.column !== model.change.column) return false;
 	const isUsedUp = row.changes.some(({ state }) => FULFILLED.test(state));
 	const owed = acquired.filter((held) => model.released.some((one) => reverses(one, held)));
-	const mayKeep = change.run.actions.length > 0 && !owed.some(isOfPlace);
+	const mayKeep = change.run.actions.length > 0 && !owed.some((one) => isOwedPlace(one, change));
 	return owed.length > 0 && (from === model.from || !(isUsedUp || mayKeep));
 }
 

@@ -12,7 +12,7 @@ export function mayHaveSeen(
 ): boolean {
 	const { verb, target, assigned } = change.shape;
 	if (!query.shape.tables.includes(target as string)) return false;
-	if (columns === undefined && verb !== 'update') return true;
+	if (query.shape.hasView || (columns === undefined && verb !== 'update')) return true;
 	return (columns ?? assigned).some((column) => mayUse(query, column));
 }
 

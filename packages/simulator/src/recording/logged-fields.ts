@@ -37,9 +37,9 @@ export const onlyLogsResult: (handler: object) => boolean = memoized((handler) =
 	);
 });
 
-/** Removes the calls of a log and the messages of plain errors from a piece of code. */
+/** Removes the calls of a log and the messages of plain errors from a piece of code. Its lines stay. */
 export function withoutMessages(code: string): string {
-	return code.replaceAll(MESSAGE, '');
+	return code.replaceAll(MESSAGE, (message) => message.replaceAll(/.+/g, ''));
 }
 
 function syntaxWithOneRead(handler: object): HandlerSyntax | undefined {

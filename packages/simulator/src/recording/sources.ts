@@ -76,11 +76,12 @@ export class Sources {
 	}
 
 	/** The code from the beginning of a line on, without its indentation. */
-	textFrom({ url, line }: SourceLine, lines: number): string {
-		return this.#linesOf(url)
-			.slice(line - 1, line - 1 + lines)
-			.join('\n')
-			.trim();
+	textFrom(first: SourceLine, lines: number): string {
+		return this.linesFrom(first, lines).join('\n').trim();
+	}
+
+	linesFrom({ url, line }: SourceLine, count: number): readonly string[] {
+		return this.#linesOf(url).slice(line - 1, line - 1 + count);
 	}
 
 	/** Returns the first match in a module, or in a file of the app that it imports. */

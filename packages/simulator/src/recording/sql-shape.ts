@@ -16,6 +16,8 @@ export interface SqlShape {
 	/** The text from its first `where` on. */
 	readonly condition: string;
 	readonly isPlatform: boolean;
+	/** Whether `tables` has those behind a view, whose columns its text does not show. */
+	readonly hasView?: boolean;
 }
 
 export const shapeOf: (strings: readonly string[]) => SqlShape = memoized((strings) =>

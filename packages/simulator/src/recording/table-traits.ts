@@ -56,9 +56,11 @@ export class TableTraits {
 
 	/** Replaces the views that a query reads by their tables, because those are what others write. */
 	withoutViews(service: string, shape: SqlShape): SqlShape {
-		if (this.#views.size === 0 || shape.target !== undefined) return shape;
+		const isView = (name: string): boolean => this.#views.has(`${service} ${name}`);
+		if (this.#views.size === 0 || shape.target !== undefined || !shape.tables.some(isView))
+			return shape;
 		const tables = shape.tables.flatMap((name) => this.#views.get(`${service} ${name}`) ?? name);
-		return { ...shape, tables: [...new Set(tables)] };
+		return { ...shape, tables: [...new Set(tables)], hasView: true };
 	}
 
 	/** @param table As `SERVICE TABLE`. */

@@ -34,11 +34,10 @@ export async function drain(host: WorkloadWorld): Promise<Backlog> {
 	await pollUntil(() => host.isHealed(), POLL_EVERY_MS);
 	const sinceMs = world.nowMs();
 	const settling = new Settling(backlog.due, recording.activity);
-	const retried = new Set<string>();
 	await pollFor(settleMs);
 	while (!isDrained()) {
 		let verdict = settling.check(backlog.due, recording.activity);
-		if (verdict === 'stalled' && (await resume(host, retried))) {
+		if (verdict === 'stalled' && (await skipBackoffs(host))) {
 			await pollFor(RETRY_WITHIN_MS);
 			if (isDrained()) break;
 			verdict = settling.check(backlog.due, recording.activity);
@@ -50,45 +49,23 @@ export async function drain(host: WorkloadWorld): Promise<Backlog> {
 	return backlog;
 }
 
-/** Gives stalled work another attempt. @returns Whether there is any. */
-async function resume(host: WorkloadWorld, retried: Set<string>): Promise<boolean> {
+/** Makes all retries due: after a long backoff, work may not have run since the faults. @returns Whether there are any. */
+async function skipBackoffs({ world }: WorkloadWorld): Promise<boolean> {
+	const work = adminClient(WorkAdmin, world);
 	try {
-		const hadFailed = await retryFailedJobs(host, retried);
-		return (await skipBackoffs(host)) || hadFailed;
+		const { items } = await allPages((options) => work.list({ state: 'retrying' }, options));
+		const lastMs = Math.max(...items.flatMap(({ nextAttemptAtMs }) => nextAttemptAtMs ?? []));
+		const ms = Math.ceil(lastMs + CLOCK_ERROR_MS - Date.now());
+		if (ms > 0) world.skipTime(ms);
+		// A projection keeps its backoff in a timer, which skipped time does not move.
+		for (const { kind, id, service } of items) {
+			if (kind === 'projection') await work.retry({ kind, id }, { service });
+		}
+		return items.length > 0;
 	} catch {
 		// The backlog reports a process that does not respond.
 		return false;
 	}
-}
-
-/**
- * Retries each failed job once, as an operator would: faults may have used up the few attempts of its policy.
- *
- * @param retried Gets their ids.
- */
-async function retryFailedJobs({ world }: WorkloadWorld, retried: Set<string>): Promise<boolean> {
-	const work = adminClient(WorkAdmin, world);
-	const { items } = await allPages((options) => work.list({ state: 'failed' }, options));
-	const jobs = items.filter(({ kind, id }) => kind === 'job' && !retried.has(id));
-	for (const { kind, id, service } of jobs) {
-		retried.add(id);
-		await work.retry({ kind, id }, { service });
-	}
-	return jobs.length > 0;
-}
-
-/** Makes all retries due: after a long backoff, work may not have run since the faults. @returns Whether there are any. */
-async function skipBackoffs({ world }: WorkloadWorld): Promise<boolean> {
-	const work = adminClient(WorkAdmin, world);
-	const { items } = await allPages((options) => work.list({ state: 'retrying' }, options));
-	const lastMs = Math.max(...items.flatMap(({ nextAttemptAtMs }) => nextAttemptAtMs ?? []));
-	const ms = Math.ceil(lastMs + CLOCK_ERROR_MS - Date.now());
-	if (ms > 0) world.skipTime(ms);
-	// A projection keeps its backoff in a timer, which skipped time does not move.
-	for (const { kind, id, service } of items) {
-		if (kind === 'projection') await work.retry({ kind, id }, { service });
-	}
-	return items.length > 0;
 }
 
 /** Stuck work may need the results of a handler that lacks a double. Warns of it instead. @returns Whether it has. */

@@ -1,6 +1,13 @@
 import type { JobSummary, ReaderStatus, SagaSummary } from 'flotilla/admin';
 import type { Recording } from '../recording/recording.ts';
-import { type HandlerRun, hasSucceeded } from '../recording/records.ts';
+import {
+	type Action,
+	type HandlerRun,
+	hasSucceeded,
+	isFailedRequest,
+	responseOf,
+} from '../recording/records.ts';
+import { isRetryable } from './callers.ts';
 import { commandsCalling, sagaKeyOf } from './calling-sagas.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
@@ -58,7 +65,7 @@ export function dueSagas(sagas: readonly SagaSummary[], { runs }: Recording): re
 	});
 }
 
-/** Leaves out the jobs that wait for a blocked saga or a low rate, or lack a double, and those behind them. */
+/** Leaves out the jobs that wait for a blocked saga or a low rate, lack a double, or have failed by a fault, and those behind them. */
 export function dueJobs(
 	jobs: readonly JobSummary[],
 	blocked: readonly SagaSummary[],
@@ -73,6 +80,7 @@ export function dueJobs(
 	const throttled = throttledCommands(jobs, host);
 	const isExcused = (job: JobSummary): boolean =>
 		untested.has(job.command) ||
+		(job.state === 'failed' && hasFailedByFault(job, host)) ||
 		(throttled.has(job.command) && isQueued(job)) ||
 		(job.state !== 'failed' && isAmong(job, calling)) ||
 		(job.startedAtMs !== undefined && blocked.some(({ command }) => command === job.command));
@@ -88,6 +96,19 @@ export function dueJobs(
 			attempts: job.attempts,
 			isRunning: job.startedAtMs !== undefined && isAmong(job, running),
 		}));
+}
+
+/** Whether a fault has ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */
+function hasFailedByFault(job: JobSummary, host: WorkloadWorld): boolean {
+	const last = host.recording.runs.findLast(
+		(run) => jobIdOf(run) === job.id && run.address === job.command,
+	);
+	const isDeclined = (one: Action): boolean => one.isGuessed === true && !responseOf(one)?.ok;
+	if (last?.actions.some((one) => isFailedRequest(one) || isDeclined(one))) return true;
+	const [code = ''] = /FLOTILLA_\w+/.exec(job.error) ?? [];
+	// A handler that is too slow needs no fault.
+	const wasSlow = code === 'FLOTILLA_DEADLINE_EXCEEDED' && last && !hasSucceeded(last);
+	return host.hadFaults() && !wasSlow && (isRetryable(code) || code === 'FLOTILLA_WORK_CRASHED');
 }
 
 export function isSchedule({ id }: JobSummary): boolean {
@@ -133,8 +154,12 @@ function laneOf(command: string, { app }: WorkloadWorld) {
 
 /** The idempotency key of a job has its id, or that of a later job with its `jobKey`, which is not among `ids`. */
 function mayBeAttemptOf(job: JobSummary, run: HandlerRun, ids: ReadonlySet<string>): boolean {
-	const id = run.address === job.command && /flotilla:job:(\S+)/.exec(run.key)?.[1];
+	const id = run.address === job.command && jobIdOf(run);
 	return typeof id === 'string' && (id === job.id || !ids.has(id));
+}
+
+function jobIdOf({ key }: HandlerRun): string | undefined {
+	return /flotilla:job:(\S+)/.exec(key)?.[1];
 }
 
 /** A job stays started while it waits for its saga, and while its handler ignores its deadline. Those are left out. */

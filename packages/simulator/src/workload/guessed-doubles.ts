@@ -3,6 +3,8 @@ import type { RandomSource } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import { addApiDouble } from '../machine/api-doubles.ts';
 import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
+import { type CallSite, captureCallSite, linesOf } from '../recording/call-site.ts';
+import { withoutMessages } from '../recording/logged-fields.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -25,6 +27,9 @@ import { FRESH } from './memory.ts';
 /** The members of a response that a guess may have wrong. For `json()` and the like, there is `bodyUsed`. */
 const CONTENT = ['headers', 'body', 'clone'] as const;
 const STATUS = ['status', 'statusText'] as const;
+
+/** The call of a log begins and ends within this many lines of its argument. */
+const MESSAGE_LINES = 8;
 
 /** Takes the response to the double, which knows nothing of the handler that has sent the request. */
 const GUESS_HEADER = 'flotilla-guess';
@@ -89,9 +94,21 @@ export class GuessedDoubles {
 			if (guess.status >= 400) this.#branched.add(request);
 		}
 		watchMembers(response, CONTENT, () => this.#inspected.add(request));
-		if (guess?.statusUse === 'logged') return;
-		const ofStatus = guess?.statusUse === 'compared' ? this.#branched : this.#inspected;
-		watchMembers(response, STATUS, () => ofStatus.add(request));
+		const ofStatus = guess?.isStatusExpected ? this.#branched : this.#inspected;
+		watchMembers(response, STATUS, () => {
+			if (!this.#onlyReportsStatus(captureCallSite())) ofStatus.add(request);
+		});
+	}
+
+	/** Whether the line that reads a status only puts it into a message. */
+	#onlyReportsStatus(site: CallSite): boolean {
+		const [read] = linesOf(site);
+		if (read === undefined) return false;
+		const first = Math.max(1, read.line - MESSAGE_LINES);
+		const lines = this.#recording.sources.linesFrom({ ...read, line: first }, 2 * MESSAGE_LINES);
+		const hasStatus = (all: readonly string[]): boolean =>
+			/status/.test(all[read.line - first] ?? '');
+		return hasStatus(lines) && !hasStatus(withoutMessages(lines.join('\n')).split('\n'));
 	}
 
 	/** An external API gets the smallest outputs that its schemas allow. */

@@ -2,15 +2,14 @@ import { withCauses } from 'flotilla/engine';
 import { type Chance, hashOf } from '../kernel/chance.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import { linesOf } from '../recording/call-site.ts';
-import { withoutMessages } from '../recording/logged-fields.ts';
 import { type Action, type HandlerRun, isWritingRequest } from '../recording/records.ts';
 import type { Sources } from '../recording/sources.ts';
 import { type Guess, type Issue, valueFor } from './guessed-values.ts';
 
 export interface GuessedResponse extends Guess {
 	readonly status: number;
-	/** The code's use of the status. `compared`: only with numbers that the guess has taken into account. */
-	readonly statusUse: 'logged' | 'compared' | 'unknown';
+	/** Whether the code compares the status only with numbers that the guess has taken into account. */
+	readonly isStatusExpected: boolean;
 	/** The fields that the schemas of the app have asked for. */
 	readonly body: unknown;
 }
@@ -38,7 +37,6 @@ const CODE_LINES = 16;
 /** Not those that ask for a retry or for credentials. */
 const REJECTION = /(?:\bstatus\s*[!=]==?|\bcase)\s*(?!401|408|429)(4\d\d)\b/g;
 const SUCCESS = /\bstatus\s*[!=]==?\s*(20[0-2])\b/;
-const READ = /\.status(?:Text)?\b/;
 const COMPARISON = /\bstatus\s*(?:[!=]==?|[<>]=?)\s*\d/;
 const OTHER_COMPARISON = /\bstatus\s*[!=]==?(?!=|\s*(?:20[0-2]|[45]\d\d)\b)/;
 
@@ -94,7 +92,8 @@ export class GuessedResponses {
 			? rejections[Math.floor(draw * (rejections.length + 0.5))]
 			: undefined;
 		const status = rejection ?? Number(SUCCESS.exec(code)?.[1] ?? 200);
-		return { ...guess, status, statusUse: statusUseIn(code), body: bodyOf(endpoint, guess) };
+		const isStatusExpected = COMPARISON.test(code) && !OTHER_COMPARISON.test(code);
+		return { ...guess, status, isStatusExpected, body: bodyOf(endpoint, guess) };
 	}
 
 	/** From 0 to 1, and the same for all attempts of a call. */
@@ -126,11 +125,6 @@ function urlOf(target: string): string {
 function rejectionsIn(code: string, target: string): readonly number[] {
 	const named = [...code.matchAll(REJECTION)].map(([, status]) => Number(status));
 	return named.length === 0 && isWritingRequest(target) && /\.ok\b/.test(code) ? [422] : named;
-}
-
-function statusUseIn(code: string): GuessedResponse['statusUse'] {
-	if (READ.test(code) && !READ.test(withoutMessages(code))) return 'logged';
-	return COMPARISON.test(code) && !OTHER_COMPARISON.test(code) ? 'compared' : 'unknown';
 }
 
 function issuesOf(error: unknown): readonly Issue[] {

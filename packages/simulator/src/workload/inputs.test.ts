@@ -57,7 +57,13 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
 			confirm_email: z.email(),
 		})
 		.refine((one) => one.password === one.confirm && one.email === one.confirm_email),
-	'a confirmation that is no string': z.object({ password: z.string(), confirm: z.literal(true) }),
+	'fields that repeat nothing': z.object({
+		password: z.string(),
+		confirm: z.literal('DELETE'),
+		repeat: z.enum(['daily', 'weekly']),
+		confirmation: z.uuid(),
+		passwordConfirm: z.boolean(),
+	}),
 	'a time zone': z.object({
 		timeZone: z
 			.string()

@@ -79,17 +79,19 @@ const CONFIRMATION = /^(?:confirm(?:ation)?|repeat)(?:_|(?![a-z]))|(?:_c|C)onfir
 const PERSON =
 	/user|customer|member|owner|subject|employee|person|author|assignee|invitee|manager|by$/i;
 
-/**
- * Returns the field that another repeats, as `confirmPassword` does `password`, or else the name itself.
- *
- * @param texts The names of the fields with strings.
- */
-function originalOf(name: string, texts: readonly string[]): string {
+/** Returns the string of the sibling that a field repeats, as `confirmPassword` does `password`, if its schema allows that. */
+function repeatedBy(
+	name: string,
+	schema: Schema | undefined,
+	siblings: ReadonlyMap<string, unknown>,
+): string | undefined {
+	if (!CONFIRMATION.test(name) || schema?.type !== 'string' || 'const' in schema || schema.enum)
+		return undefined;
 	const rest = name.replace(CONFIRMATION, '').toLowerCase();
-	if (rest === name.toLowerCase() || !texts.includes(name)) return name;
-	const isRepeated = (other: string): boolean =>
+	const isOriginal = (other: string): boolean =>
 		other !== name && (rest === '' ? /password$/i.test(other) : other.toLowerCase() === rest);
-	return texts.findLast(isRepeated) ?? name;
+	const value = siblings.get([...siblings.keys()].findLast(isOriginal) ?? '');
+	return typeof value === 'string' && fits(value, schema, 'string') ? value : undefined;
 }
 
 /** Makes inputs from JSON Schemas, out of values of earlier calls and few new ones. */
@@ -168,8 +170,9 @@ export class Inputs {
 					this.#value(properties[name] ?? rest, { name: aliasOf(name), topic }, draft, depth + 1),
 				]),
 		);
-		const texts = names.filter((name) => typeof values.get(name) === 'string');
-		return Object.fromEntries(names.map((name) => [name, values.get(originalOf(name, texts))]));
+		return Object.fromEntries(
+			names.map((name) => [name, repeatedBy(name, properties[name], values) ?? values.get(name)]),
+		);
 	}
 
 	/** Calls succeed more often without an optional id, such as that of a coupon. But a call about that coupon should use it. */

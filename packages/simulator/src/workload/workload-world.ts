@@ -27,6 +27,8 @@ export interface WorkloadWorld {
 	/** Returns an idempotency key that no workload of the run has used. */
 	nextKey(): string;
 	isHealed(): boolean;
+	/** Whether any fault has struck. */
+	hadFaults(): boolean;
 	/** Waits until the checks of `world.whenIdle` hold, and fails the run if they do not. */
 	checkIdle(): Promise<void>;
 	/** Gives the scenario `settleMs` again, after a wait that it expects. */

@@ -1,5 +1,6 @@
-import { type CoverageItem, CRASH_HINT } from '../coverage/coverage.ts';
+import type { CoverageItem } from '../coverage/coverage.ts';
 import { neverHappened } from '../findings/seeds.ts';
+import { CRASH_HINT } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { NeverHappened, SeedRun, SimulationName } from './results.ts';
 

@@ -1,6 +1,7 @@
 import { type App, isDeclaredError, type Service, sql } from 'flotilla';
 import { platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
+import { CRASH_HINT } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { Members, Method } from '../recording/members.ts';
 import { type Handler, withHandlers } from '../recording/with-handlers.ts';
@@ -20,9 +21,6 @@ export interface CoverageItem {
 	/** The reason why a workload may not have reached it, and the remedy. */
 	readonly hint?: string;
 }
-
-/** It explains more than the errors of other calls, however many runs have only those. */
-export const CRASH_HINT = 'it crashed. Fix that finding first';
 
 type Kind = CoverageItem['kind'];
 

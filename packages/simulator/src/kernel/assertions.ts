@@ -144,6 +144,9 @@ export function framesOf(error: unknown): string {
 	}
 }
 
+/** The hint for an operation that has crashed. It explains more than the errors of other calls, however many runs have only those. */
+export const CRASH_HINT = 'it crashed. Fix that finding first';
+
 /** Adds a line to the message of a failure. The stack of a crash stays at the end. */
 export function withRemedy(message: string, remedy: string): string {
 	return message.replace(/(?=\n +at )|$/, () => `\n${remedy}`);

@@ -114,7 +114,10 @@ test('allocated and promoted bytes are counted for each operation', async () => 
 	const keeping = source(
 		`async (n) => { runs++; (globalThis.kept ??= [])[n % 20_000] = ${array}; return n + 1; }`,
 	);
-	const result = await runBench(benchOf({ dropping, keeping }), { ...smokePlan, heapRoundMs: 600 });
+	const result = await runBench(benchOf({ dropping, keeping }), {
+		...smokePlan,
+		heapRoundMs: 1_500,
+	});
 	const [dropped, kept] = result.measured.slice(2).map(({ row }) => row);
 	assert.ok(Math.abs((dropped?.allocated ?? 0) - 8_500) < 1_000, `${dropped?.allocated} bytes`);
 	assert.ok((dropped?.promoted ?? Infinity) < 300, `${dropped?.promoted} bytes`);

@@ -49,10 +49,10 @@ function reachesHandlerUnread(
 	const lines = linesOf(site);
 	const isInHandler = (line: SourceLine): boolean =>
 		/=\s*await\b/.test(statementAt(line, sources)) && code.includes(sources.textFrom(line, 1));
-	const helpers = lines.findIndex(isInHandler);
+	const handlerIndex = lines.findIndex(isInHandler);
 	const mayRead = (line: SourceLine): boolean =>
 		/\bawait\b|\.then\b/.test(statementAt(line, sources));
-	return helpers >= 0 && !lines.slice(0, helpers).some(mayRead);
+	return handlerIndex >= 0 && !lines.slice(0, handlerIndex).some(mayRead);
 }
 
 /** The text of a line, with the other lines of its chain of calls. */

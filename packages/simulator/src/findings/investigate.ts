@@ -3,7 +3,6 @@ import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { Report } from '../simulation/report.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';
-import { withFewCalls } from './few-calls.ts';
 import { quietReplays, withFewFaults, withoutFaults } from './few-faults.ts';
 
 /** A failure with the smallest known set of faults that causes it. */
@@ -49,6 +48,8 @@ export async function investigate(
 	rerun: Rerun,
 	options: InvestigateOptions = {},
 ): Promise<Finding> {
+	// On demand, because most batches find nothing to shrink.
+	const { withFewCalls } = await import('./few-calls.ts');
 	const { failure = first.failures[0] as Failure } = options;
 	const attempts = new Attempts(rerun, { ...options, failure });
 	const needsScript = first.isGenerated && first.entries.length === 0 && attempts.areLeft;

@@ -30,7 +30,7 @@ test('the start of the shop, and an idle minute of it, stay within their events 
 	}
 });
 
-test('an order of the benchmark stays within its events and its round trips to databases', async (t) => {
+test('an order of the benchmark stays within its events, its round trips to databases and its reads of logs', async (t) => {
 	const seconds = 60;
 	const { report, placed } = await simulatedShop(seconds, {
 		faults: 'none',
@@ -39,9 +39,14 @@ test('an order of the benchmark stays within its events and its round trips to d
 	const { length: roundTrips } = report.entries.filter(
 		({ kind, text }) => kind === 'message' && /^\S+ → db-/.test(text),
 	);
-	const counts = `${report.events / placed} events, ${roundTrips / placed} round trips`;
+	const { length: reads } = report.entries.filter(
+		({ kind, text }) => kind === 'sql' && text.startsWith('select newest.position'),
+	);
+	const counts = `${report.events / placed} events, ${roundTrips / placed} round trips, ${reads / placed} reads of logs`;
 	t.diagnostic(counts);
 	assert.ok(report.events / placed <= 320 && roundTrips > 0 && roundTrips / placed <= 57, counts);
+	// Most of its events have two readers, which share a read.
+	assert.ok(reads > 0 && reads / placed <= 3.6, counts);
 });
 
 test('an emitter prepares the log for all of its readers in the same round trips', async (t) => {

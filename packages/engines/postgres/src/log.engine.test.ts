@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
@@ -75,10 +76,10 @@ async function openElsewhere(opened: AsyncDisposableStack) {
 	return other;
 }
 
-function dropDatabases(prefix: string): () => Promise<void> {
+function dropDatabases(prefix: string, names = ['orders', 'mail']): () => Promise<void> {
 	return async () => {
 		const admin = connect(server ?? '', { max: 1, onnotice: () => {} });
-		for (const name of ['orders', 'mail']) {
+		for (const name of names) {
 			await admin.unsafe(`drop database if exists ${prefix}${name} with (force)`);
 		}
 		await admin.end();
@@ -269,4 +270,54 @@ test('events that need several statements keep their order', { skip }, async () 
 		rows.map((row) => row.ordering_key),
 		ids,
 	);
+});
+
+test('two instances deliver in order to readers that share their reads, beside a parked key of one', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const prefix = `log_${randomUUID().slice(0, 8)}_`;
+	const seen = { mail: [] as string[], search: [] as string[], stock: [] as string[] };
+	opened.defer(dropDatabases(prefix, ['orders', ...Object.keys(seen)]));
+	const readers = Object.entries(seen).map(([name, ids]) =>
+		service(contract(name, { version: 1 }), { needs: { orders: Orders }, migrations: [] }, () => ({
+			on: {
+				orders: {
+					placed: {
+						retry: { maxAttempts: 1 },
+						handler: ({ id }, { id: eventId }) => {
+							if (name === 'stock' && id === '0') throw new Error('no such product');
+							if (!ids.includes(`${id} ${eventId}`)) ids.push(`${id} ${eventId}`);
+						},
+					},
+				},
+			},
+		})),
+	);
+	const start = async () => {
+		const dataDir = await mkdtemp(join(tmpdir(), 'log-'));
+		opened.defer(() => rm(dataDir, { recursive: true }));
+		const databases = postgres({ url: server ?? '', prefix });
+		const shop = app('shop', [orders, ...readers]);
+		return opened.use(await run(shop, { dataDir, databases, logLevel: 'error' })).client(Orders);
+	};
+	const clients = [await start(), await start()];
+	const [keys, rounds] = [8, 10];
+	for (let round = 0; round < rounds; round++) {
+		const placing = Array.from({ length: keys }, (_, id) =>
+			clients[(id + round) % 2]?.place({ id: `${id}` }),
+		);
+		await Promise.all(placing);
+	}
+	const expected = [keys * rounds, keys * rounds, (keys - 1) * rounds];
+	while (Object.values(seen).some((ids, index) => ids.length < (expected[index] ?? 0)))
+		await setTimeout(10);
+	const log = connect(server ?? '', { max: 1, database: `${prefix}orders` });
+	opened.defer(() => log.end());
+	const rows = await log`select ordering_key, id from flotilla_log order by position`;
+	const emitted = rows.map((row) => `${row.ordering_key} ${row.id}`);
+	const byKey = (ids: readonly string[]) => Object.groupBy(ids, (one) => one.charAt(0));
+	assert.deepEqual(byKey(seen.mail), byKey(emitted));
+	assert.deepEqual(byKey(seen.search), byKey(emitted));
+	assert.deepEqual(byKey(seen.stock), byKey(emitted.filter((one) => !one.startsWith('0'))));
 });

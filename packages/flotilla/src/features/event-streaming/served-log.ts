@@ -8,6 +8,7 @@ import type { Host } from '../../host/host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
+import { isCommitMessage } from '../events/commit-message.ts';
 import { eventLimits } from '../events/limits.ts';
 import { holdLog, lastDelivered } from '../events/readers.ts';
 import { latest } from '../events/token.ts';
@@ -30,7 +31,9 @@ export class ServedLog {
 		this.#commits = new ChangeSignal(host.clock);
 		const committed = (): void => this.#commits.changed(undefined);
 		unit.onAppended = committed;
-		unit.database.onNotify(committed);
+		unit.database.onNotify((message) => {
+			if (isCommitMessage(message)) committed();
+		});
 	}
 
 	page(request: PageRequest): Promise<Page> {

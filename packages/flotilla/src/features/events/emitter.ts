@@ -1,13 +1,13 @@
 import type { Context } from '../../context/context.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal } from './change-signal.ts';
+import { commitMessageOf, isCommitMessage, keysOf } from './commit-message.ts';
 import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
@@ -99,23 +99,16 @@ export class Emitter implements TransactionPart {
 		this.#parts.unit.onAppended();
 		if (wasPrepared) this.dispatcher?.numberSoon();
 		else this.dispatcher?.wake(log.stored, keys);
-		this.#parts.unit.database.notify(messageOf(keys));
+		this.#parts.unit.database.notify(commitMessageOf(keys));
 	}
 
 	/** Called when another process has committed events in the same database. */
 	#notified(message: string): void {
 		if (message === '' || message === readersMessage) this.dispatcher?.readersChanged();
-		// Other features send their own messages.
-		if (message !== '' && !message.startsWith('[')) return;
-		const keys = message === '' ? undefined : (JSON.parse(message) as string[]);
+		if (!isCommitMessage(message)) return;
+		const keys = keysOf(message);
 		this.changes.changed(keys);
 		if (message === '') this.dispatcher?.retryParked();
 		this.dispatcher?.wake([], keys);
 	}
-}
-
-/** Encodes the changed ordering keys. An empty message means that any key may have changed. */
-function messageOf(keys: readonly string[]): string {
-	const message = JSON.stringify(keys);
-	return Buffer.byteLength(message) <= formatLimits.notificationBytes ? message : '';
 }

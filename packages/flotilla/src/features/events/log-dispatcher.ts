@@ -10,10 +10,12 @@ import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
 import { catchUpSequence, hasPending, isLogEmpty, numberPending } from './append.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
+import { commitMessageOf } from './commit-message.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import type { StoredEvent } from './log.ts';
+import { LogReads } from './log-reads.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { listReaders } from './readers.ts';
 import { Retention } from './retention.ts';
@@ -46,6 +48,7 @@ export class LogDispatcher {
 	readonly #replacing = new Map<string, Promise<void>>();
 	/** Those of them whose subscriptions or shares may have changed in the meantime. */
 	readonly #unchecked = new Set<string>();
+	readonly #reads: LogReads;
 	readonly #retention: Retention;
 	/** Keeps a queue for each reader. It is active while this instance delivers. */
 	readonly #readers: BackgroundTask;
@@ -65,6 +68,7 @@ export class LogDispatcher {
 		const { database, host, telemetry } = parts;
 		const { clock } = host;
 		this.#parts = parts;
+		this.#reads = new LogReads(database);
 		if (database.shared && database.nowMs === undefined) {
 			this.#deliverers = new Deliverers({
 				database,
@@ -226,7 +230,7 @@ export class LogDispatcher {
 			);
 			if (numbered.length > 0 || !this.#isReplicated) this.#offer(numbered);
 			if (numbered.length === eventLimits.numberingBatchSize) this.numberSoon();
-			if (!this.#isReplicated) database.notify('[]');
+			if (!this.#isReplicated) database.notify(commitMessageOf([]));
 		}
 		// A notification of another instance may be lost.
 		if (this.#isReplicated) this.#numbering.wakeIn(databaseLimits.pollIntervalMs);
@@ -266,6 +270,7 @@ export class LogDispatcher {
 			const subscriber = subscriberOf(reader);
 			const parts = {
 				database,
+				reads: this.#reads,
 				subscriber,
 				events,
 				position,

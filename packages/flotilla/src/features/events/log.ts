@@ -83,23 +83,70 @@ export interface ReadEvents {
  *
  * @throws {ClaimLost}
  */
-export async function readEvents(
+export async function readEvents(session: SqlSession, range: ReadRange): Promise<ReadEvents> {
+	const { reader, claim } = range;
+	const { rows } = await session.query(
+		nextEvents(range, {
+			selected: columns,
+			isWanted: sql`not ${isParkedFor(sql`${reader}`)}`,
+			isAllowed: isClaimed(reader, claim),
+		}),
+	);
+	if (rows.length === 0) throw new ClaimLost();
+	return toReadEvents(rows, range);
+}
+
+/**
+ * Like `readEvents` for each range, in one statement. The ranges must have the same start, count and share.
+ *
+ * @returns `undefined` if the readers must read separately: one has lost its claim, or has parked the key of an event.
+ */
+export async function readEventsTogether(
 	session: SqlSession,
-	{ reader, events, after, count, claim }: ReadRange,
-): Promise<ReadEvents> {
-	const { rows } = await session.query(sql`
+	ranges: readonly [ReadRange, ...ReadRange[]],
+): Promise<readonly ReadEvents[] | undefined> {
+	const range = { ...ranges[0], events: [...new Set(ranges.flatMap(({ events }) => events))] };
+	const isParked = isParkedFor(list(ranges.map(({ reader }) => reader)));
+	const { rows } = await session.query(
+		nextEvents(range, {
+			selected: sql`${columns}, case when ${isParked} then 1 else 0 end as is_parked`,
+			isWanted: sql`1 = 1`,
+			isAllowed: ranges
+				.map(({ reader, claim }) => isClaimed(reader, claim))
+				.reduce((left, right) => sql`${left} and ${right}`),
+		}),
+	);
+	if (rows.length === 0 || rows.some((row) => Number(row.is_parked) === 1)) return undefined;
+	const all = toReadEvents(rows, range);
+	return ranges.map(({ events }) => ({
+		...all,
+		events: all.events.filter(({ event }) => events.includes(event)),
+	}));
+}
+
+function isParkedFor(readers: Sql): Sql {
+	return sql`exists (
+		select 1 from flotilla_parked where reader in (${readers}) and ordering_key = flotilla_log.ordering_key)`;
+}
+
+/** Selects no row unless `isAllowed`, and one with only the newest position if there is no event. */
+function nextEvents(
+	{ events, after, count, claim }: ReadRange,
+	{ selected, isWanted, isAllowed }: Readonly<Record<'selected' | 'isWanted' | 'isAllowed', Sql>>,
+): Sql {
+	return sql`
 		select newest.position as newest, next.* from
 			(select ${newestPosition} as position) as newest
 			left join (
-				select ${columns} from flotilla_log
-				where position > ${after} and event in (${list(events)}) and ${mayBeInShare(claim)} and not exists (
-					select 1 from flotilla_parked
-					where reader = ${reader} and ordering_key = flotilla_log.ordering_key)
+				select ${selected} from flotilla_log
+				where position > ${after} and event in (${list(events)}) and ${mayBeInShare(claim)} and ${isWanted}
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
-		where ${isClaimed(reader, claim)}
-		order by next.position`);
-	if (rows.length === 0) throw new ClaimLost();
+		where ${isAllowed}
+		order by next.position`;
+}
+
+function toReadEvents(rows: readonly SqlRow[], { after, count, claim }: ReadRange): ReadEvents {
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
 	const last = found.length < count ? Number(rows[0]?.newest) : found.at(-1)?.position;
 	const own = found.filter(({ orderingKey }) => isInShare(claim, orderingKey));

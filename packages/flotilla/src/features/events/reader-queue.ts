@@ -22,7 +22,8 @@ import {
 } from './delivery-retries.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
-import { readEvents, type StoredEvent } from './log.ts';
+import type { StoredEvent } from './log.ts';
+import type { LogReads } from './log-reads.ts';
 import {
 	countBacklog,
 	failedEventId,
@@ -51,6 +52,8 @@ export interface Subscriber {
 export interface ReaderQueueParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
+	/** Shared by all readers of the log. */
+	readonly reads: LogReads;
 	readonly subscriber: Subscriber;
 	/** The addresses of the subscribed events, sorted; at least one. */
 	readonly events: readonly string[];
@@ -312,7 +315,7 @@ export class ReaderQueue {
 	}
 
 	async #readLog(): Promise<void> {
-		const { database, subscriber, faults, clock } = this.#parts;
+		const { reads, subscriber, faults, clock } = this.#parts;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#readDueMs) return;
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
@@ -327,9 +330,9 @@ export class ReaderQueue {
 			count,
 			claim: this.claim,
 		};
-		const { events, position, isFull } = await singleStatement(database, 'snapshot', (session) =>
-			readEvents(session, range),
-		);
+		const { events, position, isFull } = await (this.#mayHaveParked
+			? reads.alone(range)
+			: reads.shared(range));
 		this.#take(position, events);
 		if (isFull) this.#readSoon();
 	}

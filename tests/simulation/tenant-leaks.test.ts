@@ -192,3 +192,13 @@ test('a generated workload finds a forgotten tenant, and accepts the correct app
 		'notes@1/change changes the data of another tenant',
 	]);
 });
+
+test('a story shows the other tenant of a row that is too long to show in full', async () => {
+	const wide = `select '${'x'.repeat(500)}' as header, text, tenant from notes where id = :id`;
+	const options = optionsWith([body('get', `return ${all(wide)};`)]);
+	const report = await simulate(app, { ...options, warnings: true, entries: 1 }, async (world) => {
+		await clientOf(world, 'globex').add({ id: 'n-1', text: 'of globex' });
+		await clientOf(world, 'acme').get({ id: 'n-1' });
+	});
+	assert.match(JSON.stringify(report.stories), /\{\\"tenant\\":\\"globex\\",\\"header/);
+});

@@ -98,6 +98,17 @@ test('a reader that has lost its claim reads nothing, and does not stop the othe
 	assert.deepEqual(positionsOf(await kept), [1]);
 });
 
+test('readers that want too many events for one statement read separately', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { reads, claim, emit } = await open(opened);
+	const many = (reader: string) =>
+		claim(reader, [placed, ...Array.from({ length: 600 }, (_, n) => `orders@1/${reader}${n}`)]);
+	const ranges = [await many('mail'), await many('stock')];
+	await emit([[placed, 'a']]);
+	const found = await Promise.all(ranges.map((range) => reads.shared(range)));
+	assert.deepEqual(found.map(positionsOf), [[1], [1]]);
+});
+
 test('together or alone, a reader gets the same events, whatever the others want or have parked', async () => {
 	const [event, key] = [
 		fc.constantFrom(placed, paid, shipped),

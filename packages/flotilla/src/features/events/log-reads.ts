@@ -42,9 +42,10 @@ export class LogReads {
 		const results = Promise.resolve().then(() => {
 			this.#gathering.delete(key);
 			if (ranges.length === 1) return undefined;
+			// The cause of an error may lie with one reader, or with their sum. Otherwise each gets it again.
 			return singleStatement(this.#database, 'snapshot', (session) =>
 				readEventsTogether(session, ranges),
-			);
+			).catch(() => undefined);
 		});
 		const group = { ranges, results };
 		this.#gathering.set(key, group);

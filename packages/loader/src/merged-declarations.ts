@@ -92,7 +92,7 @@ function declareExports(
 ): readonly Edit[] {
 	const withCode = blocks.flatMap((block) => {
 		const { inner, start, end } = block;
-		const names = namesOfModule(transform(source.slice(start, end)));
+		const names = namesOfModule(transform(withVariablesDefined(source.slice(start, end))));
 		if (names === undefined) return [];
 		return {
 			...block,
@@ -111,6 +111,17 @@ function declareExports(
 			{ start: end, end, text: '}' },
 		];
 	});
+}
+
+/** Turns `declare const` into `let`, because the transform would remove its names. */
+function withVariablesDefined(source: string): string {
+	const found = mask(source).matchAll(/\bdeclare[^\S\n]+(?:const|let|var)\b(?!\s+enum\b)/g);
+	const edits = found.map(({ 0: { length }, index }) => ({
+		start: index,
+		end: index + length,
+		text: 'let',
+	}));
+	return edited(source, [...edits]);
 }
 
 /** The values that some JavaScript declares for all of its code; `undefined` if it has no code, as a block of types. */

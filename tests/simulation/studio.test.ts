@@ -41,6 +41,20 @@ test('a timer that only asks whether its row exists gets a warning if that was c
 	}
 });
 
+test('a type annotation or `return await` does not hide that a timer ignores the state', async () => {
+	const edits: readonly Edit[] = [
+		[CHECK, 'if (!booking) return;'],
+		['const booking = await', 'const booking: object | undefined = await'],
+		[
+			'(t: Writer, id: string) =>\n\tdb(t)',
+			'async (t: Writer, id: string) => {\nreturn await db(t)',
+		],
+		['.executeTakeFirst();', '.executeTakeFirst();\n};'],
+	];
+	const names = namesOf(await run(bookAndCancel, edits));
+	assert.deepEqual(names, ['suspected race in studio@1/markNoShow']);
+});
+
 test('a timer gets no warning if it may have looked at the state', async () => {
 	for (const check of [CHECK, 'if (!booking?.status) return;', 'if (!Object(booking)) return;'])
 		assert.deepEqual(namesOf(await run(bookAndCancel, [[CHECK, check]])), [], check);
@@ -84,6 +98,23 @@ test('a cancellation with an event may keep the money, but not the seat', async 
 	assert.deepEqual(await without('await t.run`update classes set taken = taken - ${1}`;'), [
 		'suspected missing release in studio@1/cancel',
 	]);
+});
+
+test('a column counts seats under any usual name, unless that names money', async () => {
+	const isOwed = {
+		seats_available: true,
+		reserved_seats: true,
+		num_booked: true,
+		seat_fees: false,
+		seats_income_minor: false,
+	};
+	for (const [column, expected] of Object.entries(isOwed)) {
+		const edits: readonly Edit[] = [
+			['await t.run`update classes set taken = taken - ${1}`;', ''],
+			['taken', column],
+		];
+		assert.equal(namesOf(await run(bookAndCancel, edits)).length, Number(expected), column);
+	}
 });
 
 test('a booking that expires may have used its seat', async () => {

@@ -47,11 +47,13 @@ function reachesHandlerUnread(
 	sources: Sources,
 ): boolean {
 	const lines = linesOf(site);
+	// The code of the handler has lost its types, so the declaration may differ.
 	const isInHandler = (line: SourceLine): boolean =>
-		/=\s*await\b/.test(statementAt(line, sources)) && code.includes(sources.textFrom(line, 1));
+		/=\s*await\b/.test(statementAt(line, sources)) &&
+		code.includes(sources.textFrom(line, 1).replace(/^.*?=\s*(?=await\b)/, ''));
 	const handlerIndex = lines.findIndex(isInHandler);
 	const mayRead = (line: SourceLine): boolean =>
-		/\bawait\b|\.then\b/.test(statementAt(line, sources));
+		/\bawait\b|\.then\b/.test(statementAt(line, sources).replace(/^return await\b/, ''));
 	return handlerIndex >= 0 && !lines.slice(0, handlerIndex).some(mayRead);
 }
 

@@ -10,9 +10,12 @@ import type { Suspicion } from './suspicion.ts';
 /** After such a state, a failure has nothing to give back. */
 const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|return/i;
 
-/** A table and its column that counts occupied or free places. */
-const PLACES =
-	/ (?:_?(?:taken|booked|occupied|enrolled|free|left|seats|places|spots|slots))+(?:_count)?$/;
+/** The whole name of a column. */
+const OCCUPANCY = /^(?:num_)?(?:taken|booked|occupied|enrolled|free|left)(?:_count)?$/;
+
+/** Words in the name of a column. */
+const PLACE = /^(?:seats|places|spots|slots)$/;
+const MONEY = /^(?:amount|price|fees?|cost|income|revenue|deposits?|minor|cents)$/;
 
 /**
  * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
@@ -37,7 +40,14 @@ function withOnlyHolds(ending: Ending): Ending {
 
 /** A row that expires may have used its place. */
 function isOwedPlace({ resource }: Movement, { state }: StateWrite): boolean {
-	return /cancel|withdrawn/i.test(state) && PLACES.test(resource);
+	return /cancel|withdrawn/i.test(state) && countsPlaces(resource);
+}
+
+/** Whether a column counts occupied or free places, as `seats_sold` or `num_booked` do. @param resource Its table and its name. */
+function countsPlaces(resource: string): boolean {
+	const column = resource.split(' ').at(-1) as string;
+	const has = (pattern: RegExp): boolean => column.split('_').some((word) => pattern.test(word));
+	return OCCUPANCY.test(column) || (has(PLACE) && !has(MONEY));
 }
 
 function deviationsIn(

@@ -415,7 +415,8 @@ export class SimulatedWorld implements World {
 			settleMs: options.settleMs ?? defaults.settleMs,
 			usesTenants: () => usesTenants(app, observer.recording.sources),
 			isHealed: () => this.#phases.isHealed,
-			hadFaults: () => this.#kernel.faults.records.length > 0,
+			hadFaults: (untilMs = Infinity) =>
+				this.#isDisturbed || this.#kernel.faults.records.some(({ atMs }) => atMs <= untilMs),
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
 			progressed: (waitMs) => this.#phases.progressed(waitMs),
 			reverseLogs: (isOn) => {

@@ -1,7 +1,9 @@
+import { isFlotillaError } from 'flotilla';
 import type { JobSummary, ReaderStatus, SagaSummary } from 'flotilla/admin';
+import { withCauses } from 'flotilla/engine';
 import type { Recording } from '../recording/recording.ts';
 import {
-	type Action,
+	errorOf,
 	type HandlerRun,
 	hasSucceeded,
 	isFailedRequest,
@@ -98,17 +100,25 @@ export function dueJobs(
 		}));
 }
 
-/** Whether a fault has ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */
+/** Whether a fault may have ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */
 function hasFailedByFault(job: JobSummary, host: WorkloadWorld): boolean {
 	const last = host.recording.runs.findLast(
 		(run) => jobIdOf(run) === job.id && run.address === job.command,
 	);
-	const isDeclined = (one: Action): boolean => one.isGuessed === true && !responseOf(one)?.ok;
-	if (last?.actions.some((one) => isFailedRequest(one) || isDeclined(one))) return true;
-	const [code = ''] = /FLOTILLA_\w+/.exec(job.error) ?? [];
-	// A handler that is too slow needs no fault.
-	const wasSlow = code === 'FLOTILLA_DEADLINE_EXCEEDED' && last && !hasSucceeded(last);
-	return host.hadFaults() && !wasSlow && (isRetryable(code) || code === 'FLOTILLA_WORK_CRASHED');
+	const actions = last?.actions ?? [];
+	if (actions.some((one) => one.isGuessed && responseOf(one)?.ok === false)) return true;
+	// The attempt of a handler that has succeeded lasts until its response arrives.
+	const endMs = last && !hasSucceeded(last) ? last.end?.atMs : undefined;
+	if (!host.hadFaults(endMs)) return false;
+	// A handler may have replaced the error of a call or a transaction with its own.
+	const errors = [last, ...actions].map((one) => errorOf(one?.end)).flatMap(withCauses);
+	const codes = errors.flatMap((error) => (isFlotillaError(error) ? error.code : []));
+	return (
+		actions.some(isFailedRequest) ||
+		[...codes, ...(/FLOTILLA_\w+/.exec(job.error) ?? [])].some(
+			(code) => isRetryable(code) || code === 'FLOTILLA_WORK_CRASHED',
+		)
+	);
 }
 
 export function isSchedule({ id }: JobSummary): boolean {

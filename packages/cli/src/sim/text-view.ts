@@ -120,7 +120,7 @@ export class TextView implements View {
 		parts.push(
 			quantity(this.#failed.size, 'finding'),
 			...(this.#warned.size === 0 ? [] : [quantity(this.#warned.size, 'warning')]),
-			`${rate((60 * this.#runs) / seconds)} a minute`,
+			`${rate((60 * this.#runs) / seconds)} runs a minute`,
 			`${rate(this.#virtualMs / 1_000 / seconds)}x real time`,
 		);
 		return { share, parts };

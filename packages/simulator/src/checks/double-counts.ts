@@ -9,7 +9,9 @@ import {
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type HandlerRun,
+	hasCommitted,
 	type RecordedStatement,
+	type RecordedTransaction,
 	writesByTable,
 	writesOf,
 } from '../recording/records.ts';
@@ -30,6 +32,7 @@ const OF_ROUND = /^(?:last|next)_?(?:run|exec|due|charge|bill|pa[iy])/;
 const TIME_OF_END =
 	/^(?:cancell?ed|refunded|reversed|voided|revoked|returned|released|deleted|redeemed)_at(?:_ms)?$/;
 const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
+const SUBTRACTS = /= ?[\w.]+ ?- ?[\w?$]/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
 export function doubleCounts({ transactions }: Recording): Suspicion[] {
@@ -148,7 +151,18 @@ function companionsOf({ transaction }: RecordedStatement): readonly RecordedStat
 		.flatMap(({ effects }) => effects)
 		.filter(({ name }) => name !== transaction.run?.name)
 		.flatMap((run) => run.transactions);
-	return [transaction, ...caused].flatMap(writesOf);
+	return [...[transaction, ...caused].flatMap(writesOf), ...projectedCountsOf(transaction)];
+}
+
+/** The counters that projections move for the events of a transaction. One that never subtracts may be meant to count every event. */
+function projectedCountsOf({ run }: RecordedTransaction): readonly RecordedStatement[] {
+	// A rebuild applies each event again.
+	const byEvent = Map.groupBy(run?.projected?.filter(hasCommitted) ?? [], ({ key }) => key);
+	return [...byEvent.values()].flatMap(([first]) => {
+		const writes = (first as HandlerRun).transactions.flatMap(writesOf);
+		const counts = writes.filter((write) => countersOf(write).length > 0);
+		return counts.some(({ shape }) => SUBTRACTS.test(shape.text)) ? counts : [];
+	});
 }
 
 /** The increments that accompany a write. */
@@ -197,7 +211,7 @@ function suspicionOf(
 ): Suspicion {
 	const { site, committedMs } = again.transaction;
 	const run = again.transaction.run as HandlerRun;
-	const counter = count.transaction.run;
+	const counter = (count.share ?? count.transaction).run;
 	const { target } = count.shape;
 	const effect = addsRow(count)
 		? `added a row to '${target}'`

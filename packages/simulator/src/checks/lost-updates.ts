@@ -325,7 +325,9 @@ function suspicionOf(
 			{ role: 'written', sites: [write?.site, own.site], isOwn: true },
 		],
 		remedy: remedyOf(own, read, change),
-		runs: [read.transaction.run, other, own.run].filter((run) => run !== undefined),
+		runs: [read.transaction.run, other ?? change.share?.run, own.run].filter(
+			(run) => run !== undefined,
+		),
 		atMs: own.committedMs as number,
 	};
 }

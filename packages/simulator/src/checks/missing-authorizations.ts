@@ -49,11 +49,12 @@ const PRINCIPAL_AS_ARGUMENT = /\bprincipal\s*(?:,[^{}]*)?\)/;
  *
  * @see CWE-639, and API1 of the OWASP API Security Top 10: broken object level authorization
  */
-export function missingAuthorizations({ runs, transactions }: Recording): Suspicion[] {
+export function missingAuthorizations({ runs, transactions, sources }: Recording): Suspicion[] {
 	const calls = callsOf(runs);
 	const subjects = new Set<unknown>(calls.map(({ caller }) => caller));
 	const strictCalls = calls.filter((call) => rejectsOtherUser(call, subjects));
-	if (strictCalls.length === 0) return [];
+	// Any text of a row may be the name of a user, but only an app that knows its callers can reject one for that.
+	if (strictCalls.length === 0 || !sources.has(/principal/i)) return [];
 	const inserts = Map.groupBy(
 		transactions.flatMap(writesOf).filter(({ shape }) => shape.verb === 'insert'),
 		tableOf,
@@ -199,7 +200,9 @@ function rejectsOtherUser(
 		({ role, value }) => role === 'selecting' && value !== run.principal?.tenant,
 	);
 	// A workload also sends the names of users as ids.
-	if (keys.length === 1 && scalarsIn(run.input).includes(caller)) return false;
+	const given = scalarsIn(run.input);
+	const isOtherId = ({ value }: (typeof keys)[number]) => value !== caller && given.includes(value);
+	if (given.includes(caller) && !keys.some(isOtherId)) return false;
 	// The caller may only have no row yet, such as a profile.
 	const namesOtherKey = keys.some(
 		({ value, column }) => value !== caller && (column !== '' || typeof value === 'string'),

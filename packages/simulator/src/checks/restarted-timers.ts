@@ -15,18 +15,22 @@ import { timeOf } from '../recording/stored-times.ts';
 import { isStateColumn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** A row has left the state for which a job waits, and has come back with another job. */
+/** A row has got another job, after a renewal or after it has come back to the state for which the first one waits. */
 interface Restart {
-	readonly left: RecordedStatement;
+	/** Absent for a renewal. */
+	readonly left?: RecordedStatement;
 	readonly job: Action;
 }
+
+/** The name of a handler that grants more time. The jobs of others may collect work, so that the first is meant to end the row. */
+const RENEWS = /renew|extend|prolong|postpone|snooze|heartbeat|keep_?alive/i;
 
 /** A comparison that is neither `=` nor `<>`. */
 const ORDERING = /<(?!>)|(?<![<-]|->)>|\bbetween\b/;
 
 /**
  * Finds delayed jobs that take a later stay of their row in a state for their own: a seat is held, released and held again,
- * and the timeout of the first hold ends the second.
+ * and the timeout of the first hold ends the second. So it is with a lease that was renewed.
  */
 export function restartedTimers({ transactions }: Recording): Suspicion[] {
 	return writesByTable(transactions).flatMap((writes) =>
@@ -38,7 +42,7 @@ export function restartedTimers({ transactions }: Recording): Suspicion[] {
 				.filter(
 					(other) => other.transaction !== write.transaction && concernSameRows(write, other),
 				);
-			const restart = restartOf(job, earlier);
+			const restart = restartOf(job, earlier) ?? renewalOf(job, earlier);
 			return restart && !mayHaveReason(write) ? suspicionOf(job, restart, write) : [];
 		}),
 	);
@@ -59,6 +63,18 @@ function restartOf(job: Action, writes: readonly RecordedStatement[]): Restart |
 		(write) => leaves(write, back) && write.transaction.run?.address !== job.target,
 	);
 	return left && { left, job: next };
+}
+
+/** @param writes Those of the job's row before its own, in their order. */
+function renewalOf(job: Action, writes: readonly RecordedStatement[]): Restart | undefined {
+	const start = writes.findLastIndex(({ transaction }) => transaction === job.transaction);
+	const later = start < 0 ? [] : writes.slice(start + 1);
+	const isRenewal = (one: Action): boolean =>
+		RENEWS.test(one.run.address.split('/').at(-1) as string) &&
+		one.run.address !== job.target &&
+		restarts(one, job);
+	const next = later.flatMap(delayedJobsOf).findLast(isRenewal);
+	return next && { job: next };
 }
 
 /** Whether a job waits as long as an earlier one, instead of waiting for the same deadline. */
@@ -104,20 +120,24 @@ function usesTime({ rows = [], used }: RecordedStatement): boolean {
 function suspicionOf(job: Action, restart: Restart, write: RecordedStatement): Suspicion {
 	const run = write.transaction.run as HandlerRun;
 	const { left } = restart;
+	const { name } = restart.job.run;
+	const since = left
+		? `the row had left its state, and ${name} had brought it back`
+		: `${name} had renewed it`;
 	return {
 		check: 'lost-update',
 		name: `${run.name} ignores that its timer was restarted`,
-		summary: `${run.name} ended a row of '${write.shape.target}' for an earlier timer. Since that job was enqueued, the row had left its state, and ${restart.job.run.name} had brought it back with a new job.`,
+		summary: `${run.name} ended a row of '${write.shape.target}' for an earlier timer. Since that job was enqueued, ${since} with a new job.`,
 		lines: [
 			{ role: 'enqueued', sites: [job.site], isOwn: false },
-			{ role: 'left', sites: [left.site, left.transaction.site], isOwn: false },
+			{ role: 'left', sites: [left?.site, left?.transaction.site], isOwn: false },
 			{ role: 'restarted', sites: [restart.job.site], isOwn: false },
 			{ role: 'read', sites: [readBefore(write)?.site], isOwn: true },
 			{ role: 'ended', sites: [write.site, write.transaction.site], isOwn: true },
 		],
 		remedy:
 			'Give both jobs the same `jobKey`, so that the new one replaces the old one. Or compare a counter or the deadline in the row.',
-		runs: [run, restart.job.run, left.transaction.run, job.run].filter((one) => one !== undefined),
+		runs: [run, restart.job.run, left?.transaction.run, job.run].filter((one) => one !== undefined),
 		atMs: write.transaction.committedMs as number,
 	};
 }

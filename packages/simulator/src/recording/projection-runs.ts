@@ -10,7 +10,7 @@ export interface ProjectedEvent {
 	readonly input: unknown;
 }
 
-/** The runs of the handlers of projections. Only stories read them: workloads and checks see a batch without a run. */
+/** The runs of the handlers of projections. They are not among the other runs, so workloads and most checks see a batch without a run. */
 export class ProjectionRuns {
 	readonly #runs = new Latest<HandlerRun>(limits.recordedRuns);
 	/** By the id of the event. */
@@ -72,6 +72,10 @@ export class ProjectionRuns {
 			},
 		});
 		this.#runs.add(run);
+		if (emitter !== undefined) {
+			emitter.projected ??= [];
+			emitter.projected.push(run);
+		}
 		return run;
 	}
 }

@@ -44,6 +44,8 @@ export interface HandlerRun {
 		/** See `Action.order`. The runs of a batch start at the same time. */
 		readonly order: number;
 	};
+	/** The runs of projections for its events, also those of rebuilds. */
+	projected?: HandlerRun[];
 	/** The handler of a stream returns at once. This run has its work and its real end: see `SideRuns`. */
 	stream?: HandlerRun;
 	/** Whether it is an attempt of a saga. */

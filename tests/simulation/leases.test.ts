@@ -1,0 +1,114 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
+// Warnings and stories in an app with renewals, and with a projection that counts.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Report, simulate, type World } from '@flotilla/simulator';
+import { type Edit, edited } from './edited.ts';
+import { Leases } from './leases/contracts.ts';
+import { namesOf } from './passes/runs.ts';
+import { quiet } from './quiet.ts';
+
+const app = import.meta.resolve('./leases/app.ts');
+const HOUR_MS = 3_600_000;
+
+function clientOf(world: World, subject: string) {
+	return world.client(Leases, { principal: { subject, issuer: 'test', scopes: ['user'] } });
+}
+
+function run(calls: (world: World) => Promise<void>, edits: readonly Edit[] = []): Promise<Report> {
+	const options = { ...quiet, warnings: true, entries: 1, replacements: edited(app, edits) };
+	return simulate(app, options, async (world) => {
+		await clientOf(world, 'ada').start({ id: 'l-1', label: 'ada' });
+		await world.sleep(2_000);
+		await calls(world);
+		await world.sleep(5_000);
+	});
+}
+
+async function renewAndWait(world: World): Promise<void> {
+	await clientOf(world, 'ada').renew({ id: 'l-1' });
+	world.skipTime(HOUR_MS - 1_000);
+}
+
+const withoutTerm: Edit = [' and term = ${term}', ''];
+
+test('a timer that ends a row after its renewal gets a warning', async () => {
+	const report = await run(renewAndWait, [withoutTerm]);
+	assert.deepEqual(namesOf(report), ['leases@1/expire ignores that its timer was restarted']);
+	assert.match(report.warnings[0]?.message ?? '', /leases@1\/renew had renewed it with a new job/);
+});
+
+test('it gets none if it compares the term, or if the renewal replaces it', async () => {
+	const withKey: Edit = ['{ delayMs: HOUR_MS }', '{ delayMs: HOUR_MS, jobKey: id }'];
+	assert.deepEqual(namesOf(await run(renewAndWait)), []);
+	assert.deepEqual(namesOf(await run(renewAndWait, [withoutTerm, withKey])), []);
+});
+
+async function terminateTwice(world: World): Promise<void> {
+	for (const _ of [1, 2]) await clientOf(world, 'ada').terminate({ id: 'l-1' });
+}
+
+const withoutState: Edit = ["where id = ${id} and state = 'running'", 'where id = ${id}'];
+
+test('a repeated change gets a warning if a projection subtracts for it again', async () => {
+	assert.deepEqual(namesOf(await run(terminateTwice)), []);
+	const report = await run(terminateTwice, [withoutState]);
+	assert.deepEqual(namesOf(report), ['leases@1/terminate counts the same change twice']);
+	assert.match(report.warnings[0]?.message ?? '', /counted again .*count = count - 1/);
+});
+
+test('it gets none from a projection that only counts events', async () => {
+	const counting: Edit = ['count = count - 1', 'count = count + 1'];
+	assert.deepEqual(namesOf(await run(terminateTwice, [withoutState, counting])), []);
+});
+
+test('the story of a race with a projection shows its write', async () => {
+	const edits: readonly Edit[] = [
+		['({ tx })', '({ read, tx })'],
+		['const { count } = await t.one(Count)`select count(*) as count from leases`;', ''],
+		[
+			'await tx(async (t) => {',
+			`const { count = 0 } = await read((t) => t.first(Count)\`select count from \${usage.tables.totals}\`) ?? {};
+			if (label === 'slow') await new Promise((resolve) => setTimeout(resolve, 1_000));
+			await tx(async (t) => {`,
+		],
+	];
+	const report = await run(async (world) => {
+		const ada = clientOf(world, 'ada');
+		await Promise.all(['slow', 'fast'].map((label) => ada.start({ id: label, label })));
+	}, edits);
+	assert.deepEqual(namesOf(report), ['suspected race in leases@1/start']);
+	assert.match(JSON.stringify(report.stories), /the projection usage on leases@1\/started/);
+});
+
+test('an id that equals the name of its caller does not make a rejection a denial', async () => {
+	const knowsCallers: Edit = [
+		'start: async ({ id, label }, {',
+		'start: async ({ id, label }, { principal,',
+	];
+	const report = await run(
+		async (world) => {
+			await clientOf(world, 'edsger').try.renew({ id: 'edsger' });
+			await clientOf(world, 'edsger').terminate({ id: 'l-1' });
+		},
+		[knowsCallers],
+	);
+	assert.deepEqual(namesOf(report), []);
+});
+
+test('an app that never looks at its callers has no rule about owners', async () => {
+	const readsFirst: Edit = [
+		'const lease = await',
+		`const row = await t.first(z.looseObject({}))\`select * from leases where id = \${id}\`;
+		if (row?.state !== 'paused') throw errors.notAssigned({ id });
+		const lease = await`,
+	];
+	const report = await run(
+		async (world) => {
+			await clientOf(world, 'edsger').try.renew({ id: 'l-1' });
+			await clientOf(world, 'edsger').terminate({ id: 'l-1' });
+		},
+		[readsFirst],
+	);
+	assert.deepEqual(namesOf(report), []);
+});
